@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { HaproxyRouter } from '../src/routing/router/runtime/haproxy-router.ts';
 import { RouterFiles } from '../src/routing/router/router-files.ts';
-import { alike } from '../src/routing/tables/member.ts';
+import { equallyWeighted } from '../src/routing/tables/member.ts';
 import { steadyTable } from '../src/routing/tables/steady.ts';
 import type { Bench } from './bench.ts';
 import { closedLoad } from './closed-load.ts';
@@ -171,7 +171,9 @@ class Starter {
         const server = { name: `${service}-${index + 1}`, id: index + 1, host: HOST, port };
         await router.addServer(service, { ...server, stateful: service === STATEFUL });
       }
-    await router.publishTable(steadyTable(undefined, STATEFUL, alike([`${STATEFUL}-1`, `${STATEFUL}-2`])));
+    await router.publishTable(
+      steadyTable(undefined, STATEFUL, equallyWeighted([`${STATEFUL}-1`, `${STATEFUL}-2`])),
+    );
     await eventually('all instances are up', () => allUp(router));
     return { haproxy, port };
   }

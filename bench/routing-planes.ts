@@ -9,7 +9,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { RouterFiles } from '../src/routing/router/router-files.ts';
-import { alike } from '../src/routing/tables/member.ts';
+import { equallyWeighted } from '../src/routing/tables/member.ts';
 import { steadyTable } from '../src/routing/tables/steady.ts';
 import { eventually } from './condition.ts';
 import { Haproxy, routerSockets, runtimeSocket } from './haproxy.ts';
@@ -60,7 +60,7 @@ function owners(name: PlaneName, pins: boolean): StartPlane {
     const files = new RouterFiles(folder);
     await files.writeScripts();
     const names = spec.instances.map((_, index) => instanceName(index));
-    await files.writeMap(SERVICE, steadyTable(undefined, SERVICE, alike(names)));
+    await files.writeMap(SERVICE, steadyTable(undefined, SERVICE, equallyWeighted(names)));
     const sockets = routerSockets(folder);
     const haproxy = resources.use(await Haproxy.start(folder, ownersConfig(spec, sockets, pins)));
     return { name, port: spec.port, cpu: () => haproxy.cpu };

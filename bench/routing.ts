@@ -9,7 +9,7 @@ import { HaproxyRouter } from '../src/routing/router/runtime/haproxy-router.ts';
 import type { OwnerTable } from '../src/routing/owner-table.ts';
 import { RouterFiles } from '../src/routing/router/router-files.ts';
 import { OWNER_TABLES } from '../src/routing/tables/make-table.ts';
-import { alike, type Member } from '../src/routing/tables/member.ts';
+import { equallyWeighted, type WeightedMember } from '../src/routing/tables/member.ts';
 import { steadyTable } from '../src/routing/tables/steady.ts';
 import type { Bench } from './bench.ts';
 import { closedLoad } from './closed-load.ts';
@@ -193,8 +193,8 @@ function cpuOf(work: () => unknown): number {
   return (user + system) / 1_000;
 }
 
-function members(count: number): Member[] {
-  return alike(Array.from({ length: count }, (_, index) => instanceName(index)));
+function members(count: number): WeightedMember[] {
+  return equallyWeighted(Array.from({ length: count }, (_, index) => instanceName(index)));
 }
 
 async function temporaryFolder(resources: AsyncDisposableStack): Promise<string> {

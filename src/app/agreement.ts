@@ -3,13 +3,13 @@
  * has only the keys of its topology. It reads the raw data, so that these findings are reported together with the
  * schema's. Values that the schema rejects anyway are skipped. Pure.
  */
-import type { Finding } from './finding.ts';
+import type { ValidationFinding } from './finding.ts';
 import { nearestName } from '../base/nearest-name.ts';
 import { entriesOf, isMap, keysOf, valueAt } from '../base/raw-value.ts';
 import { isFreeDatabaseName } from './database-schema.ts';
 
 /** Returns the findings in no particular order. */
-export function disagreements(data: unknown): Finding[] {
+export function crossFieldFindings(data: unknown): ValidationFinding[] {
   return [
     ...checkNames(data),
     ...checkRoutes(data),
@@ -26,7 +26,11 @@ export function disagreements(data: unknown): Finding[] {
 }
 
 /** Returns the finding for an unknown service, with the nearest name as a suggestion. */
-export function unknownService(path: readonly string[], wrong: string, services: readonly string[]): Finding {
+export function unknownService(
+  path: readonly string[],
+  wrong: string,
+  services: readonly string[],
+): ValidationFinding {
   const nearest = nearestName(wrong, services);
   const expected = `one of the services ${services.join(', ')}`;
   const hint = nearest === undefined ? `expected ${expected}` : `did you mean "${nearest}"?`;
@@ -38,15 +42,15 @@ export function unknownService(path: readonly string[], wrong: string, services:
  * The limit for an application's name plus a service's. Kubernetes objects are named APP-SERVICE plus a suffix, of
  * which a pod's is the longest (17 characters), and a name has at most 63 characters (RFC 1123).
  */
-export const LONGEST_NAMES = 45;
+export const MAX_COMBINED_NAME_LENGTH = 45;
 
-function checkNames(data: unknown): Finding[] {
+function checkNames(data: unknown): ValidationFinding[] {
   const app = valueAt(data, 'name');
   if (typeof app !== 'string') return [];
   return keysOf(valueAt(data, 'services'))
-    .filter((service) => app.length + service.length > LONGEST_NAMES)
+    .filter((service) => app.length + service.length > MAX_COMBINED_NAME_LENGTH)
     .map((service) => {
-      const expected = `at most ${LONGEST_NAMES} characters`;
+      const expected = `at most ${MAX_COMBINED_NAME_LENGTH} characters`;
       const message =
         `this name and the application's name have ${app.length + service.length} characters together; ` +
         `expected ${expected}, because Kubernetes object names contain both`;
@@ -54,7 +58,7 @@ function checkNames(data: unknown): Finding[] {
     });
 }
 
-function checkRoutes(data: unknown): Finding[] {
+function checkRoutes(data: unknown): ValidationFinding[] {
   const services = keysOf(valueAt(data, 'services'));
   const routes = valueAt(data, 'routes');
   const listening = services.filter((name) => !isWorker(data, name));
@@ -72,7 +76,7 @@ function isWorker(data: unknown, service: string): boolean {
   return valueAt(data, 'services', service, 'port') === 'none';
 }
 
-function routeToWorker(path: readonly string[], service: string): Finding {
+function routeToWorker(path: readonly string[], service: string): ValidationFinding {
   const expected = 'a service that listens';
   return {
     path,
@@ -82,14 +86,14 @@ function routeToWorker(path: readonly string[], service: string): Finding {
   };
 }
 
-function checkWorkers(data: unknown): Finding[] {
+function checkWorkers(data: unknown): ValidationFinding[] {
   const why = 'a service with port: none receives no requests';
   return keysOf(valueAt(data, 'services'))
     .filter((name) => isWorker(data, name))
     .flatMap((name) => refused(data, ['services', name], ['health', 'stateful'], why));
 }
 
-function missingRoutes(services: readonly string[]): Finding {
+function missingRoutes(services: readonly string[]): ValidationFinding {
   const [first = '', ...others] = services;
   const example = [...others.map((name) => `/${name}: ${name}`), `/: ${first}`].join(', ');
   const expected = 'a map from a path to the name of a service';
@@ -97,7 +101,7 @@ function missingRoutes(services: readonly string[]): Finding {
   return { path: ['routes'], part: 'value', message, expected };
 }
 
-function checkInstances(data: unknown): Finding[] {
+function checkInstances(data: unknown): ValidationFinding[] {
   return entriesOf(valueAt(data, 'services')).flatMap(([name, service]) => {
     const min = valueAt(service, 'instances', 'min') ?? 2;
     const max = valueAt(service, 'instances', 'max');
@@ -110,7 +114,7 @@ function checkInstances(data: unknown): Finding[] {
   });
 }
 
-function checkLoad(data: unknown): Finding[] {
+function checkLoad(data: unknown): ValidationFinding[] {
   const ofStateful =
     'users stick to the instances of a stateful service, so scale it by sessions or requests';
   return entriesOf(valueAt(data, 'services')).flatMap(([name, service]) => {
@@ -130,7 +134,7 @@ function checkLoad(data: unknown): Finding[] {
 }
 
 /** Handoff derives each table from the previous one, which only `steady` can do. */
-function checkHandoff(data: unknown): Finding[] {
+function checkHandoff(data: unknown): ValidationFinding[] {
   return entriesOf(valueAt(data, 'services')).flatMap(([name, service]) => {
     const table = valueAt(service, 'stateful', 'table') ?? 'steady';
     if (valueAt(service, 'stateful', 'handoff') !== true || table === 'steady') return [];
@@ -143,7 +147,7 @@ function checkHandoff(data: unknown): Finding[] {
 /**
  * Warm-up changes weights in steps. Handoff already moves slots gradually, and the other tables would move too many.
  */
-function checkWarmUp(data: unknown): Finding[] {
+function checkWarmUp(data: unknown): ValidationFinding[] {
   return entriesOf(valueAt(data, 'services')).flatMap(([name, service]) => {
     const table = valueAt(service, 'stateful', 'table') ?? 'steady';
     const handsOver = valueAt(service, 'stateful', 'handoff') === true;
@@ -155,7 +159,7 @@ function checkWarmUp(data: unknown): Finding[] {
   });
 }
 
-function checkRouter(data: unknown): Finding[] {
+function checkRouter(data: unknown): ValidationFinding[] {
   const service = valueAt(data, 'router', 'service') ?? 'ClusterIP';
   if (service !== 'ClusterIP') return [];
   const why = 'a ClusterIP has no port on the nodes';
@@ -165,7 +169,7 @@ function checkRouter(data: unknown): Finding[] {
   ];
 }
 
-function checkDatabase(data: unknown): Finding[] {
+function checkDatabase(data: unknown): ValidationFinding[] {
   const topology = valueAt(data, 'database', 'topology');
   if (topology === 'external') return checkExternal(data);
   if (topology !== 'single' && topology !== 'replication' && topology !== 'galera') return [];
@@ -179,7 +183,7 @@ function checkDatabase(data: unknown): Finding[] {
 }
 
 /** Galera needs a majority, so an even number of servers tolerates no more failures than one fewer. */
-function checkGalera(data: unknown): Finding[] {
+function checkGalera(data: unknown): ValidationFinding[] {
   const why = 'only topology replication has it; a Galera cluster takes writes while it has a majority';
   const findings = refused(data, ['database'], ['withoutReplicas'], why);
   const instances = valueAt(data, 'database', 'instances');
@@ -206,7 +210,7 @@ const MANAGED_SERVER_KEYS = [
   'resources',
 ];
 
-function checkExternal(data: unknown): Finding[] {
+function checkExternal(data: unknown): ValidationFinding[] {
   const why = 'Holdfast does not manage the server with topology external';
   const findings = refused(data, ['database'], MANAGED_SERVER_KEYS, why);
   if (valueAt(data, 'database', 'url') !== undefined) return findings;
@@ -218,7 +222,12 @@ function checkExternal(data: unknown): Finding[] {
 }
 
 /** Returns a finding for each of `keys` that is present in the map at `path`. */
-function refused(data: unknown, path: readonly string[], keys: readonly string[], why: string): Finding[] {
+function refused(
+  data: unknown,
+  path: readonly string[],
+  keys: readonly string[],
+  why: string,
+): ValidationFinding[] {
   return keys
     .filter((key) => valueAt(data, ...path, key) !== undefined)
     .map((key) => ({
@@ -230,7 +239,7 @@ function refused(data: unknown, path: readonly string[], keys: readonly string[]
 }
 
 /** Without `database.name` the application's name is used, which might be that of a system database. */
-function checkDefaultName(data: unknown): Finding[] {
+function checkDefaultName(data: unknown): ValidationFinding[] {
   const name = valueAt(data, 'name');
   if (typeof name !== 'string' || valueAt(data, 'database', 'name') !== undefined) return [];
   if (isFreeDatabaseName(defaultDatabaseName(name))) return [];
@@ -246,7 +255,7 @@ export function defaultDatabaseName(appName: string): string {
 function checkMigrationCommand(
   data: unknown,
   { run, service }: Readonly<Record<string, unknown>>,
-): Finding[] {
+): ValidationFinding[] {
   const services = keysOf(valueAt(data, 'services'));
   const path = ['migrations'];
   if (run === undefined)
@@ -259,7 +268,7 @@ function checkMigrationCommand(
   ];
 }
 
-function checkMigrations(data: unknown): Finding[] {
+function checkMigrations(data: unknown): ValidationFinding[] {
   const migrations = valueAt(data, 'migrations');
   if (!isMap(migrations)) return [];
   if (valueAt(data, 'database') !== undefined) return checkMigrationCommand(data, migrations);
@@ -270,10 +279,10 @@ function checkMigrations(data: unknown): Finding[] {
 }
 
 /** The service name `ledger` and the variable LEDGER_URL are reserved only if the file has a ledger. */
-function checkLedger(data: unknown): Finding[] {
+function checkLedger(data: unknown): ValidationFinding[] {
   if (!isMap(valueAt(data, 'ledger'))) return [];
   const expected = 'a database beside it, for example database: { topology: single }';
-  const missing: Finding = {
+  const missing: ValidationFinding = {
     path: ['ledger'],
     part: 'key',
     message: `there is no database; expected ${expected}`,

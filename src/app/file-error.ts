@@ -1,7 +1,7 @@
 /** The error for an invalid file, which lists every problem with its position. */
 import { UserError } from '../base/errors.ts';
 
-export interface Problem {
+export interface FileProblem {
   /** The path as it is printed, which may be relative. */
   readonly file: string;
   /** The line, counted from 1. */
@@ -20,16 +20,16 @@ export interface Problem {
 /** An invalid file. The message has one `file:line:column` line per problem, which editors turn into links. */
 export class FileError extends UserError {
   /** At least one problem, in the order of the file. */
-  readonly problems: readonly Problem[];
+  readonly problems: readonly FileProblem[];
 
-  constructor(problems: readonly Problem[]) {
+  constructor(problems: readonly FileProblem[]) {
     super(problems.map(formatProblem).join('\n'));
     this.problems = problems;
   }
 }
 
 /** Formats a problem, as in `holdfast.yaml:7:5  services.login.instances.mni: unknown key; did you mean "min"?`. */
-export function formatProblem(problem: Problem): string {
+export function formatProblem(problem: FileProblem): string {
   const subject = problem.path === '' ? '' : `${problem.path}: `;
   return `${problem.file}:${problem.line}:${problem.column}  ${subject}${problem.message}`;
 }

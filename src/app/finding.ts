@@ -1,5 +1,5 @@
 /** A validation error, located by its key path. The line and column are added later. */
-export interface Finding {
+export interface ValidationFinding {
   /** The keys from the root of the file. */
   readonly path: readonly string[];
   /** Whether the key or its value is wrong. */

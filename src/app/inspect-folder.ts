@@ -5,7 +5,7 @@ import { basename, join, resolve } from 'node:path';
 import { z } from 'zod';
 import { errorCode, OperationError, UserError } from '../base/errors.ts';
 import { fileText } from '../base/file-text.ts';
-import { TOLD_IN } from './recognise-framework.ts';
+import { FRAMEWORK_FILES } from './recognise-framework.ts';
 import type { FolderFacts, PackageFacts, ProgramFacts } from './folder-facts.ts';
 
 /** Folders whose subfolders may be services. */
@@ -54,7 +54,7 @@ export async function inspectFolder(folder: string): Promise<FolderFacts> {
 const MOST_CHARACTERS = 200_000;
 
 async function textsIn(root: string): Promise<Record<string, string>> {
-  const names = (await list(root)).filter((entry) => entry.isFile() && TOLD_IN.includes(entry.name));
+  const names = (await list(root)).filter((entry) => entry.isFile() && FRAMEWORK_FILES.includes(entry.name));
   const read = names.map(async ({ name }) => {
     const text = fileText(await readFile(join(root, name))) ?? '';
     return [name, text.slice(0, MOST_CHARACTERS)] as const;

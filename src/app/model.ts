@@ -114,10 +114,10 @@ export interface Route {
   readonly service: string;
 }
 
-export type Database = OwnDatabase | ExternalDatabase;
+export type Database = ManagedDatabase | ExternalDatabase;
 
 /** A database that Holdfast manages. */
-export interface OwnDatabase {
+export interface ManagedDatabase {
   readonly topology: 'single' | 'replication' | 'galera';
   /** The number of servers, which is 1 with topology `single`. */
   readonly instances: number;

@@ -1,12 +1,12 @@
 /** Parses and validates a YAML file, and reports every problem with its position. Pure. */
-import { FileError, formatPath, type Problem } from './file-error.ts';
-import type { Finding } from './finding.ts';
+import { FileError, formatPath, type FileProblem } from './file-error.ts';
+import type { ValidationFinding } from './finding.ts';
 import { readYaml, type YamlText } from './yaml-text.ts';
 
 /** The result of validating raw data. `value` is present only if there are no findings. */
-export interface Judged<Value> {
+export interface Validated<Value> {
   readonly value?: Value;
-  readonly findings: readonly Finding[];
+  readonly findings: readonly ValidationFinding[];
 }
 
 /**
@@ -16,7 +16,7 @@ export interface Judged<Value> {
 export function parseFile<Value>(
   text: string,
   fileName: string,
-  judge: (data: unknown) => Judged<Value>,
+  judge: (data: unknown) => Validated<Value>,
 ): Value {
   const yaml = readYaml(text);
   const textProblems = yaml.problems.map((problem) => ({ file: fileName, path: '', ...problem }));
@@ -28,7 +28,7 @@ export function parseFile<Value>(
   return value;
 }
 
-function locate(finding: Finding, yaml: YamlText, file: string): Problem {
+function locate(finding: ValidationFinding, yaml: YamlText, file: string): FileProblem {
   const { path, part, ...said } = finding;
   return { file, ...yaml.place(path, part), path: formatPath(path), ...said };
 }
@@ -37,7 +37,7 @@ function locate(finding: Finding, yaml: YamlText, file: string): Problem {
  * Sorts problems by position. Of several at one position the last is kept, because cross-field findings are more
  * specific.
  */
-function inOrder(problems: readonly Problem[]): Problem[] {
+function inOrder(problems: readonly FileProblem[]): FileProblem[] {
   const places = problems.map(
     (problem) => [`${problem.line}:${problem.column} ${problem.path}`, problem] as const,
   );

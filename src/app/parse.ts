@@ -1,9 +1,9 @@
 /** Parses `holdfast.yaml` into an `App`. Pure: it reads no files, not even those that the text names. */
-import { disagreements } from './agreement.ts';
+import { crossFieldFindings } from './agreement.ts';
 import { UserError } from '../base/errors.ts';
 import { formatPath } from './file-error.ts';
 import type { App } from './model.ts';
-import { parseFile, type Judged } from './parse-file.ts';
+import { parseFile, type Validated } from './parse-file.ts';
 import { badReferences } from './references.ts';
 import { schemaFindings } from './schema-findings.ts';
 import { appFileSchema } from './schema.ts';
@@ -28,11 +28,11 @@ export function appFromData(data: unknown): App {
   throw new UserError([...new Set(lines)].join('\n'));
 }
 
-function judge(data: unknown): Judged<App> {
+function judge(data: unknown): Validated<App> {
   const result = appFileSchema.safeParse(data);
   const findings = [
     ...(result.success ? [] : schemaFindings(result.error.issues, data)),
-    ...disagreements(data),
+    ...crossFieldFindings(data),
     ...badReferences(data),
   ];
   return result.success && findings.length === 0 ? { value: toApp(result.data), findings } : { findings };

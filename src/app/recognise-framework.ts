@@ -9,7 +9,7 @@ export interface FrameworkGuess {
 }
 
 /** The files whose contents are inspected. None of them holds secrets. */
-export const TOLD_IN: readonly string[] = [
+export const FRAMEWORK_FILES: readonly string[] = [
   'Procfile',
   'requirements.txt',
   'pyproject.toml',

@@ -7,7 +7,7 @@ import { isFreeDatabaseName } from './database-schema.ts';
 import { defined } from '../base/defined.ts';
 import type { FolderFacts, ProgramFacts, ServiceGuess } from './folder-facts.ts';
 import { namesMariadb, recogniseFramework } from './recognise-framework.ts';
-import { PART_NAMES } from './service-schema.ts';
+import { COMPONENT_NAMES } from './service-schema.ts';
 
 export interface AppGuess {
   readonly name: string;
@@ -62,7 +62,7 @@ export function recognise(facts: FolderFacts): AppGuess {
 
 /** Returns the name for an application's only service. */
 function nameAlone(appName: string): string {
-  return PART_NAMES.includes(appName) ? 'app' : appName;
+  return COMPONENT_NAMES.includes(appName) ? 'app' : appName;
 }
 
 function prismaCommand({ subfolders, package: own }: FolderFacts): string | undefined {
@@ -114,7 +114,12 @@ function subfolderService(
 ): ServiceGuess[] {
   const base = folder.path.split('/').at(-1) ?? '';
   const name = toLabel(base);
-  if (name === undefined || PART_NAMES.includes(name) || NOT_SERVICES.has(base) || !isPlainPath(folder.path))
+  if (
+    name === undefined ||
+    COMPONENT_NAMES.includes(name) ||
+    NOT_SERVICES.has(base) ||
+    !isPlainPath(folder.path)
+  )
     return [];
   if (rootStarts && folder.package === undefined) return [];
   const run = commandIn(folder.path, folder);

@@ -4,7 +4,7 @@
  * be shared by accident. Pure.
  */
 import { unknownService } from './agreement.ts';
-import type { Finding } from './finding.ts';
+import type { ValidationFinding } from './finding.ts';
 import { nearestName } from '../base/nearest-name.ts';
 import { entriesOf, keysOf, valueAt } from '../base/raw-value.ts';
 
@@ -14,7 +14,7 @@ interface Variable {
 }
 
 /** Returns the findings about references in a file's raw data, in the order of its services. */
-export function badReferences(data: unknown): Finding[] {
+export function badReferences(data: unknown): ValidationFinding[] {
   const variables = entriesOf(valueAt(data, 'services')).flatMap(([service, content]) =>
     keysOf(valueAt(content, 'env')).map((name) => ({ service, name })),
   );
@@ -28,7 +28,7 @@ function target(data: unknown, variable: Variable): Variable | undefined {
   return typeof service === 'string' && typeof key === 'string' ? { service, name: key } : undefined;
 }
 
-function deadEnd(data: unknown, variable: Variable): Finding[] {
+function deadEnd(data: unknown, variable: Variable): ValidationFinding[] {
   const to = target(data, variable);
   if (to === undefined) return [];
   const services = keysOf(valueAt(data, 'services'));
@@ -39,7 +39,12 @@ function deadEnd(data: unknown, variable: Variable): Finding[] {
   return names.includes(to.name) ? [] : [unknownVariable(data, variable, to, names)];
 }
 
-function unknownVariable(data: unknown, variable: Variable, to: Variable, names: readonly string[]): Finding {
+function unknownVariable(
+  data: unknown,
+  variable: Variable,
+  to: Variable,
+  names: readonly string[],
+): ValidationFinding {
   const hasKey = valueAt(data, ...pathOf(variable), 'key') !== undefined;
   const nearest = nearestName(to.name, names);
   const expected = names.length === 0 ? `a variable in env of ${to.service}` : `one of ${names.join(', ')}`;
@@ -53,7 +58,7 @@ function unknownVariable(data: unknown, variable: Variable, to: Variable, names:
   };
 }
 
-function cycles(data: unknown, variables: readonly Variable[]): Finding[] {
+function cycles(data: unknown, variables: readonly Variable[]): ValidationFinding[] {
   const seen = new Set<string>();
   return variables.flatMap((start) => {
     const walk = walkFrom(data, start, seen);

@@ -3,7 +3,7 @@
  * found. Follow-up errors are dropped, such as a missing `run` when the file has `rnu`.
  */
 import type { z } from 'zod';
-import type { Finding } from './finding.ts';
+import type { ValidationFinding } from './finding.ts';
 import { knownKeys } from './json-schema.ts';
 import { nearestName } from '../base/nearest-name.ts';
 import { describeFound, valueAt } from '../base/raw-value.ts';
@@ -21,13 +21,17 @@ export interface FileKind {
 const APP_FILE: FileKind = { knownKeys, mayBeSecret };
 
 /** Returns the findings for the issues that a schema raised about `data`. */
-export function schemaFindings(issues: readonly Issue[], data: unknown, kind = APP_FILE): Finding[] {
+export function schemaFindings(
+  issues: readonly Issue[],
+  data: unknown,
+  kind = APP_FILE,
+): ValidationFinding[] {
   const findings = issues.flatMap((issue) => explain(issue, data, kind));
   const unknown = findings.filter((finding) => finding.part === 'key');
   return findings.filter((finding) => !unknown.some((cause) => follows(finding, cause)));
 }
 
-function explain(issue: Issue, data: unknown, kind: FileKind): Finding[] {
+function explain(issue: Issue, data: unknown, kind: FileKind): ValidationFinding[] {
   const path = issue.path.map(String);
   const found = valueAt(data, ...path);
   if (issue.code === 'unrecognized_keys') return issue.keys.map((key) => unknownKey(path, key, kind));
@@ -38,7 +42,7 @@ function explain(issue: Issue, data: unknown, kind: FileKind): Finding[] {
   return [wrongValue(path, issue.message, { found, isHidden: kind.mayBeSecret(path) })];
 }
 
-function unknownKey(parent: readonly string[], key: string, kind: FileKind): Finding {
+function unknownKey(parent: readonly string[], key: string, kind: FileKind): ValidationFinding {
   const path = [...parent, key];
   const names = kind.knownKeys(parent);
   const expected = `one of ${names.join(', ')}`;
@@ -48,7 +52,7 @@ function unknownKey(parent: readonly string[], key: string, kind: FileKind): Fin
   return { path, part: 'key', message, expected, ...(nearest === undefined ? {} : { nearest }) };
 }
 
-function wrongKey(path: readonly string[], expected: string): Finding {
+function wrongKey(path: readonly string[], expected: string): ValidationFinding {
   return { path, part: 'key', message: `this name cannot be used; expected ${expected}`, expected };
 }
 
@@ -59,7 +63,7 @@ interface WrongChoice {
   readonly found: unknown;
 }
 
-function wrongChoice({ path, expected, choices, found }: WrongChoice, kind: FileKind): Finding {
+function wrongChoice({ path, expected, choices, found }: WrongChoice, kind: FileKind): ValidationFinding {
   if (path.join('.') === 'ledger.store' && found === 'jetstream') {
     const message = '`jetstream` is not built yet: use `database`';
     return { path, part: 'value', message, expected, nearest: 'database' };
@@ -75,7 +79,7 @@ interface Found {
   readonly isHidden: boolean;
 }
 
-function wrongValue(path: readonly string[], expected: string, what: Found): Finding {
+function wrongValue(path: readonly string[], expected: string, what: Found): ValidationFinding {
   return { path, part: 'value', message: wrongValueMessage(path, expected, what), expected };
 }
 
@@ -93,7 +97,7 @@ function mayBeSecret(path: readonly string[]): boolean {
 }
 
 /** Whether `finding` would go away if the wrong key `cause` were corrected. */
-function follows(finding: Finding, cause: Finding): boolean {
+function follows(finding: ValidationFinding, cause: ValidationFinding): boolean {
   if (finding.part === 'key') return false;
   const parent = cause.path.slice(0, -1);
   const lacksWhatWasMeant = cause.nearest !== undefined && samePath(finding.path, [...parent, cause.nearest]);

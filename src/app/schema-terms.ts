@@ -35,7 +35,7 @@ export function text(error: string, rule: { pattern?: RegExp; longest?: number }
 }
 
 /** The default size limit of a map. Kubernetes needs one to bound the cost of its validation rules. */
-export const MOST_ENTRIES = 200;
+export const MAX_MAP_ENTRIES = 200;
 
 /** A map with between `least` and `most` entries. */
 export function mapOf<Value extends z.ZodType>(
@@ -48,7 +48,7 @@ export function mapOf<Value extends z.ZodType>(
     readonly tooFew?: string;
   },
 ): z.ZodRecord<z.ZodString, Value> {
-  const { error, least = 0, most = MOST_ENTRIES, tooFew = error } = words;
+  const { error, least = 0, most = MAX_MAP_ENTRIES, tooFew = error } = words;
   return z
     .record(names, values, { error })
     .refine((map) => Object.keys(map).length >= least, { error: tooFew })

@@ -19,10 +19,16 @@ import {
 import { envSource } from './value-source.ts';
 
 /** The variables that Holdfast sets for each instance, which the file cannot override. */
-export const GIVEN_VARIABLES: readonly string[] = ['PORT', 'HOST', 'DATABASE_URL', 'INSTANCE', 'ROUTER_URL'];
+export const RESERVED_VARIABLES: readonly string[] = [
+  'PORT',
+  'HOST',
+  'DATABASE_URL',
+  'INSTANCE',
+  'ROUTER_URL',
+];
 
 /** The names of Holdfast's own components. Services cannot use them, because both become objects named APP-NAME. */
-export const PART_NAMES: readonly string[] = ['database', 'migrator', 'router', 'routers'];
+export const COMPONENT_NAMES: readonly string[] = ['database', 'migrator', 'router', 'routers'];
 
 /** The longest duration. The timers of Node and HAProxy overflow after a little more than 24 days. */
 const LONGEST = '576h';
@@ -115,8 +121,8 @@ const instances = group('min, max, cpu, memory, sessions, requests', {
 });
 
 const variables = mapOf(
-  variableName.refine((name) => !GIVEN_VARIABLES.includes(name), {
-    error: `a name other than ${GIVEN_VARIABLES.join(', ')}, which Holdfast sets for each instance`,
+  variableName.refine((name) => !RESERVED_VARIABLES.includes(name), {
+    error: `a name other than ${RESERVED_VARIABLES.join(', ')}, which Holdfast sets for each instance`,
   }),
   envSource,
   { error: 'a map from a variable to the source of its value, such as LOG_LEVEL: { value: info }' },
@@ -157,6 +163,6 @@ export const service = group('run, image and more', {
   .refine(({ run, image }) => run !== undefined || image !== undefined, { error: HOW_IT_STARTS })
   .meta({ description: 'One service.', anyOf: [{ required: ['run'] }, { required: ['image'] }] });
 
-export const serviceName = label.refine((name) => !PART_NAMES.includes(name), {
-  error: `a name other than ${PART_NAMES.join(', ')}, which are reserved for components of Holdfast`,
+export const serviceName = label.refine((name) => !COMPONENT_NAMES.includes(name), {
+  error: `a name other than ${COMPONENT_NAMES.join(', ')}, which are reserved for components of Holdfast`,
 });

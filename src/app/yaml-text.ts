@@ -6,14 +6,14 @@ import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument, vi
 import type { Document, Node, Pair } from 'yaml';
 import { indexOf } from '../base/raw-value.ts';
 
-export interface Place {
+export interface TextPosition {
   /** The line, counted from 1. */
   readonly line: number;
   /** The column, counted from 1 in UTF-16 units. */
   readonly column: number;
 }
 
-export interface TextProblem extends Place {
+export interface TextProblem extends TextPosition {
   readonly message: string;
   readonly expected: string;
 }
@@ -26,10 +26,10 @@ export interface YamlText {
    * Returns the position of a key or its value. For a missing key, it returns that of the nearest existing parent's
    * key.
    */
-  readonly place: (path: readonly string[], part: 'key' | 'value') => Place;
+  readonly place: (path: readonly string[], part: 'key' | 'value') => TextPosition;
 }
 
-interface Fault {
+interface YamlFault {
   readonly offset: number;
   readonly message: string;
   readonly expected: string;
@@ -40,7 +40,7 @@ interface Fault {
 /** Never throws. It accepts a byte order mark and CRLF line endings. */
 export function readYaml(text: string): YamlText {
   const lines = new LineCounter();
-  const placeOf = (offset: number): Place => {
+  const placeOf = (offset: number): TextPosition => {
     const { line, col } = lines.linePos(offset);
     return { line: Math.max(1, line), column: Math.max(1, col) };
   };
@@ -55,7 +55,7 @@ export function readYaml(text: string): YamlText {
   };
 }
 
-const WORDS: Readonly<Record<string, { message: string; expected: string }>> = {
+const YAML_MESSAGES: Readonly<Record<string, { message: string; expected: string }>> = {
   DUPLICATE_KEY: { message: 'this key appears twice', expected: 'each key once' },
   TAB_AS_INDENT: { message: 'a tab in the indentation; use spaces', expected: 'spaces' },
   MULTIPLE_DOCS: {
@@ -89,21 +89,21 @@ const WORDS: Readonly<Record<string, { message: string; expected: string }>> = {
 };
 
 /** Keeps only the first fatal syntax error, because the others usually follow from it. */
-function syntaxFaults(document: Document.Parsed): Fault[] {
-  const faults = [...document.errors, ...document.warnings].map((problem): Fault => {
-    const words = WORDS[problem.code] ?? { message: 'this is not valid YAML', expected: 'YAML' };
+function syntaxFaults(document: Document.Parsed): YamlFault[] {
+  const faults = [...document.errors, ...document.warnings].map((problem): YamlFault => {
+    const words = YAML_MESSAGES[problem.code] ?? { message: 'this is not valid YAML', expected: 'YAML' };
     return { offset: problem.pos[0], ...words, harmless: problem.code === 'DUPLICATE_KEY' };
   });
   const broken = faults.find((fault) => !isHarmless(fault));
   return broken === undefined ? faults : [...faults.filter(isHarmless), broken];
 }
 
-function isHarmless(fault: Fault): boolean {
+function isHarmless(fault: YamlFault): boolean {
   return fault.harmless === true;
 }
 
-function unwantedParts(document: Document.Parsed): Fault[] {
-  const faults: Fault[] = [];
+function unwantedParts(document: Document.Parsed): YamlFault[] {
+  const faults: YamlFault[] = [];
   visit(document, {
     Node: (_, node) => {
       const fault = unwantedNode(node);
@@ -117,7 +117,7 @@ function unwantedParts(document: Document.Parsed): Fault[] {
   return faults;
 }
 
-function unwantedNode(node: Node): Omit<Fault, 'offset'> | undefined {
+function unwantedNode(node: Node): Omit<YamlFault, 'offset'> | undefined {
   if (isAlias(node))
     return { message: 'aliases (*) cannot be used; write the value out', expected: 'a plain value' };
   if ('anchor' in node && node.anchor !== undefined) {
@@ -126,7 +126,7 @@ function unwantedNode(node: Node): Omit<Fault, 'offset'> | undefined {
   return undefined;
 }
 
-function unwantedKey(pair: Pair): Omit<Fault, 'offset'> | undefined {
+function unwantedKey(pair: Pair): Omit<YamlFault, 'offset'> | undefined {
   // `__proto__` would set an object's prototype instead of a key.
   if (isScalar(pair.key) && pair.key.value !== '__proto__') return undefined;
   return { message: 'this cannot be a key; use a name', expected: 'a name' };

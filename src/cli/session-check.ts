@@ -4,7 +4,7 @@ import type { UserKey } from '../app/model.ts';
 import { EXIT_FAILED, UserError } from '../base/errors.ts';
 import { counted } from '../base/format.ts';
 import { parseKeySource } from '../protocol/request-key.ts';
-import { checkInstance, type Verdict } from '../session/check/check-instance.ts';
+import { checkInstance, type RuleVerdict } from '../session/check/check-instance.ts';
 import { answerOf, type CheckedInstance } from '../session/check/stage.ts';
 import type { CommandContext, CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
@@ -31,7 +31,7 @@ export async function sessionCheck(
     value: jsonOf(options.value),
     ...usersOf(options),
   };
-  const verdicts: Verdict[] = [];
+  const verdicts: RuleVerdict[] = [];
   for await (const verdict of checkInstance(checked, options.listen, context.interrupted)) {
     verdicts.push(verdict);
     if (options.json !== true) print(context, renderVerdict(verdict, painter(context.stdout)));
@@ -44,13 +44,13 @@ export async function sessionCheck(
 
 const MARKS = { kept: ['green', '✔'], broken: ['red', '✘'], skipped: ['dim', '-'] } as const;
 
-function renderVerdict({ result, rule, found, section }: Verdict, paint: Paint): string {
+function renderVerdict({ result, rule, found, section }: RuleVerdict, paint: Paint): string {
   const [colour, mark] = MARKS[result];
   const why = found === undefined ? '' : `\n    ${found}\n    docs/session-handoff.md, "${section}"`;
   return `${paint(colour, mark)} It ${rule}.${why}`;
 }
 
-function summary(verdicts: readonly Verdict[], broken: number): string {
+function summary(verdicts: readonly RuleVerdict[], broken: number): string {
   const skipped = verdicts.filter(({ result }) => result === 'skipped').length;
   const rest =
     skipped === 0 ? '' : ` ${counted(skipped, 'rule')} not checked: name --users and --write for them.`;

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { OperationError } from '../base/errors.ts';
 import { pollUntil } from '../base/poll.ts';
 import { checkStateFolder } from '../platform/machine/open-state-folder.ts';
-import { endOrphans } from '../platform/machine/orphans.ts';
+import { terminateOrphans } from '../platform/machine/orphans.ts';
 import { controlSocket, type StateFolder } from '../platform/machine/state-folder.ts';
 import type { Target } from './app-client.ts';
 import { findAppFolder } from './machine/app-folder.ts';
@@ -33,7 +33,7 @@ export async function stopApplication(target: Target): Promise<boolean> {
 
 /** Stops the processes whose state folder was removed. @returns whether there were any */
 async function stopOrphans(state: StateFolder, { notify, hurried }: Target): Promise<boolean> {
-  const stopped = await endOrphans(state, hurried);
+  const stopped = await terminateOrphans(state, hurried);
   if (stopped.length === 0) return false;
   const names = stopped.map(({ id, pid }) => `${id} (pid ${pid})`).join(', ');
   notify(`${state.root} was removed while the application ran. Stopped its remaining processes: ${names}.`);

@@ -7,9 +7,9 @@ import type {
   Observation,
   RolloutObservation,
 } from '../platform/observation.ts';
-import type { Prepared } from '../platform/platform.ts';
-import { partOf } from '../platform/step.ts';
-import { alike } from '../routing/tables/member.ts';
+import type { ResolvedApp } from '../platform/platform.ts';
+import { componentOfStep } from '../platform/step.ts';
+import { equallyWeighted } from '../routing/tables/member.ts';
 import { steadyTable } from '../routing/tables/steady.ts';
 import type { Desired } from './desired.ts';
 import type { PhaseInput } from './phase.ts';
@@ -26,13 +26,13 @@ const APP = appFromData({
   migrations: { image: 'files:1' },
 });
 
-const ONE: Prepared = {
+const ONE: ResolvedApp = {
   app: APP,
   templates: { login: 'l1', pages: 'p1' },
   migrationSet: 'set1',
   structure: 's1',
 };
-const TWO: Prepared = {
+const TWO: ResolvedApp = {
   ...ONE,
   app: { ...APP },
   templates: { login: 'l2', pages: 'p2' },
@@ -61,7 +61,7 @@ function instance(id: string, over: Partial<InstanceObservation> = {}): Instance
 
 const COMPLETE: RolloutObservation = { state: 'complete', replicas: 2 };
 const LOGINS = [instance('a'), instance('b')];
-const TABLE = steadyTable(undefined, 'login', alike(['a', 'b']));
+const TABLE = steadyTable(undefined, 'login', equallyWeighted(['a', 'b']));
 
 /** Everything as wanted, but for what is given. */
 function observed(over: Partial<Observation> = {}): Observation {
@@ -97,7 +97,7 @@ function planned(
 
 function steps(phases: readonly NamedPhasePlan[]): string[] {
   return phases.flatMap((phase) =>
-    phase.steps.map((step) => `${step.kind} ${'name' in step ? step.name : partOf(step)}`),
+    phase.steps.map((step) => `${step.kind} ${'name' in step ? step.name : componentOfStep(step)}`),
   );
 }
 
@@ -273,7 +273,7 @@ test('what was refused is neither migrated nor put in force again', () => {
 
 const SHRINKS: RolloutObservation = { state: 'complete', replicas: 3 };
 const THREE = ['a', 'b', 'c'].map((id, index) => instance(id, { users: index * 10 }));
-const TABLE_OF_THREE = { login: steadyTable(undefined, 'login', alike(['a', 'b', 'c'])) };
+const TABLE_OF_THREE = { login: steadyTable(undefined, 'login', equallyWeighted(['a', 'b', 'c'])) };
 
 test('before there are fewer instances, those with the fewest users are marked to go first', () => {
   const objects = [object('shop-login', { part: 'login', state: 'different', difference: 'spec.replicas' })];

@@ -9,7 +9,7 @@ import type {
   MigrationsObservation,
   Observation,
 } from '../platform/observation.ts';
-import type { Prepared } from '../platform/platform.ts';
+import type { ResolvedApp } from '../platform/platform.ts';
 import {
   announcedContract,
   contractBlocker,
@@ -30,15 +30,15 @@ const APP = appFromData({
   database: { topology: 'single' },
   migrations: {},
 });
-const ONE: Prepared = { app: APP, templates: { pages: 'p1' }, migrationSet: 'set1', structure: 's' };
-const TWO: Prepared = {
+const ONE: ResolvedApp = { app: APP, templates: { pages: 'p1' }, migrationSet: 'set1', structure: 's' };
+const TWO: ResolvedApp = {
   ...ONE,
   app: { ...APP },
   templates: { pages: 'p2' },
   migrationSet: 'set2',
   contract: '5',
 };
-const THREE: Prepared = { ...TWO, templates: { pages: 'p3' }, migrationSet: 'set3', contract: '7' };
+const THREE: ResolvedApp = { ...TWO, templates: { pages: 'p3' }, migrationSet: 'set3', contract: '7' };
 const PENDING: ContractObservation = { set: 'set2', state: 'pending', files: ['V5__less.sql'] };
 
 function instance(

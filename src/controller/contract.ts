@@ -6,9 +6,9 @@
  * of them is ready. An application is ready without its contract.
  */
 import { compareVersions } from '../migration/migration-set.ts';
-import { closedWayText } from '../migration/release-phase.ts';
+import { missingContractText } from '../migration/release-phase.ts';
 import type { ContractObservation, InstanceObservation, Observation } from '../platform/observation.ts';
-import type { Prepared } from '../platform/platform.ts';
+import type { ResolvedApp } from '../platform/platform.ts';
 import type { ContractStatus } from '../platform/status.ts';
 import { instanceCount } from '../scaling/instance-count.ts';
 import type { Desired } from './desired.ts';
@@ -78,13 +78,13 @@ export function hasBegunContract({ inForce, contracting }: Desired): boolean {
 }
 
 /** Whether the instance is or may be running, with a revision other than the active one. */
-function isOlder({ state, mayRun, service, template }: InstanceObservation, inForce: Prepared): boolean {
+function isOlder({ state, mayRun, service, template }: InstanceObservation, inForce: ResolvedApp): boolean {
   return (state !== 'dead' || mayRun === true) && inForce.templates[service] !== template;
 }
 
 function missingOf(
   name: string,
-  { app, templates }: Prepared,
+  { app, templates }: ResolvedApp,
   { desired, observed }: ContractFacts,
 ): string[] {
   const rollout = observed.rollouts?.[name];
@@ -101,17 +101,20 @@ function missingOf(
  * Returns the reason why an earlier version cannot be deployed again: the active release's contract has removed what it
  * needs.
  */
-export function downgradeBlocker(wanted: Prepared, { desired, observed }: ContractFacts): string | undefined {
+export function downgradeBlocker(
+  wanted: ResolvedApp,
+  { desired, observed }: ContractFacts,
+): string | undefined {
   const { inForce } = desired;
   const contract = activeContract({ desired, observed });
   if (inForce?.contract === undefined || contract?.state !== 'applied') return undefined;
   if (wanted.contract !== undefined && compareVersions(wanted.contract, inForce.contract) >= 0)
     return undefined;
-  return closedWayText(contract.files.join(', '));
+  return missingContractText(contract.files.join(', '));
 }
 
 /** Returns the note that a plan shows for a contract in the desired release. */
-export function announcedContract(wanted: Prepared, inForce: Prepared | undefined): Waiting[] {
+export function announcedContract(wanted: ResolvedApp, inForce: ResolvedApp | undefined): Waiting[] {
   const { contract } = wanted;
   if (contract === undefined || inForce === undefined || contract === inForce.contract) return [];
   const reason = `version ${contract} waits until no instance of an older version is left; then there is no way back`;
@@ -135,7 +138,7 @@ export function waitsForContract(facts: ContractFacts): string | undefined {
 
 const COMES_BY_ITSELF: ReadonlySet<string> = new Set(['unknown', 'pending', 'running', 'retry']);
 
-function isFailing({ app, templates }: Prepared, { observed }: ContractFacts): boolean {
+function isFailing({ app, templates }: ResolvedApp, { observed }: ContractFacts): boolean {
   const { rollouts = {}, instances } = observed;
   if (app.services.some(({ name }) => rollouts[name]?.state === 'stuck')) return true;
   return instances.some(

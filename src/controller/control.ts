@@ -1,6 +1,6 @@
 /** The operations that a running application's controller offers, on both platforms. */
 import type { Status } from '../platform/status.ts';
-import type { Explanation, UserQuestion } from '../routing/explain.ts';
+import type { Explanation, ExplainRequest } from '../routing/explain.ts';
 import type { NamedPhasePlan } from './plan.ts';
 
 /**
@@ -20,7 +20,7 @@ export interface ApplicationControl {
   readonly pace: number;
   status(detail?: Detail): Promise<AppStatus | undefined>;
   /** Explains which instance owns a user, and why. */
-  explain(question: UserQuestion): Promise<Explanation>;
+  explain(question: ExplainRequest): Promise<Explanation>;
   /** Sets instance counts, by service. */
   scale(counts: Readonly<Record<string, number>>): Promise<AppStatus | undefined>;
   /** Replaces every instance of a service. */

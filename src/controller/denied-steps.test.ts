@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { App } from '../app/model.ts';
 import { parseApp } from '../app/parse.ts';
 import type { ObjectObservation, Observation } from '../platform/observation.ts';
-import { StepRefused, type Prepared } from '../platform/platform.ts';
+import { StepRefused, type ResolvedApp } from '../platform/platform.ts';
 import type { ClusterStep, ReleaseStep } from '../platform/step.ts';
 import { conditionsOf } from './conditions.ts';
 import { LoadScaling } from './load-scaling.ts';
@@ -62,8 +62,8 @@ function nameOf(step: ReleaseStep | ClusterStep): string {
   return step.kind === 'apply-object' ? step.name : step.kind;
 }
 
-const prepared = new Map<App, Prepared>();
-function prepare(app: App): Prepared {
+const prepared = new Map<App, ResolvedApp>();
+function prepare(app: App): ResolvedApp {
   const known = prepared.get(app) ?? { app, templates: {}, structure: 's' };
   prepared.set(app, known);
   return known;

@@ -3,13 +3,13 @@
  * migrations are applied. Until then the previous one stays active, so a failing migration holds back new instances and
  * leaves the old ones alone.
  */
-import type { Prepared } from '../platform/platform.ts';
+import type { ResolvedApp } from '../platform/platform.ts';
 
 export interface Desired {
-  readonly wanted: Prepared;
-  readonly inForce?: Prepared;
+  readonly wanted: ResolvedApp;
+  readonly inForce?: ResolvedApp;
   /** The last known good version. Only platforms with automatic rollback keep it. */
-  readonly accepted?: Prepared;
+  readonly accepted?: ResolvedApp;
   /** Why the desired version was rolled back. It is not activated again until it changes. */
   readonly refused?: string;
   /** The set of migrations whose contract has begun. */

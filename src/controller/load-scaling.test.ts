@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseApp } from '../app/parse.ts';
 import type { InstanceObservation, Observation } from '../platform/observation.ts';
-import { CALM } from '../scaling/load-scaler.ts';
+import { STABILIZATION_WINDOW_MS } from '../scaling/load-scaler.ts';
 import type { Desired } from './desired.ts';
 import { LoadScaling } from './load-scaling.ts';
 
@@ -27,7 +27,7 @@ function numberAfterCalm(
 ): number | undefined {
   const scaling = new LoadScaling();
   const instances = templates.map(instance);
-  for (let at = 0; at <= 2 * CALM; at += 5_000) {
+  for (let at = 0; at <= 2 * STABILIZATION_WINDOW_MS; at += 5_000) {
     const observed: Observation = {
       now: at,
       instances,

@@ -1,15 +1,15 @@
 /** Scales services by their observed load. It keeps the autoscaler's memory between reconciliations. */
 import type { Observation } from '../platform/observation.ts';
 import { instanceCount } from '../scaling/instance-count.ts';
-import type { Advice } from '../scaling/load.ts';
-import { scaleByLoad, type ScaledService, type ScalerMemory } from '../scaling/load-scaler.ts';
+import type { ScaleRecommendation } from '../scaling/load.ts';
+import { scaleByLoad, type ScaledService, type AutoscalerState } from '../scaling/load-scaler.ts';
 import type { Desired } from './desired.ts';
 
 export class LoadScaling {
-  #memory: ScalerMemory = { needs: {} };
+  #memory: AutoscalerState = { needs: {} };
 
   /** Returns the counts that should change, by service. */
-  follow(desired: Desired, { load, instances }: Observation): Readonly<Record<string, Advice>> {
+  follow(desired: Desired, { load, instances }: Observation): Readonly<Record<string, ScaleRecommendation>> {
     const { inForce } = desired;
     if (load === undefined || inForce === undefined) return {};
     const isAwaited = desired.wanted !== inForce && desired.refused === undefined;

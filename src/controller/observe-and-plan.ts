@@ -2,14 +2,14 @@
  * The common core of a reconciliation on a machine, on a cluster and in the simulations: observe, plan the phases, and
  * scale by load. It depends only on the desired state and the observation. The caller carries out the steps.
  */
-import type { Platform, Prepared } from '../platform/platform.ts';
+import type { Platform, ResolvedApp } from '../platform/platform.ts';
 import type { ScaleStep, Step } from '../platform/step.ts';
 import type { Desired } from './desired.ts';
 import type { LoadScaling } from './load-scaling.ts';
 import type { PhaseInput } from './phase.ts';
 import { plan, type NamedPhasePlan, type Phase } from './plan.ts';
 
-export interface PlanDependencies<P extends Prepared, S extends Step> {
+export interface PlanDependencies<P extends ResolvedApp, S extends Step> {
   readonly platform: Pick<Platform<P>, 'observe' | 'tables'>;
   readonly phases: readonly Phase<S>[];
   /** It is kept between reconciliations. */
@@ -22,7 +22,7 @@ export interface ReconcilePlan<S extends Step> extends PhaseInput {
   readonly steps: readonly (S | ScaleStep)[];
 }
 
-export async function observeAndPlan<P extends Prepared, S extends Step>(
+export async function observeAndPlan<P extends ResolvedApp, S extends Step>(
   desired: Desired & { readonly wanted: P; readonly inForce?: P },
   { platform, phases: all, scaling }: PlanDependencies<P, S>,
 ): Promise<ReconcilePlan<S>> {

@@ -9,11 +9,11 @@ import type {
   RoutedServer,
   RouterObservation,
 } from '../platform/observation.ts';
-import type { Prepared } from '../platform/platform.ts';
-import { partOf, type AdmitStep, type MachineStep } from '../platform/step.ts';
+import type { ResolvedApp } from '../platform/platform.ts';
+import { componentOfStep, type AdmitStep, type MachineStep } from '../platform/step.ts';
 import { ownerOf, slotCounts, type OwnerTable } from '../routing/owner-table.ts';
 import { SLOTS } from '../protocol/slot.ts';
-import { alike } from '../routing/tables/member.ts';
+import { equallyWeighted } from '../routing/tables/member.ts';
 import { steadyTable } from '../routing/tables/steady.ts';
 import type { Desired } from './desired.ts';
 import type { PhaseInput } from './phase.ts';
@@ -31,7 +31,7 @@ migrations: {}
   'holdfast.yaml',
 );
 
-const wanted: Prepared = {
+const wanted: ResolvedApp = {
   app,
   templates: { login: 'l1', pages: 'p1' },
   migrationSet: 'set1',
@@ -62,7 +62,7 @@ function input(
 
 function kinds(from: PhaseInput): string[] {
   return plan(MACHINE_PHASES, from).flatMap((phase) =>
-    phase.steps.map((step) => `${step.kind} ${partOf(step)}`),
+    phase.steps.map((step) => `${step.kind} ${componentOfStep(step)}`),
   );
 }
 
@@ -98,7 +98,7 @@ test('once in force, services and the router start together', () => {
 });
 
 test('migrations that are held keep what is in force, also where it dies', () => {
-  const next: Prepared = { ...wanted, templates: { login: 'l2', pages: 'p2' }, migrationSet: 'set2' };
+  const next: ResolvedApp = { ...wanted, templates: { login: 'l2', pages: 'p2' }, migrationSet: 'set2' };
   const held = observation({
     migrations: { state: 'held', set: 'set2', applied: 1, pending: 1, problem: 'V2 failed' },
     instances: [
@@ -136,7 +136,7 @@ test('an instance that came back under its name is taken out of the router first
 });
 
 test('an instance that does not answer keeps its users; one that died loses them at once', () => {
-  const table = steadyTable(undefined, 'login', alike(['login-1', 'login-2']));
+  const table = steadyTable(undefined, 'login', equallyWeighted(['login-1', 'login-2']));
   const router = routerWith({ login: [server('login-1'), server('login-2')] }, table.epoch);
   const published = (state: InstanceObservation['state']): OwnerTable | undefined => {
     const instances = [instance('login', 1, state), instance('login', 2, 'ready')];
@@ -152,8 +152,8 @@ test('an instance that does not answer keeps its users; one that died loses them
 });
 
 test('a router that works by an older table is told the one in force', () => {
-  const first = steadyTable(undefined, 'login', alike(['login-1']));
-  const table = steadyTable(first, 'login', alike(['login-1', 'login-2']));
+  const first = steadyTable(undefined, 'login', equallyWeighted(['login-1']));
+  const table = steadyTable(first, 'login', equallyWeighted(['login-1', 'login-2']));
   const router = routerWith({ login: [server('login-1'), server('login-2')] }, first.epoch);
   const instances = [1, 2].map((n) => instance('login', n, 'ready'));
   const steps = plan(MACHINE_PHASES, input(observation({ router, instances }), {}, { login: table })).flatMap(
@@ -167,7 +167,7 @@ test('a new instance of a service that warms up is given its users by steps, as 
     'name: test\nservices:\n  login: { run: x, stateful: { key: { header: u }, warmup: 60s } }\nroutes: { /: login }\n',
     'holdfast.yaml',
   );
-  const before = steadyTable(undefined, 'login', alike(['login-1', 'login-2']));
+  const before = steadyTable(undefined, 'login', equallyWeighted(['login-1', 'login-2']));
   const servers = ['login-1', 'login-2', 'login-3'].map((name) => server(name));
   const planned = (since: number, table: OwnerTable): { table: OwnerTable; reason: string } | undefined => {
     const observed = observation({
@@ -178,7 +178,7 @@ test('a new instance of a service that warms up is given its users by steps, as 
       ],
       router: routerWith({ login: servers }, table.epoch),
     });
-    const prepared: Prepared = { app: slow, templates: { login: 'l1' }, structure: 's1' };
+    const prepared: ResolvedApp = { app: slow, templates: { login: 'l1' }, structure: 's1' };
     const desired = { wanted: prepared, inForce: prepared, scale: { login: 3 } };
     const phases = plan(MACHINE_PHASES, input(observed, desired, { login: table }));
     return phases.flatMap(({ steps }) => steps).find((step) => step.kind === 'publish-table');
@@ -196,7 +196,7 @@ test('a new instance of a service that warms up is given its users by steps, as 
 });
 
 test('a leaving instance is not ended while a router may still send new users to it', () => {
-  const table = steadyTable(undefined, 'login', alike(['login-1', 'login-2']));
+  const table = steadyTable(undefined, 'login', equallyWeighted(['login-1', 'login-2']));
   const old = { ...table, epoch: table.epoch + 1, owners: ['login-1', 'login-2'] };
   const servers = [server('login-1'), server('login-2'), server('login-3', undefined, { pins: 0 })];
   const instances = [

@@ -9,15 +9,15 @@ import type { Observation } from '../platform/observation.ts';
 import {
   SecretIsMissing,
   StepRefused,
-  type Prepared,
-  type Settings,
-  type SettingsStore,
+  type ResolvedApp,
+  type ControllerState,
+  type ControllerStateStore,
 } from '../platform/platform.ts';
 import type { Status } from '../platform/status.ts';
-import { partOf, type ClusterStep, type ReleaseStep } from '../platform/step.ts';
+import { componentOfStep, type ClusterStep, type ReleaseStep } from '../platform/step.ts';
 import type { OwnerTable } from '../routing/owner-table.ts';
 import type { TableChange } from '../routing/table-history.ts';
-import { followsUsers } from '../scaling/load.ts';
+import { scalesByTraffic } from '../scaling/load.ts';
 import type { Desired } from './desired.ts';
 import type { HealthFacts } from './health-conditions.ts';
 import type { LoadScaling } from './load-scaling.ts';
@@ -27,7 +27,7 @@ import { statusOf } from './status.ts';
 import { unreadyInstances } from './unready-instances.ts';
 
 /** What a reconciliation needs from the cluster. */
-export interface ReconcilePlatform<P extends Prepared> {
+export interface ReconcilePlatform<P extends ResolvedApp> {
   /** @throws UserError when the application refers to something that the cluster lacks */
   prepare(app: App): P;
   observe(wanted: P, inForce: P | undefined): Promise<Observation>;
@@ -42,9 +42,9 @@ export interface ReconcilePlatform<P extends Prepared> {
   history(service: string): readonly TableChange[];
 }
 
-export interface ReconcileInput<P extends Prepared> {
+export interface ReconcileInput<P extends ResolvedApp> {
   readonly platform: ReconcilePlatform<P>;
-  readonly store: SettingsStore;
+  readonly store: ControllerStateStore;
   /** The desired version, or the reason why the spec is invalid. */
   readonly wanted: App | UserError;
   /** It is kept between reconciliations. */
@@ -81,7 +81,7 @@ export interface ReconcileResult extends HealthFacts {
 }
 
 /** @throws the platform's error when a step fails; the caller must then reconcile again */
-export async function reconcile<P extends Prepared>(input: ReconcileInput<P>): Promise<ReconcileResult> {
+export async function reconcile<P extends ResolvedApp>(input: ReconcileInput<P>): Promise<ReconcileResult> {
   const { platform, store, scaling } = input;
   const settings = await store.load();
   const { desired, ...wrong } = prepared(input, settings);
@@ -95,7 +95,7 @@ export async function reconcile<P extends Prepared>(input: ReconcileInput<P>): P
   return {
     status: isWrong ? { ...status, state: 'failing' } : status,
     leaving: observed.instances.some(({ state }) => state === 'leaving'),
-    ...(desired.inForce?.app.services.some(followsUsers) === true ? { followsLoad: true } : {}),
+    ...(desired.inForce?.app.services.some(scalesByTraffic) === true ? { followsLoad: true } : {}),
     awaitsRouters: steps.length === 0 && (observed.router.lacks ?? []).length > 0,
     ...known,
     ...defined({ denied, volumeProblem: observed.database.volumeProblem, scaling: observed.scaling }),
@@ -110,8 +110,8 @@ export async function reconcile<P extends Prepared>(input: ReconcileInput<P>): P
 
 type PlannedStep = ReleaseStep | ClusterStep;
 
-interface Work<P extends Prepared> extends ReconcileInput<P> {
-  readonly settings: Settings;
+interface Work<P extends ResolvedApp> extends ReconcileInput<P> {
+  readonly settings: ControllerState;
   readonly desired: Desired & { readonly wanted: P; readonly inForce?: P };
 }
 
@@ -119,7 +119,7 @@ interface Work<P extends Prepared> extends ReconcileInput<P> {
  * Carries out the steps. After a denied step, the rest of that component's steps are skipped.
  * @returns the denials
  */
-async function carryOut<P extends Prepared>(
+async function carryOut<P extends ResolvedApp>(
   steps: readonly PlannedStep[],
   { platform, store, settings, desired, mayAct, tell, done }: Work<P>,
 ): Promise<string | undefined> {
@@ -127,7 +127,7 @@ async function carryOut<P extends Prepared>(
   await platform.confirm();
   const denied = new Map<string, string>();
   for (const step of steps) {
-    if (denied.has(partOf(step))) continue;
+    if (denied.has(componentOfStep(step))) continue;
     if (!mayAct()) break;
     tell(step);
     if (isRelease(step)) {
@@ -139,7 +139,7 @@ async function carryOut<P extends Prepared>(
     await noteContract(step, settings, store);
     const refusal = await refusalOf(platform.apply(step, desired.wanted, desired.inForce));
     if (refusal === undefined) done(step);
-    else denied.set(partOf(step), refusal);
+    else denied.set(componentOfStep(step), refusal);
   }
   return denied.size === 0 ? undefined : [...denied.values()].join('\n');
 }
@@ -148,7 +148,11 @@ async function carryOut<P extends Prepared>(
  * The contract is recorded in the same object as the active version, so only one of a contract and a concurrent release
  * can be saved.
  */
-async function noteContract(step: ClusterStep, settings: Settings, store: SettingsStore): Promise<void> {
+async function noteContract(
+  step: ClusterStep,
+  settings: ControllerState,
+  store: ControllerStateStore,
+): Promise<void> {
   if (step.kind === 'contract' && settings.contracting !== step.set)
     await store.save({ ...settings, contracting: step.set });
 }
@@ -183,16 +187,16 @@ async function refusalOf(applied: Promise<void>): Promise<string | undefined> {
   }
 }
 
-interface PreparedVersions<P extends Prepared> {
+interface PreparedVersions<P extends ResolvedApp> {
   readonly desired?: Desired & { readonly wanted: P; readonly inForce?: P };
   readonly problem?: string;
   readonly lacksSecret?: boolean;
 }
 
 /** If the spec is unusable, the active version also serves as the desired one. */
-function prepared<P extends Prepared>(
+function prepared<P extends ResolvedApp>(
   { platform, wanted: app }: ReconcileInput<P>,
-  settings: Settings,
+  settings: ControllerState,
 ): PreparedVersions<P> {
   const attempted = app instanceof UserError ? app : attempt(platform, app);
   const inForce = usable(platform, settings.inForce);
@@ -211,12 +215,12 @@ function prepared<P extends Prepared>(
  * Returns undefined for a stored version that can no longer be prepared. If the desired version has the same problem,
  * it reports it.
  */
-function usable<P extends Prepared>(platform: ReconcilePlatform<P>, app: App | undefined): P | undefined {
+function usable<P extends ResolvedApp>(platform: ReconcilePlatform<P>, app: App | undefined): P | undefined {
   const found = app && attempt(platform, app);
   return found instanceof UserError ? undefined : found;
 }
 
-function attempt<P extends Prepared>(platform: ReconcilePlatform<P>, app: App): P | UserError {
+function attempt<P extends ResolvedApp>(platform: ReconcilePlatform<P>, app: App): P | UserError {
   try {
     return platform.prepare(app);
   } catch (error) {
@@ -229,7 +233,7 @@ function isRelease(step: ReleaseStep | ClusterStep): step is ReleaseStep {
   return step.kind === 'admit' || step.kind === 'accept' || step.kind === 'roll-back';
 }
 
-function settingsAfter(step: ReleaseStep, settings: Settings, desired: Desired): Settings {
+function settingsAfter(step: ReleaseStep, settings: ControllerState, desired: Desired): ControllerState {
   const { refused: _, ...kept } = settings;
   const { wanted, inForce, accepted } = desired;
   switch (step.kind) {

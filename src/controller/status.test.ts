@@ -4,7 +4,7 @@ import { parseApp } from '../app/parse.ts';
 import type { InstanceObservation, InstanceState, Observation } from '../platform/observation.ts';
 import type { InstanceStatus, ServiceStatus } from '../platform/status.ts';
 import type { TableChange } from '../routing/table-history.ts';
-import { alike } from '../routing/tables/member.ts';
+import { equallyWeighted } from '../routing/tables/member.ts';
 import { steadyTable } from '../routing/tables/steady.ts';
 import { statusOf, withStickySessions } from './status.ts';
 
@@ -12,7 +12,7 @@ const app = parseApp(
   'name: shop\nservices:\n  login: { run: x, stateful: { key: { header: u } } }\nroutes: { /: login }\n',
   'holdfast.yaml',
 );
-const table = steadyTable(undefined, 'login', alike(['login-1', 'login-2']));
+const table = steadyTable(undefined, 'login', equallyWeighted(['login-1', 'login-2']));
 
 function instance(id: string, state: InstanceState, more: Partial<InstanceObservation>): InstanceObservation {
   const times = { since: 0, startedAt: 0, failures: 0, hung: false, signalled: false, failed: false };
@@ -86,7 +86,7 @@ test('an instance that warms up shows how much of its share it has', () => {
     'name: shop\nservices:\n  login: { run: x, stateful: { key: { header: u }, warmup: 1m } }\nroutes: { /: login }\n',
     'holdfast.yaml',
   );
-  const before = steadyTable(undefined, 'login', alike(['login-1']));
+  const before = steadyTable(undefined, 'login', equallyWeighted(['login-1']));
   const members = [
     { id: 'login-1', weight: 10 },
     { id: 'login-2', weight: 3 },

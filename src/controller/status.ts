@@ -12,9 +12,9 @@ import {
   type ServiceStatus,
   type Status,
 } from '../platform/status.ts';
-import { isCopied, type CopiedTable } from '../routing/hand-over/copied-table.ts';
+import { isReplicated, type ReplicatedTable } from '../routing/hand-over/copied-table.ts';
 import { NOBODY, slotCounts, type OwnerTable } from '../routing/owner-table.ts';
-import { latestLoss, type Loss, type TableChange } from '../routing/table-history.ts';
+import { latestLoss, type LostSessions, type TableChange } from '../routing/table-history.ts';
 import { WARM } from '../routing/warm-up.ts';
 import { instanceCount } from '../scaling/instance-count.ts';
 import { contractStatus } from './contract.ts';
@@ -94,7 +94,7 @@ function failsAsWanted({ failed, service, template }: InstanceObservation, { wan
 /** How long a session loss stays in the status, in ms. */
 const LOSS_REPORTED_FOR = 24 * 3_600_000;
 
-function recentLoss(history: readonly TableChange[], now: number): Loss | undefined {
+function recentLoss(history: readonly TableChange[], now: number): LostSessions | undefined {
   const loss = latestLoss(history);
   return loss !== undefined && now - loss.at < LOSS_REPORTED_FOR ? loss : undefined;
 }
@@ -191,7 +191,7 @@ function copiesOf(
   const sum = (key: 'incomplete' | 'pending'): number =>
     sessions.reduce((total, { answer }) => total + (answer?.[key] ?? 0), 0);
   return {
-    alone: isCopied(table) ? slotsAlone(table) : 0,
+    alone: isReplicated(table) ? slotsAlone(table) : 0,
     incomplete: sum('incomplete'),
     pending: sum('pending'),
     silent: instances.filter(({ session }) => session?.isSilent === true).map(({ id }) => id),
@@ -199,7 +199,7 @@ function copiesOf(
 }
 
 /** Counts from the table, because an instance may not have reported since it received that table. */
-function slotsAlone({ slots, seconds }: CopiedTable): number {
+function slotsAlone({ slots, seconds }: ReplicatedTable): number {
   const nobody = NOBODY;
   let count = 0;
   for (let slot = 0; slot < seconds.length; slot += 1)

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseApp } from '../app/parse.ts';
 import type { InstanceObservation, Observation, RolloutObservation } from '../platform/observation.ts';
-import type { Prepared } from '../platform/platform.ts';
+import type { ResolvedApp } from '../platform/platform.ts';
 import { LoadScaling } from './load-scaling.ts';
 import { reconcile } from './reconcile.ts';
 
@@ -30,7 +30,7 @@ function instance(initializedAt: number): InstanceObservation {
 
 /** What is said to be stuck of rollouts that are. */
 async function stuckOf(inForce: boolean, over: Partial<Observation> = {}): Promise<string | undefined> {
-  const prepared: Prepared = { app: APP, templates: {}, structure: 's' };
+  const prepared: ResolvedApp = { app: APP, templates: {}, structure: 's' };
   const observed: Observation = {
     now: NOW,
     database: { state: 'none' },

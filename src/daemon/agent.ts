@@ -6,7 +6,7 @@ import { agentApi, serveAgentApi } from '../database/agent/agent-api.ts';
 import { agentSettings, type Membership } from '../database/agent/agent-settings.ts';
 import { DatabaseAgent } from '../database/agent/database-agent.ts';
 import { FileLeaseStore } from '../database/replication/file-lease-store.ts';
-import type { Meeting } from '../database/replication/lease-store.ts';
+import type { Coordination } from '../database/replication/lease-store.ts';
 import type { DaemonContext } from './context.ts';
 
 /**
@@ -59,7 +59,7 @@ async function meetingOf(
   { self, lease }: Membership,
   { env }: DaemonContext,
   { log, signal, hasCertificate }: AboutAgent,
-): Promise<Meeting> {
+): Promise<Coordination> {
   if ('folder' in lease) return { store: new FileLeaseStore(lease.folder) };
   const { podLease } = await import('../platform/kubernetes/database/pod-lease.ts');
   const store = await podLease(lease.configMap, { env, log, signal });

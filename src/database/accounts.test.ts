@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import {
-  anywhere,
+  anyHost,
   accountsChangeSql,
   accountsSql,
   adminUser,
@@ -62,7 +62,7 @@ const before: DatabaseAccounts = {
 };
 
 test('the administrator logs in only locally, whatever hosts the other accounts have', () => {
-  const made: readonly string[] = accountsSql(before, anywhere).match(/USER `[^ ]+/g) ?? [];
+  const made: readonly string[] = accountsSql(before, anyHost).match(/USER `[^ ]+/g) ?? [];
   const ofAdmin = made.filter((name) => name.includes(`\`${adminUser}\``));
   assert.deepEqual(ofAdmin, ['USER `holdfast`@`127.0.0.1`', 'USER `holdfast`@`localhost`']);
   assert.ok(made.includes('USER `holdfast-migrator`@`%`'));

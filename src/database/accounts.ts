@@ -16,7 +16,7 @@ export interface Account {
 }
 
 /** Returns a view of an account that always has its current password. */
-export function current(account: () => Account): Account {
+export function liveAccount(account: () => Account): Account {
   return {
     get user() {
       return account().user;
@@ -94,23 +94,23 @@ export const PASSWORD_BYTES = 24;
 export const DRILL_SCHEMA = 'holdfast_drill';
 
 /** MariaDB sees a client on the Unix socket as `localhost`, and a local TCP client as 127.0.0.1. */
-export const ownMachine: AccountHosts = ['127.0.0.1', 'localhost'];
+export const localHosts: AccountHosts = ['127.0.0.1', 'localhost'];
 
 /** The Unix socket, and any address. */
-export const anywhere: AccountHosts = ['localhost', '%'];
+export const anyHost: AccountHosts = ['localhost', '%'];
 
 /**
  * These are granted on the whole database. If it has ledger tables, table-rights.ts limits writes to the other tables.
  */
-const serviceRights = 'SELECT, INSERT, UPDATE, DELETE, EXECUTE, CREATE TEMPORARY TABLES';
-const serviceReads = 'SELECT, EXECUTE, CREATE TEMPORARY TABLES';
+const servicePrivileges = 'SELECT, INSERT, UPDATE, DELETE, EXECUTE, CREATE TEMPORARY TABLES';
+const serviceReadPrivileges = 'SELECT, EXECUTE, CREATE TEMPORARY TABLES';
 
 /**
  * Returns the SQL, one statement per line. It also drops the installer's passwordless accounts (anonymous users and
  * socket-authenticated root), the accounts of services that are not in `services`, and Holdfast's accounts for hosts
  * that are not in `hosts`.
  */
-export function accountsSql(accounts: DatabaseAccounts, hosts: AccountHosts = ownMachine): string {
+export function accountsSql(accounts: DatabaseAccounts, hosts: AccountHosts = localHosts): string {
   return allAccounts(accounts, hosts, makeAccount)
     .map((statement) => `${statement};\n`)
     .join('');
@@ -118,7 +118,7 @@ export function accountsSql(accounts: DatabaseAccounts, hosts: AccountHosts = ow
 
 /**
  * Like `accountsSql`, but for a running server whose accounts are unknown. Services are connected to it, so their
- * accounts keep their current write privileges. The caller must run `FOLLOW_TABLES` next, which sets those.
+ * accounts keep their current write privileges. The caller must run `SYNC_TABLE_PRIVILEGES` next, which sets those.
  */
 export function adoptAccountsSql(accounts: DatabaseAccounts, hosts: AccountHosts): string[] {
   return allAccounts(accounts, hosts, (grant) => {
@@ -126,7 +126,7 @@ export function adoptAccountsSql(accounts: DatabaseAccounts, hosts: AccountHosts
     return namesOf(grant).flatMap((name) => [
       `CREATE USER IF NOT EXISTS ${name} ${identified(grant)}`,
       `ALTER USER ${name} ${identified(grant)}`,
-      `GRANT ${serviceReads} ON ${grantedDatabase(accounts.database)} TO ${name}`,
+      `GRANT ${serviceReadPrivileges} ON ${grantedDatabase(accounts.database)} TO ${name}`,
     ]);
   });
 }
@@ -134,7 +134,7 @@ export function adoptAccountsSql(accounts: DatabaseAccounts, hosts: AccountHosts
 function allAccounts(
   accounts: DatabaseAccounts,
   hosts: AccountHosts,
-  make: (grant: Grant) => string[],
+  make: (grant: AccountGrant) => string[],
 ): string[] {
   return [
     ...(accounts.members === undefined ? [] : memberStatements),
@@ -156,7 +156,7 @@ function allAccounts(
 export function accountsChangeSql(
   before: DatabaseAccounts,
   after: DatabaseAccounts,
-  hosts: AccountHosts = ownMachine,
+  hosts: AccountHosts = localHosts,
 ): string[] {
   const present = grants(before, hosts);
   const logins = new Map(present.map((grant) => [grant.user, identified(grant)]));
@@ -181,7 +181,7 @@ const memberStatements = [
 ];
 
 /** An account with its privileges. */
-interface Grant extends ReplicaAccount {
+interface AccountGrant extends ReplicaAccount {
   readonly rights: readonly string[];
   readonly options: string;
   readonly hosts: AccountHosts;
@@ -191,34 +191,34 @@ interface Grant extends ReplicaAccount {
 function grants(
   { database, admin, migrator, services, members }: DatabaseAccounts,
   hosts: AccountHosts,
-): Grant[] {
-  const account = (login: Account, rights: string, schemas = [database]): Grant => ({
+): AccountGrant[] {
+  const account = (login: Account, rights: string, schemas = [database]): AccountGrant => ({
     ...login,
     rights: schemas.map((schema) => `${rights} ON ${grantedDatabase(schema)}`),
     options: '',
     hosts,
   });
   return [
-    { ...admin, rights: ['ALL PRIVILEGES ON *.*'], options: ' WITH GRANT OPTION', hosts: ownMachine },
+    { ...admin, rights: ['ALL PRIVILEGES ON *.*'], options: ' WITH GRANT OPTION', hosts: localHosts },
     account(migrator, 'ALL PRIVILEGES', [database, DRILL_SCHEMA]),
-    ...services.map((service) => account(service, serviceRights)),
+    ...services.map((service) => account(service, servicePrivileges)),
     ...(members === undefined ? [] : memberGrants(members, hosts)),
   ];
 }
 
-function memberGrants({ replicas, heartbeat }: MemberAccounts, hosts: AccountHosts): Grant[] {
+function memberGrants({ replicas, heartbeat }: MemberAccounts, hosts: AccountHosts): AccountGrant[] {
   const rights = [`SELECT, INSERT, DELETE ON ${HEARTBEAT_TABLE}`];
   // MariaDB reserves one connection for CONNECTION ADMIN. A replica needs it, because clients that wait for a
   // semi-synchronous acknowledgement can take and hold all the others.
   const reads = ['REPLICATION SLAVE, CONNECTION ADMIN ON *.*'];
   return [
     ...replicas.map((login) => ({ ...login, rights: reads, options: '', hosts })),
-    { ...heartbeat, rights, options: '', hosts: ownMachine },
+    { ...heartbeat, rights, options: '', hosts: localHosts },
   ];
 }
 
 /** CREATE OR REPLACE USER removes all earlier privileges in one atomic statement. */
-function makeAccount(grant: Grant): string[] {
+function makeAccount(grant: AccountGrant): string[] {
   const { rights, options } = grant;
   return namesOf(grant).flatMap((name) => [
     `CREATE OR REPLACE USER ${name} ${identified(grant)}`,
@@ -226,13 +226,13 @@ function makeAccount(grant: Grant): string[] {
   ]);
 }
 
-function identified({ password, also = [], hasCertificate }: Grant): string {
+function identified({ password, also = [], hasCertificate }: AccountGrant): string {
   const ways = [password, ...also].map((one) => `mysql_native_password USING '${passwordHash(one)}'`);
   const login = `IDENTIFIED VIA ${ways.join(' OR ')}`;
   return hasCertificate === undefined ? login : `${login} REQUIRE ${hasCertificate ? 'X509' : 'NONE'}`;
 }
 
-function namesOf({ user, hosts }: Grant): string[] {
+function namesOf({ user, hosts }: AccountGrant): string[] {
   return accountNames(user, hosts);
 }
 

@@ -2,7 +2,7 @@
 import { createConnection } from 'mysql2/promise';
 import { migratorUser } from './accounts.ts';
 import { connectionOptions, parseConnectionUrl } from './connection-url.ts';
-import { FOLLOW_TABLES } from './table-rights.ts';
+import { SYNC_TABLE_PRIVILEGES } from './table-rights.ts';
 import { timedQuery } from './timed-query.ts';
 
 /** The timeout for connecting and for the call, in ms. */
@@ -13,13 +13,13 @@ const TIMEOUT = 5_000;
  * the server's supervisor does the same a moment later.
  * @param url the migrator's URL
  */
-export async function followTables(url: string): Promise<void> {
+export async function syncTablePrivileges(url: string): Promise<void> {
   if (parseConnectionUrl(url).user !== migratorUser) return;
   try {
     const connection = await createConnection({ ...connectionOptions(url), connectTimeout: TIMEOUT });
     connection.on('error', () => undefined);
     try {
-      await timedQuery(connection, { sql: FOLLOW_TABLES, timeout: TIMEOUT });
+      await timedQuery(connection, { sql: SYNC_TABLE_PRIVILEGES, timeout: TIMEOUT });
       await connection.end();
     } finally {
       connection.destroy();

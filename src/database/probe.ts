@@ -7,7 +7,7 @@ import { createConnection, type Connection } from 'mysql2/promise';
 import { connectionOptions } from './connection-url.ts';
 import { errorNumber } from './server-error.ts';
 
-export type DatabaseAnswer =
+export type DatabaseProbeResult =
   | { readonly answers: true }
   /**
    * `refused` means that the server rejected the user, password or database. `isFull` means that it has no connections
@@ -27,12 +27,12 @@ export async function probeDatabase(
   url: string,
   timeoutMs: number,
   signal: AbortSignal,
-): Promise<DatabaseAnswer> {
+): Promise<DatabaseProbeResult> {
   const options = connectionOptions(url);
   const ended = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
   if (ended.aborted) return { answers: false, refused: false, reason: 'the probe was stopped' };
   let connection: Connection | undefined;
-  const { promise: stopped, resolve: stop } = Promise.withResolvers<DatabaseAnswer>();
+  const { promise: stopped, resolve: stop } = Promise.withResolvers<DatabaseProbeResult>();
   const onAbort = (): void => {
     connection?.destroy();
     stop({
@@ -42,7 +42,7 @@ export async function probeDatabase(
     });
   };
   ended.addEventListener('abort', onAbort, { once: true });
-  const ask = async (): Promise<DatabaseAnswer> => {
+  const ask = async (): Promise<DatabaseProbeResult> => {
     connection = await createConnection({ ...options, connectTimeout: timeoutMs });
     if (!ended.aborted) await connection.query('SELECT 1');
     // Close gracefully, because the server logs a warning for each aborted connection.
@@ -50,7 +50,7 @@ export async function probeDatabase(
     return { answers: true };
   };
   try {
-    return await Promise.race([ask().catch(noAnswer), stopped]);
+    return await Promise.race([ask().catch(failedProbe), stopped]);
   } finally {
     ended.removeEventListener('abort', onAbort);
     connection?.destroy();
@@ -62,7 +62,7 @@ export function isRefusal(error: unknown): boolean {
   return refusals.has(errorNumber(error) ?? 0);
 }
 
-function noAnswer(error: unknown): DatabaseAnswer {
+function failedProbe(error: unknown): DatabaseProbeResult {
   const reason = error instanceof Error && error.message !== '' ? error.message : String(error);
   const full = errorNumber(error) === TOO_MANY_CONNECTIONS ? ({ isFull: true } as const) : {};
   return { answers: false, refused: isRefusal(error), ...full, reason };

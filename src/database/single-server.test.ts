@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UserError } from '../base/errors.ts';
-import { singleServer } from './single-server.ts';
+import { serverConfig } from './single-server.ts';
 
 const options = {
   folder: '/srv/an app/.holdfast/database',
@@ -12,7 +12,7 @@ const options = {
 };
 
 test('the server reads its own options file only, and listens on this machine only', () => {
-  const { args, defaultsFile, paths } = singleServer(options);
+  const { args, defaultsFile, paths } = serverConfig(options);
   assert.deepEqual(args, [`--defaults-file=${paths.defaults}`]);
   assert.match(defaultsFile, /^bind-address = 127\.0\.0\.1$/m);
   assert.match(defaultsFile, /^port = 33061$/m);
@@ -21,20 +21,20 @@ test('the server reads its own options file only, and listens on this machine on
 });
 
 test('root is named only when root runs it', () => {
-  assert.ok(singleServer({ ...options, runsAsRoot: true }).args.includes('--user=root'));
+  assert.ok(serverConfig({ ...options, runsAsRoot: true }).args.includes('--user=root'));
 });
 
 test('a path with quotes, backslashes, a # and a line break is one value', () => {
-  const { defaultsFile } = singleServer({ ...options, socketPath: '/run/a "b" \\c #d\ne' });
+  const { defaultsFile } = serverConfig({ ...options, socketPath: '/run/a "b" \\c #d\ne' });
   assert.ok(defaultsFile.includes('socket = "/run/a \\"b\\" \\\\c #d\\ne"\n'));
 });
 
 test('a socket path that is too long for the system is refused', () => {
-  assert.throws(() => singleServer({ ...options, socketPath: `/${'é'.repeat(54)}` }), UserError);
+  assert.throws(() => serverConfig({ ...options, socketPath: `/${'é'.repeat(54)}` }), UserError);
 });
 
 test('in a container it listens on every address, and the generated files are in a separate folder', () => {
-  const { defaultsFile, paths } = singleServer({
+  const { defaultsFile, paths } = serverConfig({
     ...options,
     scratch: '/run/holdfast',
     bindAddress: '*',

@@ -25,7 +25,7 @@ export interface ServerPaths {
 /**
  * The inputs of the configuration. `folder` is the server's own folder, and `memory` is the buffer pool size in bytes.
  */
-export interface SingleServerOptions {
+export interface ServerConfigOptions {
   readonly folder: string;
   readonly socketPath: string;
   readonly port: number;
@@ -58,7 +58,7 @@ export interface ReplicationOptions {
 }
 
 /** The content of the option file, to be written to `paths.defaults`, and the arguments for `mariadbd`. */
-export interface SingleServer {
+export interface ServerConfig {
   readonly paths: ServerPaths;
   readonly defaultsFile: string;
   readonly args: readonly string[];
@@ -85,7 +85,7 @@ export function serverPaths(folder: string, scratch = folder): ServerPaths {
  * Returns the options and arguments with which `mariadbd` is started directly.
  * @throws UserError if the socket path is longer than the system allows
  */
-export function singleServer(options: SingleServerOptions): SingleServer {
+export function serverConfig(options: ServerConfigOptions): ServerConfig {
   if (Buffer.byteLength(options.socketPath) > longestSocketPath) {
     throw new UserError(
       `the database's socket ${options.socketPath} has a longer path than the system allows ` +
@@ -104,7 +104,7 @@ export function memoryIn(options: string): number | undefined {
   return bytes === undefined ? undefined : Number(bytes);
 }
 
-function defaultsFile(options: SingleServerOptions, paths: ServerPaths): string {
+function defaultsFile(options: ServerConfigOptions, paths: ServerPaths): string {
   const { replication, galera, volumeSize = 0 } = options;
   const value = quotedOption;
   const temporary = options.temporary === undefined ? '' : `tmpdir = ${value(options.temporary)}\n`;

@@ -25,13 +25,13 @@ import {
 const PROCEDURE = 'mysql.holdfast_table_rights';
 
 /** Grants the privileges for the tables that exist now. */
-export const FOLLOW_TABLES = `CALL ${PROCEDURE}()`;
+export const SYNC_TABLE_PRIVILEGES = `CALL ${PROCEDURE}()`;
 
 /**
- * Returns the single-line statements that create the procedure behind `FOLLOW_TABLES`. The administrator must exist at
+ * Returns the single-line statements that create the procedure behind `SYNC_TABLE_PRIVILEGES`. The administrator must exist at
  * localhost.
  */
-export function tableRightsSql(database: string, hosts: AccountHosts): string[] {
+export function tablePrivilegesSql(database: string, hosts: AccountHosts): string[] {
   return migratorProcedure(PROCEDURE, body(database), hosts);
 }
 

@@ -26,7 +26,7 @@ const intervalMs = 1_000;
 const reportMs = 10_000;
 
 /** The timeout of one probe, in ms. */
-const answerMs = 5_000;
+const probeTimeoutMs = 5_000;
 
 /** @throws OperationError that names what is still missing after `timeoutMs` */
 export async function waitUntil({ look, timeoutMs, signal, waiting }: Wait): Promise<void> {
@@ -64,7 +64,7 @@ export interface DatabaseWait extends Omit<Wait, 'look'> {
  */
 export async function waitForDatabase(url: string, { forAccount, ...wait }: DatabaseWait): Promise<void> {
   const look = async (signal: AbortSignal): Promise<string | undefined> => {
-    const answer = await probeDatabase(url, answerMs, signal);
+    const answer = await probeDatabase(url, probeTimeoutMs, signal);
     if (answer.answers) return undefined;
     const what = answer.refused ? 'refuses this account' : 'does not respond';
     const missing = `the database ${redacted(url)} ${what}: ${answer.reason}`;

@@ -15,7 +15,7 @@ import { DRILL_SCHEMA } from '../database/accounts.ts';
 import { connectionOptions, connectionUrl, parseConnectionUrl } from '../database/connection-url.ts';
 import { errorNumber } from '../database/server-error.ts';
 import { Interrupted } from '../load/interrupted.ts';
-import { leaveDatabase } from '../database/leave-database.ts';
+import { closeConnection } from '../database/leave-database.ts';
 import { DEADLOCK, NO_SUCH_TABLE, OldVersion } from './old-version.ts';
 import { temporaryFolder, type TemporaryFolder } from './temporary-folder.ts';
 import { requireFreeSchema } from './writes.ts';
@@ -71,7 +71,7 @@ export async function killMigrator(scene: MigratorSetup): Promise<KilledMigrator
     await folder.remove();
     // If this fails, the next drill removes the schema.
     await sql.query(`DROP DATABASE IF EXISTS ${DRILL_SCHEMA}`).catch(() => undefined);
-    await leaveDatabase(sql);
+    await closeConnection(sql);
   }
 }
 

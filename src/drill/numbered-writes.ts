@@ -9,7 +9,7 @@ import { DRILL_SCHEMA } from '../database/accounts.ts';
 import { connectionOptions } from '../database/connection-url.ts';
 import { errorNumber } from '../database/server-error.ts';
 import { Interrupted } from '../load/interrupted.ts';
-import { leaveDatabase } from '../database/leave-database.ts';
+import { closeConnection } from '../database/leave-database.ts';
 import { NO_SUCH_TABLE } from './old-version.ts';
 import {
   requireFreeSchema,
@@ -97,7 +97,7 @@ export class NumberedWrites implements Writes {
         await sleep(CONNECT_PAUSE);
       }
     }
-    await leaveDatabase(sql);
+    await closeConnection(sql);
   }
 
   async #connect(): Promise<Connection> {
@@ -130,7 +130,7 @@ export class NumberedWrites implements Writes {
     try {
       return await unlessInterrupted(work(sql), signal);
     } finally {
-      await leaveDatabase(sql);
+      await closeConnection(sql);
     }
   }
 }

@@ -4,7 +4,7 @@ import { defined } from '../base/defined.ts';
 import { messageOf, OperationError } from '../base/errors.ts';
 import { sleep } from '../base/sleep.ts';
 import { DRILL_SCHEMA } from '../database/accounts.ts';
-import { outlook } from '../database/replication/outlook.ts';
+import { failoverReadiness } from '../database/replication/outlook.ts';
 import { Interrupted } from '../load/interrupted.ts';
 import type { Status } from '../platform/status.ts';
 import { checkedWrites } from './checked-writes.ts';
@@ -81,7 +81,7 @@ async function untilSafe({ database }: Status, { lease, interrupted }: DrillEnvi
   if (!hasSeveralServers(database)) return;
   const limit = AbortSignal.any([interrupted, AbortSignal.timeout(STANDBY_TIMEOUT)]);
   for (;;) {
-    const { isSafe, sentence } = outlook(database.topology, await lease());
+    const { isSafe, sentence } = failoverReadiness(database.topology, await lease());
     if (isSafe) return;
     if (interrupted.aborted) throw new Interrupted();
     if (limit.aborted) throw new OperationError(`nothing was done: ${sentence}`);

@@ -10,13 +10,13 @@ import {
   heldLease,
   releasedLease,
   seen,
-  type Lease,
+  type CoordinationLease,
   type LeaseClaim,
   type LeaseDecision,
   type SeenLease,
 } from './lease.ts';
 
-export class Candidate {
+export class LeaderCandidate {
   readonly #client: KubeClient;
   readonly #claim: LeaseClaim;
   #seen: SeenLease | undefined;
@@ -42,7 +42,7 @@ export class Candidate {
       ...(signal === undefined ? [] : [signal]),
     ]);
     if (await this.#renewUnseen(bound)) return true;
-    const lease = await this.#client.get<Lease>(RESOURCE_TYPES.Lease, this.#claim, bound);
+    const lease = await this.#client.get<CoordinationLease>(RESOURCE_TYPES.Lease, this.#claim, bound);
     this.#seen = seen(this.#seen, lease, performance.now());
     const decision = decide(this.#seen, this.#claim.identity, performance.now());
     return decision.do !== 'wait' && this.#write(decision, bound);

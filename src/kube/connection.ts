@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { inUrl } from '../base/host-and-port.ts';
 import { UserError } from '../base/errors.ts';
-import { keptFor } from './kept-for.ts';
+import { cachedFor } from './kept-for.ts';
 
 /** A bearer token, a client certificate, both or neither. */
 export interface Credentials {
@@ -57,7 +57,7 @@ export async function inClusterConnection(
     );
   }
   const read = (file: string): Promise<string> => readServiceAccount(folder, file);
-  const credentials = keptFor(TOKEN_KEPT, async () => ({ token: (await read('token')).trim() }));
+  const credentials = cachedFor(TOKEN_KEPT, async () => ({ token: (await read('token')).trim() }));
   const [authority, namespace] = await Promise.all([read('ca.crt'), read('namespace'), credentials()]);
   const server = `https://${inUrl(host)}:${port}`;
   return { server, authority, namespace: namespace.trim(), credentials };

@@ -9,7 +9,7 @@ import { defined } from '../base/defined.ts';
 import { OperationError, UserError } from '../base/errors.ts';
 import type { Credentials, Environment } from './connection.ts';
 import type { ExecCluster } from './exec-cluster.ts';
-import { keptFor } from './kept-for.ts';
+import { cachedFor } from './kept-for.ts';
 import type { ExecEntry } from './kubeconfig-file.ts';
 
 const VERSIONS: readonly string[] = [
@@ -46,7 +46,7 @@ export function pluginCredentials(
       `The kubeconfig's plugin ${exec.command} wants ${exec.apiVersion}; supported are ${VERSIONS.join(' and ')}`,
     );
   }
-  const ask = keptFor(
+  const ask = cachedFor(
     ({ until }) => until - MARGIN,
     async () => readAnswer(exec, await run(exec, env, cluster)),
     now,

@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto';
 import type http from 'node:http';
 import type { ExchangeRequest } from './exchange.ts';
 import { exitCodeIn } from './exec-status.ts';
-import { KubeUnreachable, refusal } from './kube-error.ts';
+import { KubeUnreachable, apiError } from './kube-error.ts';
 import { objectPath, RESOURCE_TYPES, type ObjectRef } from './kube-object.ts';
 
 export interface ContainerCommand {
@@ -58,7 +58,7 @@ export async function untilClosed(request: http.ClientRequest, attempt: string):
         response
           .toArray()
           .then(
-            (chunks: Buffer[]) => reject(refusal(attempt, response.statusCode ?? 0, Buffer.concat(chunks))),
+            (chunks: Buffer[]) => reject(apiError(attempt, response.statusCode ?? 0, Buffer.concat(chunks))),
             reject,
           );
       });

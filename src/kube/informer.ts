@@ -4,7 +4,7 @@
  * lost. It never shows an older state after a newer one.
  */
 import { restartDelay, type Backoff } from '../base/backoff.ts';
-import { isPutOff, KubeUnreachable } from './kube-error.ts';
+import { isThrottled, KubeUnreachable } from './kube-error.ts';
 import type { KubeClient } from './kube-client.ts';
 import { keyOf, type KubeObject, type ResourceType } from './kube-object.ts';
 import type { Selector } from './list.ts';
@@ -13,7 +13,7 @@ import { ObjectStore, type ChangeListener } from './object-store.ts';
 import { watch, type WatchEvent } from './watch.ts';
 
 /** All times are in ms. */
-export interface InformerPace {
+export interface InformerTiming {
   /** The server closes a watch after a random time between half of this and this. */
   readonly watchLife: number;
   /** A watch is abandoned after this long without any event. Bookmarks normally arrive every minute. */
@@ -24,7 +24,7 @@ export interface InformerPace {
   readonly delays: Backoff;
 }
 
-export const INFORMER_PACE: InformerPace = {
+export const INFORMER_TIMING: InformerTiming = {
   watchLife: 300_000,
   silence: 150_000,
   resync: 600_000,
@@ -37,13 +37,13 @@ export interface InformerOptions extends Selector {
   readonly random: () => number;
   /** Receives errors, including those that listeners throw. The informer retries by itself. */
   readonly onError: (error: unknown) => void;
-  readonly pace?: Partial<InformerPace>;
+  readonly pace?: Partial<InformerTiming>;
 }
 
 export class Informer<T extends KubeObject> {
   readonly #client: KubeClient;
   readonly #options: InformerOptions;
-  readonly #timing: InformerPace;
+  readonly #timing: InformerTiming;
   readonly #store: ObjectStore<T>;
   readonly #synced = Promise.withResolvers<void>();
   #hasSynced = false;
@@ -58,7 +58,7 @@ export class Informer<T extends KubeObject> {
   constructor(client: KubeClient, options: InformerOptions) {
     this.#client = client;
     this.#options = options;
-    this.#timing = { ...INFORMER_PACE, ...options.pace };
+    this.#timing = { ...INFORMER_TIMING, ...options.pace };
     this.#store = new ObjectStore<T>(options.onError);
     this.#synced.promise.catch(() => undefined); // This avoids an unhandled rejection when the informer is stopped before any caller waits.
   }
@@ -128,7 +128,7 @@ export class Informer<T extends KubeObject> {
       return undefined;
     } catch (error) {
       // After a rejection or a malformed event, a watch from the same version would fail again.
-      if (!(error instanceof KubeUnreachable) && !isPutOff(error)) this.#version = undefined;
+      if (!(error instanceof KubeUnreachable) && !isThrottled(error)) this.#version = undefined;
       return error;
     }
   }

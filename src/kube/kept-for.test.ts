@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { keptFor } from './kept-for.ts';
+import { cachedFor } from './kept-for.ts';
 
 function counting(): { make: () => Promise<number>; count: () => number } {
   let made = 0;
@@ -10,7 +10,7 @@ function counting(): { make: () => Promise<number>; count: () => number } {
 test('a value is recomputed only when it has expired', async () => {
   let now = 0;
   const { make } = counting();
-  const get = keptFor(100, make, () => now);
+  const get = cachedFor(100, make, () => now);
   assert.equal(await get(), 1);
   now = 99;
   assert.equal(await get(), 1);
@@ -21,7 +21,7 @@ test('a value is recomputed only when it has expired', async () => {
 test('the expiry time can be derived from the value', async () => {
   let now = 0;
   const { make } = counting();
-  const get = keptFor(
+  const get = cachedFor(
     (value) => value * 10,
     make,
     () => now,
@@ -35,7 +35,7 @@ test('the expiry time can be derived from the value', async () => {
 
 test('a fresh value bypasses the cache', async () => {
   const { make } = counting();
-  const get = keptFor(100, make, () => 0);
+  const get = cachedFor(100, make, () => 0);
   await get();
   assert.equal(await get(true), 2);
   assert.equal(await get(), 2);
@@ -43,14 +43,14 @@ test('a fresh value bypasses the cache', async () => {
 
 test('concurrent callers share one attempt', async () => {
   const { make, count } = counting();
-  const get = keptFor(100, make, () => 0);
+  const get = cachedFor(100, make, () => 0);
   assert.deepEqual(await Promise.all([get(), get(), get(true)]), [1, 1, 1]);
   assert.equal(count(), 1);
 });
 
 test('a failed attempt is not cached', async () => {
   let broken = true;
-  const get = keptFor(100, () => (broken ? Promise.reject(new Error('no')) : Promise.resolve('yes')));
+  const get = cachedFor(100, () => (broken ? Promise.reject(new Error('no')) : Promise.resolve('yes')));
   await assert.rejects(get(), /no/);
   broken = false;
   assert.equal(await get(), 'yes');

@@ -5,7 +5,7 @@
  * @param now returns the time in ms
  * @returns a getter, which bypasses the cache when it is called with true
  */
-export function keptFor<T>(
+export function cachedFor<T>(
   kept: number | ((value: T) => number),
   make: () => Promise<T>,
   now: () => number = Date.now,

@@ -7,7 +7,7 @@
 import type { KubeConnection } from './connection.ts';
 import type { ExchangeRequest, RequestOptions } from './exchange.ts';
 import type { ContainerCommand } from './exec.ts';
-import { isNotFound, KubeUnreachable, parseObject, refusal } from './kube-error.ts';
+import { isNotFound, KubeUnreachable, parseObject, apiError } from './kube-error.ts';
 import {
   collectionPath,
   keyOf,
@@ -166,7 +166,7 @@ export class KubeClient {
     const body = { propagationPolicy: propagation, gracePeriodSeconds, preconditions };
     const request = { ...jsonRequest('DELETE', objectPath(type, ref), body), signal };
     const { status, body: answer } = await this.#transport.sendWithRetry(request);
-    if (status >= 300 && status !== 404) throw refusal(`delete ${named(type, ref)}`, status, answer, type);
+    if (status >= 300 && status !== 404) throw apiError(`delete ${named(type, ref)}`, status, answer, type);
   }
 
   /** Evicts a pod as a node drain does, which respects disruption budgets (policy/v1 Eviction). */
@@ -182,7 +182,7 @@ export class KubeClient {
     if (response.status < 300) return 'evicted';
     if (response.status === 404) return 'gone';
     if (response.status === 429) return 'refused';
-    throw refusal(`evict pod ${keyOf(pod)}`, response.status, response.body);
+    throw apiError(`evict pod ${keyOf(pod)}`, response.status, response.body);
   }
 
   /** Sends a raw request and returns the response, whatever its status. */
@@ -248,7 +248,7 @@ function named({ kind }: ResourceType, ref: ObjectRef): string {
 }
 
 function readObject({ status, body }: RawResponse, { attempt, type }: Attempt): KubeObject {
-  if (status >= 300) throw refusal(attempt, status, body, type);
+  if (status >= 300) throw apiError(attempt, status, body, type);
   const object = parseObject(body.toString());
   if (object === undefined) throw new KubeUnreachable(`Cannot ${attempt}: the answer is not a JSON object`);
   return withoutManagedFields(object as unknown as KubeObject);

@@ -69,7 +69,7 @@ export function isGone(error: unknown): error is KubeApiError {
 }
 
 /** The server is overloaded and has not processed the request. */
-export function isPutOff(error: unknown): error is KubeApiError {
+export function isThrottled(error: unknown): error is KubeApiError {
   return hasCode(error, 429);
 }
 
@@ -79,7 +79,7 @@ export function isForbidden(error: unknown): error is KubeApiError {
 }
 
 /** The namespace is terminating, so nothing can be created in it. */
-export function isNamespaceEnding(error: unknown): error is KubeApiError {
+export function isNamespaceTerminating(error: unknown): error is KubeApiError {
   const causes = isForbidden(error) ? error.details?.causes : undefined;
   return causes?.some(({ reason }) => reason === 'NamespaceTerminating') ?? false;
 }
@@ -91,7 +91,7 @@ const LONGEST_MESSAGE = 2_000;
  * Returns the error for a non-2xx response. For an invalid Secret it only names the invalid fields, because the API
  * server's message can quote a value.
  */
-export function refusal(attempt: string, code: number, body: Buffer, type?: ResourceType): KubeApiError {
+export function apiError(attempt: string, code: number, body: Buffer, type?: ResourceType): KubeApiError {
   const status = readStatus(body, code);
   const mayQuote = type?.kind === 'Secret' && (code === 400 || code === 422 || code >= 500);
   const message = mayQuote ? withoutValues(status) : status.message?.slice(0, LONGEST_MESSAGE);

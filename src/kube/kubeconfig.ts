@@ -10,7 +10,7 @@ import { errorCode, UserError } from '../base/errors.ts';
 import type { Credentials, Environment, KubeConnection } from './connection.ts';
 import { execCluster, type ExecCluster } from './exec-cluster.ts';
 import { pluginCredentials } from './exec-plugin.ts';
-import { keptFor } from './kept-for.ts';
+import { cachedFor } from './kept-for.ts';
 import {
   mergeKubeconfigs,
   type ClusterEntry,
@@ -171,7 +171,7 @@ async function userCredentials(
   const own: Credentials = defined({ certificate, key });
   const tokenFile = given(user.tokenFile);
   if (tokenFile !== undefined) {
-    return keptFor(TOKEN_FILE_KEPT, async () => ({ ...own, token: (await readNamed(tokenFile)).trim() }));
+    return cachedFor(TOKEN_FILE_KEPT, async () => ({ ...own, token: (await readNamed(tokenFile)).trim() }));
   }
   const token = given(user.token);
   if (token !== undefined) return () => Promise.resolve({ ...own, token });

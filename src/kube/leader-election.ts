@@ -3,11 +3,11 @@
  * partition or a pause never leaves two processes that both believe they lead. This is not fencing: a request in flight
  * can still arrive late, so every write keeps its precondition.
  */
-import { Candidate } from './candidate.ts';
+import { LeaderCandidate } from './candidate.ts';
 import type { KubeClient } from './kube-client.ts';
 import { LEASE_TIMES, type LeaseTimes } from './lease.ts';
 import { pause } from './pause.ts';
-import { Term } from './term.ts';
+import { LeaderTerm } from './term.ts';
 
 export interface LeaderOptions {
   readonly namespace: string;
@@ -41,7 +41,7 @@ export async function lead(
 ): Promise<void> {
   const times = options.times ?? LEASE_TIMES;
   const { namespace, name, identity } = options;
-  const candidate = new Candidate(client, { namespace, name, identity, times });
+  const candidate = new LeaderCandidate(client, { namespace, name, identity, times });
   const election = { candidate, times, ...options };
   for (;;) {
     const term = await campaign(election, signal);
@@ -52,17 +52,18 @@ export async function lead(
 }
 
 interface Election extends LeaderOptions {
-  readonly candidate: Candidate;
+  readonly candidate: LeaderCandidate;
   readonly times: LeaseTimes;
 }
 
 /** @returns undefined if the signal was aborted before it became the leader */
-async function campaign(election: Election, signal: AbortSignal): Promise<Term | undefined> {
+async function campaign(election: Election, signal: AbortSignal): Promise<LeaderTerm | undefined> {
   const { candidate, times, random, onError } = election;
   while (!signal.aborted) {
     const since = performance.now();
     try {
-      if (await candidate.attempt(times.renewDeadline, signal)) return new Term(since, times.renewDeadline);
+      if (await candidate.attempt(times.renewDeadline, signal))
+        return new LeaderTerm(since, times.renewDeadline);
     } catch (error) {
       if (!signal.aborted) onError(error);
     }
@@ -77,7 +78,7 @@ async function campaign(election: Election, signal: AbortSignal): Promise<Term |
  */
 async function serve(
   election: Election,
-  term: Term,
+  term: LeaderTerm,
   whileLeading: WhileLeading,
   signal: AbortSignal,
 ): Promise<boolean> {
@@ -103,7 +104,7 @@ async function serve(
 /**
  * Renewal continues while the work of a stopped term winds down, because the next leader must not start before that.
  */
-async function keepRenewing(election: Election, term: Term, done: AbortSignal): Promise<void> {
+async function keepRenewing(election: Election, term: LeaderTerm, done: AbortSignal): Promise<void> {
   const { candidate, times, identity, onError } = election;
   while (!done.aborted && !term.isLost()) {
     await pause(times.retry, done).catch(() => undefined);
@@ -118,7 +119,7 @@ async function keepRenewing(election: Election, term: Term, done: AbortSignal): 
   }
 }
 
-async function release({ candidate, times, onError }: Election, term: Term): Promise<void> {
+async function release({ candidate, times, onError }: Election, term: LeaderTerm): Promise<void> {
   const wasOurs = !term.isLost();
   term.close();
   if (!wasOurs) return;

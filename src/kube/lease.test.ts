@@ -1,10 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decide, heldLease, LEASE_TIMES, releasedLease, seen, type Lease, type LeaseClaim } from './lease.ts';
+import {
+  decide,
+  heldLease,
+  LEASE_TIMES,
+  releasedLease,
+  seen,
+  type CoordinationLease,
+  type LeaseClaim,
+} from './lease.ts';
 
 const claim: LeaseClaim = { namespace: 'holdfast', name: 'controller', identity: 'me', times: LEASE_TIMES };
 
-function leaseOf(holder: string, version = '1'): Lease {
+function leaseOf(holder: string, version = '1'): CoordinationLease {
   const held = heldLease(undefined, { ...claim, identity: holder }, 0);
   return { ...held, metadata: { ...held.metadata, resourceVersion: version } };
 }

@@ -4,7 +4,7 @@
  */
 import type { KubeObject } from './kube-object.ts';
 
-export interface Lease extends KubeObject {
+export interface CoordinationLease extends KubeObject {
   readonly spec?: {
     readonly holderIdentity?: string;
     readonly leaseDurationSeconds?: number;
@@ -29,7 +29,7 @@ export const LEASE_TIMES: LeaseTimes = { duration: 15_000, renewDeadline: 10_000
 
 /** The Lease as last read, and since when it has had this version, in ms on a monotonic clock. */
 export interface SeenLease {
-  readonly lease: Lease | undefined;
+  readonly lease: CoordinationLease | undefined;
   readonly since: number;
 }
 
@@ -48,7 +48,11 @@ export function decide({ lease, since }: SeenLease, identity: string, now: numbe
 }
 
 /** Records a read, and keeps `since` if the version is unchanged. */
-export function seen(before: SeenLease | undefined, lease: Lease | undefined, now: number): SeenLease {
+export function seen(
+  before: SeenLease | undefined,
+  lease: CoordinationLease | undefined,
+  now: number,
+): SeenLease {
   const version = lease?.metadata.resourceVersion;
   const isSame = before !== undefined && before.lease?.metadata.resourceVersion === version;
   return { lease, since: isSame ? before.since : now };
@@ -65,7 +69,11 @@ export interface LeaseClaim {
  * Returns the Lease with this process as its holder. `at` (ms since the epoch) is informational, and no decision
  * depends on it.
  */
-export function heldLease(before: Lease | undefined, claim: LeaseClaim, at: number): Lease {
+export function heldLease(
+  before: CoordinationLease | undefined,
+  claim: LeaseClaim,
+  at: number,
+): CoordinationLease {
   const { namespace, name, identity, times } = claim;
   const { holderIdentity, acquireTime, leaseTransitions = 0, ...rest } = before?.spec ?? {};
   const now = microTime(at);
@@ -86,7 +94,7 @@ export function heldLease(before: Lease | undefined, claim: LeaseClaim, at: numb
 }
 
 /** Returns the released Lease, which the next candidate can take immediately. */
-export function releasedLease(held: Lease, at: number): Lease {
+export function releasedLease(held: CoordinationLease, at: number): CoordinationLease {
   const spec = { ...held.spec, holderIdentity: '', leaseDurationSeconds: 1, renewTime: microTime(at) };
   return { ...held, spec };
 }

@@ -1,5 +1,5 @@
 /** Reads a whole collection in pages, as one consistent snapshot. */
-import { KubeUnreachable, parseObject, refusal } from './kube-error.ts';
+import { KubeUnreachable, parseObject, apiError } from './kube-error.ts';
 import { collectionPath, type KubeObject, type ResourceType } from './kube-object.ts';
 import { withoutManagedFields } from './managed-fields.ts';
 import type { RawResponse } from './transport.ts';
@@ -60,7 +60,7 @@ export async function readList<T extends KubeObject>(
       query = {};
       continue;
     }
-    if (status >= 300) throw refusal(`list ${type.plural}`, status, body, type);
+    if (status >= 300) throw apiError(`list ${type.plural}`, status, body, type);
     const { metadata, items: some } = readPage(type, body);
     // The items of built-in lists have no apiVersion or kind.
     for (const item of some ?? []) {

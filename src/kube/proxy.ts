@@ -19,7 +19,7 @@ export function proxyFor(server: string, env: Environment): string | undefined {
   const proxy = variable(env, name);
   if (proxy === undefined) return undefined;
   const host = socketHost(url).toLowerCase();
-  const isSpared = isSparedBy({ host, port: port === '' ? (isSecure ? '443' : '80') : port });
+  const isSpared = noProxyMatcher({ host, port: port === '' ? (isSecure ? '443' : '80') : port });
   if (isLoopback(host) || (variable(env, 'NO_PROXY') ?? '').split(',').some(isSpared)) return undefined;
   return checkedProxy(proxy, name);
 }
@@ -54,7 +54,7 @@ interface Target {
  * Returns a matcher for one NO_PROXY entry: `*`, an address, a network, a domain with its subdomains, or `.domain` for
  * the subdomains only.
  */
-function isSparedBy({ host, port }: Target): (entry: string) => boolean {
+function noProxyMatcher({ host, port }: Target): (entry: string) => boolean {
   return (text) => {
     const entry = text.trim().toLowerCase();
     if (entry === '' || entry === '*') return entry === '*';

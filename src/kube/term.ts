@@ -4,7 +4,7 @@ import { OperationError } from '../base/errors.ts';
  * The period in which a process is the leader, by its own monotonic clock. Each renewal extends it, and a lost term
  * stays lost. All times are in ms of `performance.now()`.
  */
-export class Term {
+export class LeaderTerm {
   readonly #stop = new AbortController();
   readonly #length: number;
   #timer: NodeJS.Timeout | undefined;

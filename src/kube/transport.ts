@@ -8,7 +8,7 @@ import { errorCode } from '../base/errors.ts';
 import type { KubeConnection } from './connection.ts';
 import { connectionPool, Exchange, openRequest, type ExchangeRequest } from './exchange.ts';
 import { execRequest, untilClosed, type ContainerCommand } from './exec.ts';
-import { KubeUnreachable, refusal } from './kube-error.ts';
+import { KubeUnreachable, apiError } from './kube-error.ts';
 import { keyOf } from './kube-object.ts';
 import { pause } from './pause.ts';
 
@@ -26,9 +26,9 @@ export interface StreamOptions {
 }
 
 /** The total number of attempts for a request that gets Retry-After. */
-const MOST_ATTEMPTS = 5;
+const MAX_ATTEMPTS = 5;
 /** The longest Retry-After that is honoured, in ms. */
-const LONGEST_PATIENCE = 10_000;
+const MAX_RETRY_AFTER_MS = 10_000;
 
 export class Transport {
   readonly #connection: KubeConnection;
@@ -72,7 +72,7 @@ export class Transport {
     for (let attempt = 1; ; attempt++) {
       const response = await this.#sendTwiceIfReading(request);
       const delay = retryAfter(response);
-      if (delay === undefined || attempt === MOST_ATTEMPTS) return response;
+      if (delay === undefined || attempt === MAX_ATTEMPTS) return response;
       await pause(delay, request.signal);
     }
   }
@@ -85,7 +85,7 @@ export class Transport {
     const exchange = await this.#openWithRetry({ method: 'GET', path, signal });
     try {
       const status = (await exchange.response).statusCode ?? 0;
-      if (status >= 300) throw refusal(`read ${path}`, status, await exchange.readAll());
+      if (status >= 300) throw apiError(`read ${path}`, status, await exchange.readAll());
       exchange.disarm();
       onOpen?.();
       yield* exchange.chunks();
@@ -113,7 +113,7 @@ export class Transport {
     try {
       return await this.send(request);
     } catch (error) {
-      if (request.method !== 'GET' || !wasCut(error)) throw error;
+      if (request.method !== 'GET' || !wasReset(error)) throw error;
       return this.send(request);
     }
   }
@@ -123,7 +123,7 @@ export class Transport {
       const exchange = await this.#open(request);
       const { statusCode: status = 0, headers } = await exchange.response;
       const delay = retryAfter({ status, headers });
-      if (delay === undefined || attempt === MOST_ATTEMPTS) return exchange;
+      if (delay === undefined || attempt === MAX_ATTEMPTS) return exchange;
       exchange.close();
       await pause(delay, request.signal);
     }
@@ -159,7 +159,7 @@ async function* bodyOf(exchange: Exchange): AsyncGenerator<Buffer, void> {
   }
 }
 
-function wasCut(error: unknown): boolean {
+function wasReset(error: unknown): boolean {
   if (!(error instanceof KubeUnreachable)) return false;
   const code = errorCode(error.cause);
   return code === 'ECONNRESET' || code === 'EPIPE';
@@ -169,5 +169,5 @@ function wasCut(error: unknown): boolean {
 function retryAfter({ status, headers }: Pick<RawResponse, 'status' | 'headers'>): number | undefined {
   const asked = Number(headers['retry-after'] ?? Number.NaN);
   if ((status !== 429 && status < 500) || !(asked >= 0)) return undefined;
-  return Math.min(asked * 1000, LONGEST_PATIENCE);
+  return Math.min(asked * 1000, MAX_RETRY_AFTER_MS);
 }

@@ -2,11 +2,11 @@
 import { TextDecoder } from 'node:util';
 import { encodingOf } from '../base/file-text.ts';
 import type { Entry } from './entry.ts';
-import { MOST_PAYLOAD_BYTES } from './limits.ts';
+import { MAX_PAYLOAD_BYTES } from './limits.ts';
 import type { LogCheck } from './log-check.ts';
 
 /** JSON may spend six characters on each byte of a payload. */
-const LONGEST_LINE = 8 * MOST_PAYLOAD_BYTES;
+const LONGEST_LINE = 8 * MAX_PAYLOAD_BYTES;
 const JSON_STRING = /"(?:[^"\\]|\\.)*"/g;
 
 /** Adds every entry to `check`. The first line that is not an entry is noted as a problem, and ends the reading. */

@@ -5,7 +5,7 @@ import type { CheckpointStore } from './checkpoint-store.ts';
 import { parseCheckpoint, signCheckpoint } from './checkpoint.ts';
 import { LogChanged } from './divergence.ts';
 import { CheckpointNotStored, LogGuard } from './guard.ts';
-import { MOST_LOG_CHARACTERS, MOST_LOGS_ON_A_CLUSTER } from './limits.ts';
+import { MAX_LOG_NAME_LENGTH, MAX_LOGS_ON_KUBERNETES } from './limits.ts';
 import type { LogReader } from './log-reader.ts';
 import { treeRoot, type GrowingTree } from './merkle/growing-tree.ts';
 import { newOrigin } from './origin.ts';
@@ -201,11 +201,11 @@ test('beyond the limit no log is admitted, and one that a transaction has starte
 });
 
 test('the checkpoints of as many logs as a cluster allows fit into a ConfigMap', () => {
-  const log = 'l'.repeat(MOST_LOG_CHARACTERS);
+  const log = 'l'.repeat(MAX_LOG_NAME_LENGTH);
   const longest = {
     origin: newOrigin('a'.repeat(40), log),
     size: Number.MAX_SAFE_INTEGER,
     root: Buffer.alloc(32),
   };
-  assert.ok(Buffer.byteLength(log + signCheckpoint(longest, SAMPLE_KEY)) * MOST_LOGS_ON_A_CLUSTER < 2 ** 20);
+  assert.ok(Buffer.byteLength(log + signCheckpoint(longest, SAMPLE_KEY)) * MAX_LOGS_ON_KUBERNETES < 2 ** 20);
 });

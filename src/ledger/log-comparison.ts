@@ -9,22 +9,22 @@ export interface TreeHead {
   readonly root: Buffer;
 }
 
-export interface Comparison {
+export interface ComparisonOptions {
   readonly reader: LogReader;
   /** About this many of the last entries are also recomputed from their payloads. */
   readonly recent: number;
 }
 
 /** `changed` is a log that is intact in itself and has another history. In a `damaged` one the tables contradict each other. */
-export type Verdict = 'continues' | 'changed' | 'damaged';
+export type LogVerdict = 'continues' | 'changed' | 'damaged';
 
 /** Checks that a log in the database extends each of its earlier states. */
 export async function compareLog(
   log: string,
   head: LogHead | undefined,
   earlier: readonly TreeHead[],
-  { reader, recent }: Comparison,
-): Promise<Verdict> {
+  { reader, recent }: ComparisonOptions,
+): Promise<LogVerdict> {
   if (!(await reader.endsAtHead(log))) return 'damaged';
   if (head === undefined) return 'changed';
   const proofs = reader.proofs(log);

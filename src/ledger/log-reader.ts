@@ -19,7 +19,7 @@ import {
 } from './merkle/growing-tree.ts';
 import { ProofMaker } from './merkle/proofs.ts';
 import { nodeHash } from './merkle/tree-hash.ts';
-import { SyncedReads, type Reach } from './synced-reads.ts';
+import { SyncedReads, type LogSize } from './synced-reads.ts';
 import { entryTable, headTable, itemTable, nodeTable } from './table-names.ts';
 
 const CONNECTIONS = 4;
@@ -76,7 +76,7 @@ export class LogReader {
   }
 
   /** Records what this process has committed, so that reads up to there need no extra sync. */
-  noteCommitted(reach: Reach): void {
+  noteCommitted(reach: LogSize): void {
     this.#synced.note(reach);
   }
 

@@ -6,17 +6,17 @@
  * force a sync.
  */
 import type { Connection } from 'mysql2/promise';
-import { MOST_KEY_CHARACTERS, MOST_LOG_CHARACTERS } from './limits.ts';
+import { MAX_KEY_LENGTH, MAX_LOG_NAME_LENGTH } from './limits.ts';
 import { entryTable, headTable, itemTable, nodeTable, sequencerTable } from './table-names.ts';
 
-const log = `log VARCHAR(${MOST_LOG_CHARACTERS}) CHARACTER SET ascii COLLATE ascii_bin NOT NULL`;
+const log = `log VARCHAR(${MAX_LOG_NAME_LENGTH}) CHARACTER SET ascii COLLATE ascii_bin NOT NULL`;
 
 /** TEXT holds the longest payload. */
 const statements: readonly string[] = [
   `CREATE TABLE IF NOT EXISTS ${itemTable} (
      id BIGINT UNSIGNED NOT NULL AUTO_INCREMENT PRIMARY KEY,
      ${log},
-     entry_key VARCHAR(${MOST_KEY_CHARACTERS}) CHARACTER SET utf8mb4 COLLATE utf8mb4_nopad_bin NOT NULL,
+     entry_key VARCHAR(${MAX_KEY_LENGTH}) CHARACTER SET utf8mb4 COLLATE utf8mb4_nopad_bin NOT NULL,
      queued TINYINT NOT NULL DEFAULT 1,
      payload TEXT CHARACTER SET utf8mb4 COLLATE utf8mb4_nopad_bin,
      UNIQUE KEY submitted_once (log, entry_key),

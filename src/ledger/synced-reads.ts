@@ -15,7 +15,7 @@ const SYNC = `INSERT INTO ${sequencerTable} VALUES (2, 1, '', '', '2000-01-01') 
 const IS_SAFE = "SHOW VARIABLES WHERE Variable_name IN ('log_bin', 'wsrep_on') AND Value = 'ON'";
 
 /** The size of a log according to a read. */
-export interface Reach {
+export interface LogSize {
   readonly log: string;
   readonly size: number;
 }
@@ -23,7 +23,7 @@ export interface Reach {
 export interface SyncedRead {
   readonly sql: string;
   readonly values: unknown[];
-  readonly reach: (rows: readonly RowDataPacket[]) => readonly Reach[];
+  readonly reach: (rows: readonly RowDataPacket[]) => readonly LogSize[];
 }
 
 export class SyncedReads {
@@ -37,11 +37,11 @@ export class SyncedReads {
   }
 
   /** Records a size that is known to be durable, and so needs no sync. */
-  note({ log, size }: Reach): void {
+  note({ log, size }: LogSize): void {
     if (this.#isNew({ log, size })) this.#synced.set(log, size);
   }
 
-  #isNew({ log, size }: Reach): boolean {
+  #isNew({ log, size }: LogSize): boolean {
     return size > (this.#synced.get(log) ?? 0);
   }
 

@@ -4,7 +4,7 @@ import { abortable } from '../base/abortable.ts';
 import { messageOf, OperationError, UserError } from '../base/errors.ts';
 import { sleep } from '../base/sleep.ts';
 import { connectionOptions } from '../database/connection-url.ts';
-import { leaveDatabase } from '../database/leave-database.ts';
+import { closeConnection } from '../database/leave-database.ts';
 import type { Users } from './scenario/scenario.ts';
 
 /** How long the database may be unavailable, and the pause between attempts, in ms. */
@@ -80,7 +80,7 @@ async function carryOut(database: Database, statements: readonly string[], count
     for (const statement of [`SET @users = ${count}`, ...statements])
       await abortable(sql.query(statement).catch(refusalOf(statement)), database.givenUp);
   } finally {
-    await leaveDatabase(sql);
+    await closeConnection(sql);
   }
 }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isAtomicSchemaChange, readsSession, refusal, setsSession } from './allowed-statement.ts';
+import { isAtomicSchemaChange, readsSession, statementRefusal, setsSession } from './allowed-statement.ts';
 
 test('statements that take the transaction or the tables away from the migrator are refused', () => {
   for (const sql of [
@@ -36,7 +36,7 @@ test('statements that take the transaction or the tables away from the migrator 
     '/*!80000 CREATE */ COMMIT',
     '/*M!110400 CREATE */ COMMIT',
   ]) {
-    assert.ok(refusal(sql) !== undefined, sql);
+    assert.ok(statementRefusal(sql) !== undefined, sql);
   }
 });
 
@@ -46,20 +46,20 @@ test('a file that only a client could read is refused, one that the server reads
     "load xml concurrent local infile 'a.xml' into table t",
     "/*!50000 LOAD DATA */ LOW_PRIORITY LOCAL INFILE 'a.csv' INTO TABLE t",
   ])
-    assert.match(refusal(sql) ?? '', /^a local file is not part of the migration/, sql);
-  assert.equal(refusal("LOAD DATA INFILE '/srv/a.csv' INTO TABLE t"), undefined);
+    assert.match(statementRefusal(sql) ?? '', /^a local file is not part of the migration/, sql);
+  assert.equal(statementRefusal("LOAD DATA INFILE '/srv/a.csv' INTO TABLE t"), undefined);
 });
 
 test('a function that reports on the previous statement needs that statement in the same body', () => {
   for (const sql of ['SET @n = ROW_COUNT()', 'INSERT INTO t SELECT found_rows ()'])
-    assert.match(refusal(sql) ?? '', /would report on the journal.* BEGIN NOT ATOMIC/, sql);
+    assert.match(statementRefusal(sql) ?? '', /would report on the journal.* BEGIN NOT ATOMIC/, sql);
   for (const sql of [
     'BEGIN NOT ATOMIC DELETE FROM t; SET @n = ROW_COUNT(); END',
     'CREATE PROCEDURE p() BEGIN DELETE FROM t; SELECT ROW_COUNT(); END',
     "INSERT INTO t VALUES ('ROW_COUNT()')",
     'INSERT INTO t VALUES (LAST_INSERT_ID())',
   ])
-    assert.equal(refusal(sql), undefined, sql);
+    assert.equal(statementRefusal(sql), undefined, sql);
 });
 
 test('other statements are not refused', () => {
@@ -76,7 +76,7 @@ test('other statements are not refused', () => {
     'CREATE TABLE lock_tables (id INT)',
     "INSERT INTO t VALUES ('COMMIT')",
   ]) {
-    assert.equal(refusal(sql), undefined, sql);
+    assert.equal(statementRefusal(sql), undefined, sql);
   }
 });
 

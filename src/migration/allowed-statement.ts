@@ -103,7 +103,7 @@ const fewWords = 8;
 const settingWords = 200;
 
 /** Returns why a migration must not contain this statement on any supported server, or undefined if it may. */
-export function refusal(sql: string): string | undefined {
+export function statementRefusal(sql: string): string | undefined {
   return refusalOn(newestServer, sql) ?? refusalOn(oldestServer, sql) ?? countingRefusal(sql);
 }
 

@@ -1,5 +1,5 @@
 /** Runs another program's schema changes while no migrator is running. */
-import { lockWishes, type RunOptions } from './run.ts';
+import { lockOptions, type RunOptions } from './run.ts';
 import { holdLocks } from './locks.ts';
 import { withTarget } from './with-target.ts';
 
@@ -8,12 +8,12 @@ import { withTarget } from './with-target.ts';
  * @throws what `work` throws, and OperationError if another migrator holds the locks for too long or the database does
  * not respond
  */
-export async function amongMigrators<Result>(
+export async function withMigrationLocks<Result>(
   options: Omit<RunOptions, 'set'>,
   work: () => Promise<Result>,
 ): Promise<Result> {
   return withTarget(options, async (target) => {
-    await using locks = await holdLocks(target, lockWishes(options));
+    await using locks = await holdLocks(target, lockOptions(options));
     if (locks.isCluster) await locks.takeLease();
     return work();
   });

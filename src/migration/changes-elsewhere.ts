@@ -14,7 +14,7 @@ export interface TableElsewhere {
 }
 
 /** The context that is needed to find what a statement can reach. */
-export interface Reach {
+export interface StatementScope {
   /** The statement's own database. */
   readonly database: string;
   readonly schema: Schema;
@@ -28,7 +28,10 @@ const query = /^VIEW_DEFINITION: ([^]*?)\nCHECK_OPTION: /m;
 const triggered = /^EVENT_OBJECT_TABLE: (.*)$/m;
 
 /** Returns the tables in other databases that the statement may modify. */
-export function changesElsewhere(sql: string, { database, schema, before }: Reach): TableElsewhere[] {
+export function changesElsewhere(
+  sql: string,
+  { database, schema, before }: StatementScope,
+): TableElsewhere[] {
   const called = calledBy(sql, schema).flatMap((text) => changedTables(text));
   return outside(behindViews([...changedTables(sql, before), ...called], schema, database), database);
 }

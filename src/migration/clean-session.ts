@@ -4,23 +4,23 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { readSession, restoreSession, type SessionSettings, type Target } from './connect.ts';
-import type { ConnectionBeside } from './connection-beside.ts';
+import { readSession, restoreSession, type SqlSessionSettings, type DatabaseTarget } from './connect.ts';
+import type { SecondConnection } from './connection-beside.ts';
 import { lendLock } from './lend-lock.ts';
 import { readOwnWrites } from './locks.ts';
 import { quoted } from './own-tables.ts';
 
 export class CleanSession {
-  readonly settings: SessionSettings;
-  readonly #target: Target;
-  readonly #beside: ConnectionBeside;
+  readonly settings: SqlSessionSettings;
+  readonly #target: DatabaseTarget;
+  readonly #beside: SecondConnection;
   /** The original role, quoted for SET ROLE. */
   readonly #role: string;
 
   private constructor(
-    target: Target,
-    beside: ConnectionBeside,
-    { settings, role }: { settings: SessionSettings; role: string },
+    target: DatabaseTarget,
+    beside: SecondConnection,
+    { settings, role }: { settings: SqlSessionSettings; role: string },
   ) {
     this.#target = target;
     this.#beside = beside;
@@ -29,7 +29,7 @@ export class CleanSession {
   }
 
   /** Sets up a newly opened connection. */
-  static async begin(target: Target, beside: ConnectionBeside): Promise<CleanSession> {
+  static async begin(target: DatabaseTarget, beside: SecondConnection): Promise<CleanSession> {
     const { connection } = target;
     const settings = await readSession(connection);
     await restoreSession(connection, settings);

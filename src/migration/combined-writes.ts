@@ -7,7 +7,7 @@
 import type { Connection } from 'mysql2/promise';
 import { errorNumber } from '../database/server-error.ts';
 
-export interface Write {
+export interface JournalWrite {
   readonly sql: string;
   readonly values: readonly (string | number | null)[];
   /**
@@ -17,14 +17,14 @@ export interface Write {
 }
 
 /** Starts a transaction, even if a migration has made the session read-only. */
-export const begin: Write = { sql: 'START TRANSACTION READ WRITE', values: [] };
-export const commit: Write = { sql: 'COMMIT', values: [] };
+export const begin: JournalWrite = { sql: 'START TRANSACTION READ WRITE', values: [] };
+export const commit: JournalWrite = { sql: 'COMMIT', values: [] };
 
 /** The error number for a write that changed no row is this plus the write's index. MariaDB does not use this range. */
 const unchanged = 31_000;
 
 /** A placeholder for text that works whatever character set a migration has chosen for the session. */
-export const textPlace = 'CONVERT(UNHEX(?) USING utf8mb4)';
+export const textPlaceholder = 'CONVERT(UNHEX(?) USING utf8mb4)';
 
 /** Encodes the value for such a placeholder. */
 export function textValue(text: string): string {
@@ -32,7 +32,7 @@ export function textValue(text: string): string {
 }
 
 /** Runs the writes in order. It rejects with the first error, and leaves the transaction open. */
-export async function writeAtOnce(connection: Connection, writes: readonly Write[]): Promise<void> {
+export async function writeAtOnce(connection: Connection, writes: readonly JournalWrite[]): Promise<void> {
   const values = writes.flatMap((write) => write.values);
   try {
     await connection.execute(`BEGIN NOT ATOMIC ${writes.map(stepOf).join(' ')} END`, values);
@@ -41,12 +41,12 @@ export async function writeAtOnce(connection: Connection, writes: readonly Write
   }
 }
 
-function stepOf({ sql, otherwise }: Write, index: number): string {
+function stepOf({ sql, otherwise }: JournalWrite, index: number): string {
   if (!otherwise) return `${sql};`;
   return `${sql}; IF ROW_COUNT() <> 1 THEN ROLLBACK;
     SIGNAL SQLSTATE '45000' SET MYSQL_ERRNO = ${unchanged + index}, MESSAGE_TEXT = 'no row has been changed'; END IF;`;
 }
 
-function failureOf(writes: readonly Write[], error: unknown): unknown {
+function failureOf(writes: readonly JournalWrite[], error: unknown): unknown {
   return writes[(errorNumber(error) ?? 0) - unchanged]?.otherwise?.() ?? error;
 }

@@ -10,10 +10,10 @@ import { sleep } from '../base/sleep.ts';
 import { connectionOptions, parseConnectionUrl, redacted } from '../database/connection-url.ts';
 import { isRefusal } from '../database/probe.ts';
 import { keepAlive } from './keep-alive.ts';
-import { readUnusual } from './server-variables.ts';
+import { readNonDefault } from './server-variables.ts';
 
 /** A connection and the database that its URL names. */
-export interface Target {
+export interface DatabaseTarget {
   readonly connection: Connection;
   readonly database: string;
   /** Closes the socket at once, even if the server has vanished. A running query rejects. */
@@ -22,7 +22,7 @@ export interface Target {
 
 /** How long to wait for a killed statement to stop, and for a graceful close, in ms. */
 const stopTimeoutMs = 5_000;
-const goodbyeMs = 1_000;
+const closeTimeoutMs = 1_000;
 
 /** The idle time before TCP keepalive probes start, in ms. */
 const keepAliveMs = 30_000;
@@ -31,13 +31,13 @@ const keepAliveMs = 30_000;
 const noLimit = Number.MAX_SAFE_INTEGER;
 
 /** The server closes a migrator's connection after this many idle seconds. */
-const vanishedSeconds = 30;
+const idleTimeoutSeconds = 30;
 
 /**
  * Connects. Aborting `signal` cuts the connection at any point, and otherwise the caller closes it with `disconnect`.
  * @throws UserError for a URL without a database, and OperationError if the server is unreachable or rejects the login
  */
-export async function connect(url: string, signal?: AbortSignal): Promise<Target> {
+export async function connect(url: string, signal?: AbortSignal): Promise<DatabaseTarget> {
   const { database, host, port } = parseConnectionUrl(url);
   if (database === undefined) {
     throw new UserError(`the database URL ${redacted(url)} names no database: add it after the last slash`);
@@ -77,9 +77,9 @@ async function ownNameOf(connection: Connection, database: string): Promise<stri
 }
 
 /** Closes the connection, gracefully if that is still possible. */
-export async function disconnect({ connection, cut }: Target): Promise<void> {
+export async function disconnect({ connection, cut }: DatabaseTarget): Promise<void> {
   const answered = new AbortController();
-  const patience = sleep(goodbyeMs, answered.signal);
+  const patience = sleep(closeTimeoutMs, answered.signal);
   // This fails if the connection is already lost, which is fine.
   await Promise.race([connection.end().catch(() => undefined), patience]);
   answered.abort();
@@ -87,7 +87,7 @@ export async function disconnect({ connection, cut }: Target): Promise<void> {
 }
 
 /** Kills the connection's running statement, so that it does not continue without its migrator. */
-export async function stopStatement(url: string, { connection, cut }: Target): Promise<void> {
+export async function stopStatement(url: string, { connection, cut }: DatabaseTarget): Promise<void> {
   setTimeout(cut, stopTimeoutMs).unref();
   try {
     const other = await connect(url, AbortSignal.timeout(stopTimeoutMs));
@@ -133,7 +133,7 @@ const sessionVariables = [
   'innodb_lock_wait_timeout',
 ] as const;
 
-export type SessionSettings = Readonly<Record<string, string | number>>;
+export type SqlSessionSettings = Readonly<Record<string, string | number>>;
 
 /**
  * Reads a fresh connection's settings, and adds the migrator's own:
@@ -142,24 +142,24 @@ export type SessionSettings = Readonly<Record<string, string | number>>;
  * - No server limit kills a long statement.
  * - A migrator whose machine has vanished does not keep the lock for hours.
  */
-export async function readSession(connection: Connection): Promise<SessionSettings> {
+export async function readSession(connection: Connection): Promise<SqlSessionSettings> {
   const names = sessionVariables.map((name) => `@@SESSION.${name} AS ${name}`);
   const [rows] = await connection.query<RowDataPacket[]>(`SELECT ${names.join(', ')}`);
   const read: Readonly<Record<string, string | number>> = rows[0] ?? {};
   return {
-    ...(await readUnusual(connection, 'session')),
+    ...(await readNonDefault(connection, 'session')),
     ...read,
     autocommit: 1,
     completion_type: 0,
     lock_wait_timeout: 1,
     max_statement_time: 0,
     sql_select_limit: noLimit,
-    wait_timeout: vanishedSeconds,
+    wait_timeout: idleTimeoutSeconds,
   };
 }
 
 /** Applies `settings` to the connection, overriding whatever a migration has set. */
-export async function restoreSession(connection: Connection, settings: SessionSettings): Promise<void> {
+export async function restoreSession(connection: Connection, settings: SqlSessionSettings): Promise<void> {
   const assignments = Object.keys(settings).map((name) => `SESSION ${name} = ?`);
   await connection.query(`SET ${assignments.join(', ')}`, Object.values(settings));
 }

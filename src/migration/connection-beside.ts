@@ -1,12 +1,12 @@
 /** A migrator's second connection, opened on first use. No migration statement ever runs on it. */
 
 import type { Connection } from 'mysql2/promise';
-import { connect, disconnect, type Target } from './connect.ts';
+import { connect, disconnect, type DatabaseTarget } from './connect.ts';
 import { readOwnWrites } from './locks.ts';
 
-export class ConnectionBeside implements AsyncDisposable {
+export class SecondConnection implements AsyncDisposable {
   readonly #url: string;
-  #target: Promise<Target> | undefined;
+  #target: Promise<DatabaseTarget> | undefined;
 
   constructor(url: string) {
     this.#url = url;
@@ -18,7 +18,7 @@ export class ConnectionBeside implements AsyncDisposable {
     return (await this.#target).connection;
   }
 
-  async #connect(): Promise<Target> {
+  async #connect(): Promise<DatabaseTarget> {
     const target = await connect(this.#url);
     await readOwnWrites(target);
     return target;

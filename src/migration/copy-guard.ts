@@ -13,8 +13,8 @@ import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { errorNumber, isFatal } from '../database/server-error.ts';
 import { alteredTable, chosenAlgorithm, optimisesTable } from './altered-table.ts';
 import { reasonOf } from './connect.ts';
-import type { Expectation } from './journal-writing.ts';
-import type { Rule } from './lint/rules.ts';
+import type { SchemaExpectation } from './journal-writing.ts';
+import type { LintRule } from './lint/rules.ts';
 import type { Statement } from './migration-set.ts';
 import { stopsCluster } from './shadow/live-settings.ts';
 import { hasLarge, megabyte, readTableSizes, secondsToWrite, type TableSizes } from './table-sizes.ts';
@@ -28,7 +28,7 @@ export interface LargeTables {
   readonly fromBytes: number;
 }
 
-export interface GuardedPlace {
+export interface CopyGuardContext {
   readonly connection: Connection;
   readonly database: string;
   readonly large: LargeTables;
@@ -37,7 +37,7 @@ export interface GuardedPlace {
 export interface GuardedStatement {
   readonly statement: Statement;
   /** The shadow's prediction for the statement. */
-  readonly expected?: Expectation;
+  readonly expected?: SchemaExpectation;
 }
 
 /** Thrown instead of running a statement that would block the application. Nothing has been changed. */
@@ -50,7 +50,7 @@ class AlterationRefused extends Error {
  * @throws the server's error, or an error that says why it would block the application
  */
 export async function sendGuarded(
-  context: GuardedPlace,
+  context: CopyGuardContext,
   send: () => Promise<unknown>,
   { statement, expected }: GuardedStatement,
 ): Promise<unknown> {
@@ -109,7 +109,7 @@ interface LargeTable {
 
 /** Returns the table if it is large. The size is read again, because the table may have been renamed in this run. */
 async function largeTable(
-  { connection, database, large }: GuardedPlace,
+  { connection, database, large }: CopyGuardContext,
   name: string | undefined,
 ): Promise<LargeTable | undefined> {
   if (name === undefined) return undefined;
@@ -117,7 +117,7 @@ async function largeTable(
   return size !== undefined && size.bytes > large.fromBytes ? { name, ...size } : undefined;
 }
 
-function isAllowed({ allowances }: Statement, rule: Rule): boolean {
+function isAllowed({ allowances }: Statement, rule: LintRule): boolean {
   return allowances.some((allowance) => allowance.rule === rule);
 }
 
@@ -129,6 +129,6 @@ function describe({ rows, bytes }: LargeTable): string {
   return `about ${rows} rows, ${Math.ceil(bytes / megabyte)} MB`;
 }
 
-function wayOut(rule: Rule): string {
+function wayOut(rule: LintRule): string {
   return `Add a column and fill it with a backfill instead, or allow it above the statement: -- holdfast: allow ${rule} REASON`;
 }

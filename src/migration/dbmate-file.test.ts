@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { hasUpMark, readUpSections } from './dbmate-file.ts';
+import { hasUpDirective, readUpSections } from './dbmate-file.ts';
 
 test('a section ends where the other begins, or with the file', () => {
   assert.equal(
@@ -61,8 +61,8 @@ test('a section without a transaction is recognized by its directive or by a sep
 });
 
 test('only a directive at the start of a line counts', () => {
-  assert.ok(hasUpMark('-- migrate:up'));
-  assert.ok(hasUpMark('SELECT 1;\n-- migrate:up transaction:false\n'));
-  assert.ok(!hasUpMark("SELECT '-- migrate:up'"));
-  assert.ok(!hasUpMark('-- migrate:upward'));
+  assert.ok(hasUpDirective('-- migrate:up'));
+  assert.ok(hasUpDirective('SELECT 1;\n-- migrate:up transaction:false\n'));
+  assert.ok(!hasUpDirective("SELECT '-- migrate:up'"));
+  assert.ok(!hasUpDirective('-- migrate:upward'));
 });

@@ -13,7 +13,7 @@ export interface UpSections {
   readonly withoutTransaction: boolean;
 }
 
-interface Mark {
+interface Directive {
   readonly kind: 'up' | 'down';
   readonly start: number;
   /** The rest of the directive's line. */
@@ -26,11 +26,11 @@ const directive = /^\s*--\s*dbmate(?::\s*|\s+)(?!up\b|down\b)(.*)$/gm;
 const option = /^transaction\s*[:=]\s*(true|false)$/i;
 
 /** Returns whether this is a dbmate file. */
-export function hasUpMark(text: string): boolean {
-  return marksOf(text).some(({ kind }) => kind === 'up');
+export function hasUpDirective(text: string): boolean {
+  return directivesOf(text).some(({ kind }) => kind === 'up');
 }
 
-function marksOf(text: string): Mark[] {
+function directivesOf(text: string): Directive[] {
   return [...text.matchAll(marks)].map((match) => ({
     kind: match[1] === 'up' ? 'up' : 'down',
     start: match.index,
@@ -40,7 +40,7 @@ function marksOf(text: string): Mark[] {
 
 /** Parses a file with LF line endings. */
 export function readUpSections(text: string): UpSections {
-  const all = marksOf(text);
+  const all = directivesOf(text);
   const first = all.find(({ kind }) => kind === 'up')?.start ?? text.length;
   const found = all.filter(({ start }) => start >= first);
   const pieces = found.map(({ kind, start }, index) => {
@@ -63,13 +63,13 @@ export function readUpSections(text: string): UpSections {
   };
 }
 
-function problemOf({ kind, rest }: Mark, before: Mark | undefined): string | undefined {
+function problemOf({ kind, rest }: Directive, before: Directive | undefined): string | undefined {
   if (kind === 'down')
     return before?.kind === 'up' ? undefined : '-- migrate:down has no -- migrate:up of its own';
   return rest === '' || option.test(rest) ? undefined : `-- migrate:up has no option "${rest}"`;
 }
 
-function isWithoutTransaction(text: string, found: readonly Mark[]): boolean {
+function isWithoutTransaction(text: string, found: readonly Directive[]): boolean {
   const said = [...text.matchAll(directive)].map(([, rest = '']) => rest.trim());
   const options = [...found.filter(({ kind }) => kind === 'up').map(({ rest }) => rest), ...said];
   return options.some((rest) => option.exec(rest)?.[1]?.toLowerCase() === 'false');
@@ -82,7 +82,7 @@ function emptied(text: string): string {
 
 /** Checks the text before the first section. */
 function problemsBefore(before: string): UpSections['problems'] {
-  const [down] = marksOf(before);
+  const [down] = directivesOf(before);
   if (down)
     return [{ line: lineAt(before, down.start), message: '-- migrate:down comes before -- migrate:up' }];
   const early = before.split('\n').findIndex((line) => !/^\s*(?:--.*)?$/.test(line));

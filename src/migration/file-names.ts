@@ -30,7 +30,7 @@ const callbackName = /^(?:before|after|create)[A-Z]\w*(?:__.*)?\.sql$/;
 const longestVersion = 100;
 const longestName = 200;
 
-/** Parses a file name. `hasUpMark` returns whether the file has a `-- migrate:up` line. */
+/** Parses a file name. `hasUpDirective` returns whether the file has a `-- migrate:up` line. */
 export function readFileName(file: string, hasUpMark: () => boolean): FileName {
   const repeatable = repeatableName.exec(file);
   if (repeatable) return readRepeatable(repeatable[1] ?? '');

@@ -10,7 +10,7 @@
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { sha256 } from '../base/digest.ts';
 import { readMigrators, userOf } from './migrators.ts';
-import { lastingDefinition } from './lasting-definition.ts';
+import { stableDefinition } from './lasting-definition.ts';
 import { ownTables, quoted } from './own-tables.ts';
 import { isForeignHistory } from './take-over/history-layout.ts';
 
@@ -78,7 +78,7 @@ export async function readSchema(
 }
 
 /** The schema objects that may have changed. */
-export interface Touched {
+export interface TouchedObjects {
   /** The names of tables, sequences and views, including dropped ones. */
   readonly names: readonly string[];
   /** The names that are now tables or sequences. */
@@ -97,7 +97,7 @@ export interface Touched {
 export async function readTouched(
   connection: Connection,
   database: string,
-  { known, touched, migrators }: { known: Schema; touched: Touched; migrators: readonly string[] },
+  { known, touched, migrators }: { known: Schema; touched: TouchedObjects; migrators: readonly string[] },
 ): Promise<Schema> {
   const schema = new Map([...known].filter(([object, text]) => !isTouched(object, text, touched)));
   const names = new Set([...touched.tables, ...referrers(schema, touched.names)]);
@@ -141,7 +141,7 @@ function referrers(known: Schema, tables: readonly string[]): string[] {
   );
 }
 
-function isTouched(object: string, text: string, { names, routines }: Touched): boolean {
+function isTouched(object: string, text: string, { names, routines }: TouchedObjects): boolean {
   const kind = object.slice(0, object.indexOf(' '));
   switch (kind) {
     case 'table':
@@ -163,35 +163,35 @@ function isTouched(object: string, text: string, { names, routines }: Touched): 
 async function readObjects(
   connection: Connection,
   schema: Map<string, string>,
-  queries: readonly Question[],
+  queries: readonly Query[],
   { database, migrators, found }: { database: string; migrators: readonly string[]; found: readonly Table[] },
 ): Promise<void> {
   const shown = found.map(({ name, kind }) => ({
     sql: `SHOW CREATE ${kind} ${quoted(database)}.${quoted(name)}`,
   }));
-  const sent = queries.length === 0 ? [] : [ownUserQuestion, ...queries];
-  const results = await ask(connection, [...sent, ...shown]);
+  const sent = queries.length === 0 ? [] : [currentUserQuery, ...queries];
+  const results = await runQueries(connection, [...sent, ...shown]);
   const own = new Set([...migrators, userOf(String(results[0]?.[0]?.['own']))]);
   for (const rows of results.slice(1, sent.length))
     for (const { object, ...columns } of rows) schema.set(String(object), definitionOf(columns, own));
   for (const [index, { name, kind }] of found.entries()) {
     const definition = String(results[sent.length + index]?.[0]?.['Create Table']);
     if (isForeignHistory(definition)) continue;
-    schema.set(`${kind.toLowerCase()} ${name}`, lastingDefinition(definition));
+    schema.set(`${kind.toLowerCase()} ${name}`, stableDefinition(definition));
   }
 }
 
-const ownUserQuestion = { sql: 'SELECT CURRENT_USER() AS own' };
+const currentUserQuery = { sql: 'SELECT CURRENT_USER() AS own' };
 
 type Rows = readonly Readonly<Record<string, unknown>>[];
 
-interface Question {
+interface Query {
   readonly sql: string;
   readonly values?: string[];
 }
 
 /** Runs the queries and returns their results in order. */
-async function ask(connection: Connection, queries: readonly Question[]): Promise<Rows[]> {
+async function runQueries(connection: Connection, queries: readonly Query[]): Promise<Rows[]> {
   if (connection.config.multipleStatements === true && queries.length > 1) {
     const sql = queries.map((query) => query.sql).join(';\n');
     const values = queries.flatMap((query) => query.values ?? []);

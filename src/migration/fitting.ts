@@ -3,18 +3,18 @@
 import type { RowDataPacket } from 'mysql2/promise';
 import { UserError } from '../base/errors.ts';
 import { unclearBackslashes } from './backslashes.ts';
-import type { SessionSettings, Target } from './connect.ts';
-import { lookAndPlan, type Site } from './look.ts';
+import type { SqlSessionSettings, DatabaseTarget } from './connect.ts';
+import { inspectAndPlan, type JournaledDatabase } from './look.ts';
 import { MigrationRefused } from './migration-failure.ts';
 import type { MigrationFile, MigrationSet } from './migration-set.ts';
-import { obstaclesOf } from './obstacles.ts';
+import { blockersOf } from './obstacles.ts';
 import { fileStatuses } from './plan.ts';
 import type { ReportProgress } from './progress.ts';
-import { contractWarning, divideByContract, type Division, type ReleasePhase } from './release-phase.ts';
+import { contractWarning, divideByContract, type PhaseSplit, type ReleasePhase } from './release-phase.ts';
 import { tagged } from './statement-tag.ts';
 import { requireOwnHistory } from './take-over/foreign-obstacle.ts';
 
-interface Wanted {
+interface ValidationRequest {
   readonly set: MigrationSet;
   readonly phase?: ReleasePhase;
   readonly progress: ReportProgress;
@@ -23,18 +23,18 @@ interface Wanted {
 /**
  * Returns the pending files, divided into those due now and later. Throws if the files do not match what was applied.
  */
-export async function requireFitting(
-  site: Site,
-  { set, phase, progress }: Wanted,
-): Promise<Division<MigrationFile>> {
+export async function requireMatchingJournal(
+  site: JournaledDatabase,
+  { set, phase, progress }: ValidationRequest,
+): Promise<PhaseSplit<MigrationFile>> {
   const rows = await site.journal.rows();
   await requireOwnHistory(site, set, rows);
   const statuses = fileStatuses(set, rows);
   const applied = new Set(statuses.filter(({ state }) => state === 'applied').map(({ version }) => version));
   const pending = set.files.filter(({ version }) => !applied.has(version));
   const isWrong = statuses.some(({ state }) => state === 'changed' || state === 'missing');
-  if (isWrong || obstaclesOf(set, pending).length > 0) {
-    const { plan } = await lookAndPlan(site, set);
+  if (isWrong || blockersOf(set, pending).length > 0) {
+    const { plan } = await inspectAndPlan(site, set);
     if (plan.kind === 'refused') throw new MigrationRefused(plan.problems);
   }
   if (phase === 'expand') return requireReachable(pending);
@@ -44,21 +44,24 @@ export async function requireFitting(
 }
 
 /** Versions are applied in order, so a version after a contract migration cannot run before it. */
-function requireReachable(pending: readonly MigrationFile[]): Division<MigrationFile> {
+function requireReachable(pending: readonly MigrationFile[]): PhaseSplit<MigrationFile> {
   const division = divideByContract(pending, (file) => file);
   if (division.problem !== undefined) throw new MigrationRefused([division.problem]);
   return division;
 }
 
 /** Rejects statements whose backslashes the server would read differently than the splitter did. */
-export function requireClearText(files: readonly MigrationFile[], session: SessionSettings): void {
+export function requireUnambiguousEscapes(
+  files: readonly MigrationFile[],
+  session: SqlSessionSettings,
+): void {
   const problems = unclearBackslashes(files, String(session['sql_mode']));
   if (problems.length > 0) throw new MigrationRefused(problems);
 }
 
 /** Rejects a statement that exceeds `max_allowed_packet` before the first one has run. */
 export async function requirePacketSize(
-  { connection }: Target,
+  { connection }: DatabaseTarget,
   files: readonly MigrationFile[],
 ): Promise<void> {
   const [rows] = await connection.query<RowDataPacket[]>('SELECT @@max_allowed_packet AS bytes');

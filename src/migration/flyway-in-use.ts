@@ -2,21 +2,21 @@
  * Decides whether `${name}` in a string is a placeholder when the folder has no flyway.conf. Flyway may be configured
  * elsewhere, as in Spring Boot, and then its history table is the only sign of it.
  */
-import type { Site } from './look.ts';
+import type { JournaledDatabase } from './look.ts';
 import type { MigrationFile, MigrationSet } from './migration-set.ts';
 import { findForeignTables } from './take-over/read-foreign-history.ts';
-import { readOthers } from './take-over/others-objects.ts';
+import { readForeignObjects } from './take-over/others-objects.ts';
 
 const FLYWAY_HISTORY = 'flyway_schema_history';
 
 /** Returns the set as it must be interpreted for this database. It only reads. */
-export async function setForDatabase(site: Site, set: MigrationSet): Promise<MigrationSet> {
+export async function setForDatabase(site: JournaledDatabase, set: MigrationSet): Promise<MigrationSet> {
   if (set.files.every(({ literalPlaceholder }) => literalPlaceholder === undefined)) return set;
   const { connection, database, journal } = site;
   if (!(await findForeignTables(connection, database)).includes(FLYWAY_HISTORY)) return set;
   const [rows, counted] = [await journal.rows(), await journal.counted()];
   // After a baseline of `none`, the history belongs to another application.
-  if (counted.size === 0 && (await readOthers(connection, database)).has(`table ${FLYWAY_HISTORY}`))
+  if (counted.size === 0 && (await readForeignObjects(connection, database)).has(`table ${FLYWAY_HISTORY}`))
     return set;
   const runHere = rows.map(({ version }) => version).filter((version) => !counted.has(version));
   return withFlywayPlaceholders(set, new Set(runHere));

@@ -18,7 +18,7 @@ const undoing: readonly (readonly [tool: string, line: RegExp])[] = [
 const candidates = /^(?:--|#)[^\n]*(?:down|undo)[^\n]*/gim;
 
 /** Finds the first line that starts a down section, in text with LF line endings. Most files have none. */
-export function undoingSection(
+export function findDownSection(
   text: string,
 ): { readonly line: number; readonly message: string } | undefined {
   for (const { 0: comment, index } of text.matchAll(candidates)) {

@@ -1,6 +1,6 @@
 /** Renews the lease over a separate connection while its holder is busy. */
 
-import { connect, disconnect, type Target } from './connect.ts';
+import { connect, disconnect, type DatabaseTarget } from './connect.ts';
 import { leaseLifeMs, type HeldLease } from './lease.ts';
 
 /** Several heartbeats may be lost before the lease expires. */
@@ -16,7 +16,7 @@ export interface Heartbeat {
  */
 export function startHeartbeat(url: string, lease: HeldLease): Heartbeat {
   const ended = new AbortController();
-  let target: Target | undefined;
+  let target: DatabaseTarget | undefined;
   let beating: Promise<void> | undefined;
   const beat = async (): Promise<void> => {
     try {

@@ -5,11 +5,11 @@
  */
 
 import type { ResultSetHeader } from 'mysql2/promise';
-import type { JournalPlace } from './journal-table.ts';
+import type { JournalLocation } from './journal-table.ts';
 import { rowOf, shortError } from './journal-writing.ts';
 import type { HeldLease } from './lease.ts';
 import type { MigrationFile } from './migration-set.ts';
-import type { TakenFile } from './take-over/findings.ts';
+import type { AdoptedFile } from './take-over/findings.ts';
 
 /** An operator's decision about an interrupted statement. */
 export interface Repair {
@@ -21,14 +21,17 @@ export interface Repair {
 }
 
 /** Assigns the `running` rows to this migrator, except those of an older release, whose epoch is 0. */
-export async function takeOverRunning({ connection, table }: JournalPlace, lease: HeldLease): Promise<void> {
+export async function claimRunningRows(
+  { connection, table }: JournalLocation,
+  lease: HeldLease,
+): Promise<void> {
   // The condition on `version` is needed because sql_safe_updates rejects an UPDATE without a key.
   const all = "version >= '' AND state = 'running' AND epoch > 0";
   await connection.execute(`UPDATE ${table} SET epoch = ? WHERE ${all}`, [lease.epoch]);
 }
 
 /** Updates a file's rows to match its current content. */
-export async function adoptFile({ connection, table }: JournalPlace, file: MigrationFile): Promise<void> {
+export async function adoptFile({ connection, table }: JournalLocation, file: MigrationFile): Promise<void> {
   await connection.execute(`UPDATE ${table} SET name = ?, checksum = ?, statements = ? WHERE version = ?`, [
     file.name,
     file.checksum,
@@ -42,21 +45,21 @@ export async function adoptFile({ connection, table }: JournalPlace, file: Migra
 }
 
 /** Removes the rows of a version. */
-export async function forgetVersion({ connection, table }: JournalPlace, version: string): Promise<void> {
+export async function forgetVersion({ connection, table }: JournalLocation, version: string): Promise<void> {
   await connection.execute(`DELETE FROM ${table} WHERE version = ?`, [version]);
 }
 
 /** Files to record as applied without running them. */
-export interface Counting extends Pick<Repair, 'by' | 'reason'> {
-  readonly files: readonly TakenFile[];
+export interface AdoptedFiles extends Pick<Repair, 'by' | 'reason'> {
+  readonly files: readonly AdoptedFile[];
   /** Versions that were recorded as applied before, and no longer count as applied. */
   readonly forgotten: readonly string[];
 }
 
 /** Records every statement of the files as applied, with who decided that and why, replacing their earlier rows. */
-export async function countFiles(
-  place: JournalPlace,
-  { files, forgotten, by, reason }: Counting,
+export async function recordAsApplied(
+  place: JournalLocation,
+  { files, forgotten, by, reason }: AdoptedFiles,
   lease: HeldLease,
 ): Promise<void> {
   const { connection, table } = place;
@@ -83,7 +86,7 @@ export async function countFiles(
  * @returns whether there was a statement to repair
  */
 export async function writeRepair(
-  { connection, table }: JournalPlace,
+  { connection, table }: JournalLocation,
   { version, statement, outcome, by, reason }: Repair,
   lease: HeldLease,
 ): Promise<boolean> {

@@ -6,9 +6,9 @@
 import type { RowDataPacket } from 'mysql2/promise';
 import { parseProgress, type ChunkProgress } from './backfill/chunk-progress.ts';
 import { readRow, type JournalDetails, type JournalRow, type RowKey } from './journal-row.ts';
-import { lacksColumn, lacksTable, type JournalPlace } from './journal-table.ts';
+import { lacksColumn, lacksTable, type JournalLocation } from './journal-table.ts';
 import type { SchemaChange } from './schema-difference.ts';
-import type { Counted } from './take-over/findings.ts';
+import type { AdoptionKind } from './take-over/findings.ts';
 
 /** The columns that every release has. */
 const columns = `version, statement, name, hash, checksum, statements, state, began, fingerprint_before,
@@ -25,7 +25,7 @@ const added = [
 ];
 
 /** Returns all rows, ordered by version (as text) and statement, or none if there is no table yet. */
-export async function readRows(place: JournalPlace): Promise<JournalRow[]> {
+export async function readRows(place: JournalLocation): Promise<JournalRow[]> {
   for (const more of added) {
     try {
       return await selectRows(place, `${columns}${more}`);
@@ -37,7 +37,7 @@ export async function readRows(place: JournalPlace): Promise<JournalRow[]> {
   return [];
 }
 
-async function selectRows({ connection, table }: JournalPlace, selected: string): Promise<JournalRow[]> {
+async function selectRows({ connection, table }: JournalLocation, selected: string): Promise<JournalRow[]> {
   const [rows] = await connection.execute<RowDataPacket[]>(
     `SELECT ${selected} FROM ${table} ORDER BY version, statement`,
   );
@@ -46,7 +46,7 @@ async function selectRows({ connection, table }: JournalPlace, selected: string)
 
 /** Returns a statement's stored text and changes. They are empty for a row from an older release. */
 export async function readDetails(
-  { connection, table }: JournalPlace,
+  { connection, table }: JournalLocation,
   version: string,
   statement: number,
 ): Promise<JournalDetails> {
@@ -67,7 +67,10 @@ export async function readDetails(
 }
 
 /** Returns the versions that were recorded as applied without being run, and whether by a baseline or an adoption. */
-export async function readCounted({ connection, table }: JournalPlace): Promise<Map<string, Counted>> {
+export async function readCounted({
+  connection,
+  table,
+}: JournalLocation): Promise<Map<string, AdoptionKind>> {
   try {
     const [rows] = await connection.query<RowDataPacket[]>(
       `SELECT DISTINCT version, repair LIKE 'baseline %' AS is_baseline FROM ${table}
@@ -87,7 +90,7 @@ export async function readCounted({ connection, table }: JournalPlace): Promise<
 
 /** Returns a backfill statement's progress, or undefined before its first chunk. */
 export async function readChunks(
-  { connection, table }: JournalPlace,
+  { connection, table }: JournalLocation,
   { file, statement }: RowKey,
 ): Promise<ChunkProgress | undefined> {
   const [rows] = await connection.execute<RowDataPacket[]>(
@@ -99,8 +102,8 @@ export async function readChunks(
 }
 
 /** Returns the state in a statement's row. Without a row, the statement has not begun. */
-export async function readStanding(
-  { connection, table }: JournalPlace,
+export async function readRowState(
+  { connection, table }: JournalLocation,
   { file, statement }: RowKey,
 ): Promise<{ began: boolean; state?: string; epoch?: number }> {
   const [rows] = await connection.execute<RowDataPacket[]>(

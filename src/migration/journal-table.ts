@@ -8,14 +8,14 @@ import { errorNumber } from '../database/server-error.ts';
 import { journalTable, quoted } from './own-tables.ts';
 
 /** The connection and table through which a journal is accessed. */
-export interface JournalPlace {
+export interface JournalLocation {
   readonly connection: Connection;
   /** The quoted name, including the database. */
   readonly table: string;
 }
 
 /** Returns the journal location for `database`. */
-export function journalPlace(connection: Connection, database: string): JournalPlace {
+export function journalLocation(connection: Connection, database: string): JournalLocation {
   return { connection, table: `${quoted(database)}.${quoted(journalTable)}` };
 }
 
@@ -23,7 +23,7 @@ export function journalPlace(connection: Connection, database: string): JournalP
  * Creates the table or upgrades an older one. It checks first, so that a migrator without the CREATE privilege can use
  * an existing table.
  */
-export async function prepareJournal({ connection, table }: JournalPlace): Promise<void> {
+export async function prepareJournal({ connection, table }: JournalLocation): Promise<void> {
   try {
     await connection.execute(probeJournal(table));
   } catch (error) {

@@ -3,9 +3,9 @@
  * here commits. A row is changed only if it has the writer's epoch. Otherwise `LeaseLost` is thrown.
  */
 
-import { textPlace, textValue, type Write } from './combined-writes.ts';
+import { textPlaceholder, textValue, type JournalWrite } from './combined-writes.ts';
 import type { RowKey } from './journal-row.ts';
-import { LeaseLost, type HeldLease } from './lease.ts';
+import { MigrationLeaseLost, type HeldLease } from './lease.ts';
 import { mayHoldPassword } from './migration-failure.ts';
 import type { SchemaChange } from './schema-difference.ts';
 
@@ -17,7 +17,7 @@ const longestError = 4_000;
 const longestText = 16_000;
 
 /** The schema before a statement, and the prediction of the schema after it. */
-export interface Expectation {
+export interface SchemaExpectation {
   readonly before: string;
   readonly after?: string;
   readonly isSingle?: boolean;
@@ -33,9 +33,9 @@ const texts: ReadonlySet<string> = new Set(['name', 'text', 'changes']);
 export function runningWrite(
   table: string,
   key: RowKey,
-  { before, after, isSingle, changes }: Expectation,
+  { before, after, isSingle, changes }: SchemaExpectation,
   { lease, began }: { lease: HeldLease; began: boolean },
-): Write {
+): JournalWrite {
   const row = {
     ...rowOf(key, lease),
     began: Number(began),
@@ -45,7 +45,7 @@ export function runningWrite(
     changes: shortOrNull(changes && JSON.stringify(changes)),
   };
   const names = Object.keys(row);
-  const places = names.map((name) => (texts.has(name) ? textPlace : '?'));
+  const places = names.map((name) => (texts.has(name) ? textPlaceholder : '?'));
   return {
     sql: `INSERT INTO ${table} (${names.join(', ')}, state, started_at, applied_by)
      VALUES (${places.join(', ')}, 'running', ?, USER())
@@ -62,11 +62,11 @@ export function runningWrite(
 }
 
 /** Sets `began`, which becomes durable if the statement commits implicitly. */
-export function beganWrite(table: string, key: RowKey, lease: HeldLease): Write {
+export function beganWrite(table: string, key: RowKey, lease: HeldLease): JournalWrite {
   return update(table, key, lease, { change: 'began = 1', values: [] });
 }
 
-export function appliedWrite(table: string, key: RowKey, lease: HeldLease): Write {
+export function appliedWrite(table: string, key: RowKey, lease: HeldLease): JournalWrite {
   const now = lease.clock.now();
   return update(table, key, lease, {
     change: `state = 'applied', error = NULL, ${finished}`,
@@ -74,14 +74,14 @@ export function appliedWrite(table: string, key: RowKey, lease: HeldLease): Writ
   });
 }
 
-export function failedWrite(table: string, key: RowKey, lease: HeldLease, message: string): Write {
+export function failedWrite(table: string, key: RowKey, lease: HeldLease, message: string): JournalWrite {
   const now = lease.clock.now();
-  const change = `state = 'failed', error = ${textPlace}, ${finished}`;
+  const change = `state = 'failed', error = ${textPlaceholder}, ${finished}`;
   return update(table, key, lease, { change, values: [textValue(shortError(message)), now, now] });
 }
 
 /** Records a backfill's progress as JSON. */
-export function chunksWrite(table: string, key: RowKey, lease: HeldLease, json: string): Write {
+export function chunksWrite(table: string, key: RowKey, lease: HeldLease, json: string): JournalWrite {
   return update(table, key, lease, { change: 'chunks = ?', values: [json] });
 }
 
@@ -92,13 +92,13 @@ function update(
   table: string,
   { file, statement }: RowKey,
   lease: HeldLease,
-  { change, values }: { readonly change: string; readonly values: Write['values'] },
-): Write {
+  { change, values }: { readonly change: string; readonly values: JournalWrite['values'] },
+): JournalWrite {
   return {
     sql: `UPDATE ${table} SET ${change} WHERE version = ? AND statement = ? AND epoch = ?`,
     values: [...values, file.version, statement.index, lease.epoch],
     otherwise: () =>
-      new LeaseLost(
+      new MigrationLeaseLost(
         `its row for ${file.file}, statement ${statement.index}, now belongs to another migrator`,
       ),
   };

@@ -25,30 +25,30 @@
 
 import type { Connection } from 'mysql2/promise';
 import type { ChunkProgress } from './backfill/chunk-progress.ts';
-import { begin, commit, writeAtOnce, type Write } from './combined-writes.ts';
+import { begin, commit, writeAtOnce, type JournalWrite } from './combined-writes.ts';
 import {
   adoptFile,
-  countFiles,
+  recordAsApplied,
   forgetVersion,
-  takeOverRunning,
+  claimRunningRows,
   writeRepair,
-  type Counting,
+  type AdoptedFiles,
   type Repair,
 } from './journal-corrections.ts';
-import { readChunks, readCounted, readDetails, readRows, readStanding } from './journal-reading.ts';
+import { readChunks, readCounted, readDetails, readRows, readRowState } from './journal-reading.ts';
 import type { JournalDetails, JournalRow, RowKey } from './journal-row.ts';
-import { journalPlace, prepareJournal, type JournalPlace } from './journal-table.ts';
+import { journalLocation, prepareJournal, type JournalLocation } from './journal-table.ts';
 import {
   appliedWrite,
   beganWrite,
   chunksWrite,
   failedWrite,
   runningWrite,
-  type Expectation,
+  type SchemaExpectation,
 } from './journal-writing.ts';
 import { isCollision, type HeldLease } from './lease.ts';
 import type { MigrationFile, Statement } from './migration-set.ts';
-import type { Counted } from './take-over/findings.ts';
+import type { AdoptionKind } from './take-over/findings.ts';
 
 /** How many times a journal transaction is attempted when conflicts roll it back. */
 const mostAttempts = 10;
@@ -58,7 +58,7 @@ const mostAttempts = 10;
  * setting of a migration can change their meaning. It does not own its connection.
  */
 export class Journal {
-  readonly #location: JournalPlace;
+  readonly #location: JournalLocation;
   /** An applied schema change that is not recorded as applied yet. */
   #deferred: RowKey | undefined;
   /** The statement whose row was begun together with the end of the previous one. */
@@ -67,7 +67,7 @@ export class Journal {
   #open: Statement | undefined;
 
   constructor(connection: Connection, database: string) {
-    this.#location = journalPlace(connection, database);
+    this.#location = journalLocation(connection, database);
   }
 
   /**
@@ -84,7 +84,7 @@ export class Journal {
   }
 
   /** Returns the versions that were recorded as applied without being run, and how. */
-  counted(): Promise<ReadonlyMap<string, Counted>> {
+  counted(): Promise<ReadonlyMap<string, AdoptionKind>> {
     return readCounted(this.#location);
   }
 
@@ -98,7 +98,7 @@ export class Journal {
    * transaction.
    */
   async hasBegun(key: RowKey): Promise<boolean> {
-    return (await readStanding(this.#location, key)).began;
+    return (await readRowState(this.#location, key)).began;
   }
 
   /** Creates the table, or upgrades an older release's. */
@@ -111,14 +111,14 @@ export class Journal {
    * fail. Rows from an older release keep their epoch of 0.
    */
   async takeOver(lease: HeldLease): Promise<void> {
-    await this.#withLease(lease, () => takeOverRunning(this.#location, lease));
+    await this.#withLease(lease, () => claimRunningRows(this.#location, lease));
   }
 
   /**
    * Commits the row that says the statement is about to run, unless it already exists.
    * @throws LeaseLost
    */
-  async starting(key: RowKey, expectation: Expectation, lease: HeldLease): Promise<void> {
+  async starting(key: RowKey, expectation: SchemaExpectation, lease: HeldLease): Promise<void> {
     if (this.#begun === key.statement) return;
     await this.#commitWrites(lease, [this.#running(key, expectation, { lease, began: false })]);
   }
@@ -127,7 +127,7 @@ export class Journal {
    * Opens the transaction for a schema change, whose implicit commit makes the row durable. Conflicts are retried.
    * @throws LeaseLost
    */
-  async openChange(key: RowKey, expectation: Expectation, lease: HeldLease): Promise<void> {
+  async openChange(key: RowKey, expectation: SchemaExpectation, lease: HeldLease): Promise<void> {
     const running = this.#running(key, expectation, { lease, began: true });
     await this.#retried(() => this.#write([begin, ...this.#first(lease), running]));
   }
@@ -136,7 +136,7 @@ export class Journal {
    * Opens the transaction for DML that cannot commit implicitly, and writes its row in it (see own-commits.ts). The
    * lease is renewed only at the end, so that the heartbeat is not blocked meanwhile.
    */
-  async openData(key: RowKey, expectation: Expectation, lease: HeldLease): Promise<void> {
+  async openData(key: RowKey, expectation: SchemaExpectation, lease: HeldLease): Promise<void> {
     const running = this.#running(key, expectation, { lease, began: true });
     await this.#retried(() => this.#write([begin, running]));
     this.#open = key.statement;
@@ -162,7 +162,11 @@ export class Journal {
    * Commits the statement's changes, its applied state, and the row of `next` in the same file.
    * @throws LeaseLost
    */
-  async finish(key: RowKey, lease: HeldLease, next?: RowKey & { expected: Expectation }): Promise<void> {
+  async finish(
+    key: RowKey,
+    lease: HeldLease,
+    next?: RowKey & { expected: SchemaExpectation },
+  ): Promise<void> {
     const begun = next ? [this.#running(next, next.expected, { lease, began: false })] : [];
     const first = this.#open === key.statement ? this.#first(lease) : [];
     await this.#write([...first, this.#applied(key, lease), ...begun, commit]);
@@ -201,13 +205,13 @@ export class Journal {
    */
   async failed(
     key: RowKey,
-    { expected, message }: { expected: Expectation; message: string },
+    { expected, message }: { expected: SchemaExpectation; message: string },
     lease: HeldLease,
   ): Promise<void> {
     this.#begun = undefined;
     this.#open = undefined;
     await this.#withLease(lease, async () => {
-      const { state, epoch } = await readStanding(this.#location, key);
+      const { state, epoch } = await readRowState(this.#location, key);
       const isRunning = state === 'running' && epoch === lease.epoch;
       const running = isRunning ? [] : [this.#running(key, expected, { lease, began: false })];
       await this.#write([...running, failedWrite(this.#location.table, key, lease, message)]);
@@ -228,9 +232,9 @@ export class Journal {
    * Records every statement of some files as applied, and runs `more` in the same transaction.
    * @throws LeaseLost
    */
-  async countAsApplied(counting: Counting, lease: HeldLease, more: () => Promise<void>): Promise<void> {
+  async countAsApplied(counting: AdoptedFiles, lease: HeldLease, more: () => Promise<void>): Promise<void> {
     await this.#withLease(lease, async () => {
-      await countFiles(this.#location, counting, lease);
+      await recordAsApplied(this.#location, counting, lease);
       await more();
     });
   }
@@ -260,13 +264,13 @@ export class Journal {
   }
 
   /** Like `#withLease`, but for `writes` and in one round trip. */
-  async #commitWrites(lease: HeldLease, writes: readonly Write[]): Promise<void> {
+  async #commitWrites(lease: HeldLease, writes: readonly JournalWrite[]): Promise<void> {
     await this.#retried(() => this.#write([begin, ...this.#first(lease), ...writes, commit]));
     this.#deferred = undefined;
   }
 
   /** Returns the writes that every journal transaction starts with. */
-  #first(lease: HeldLease): Write[] {
+  #first(lease: HeldLease): JournalWrite[] {
     return [lease.renewal(), ...(this.#deferred ? [this.#applied(this.#deferred, lease)] : [])];
   }
 
@@ -281,15 +285,15 @@ export class Journal {
     }
   }
 
-  #running(key: RowKey, expected: Expectation, by: { lease: HeldLease; began: boolean }): Write {
+  #running(key: RowKey, expected: SchemaExpectation, by: { lease: HeldLease; began: boolean }): JournalWrite {
     return runningWrite(this.#location.table, key, expected, by);
   }
 
-  #applied(key: RowKey, lease: HeldLease): Write {
+  #applied(key: RowKey, lease: HeldLease): JournalWrite {
     return appliedWrite(this.#location.table, key, lease);
   }
 
-  async #write(writes: readonly Write[]): Promise<void> {
+  async #write(writes: readonly JournalWrite[]): Promise<void> {
     await writeAtOnce(this.#location.connection, writes);
   }
 }

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { unknownDrift, type Known } from './known-drift.ts';
+import { unexpectedDrift, type ExpectedDrift } from './known-drift.ts';
 import type { Drift } from './shadow/foresight.ts';
 
-function differs(drift: Drift, known: Partial<Known> = {}): boolean {
+function differs(drift: Drift, known: Partial<ExpectedDrift> = {}): boolean {
   const nothing = { others: new Set<string>(), counted: new Set<string>(), live: new Map<string, string>() };
-  return unknownDrift([drift], { ...nothing, ...known }).length > 0;
+  return unexpectedDrift([drift], { ...nothing, ...known }).length > 0;
 }
 
 test("another application's objects are not drift, unless the files create them too", () => {

@@ -9,10 +9,10 @@ import type { Journal } from './journal.ts';
 import { withoutRolledPartitions } from './rolled-partitions.ts';
 import type { ObjectDifference } from './schema-difference.ts';
 import type { Drift } from './shadow/foresight.ts';
-import { readOthers } from './take-over/others-objects.ts';
-import { withoutMaker } from './take-over/schema-standing.ts';
+import { readForeignObjects } from './take-over/others-objects.ts';
+import { withoutDefiner } from './take-over/schema-standing.ts';
 
-export interface Known {
+export interface ExpectedDrift {
   /** The objects that belong to other applications. */
   readonly others: ReadonlySet<string>;
   /** The versions that were recorded as applied without being run. */
@@ -20,15 +20,18 @@ export interface Known {
   readonly live: Schema;
 }
 
-export async function readKnown(
+export async function readExpectedDrift(
   { connection, database, journal }: { connection: Connection; database: string; journal: Journal },
   live: Schema,
-): Promise<Known> {
-  return { others: await readOthers(connection, database), counted: await journal.counted(), live };
+): Promise<ExpectedDrift> {
+  return { others: await readForeignObjects(connection, database), counted: await journal.counted(), live };
 }
 
 /** Returns the drift that remains. Pure. */
-export function unknownDrift(drift: readonly Drift[], { others, counted, live }: Known): ObjectDifference[] {
+export function unexpectedDrift(
+  drift: readonly Drift[],
+  { others, counted, live }: ExpectedDrift,
+): ObjectDifference[] {
   const expected = drift.map(({ object, expected = '' }) => [object, expected] as const);
   const withoutRolled = withoutRolledPartitions(live, expected);
   return drift.flatMap(({ by, ...difference }) => {
@@ -36,7 +39,7 @@ export function unknownDrift(drift: readonly Drift[], { others, counted, live }:
     if (expected === undefined) return others.has(object) ? [] : [difference];
     if (found === undefined) return [difference];
     const isCounted = by !== undefined && counted.has(by);
-    const lasting = (text: string): string => withoutRolled(isCounted ? withoutMaker(text) : text);
+    const lasting = (text: string): string => withoutRolled(isCounted ? withoutDefiner(text) : text);
     return lasting(expected) === lasting(found) ? [] : [difference];
   });
 }

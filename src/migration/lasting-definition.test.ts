@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { lastingDefinition } from './lasting-definition.ts';
+import { stableDefinition } from './lasting-definition.ts';
 
 const table = "CREATE TABLE `t` (\n  `a` int COMMENT ' AUTO_INCREMENT=7 '\n) ENGINE=InnoDB";
 
@@ -9,10 +9,10 @@ function withPartitions(...lines: string[]): string {
 }
 
 test('counters, the start of system time and automatic partitions do not count', () => {
-  assert.equal(lastingDefinition(table.replace('InnoDB', 'InnoDB AUTO_INCREMENT=9')), table);
+  assert.equal(stableDefinition(table.replace('InnoDB', 'InnoDB AUTO_INCREMENT=9')), table);
   const from = (day: string): string =>
     withPartitions(`INTERVAL 1 DAY STARTS TIMESTAMP'${day} 00:00:00'`, 'PARTITIONS 3');
-  assert.equal(lastingDefinition(from('2026-01-01')), lastingDefinition(from('2026-01-02')));
+  assert.equal(stableDefinition(from('2026-01-01')), stableDefinition(from('2026-01-02')));
   const auto = (...partitions: string[]): string =>
     withPartitions(
       "INTERVAL 1 HOUR STARTS TIMESTAMP'2026-01-01 00:00:00' AUTO",
@@ -20,8 +20,8 @@ test('counters, the start of system time and automatic partitions do not count',
       ...partitions,
     );
   assert.equal(
-    lastingDefinition(auto('PARTITIONS 3')),
-    lastingDefinition(
+    stableDefinition(auto('PARTITIONS 3')),
+    stableDefinition(
       auto('(PARTITION `p0` HISTORY ENGINE = InnoDB,', ' PARTITION `pn` CURRENT ENGINE = InnoDB)'),
     ),
   );
@@ -36,5 +36,5 @@ test('what the author of a table has chosen counts', () => {
     withPartitions("INTERVAL 1 DAY STARTS TIMESTAMP'2026-01-01 00:00:00'", 'PARTITIONS 3'),
     withPartitions("INTERVAL 2 DAY STARTS TIMESTAMP'2026-01-01 00:00:00'", 'PARTITIONS 3'),
   ];
-  assert.equal(new Set(definitions.map(lastingDefinition)).size, definitions.length);
+  assert.equal(new Set(definitions.map(stableDefinition)).size, definitions.length);
 });

@@ -7,7 +7,7 @@ const added =
   /(\n PARTITION BY SYSTEM_TIME .* AUTO\n(?:SUBPARTITION.*\n)*)(?:PARTITIONS \d+|\(PARTITION [^]*\))$/;
 
 /** The table options follow the last closing parenthesis at the start of a line. */
-export function lastingDefinition(definition: string): string {
+export function stableDefinition(definition: string): string {
   const options = definition.lastIndexOf('\n)') + 1;
   const lasting = definition
     .slice(options)

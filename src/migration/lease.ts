@@ -16,13 +16,13 @@ import type { Connection, ResultSetHeader, RowDataPacket } from 'mysql2/promise'
 import { OperationError } from '../base/errors.ts';
 import { sleep, sleepOrThrow } from '../base/sleep.ts';
 import { errorNumber } from '../database/server-error.ts';
-import { writeAtOnce, type Write } from './combined-writes.ts';
+import { writeAtOnce, type JournalWrite } from './combined-writes.ts';
 import { leaseTable, quoted } from './own-tables.ts';
 import { ServerClock } from './server-clock.ts';
 import { statementTag } from './statement-tag.ts';
 
 /** Another migrator has taken the lease, so this one must not write anything more. */
-export class LeaseLost extends OperationError {
+export class MigrationLeaseLost extends OperationError {
   constructor(what: string) {
     super(
       `another migrator has taken over, because this one was unresponsive for too long (${what}); that migrator continues the run`,
@@ -89,11 +89,11 @@ export class HeldLease {
   }
 
   /** Returns the renewal as a write for use in a transaction. */
-  renewal(): Write {
+  renewal(): JournalWrite {
     return {
       sql: `UPDATE ${this.#table} SET beats = beats + 1, seen = ? WHERE id = 1 AND epoch = ?`,
       values: [this.clock.now(), this.epoch],
-      otherwise: () => new LeaseLost(`epoch ${this.epoch} has expired`),
+      otherwise: () => new MigrationLeaseLost(`epoch ${this.epoch} has expired`),
     };
   }
 
@@ -138,7 +138,7 @@ export async function takeLease(connection: Connection, request: LeaseRequest): 
   const { database, signal } = request;
   const server = await serverName(connection);
   const giveUpAt = performance.now() + request.waitMs;
-  const silence = new Silence(request.lifeMs ?? leaseLifeMs);
+  const silence = new ExpiryTimer(request.lifeMs ?? leaseLifeMs);
   let reported: string | undefined;
   for (;;) {
     const row = await requireRow(connection, database);
@@ -147,7 +147,7 @@ export async function takeLease(connection: Connection, request: LeaseRequest): 
     const mayTake = isFree || (isSilent && !(await seesMigration(connection)));
     if (mayTake && (await swap(connection, database, row, server)))
       return new HeldLease(database, row.epoch + 1, await ServerClock.read(connection));
-    reported = tell(request, row, reported);
+    reported = reportHolder(request, row, reported);
     if (performance.now() > giveUpAt) throw tooLong(row, database);
     await sleepOrThrow(retryMs, signal);
   }
@@ -157,7 +157,7 @@ export async function takeLease(connection: Connection, request: LeaseRequest): 
  * Reports the holder if it has changed.
  * @returns the name of the last reported holder
  */
-function tell(
+function reportHolder(
   { waiting }: LeaseRequest,
   { holder }: LeaseRow,
   reported: string | undefined,
@@ -173,7 +173,7 @@ function tooLong({ holder }: LeaseRow, database: string): OperationError {
 }
 
 /** Measures on the local clock how long a holder has sent no heartbeat. */
-class Silence {
+class ExpiryTimer {
   readonly #lifeMs: number;
   #last: LeaseRow | undefined;
   #since = 0;

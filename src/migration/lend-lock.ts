@@ -10,7 +10,7 @@ import { OperationError } from '../base/errors.ts';
 import { getLock, meetsOlderRelease } from './lock.ts';
 import { lockName } from './lock-name.ts';
 
-export interface Lending {
+export interface LockTransfer {
   /** The connection that holds the lock. */
   readonly connection: Connection;
   /** A second connection to the same server. */
@@ -19,13 +19,13 @@ export interface Lending {
 }
 
 /** How long a connection waits for the lock that is being passed to it, in seconds. */
-const handOverSeconds = 20;
+const transferSeconds = 20;
 /** The interval between checks that the other connection is waiting, in ms. */
 const pollMs = 1;
 
 /** Runs `lose`, which makes `connection` release its lock, and gives the lock back to it afterwards. */
 export async function lendLock(
-  { connection, other, database }: Lending,
+  { connection, other, database }: LockTransfer,
   lose: () => Promise<unknown>,
 ): Promise<void> {
   const name = lockName(database);
@@ -39,7 +39,7 @@ async function passLock(
   { from, to }: { readonly from: Connection; readonly to: Connection },
   release: () => Promise<unknown>,
 ): Promise<void> {
-  const taken = getLock(to, name, handOverSeconds);
+  const taken = getLock(to, name, transferSeconds);
   const isSettled = taken.then(
     () => true,
     () => true,

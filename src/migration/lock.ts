@@ -19,7 +19,7 @@ export interface LockHolder {
   readonly seconds?: number;
 }
 
-export interface LockRequest {
+export interface ServerLockRequest {
   readonly database: string;
   /** How long to wait for another migrator, in ms. */
   readonly waitMs: number;
@@ -35,7 +35,7 @@ const retryMs = 200;
  * Takes the lock.
  * @throws OperationError if another migrator holds it for longer than `waitMs`
  */
-export async function takeLock(connection: Connection, request: LockRequest): Promise<void> {
+export async function takeLock(connection: Connection, request: ServerLockRequest): Promise<void> {
   const giveUpAt = performance.now() + request.waitMs;
   let known: number | undefined;
   while (!(await tryLock(connection, request.database))) {

@@ -96,7 +96,7 @@ function limitOf(sql: string): number {
   return Number(/\bLIMIT\s+(\d+)\s*$/i.exec(sql)?.[1] ?? Number.POSITIVE_INFINITY);
 }
 
-export interface Reading {
+export interface PlanContext {
   /** The large tables that the statement names, the largest first. */
   readonly named: readonly LockedRows[];
   readonly isLive: boolean;
@@ -108,7 +108,7 @@ export interface Reading {
 /** Returns the largest part of a table that the plan reads, if that counts as large. Pure. */
 export function mostLocked(
   plan: readonly PlanLine[],
-  { named, isLive, limit, large }: Reading,
+  { named, isLive, limit, large }: PlanContext,
 ): LockedRows | undefined {
   const read = plan.flatMap((line) => {
     // An unknown name is an alias.
@@ -131,15 +131,15 @@ export function describeLocked({ table, rows, bytes }: LockedRows): string {
   return `about ${rows} rows of ${table}, ${Math.ceil(bytes / megabyte)} MB`;
 }
 
-interface TellingPlace {
+interface WarningContext {
   readonly connection: Connection;
   readonly large: LargeTables;
   readonly progress: ReportProgress;
 }
 
 /** Warns before a statement that will block the application's writes, unless the file allows that. */
-export async function tellLockedRows(
-  { connection, large, progress }: TellingPlace,
+export async function warnOfLockedRows(
+  { connection, large, progress }: WarningContext,
   { file, statement }: { readonly file: MigrationFile; readonly statement: Statement },
 ): Promise<void> {
   const isAllowed = statement.allowances.some(({ rule }) => rule === 'locks-rows');

@@ -4,14 +4,14 @@
  */
 
 import type { RowDataPacket } from 'mysql2/promise';
-import { followTables } from '../database/follow-tables.ts';
-import type { Target } from './connect.ts';
+import { syncTablePrivileges } from '../database/follow-tables.ts';
+import type { DatabaseTarget } from './connect.ts';
 import { startHeartbeat, type Heartbeat } from './heartbeat.ts';
 import { leaseHolder, prepareLease, takeLease, type HeldLease } from './lease.ts';
 import { takeLock } from './lock.ts';
 import type { ReportProgress } from './progress.ts';
 
-export interface LockWishes {
+export interface MigrationLockOptions {
   readonly url: string;
   readonly signal: AbortSignal;
   readonly progress: ReportProgress;
@@ -21,7 +21,7 @@ export interface LockWishes {
   readonly leaseLifeMs?: number;
 }
 
-export interface Locks extends AsyncDisposable {
+export interface MigrationLocks extends AsyncDisposable {
   /** Whether the server is a Galera node. */
   readonly isCluster: boolean;
   /** Takes the lease and keeps renewing it. It creates the lease table if needed. */
@@ -32,7 +32,10 @@ export interface Locks extends AsyncDisposable {
  * Takes GET_LOCK.
  * @throws OperationError if another migrator holds it for too long
  */
-export async function holdLocks(target: Target, options: LockWishes): Promise<Locks> {
+export async function holdLocks(
+  target: DatabaseTarget,
+  options: MigrationLockOptions,
+): Promise<MigrationLocks> {
   const { connection, database } = target;
   const { url, signal, progress, waitMs, leaseLifeMs } = options;
   const isCluster = await readOwnWrites(target);
@@ -70,7 +73,7 @@ export async function holdLocks(target: Target, options: LockWishes): Promise<Lo
       } catch {
         // The connection is lost, and GET_LOCK with it, so the next migrator on this server takes the lease at once.
       }
-      await followTables(url);
+      await syncTablePrivileges(url);
     },
   };
 }
@@ -79,7 +82,7 @@ export async function holdLocks(target: Target, options: LockWishes): Promise<Lo
  * Makes reads on a lagging Galera node wait for everything committed in the cluster.
  * @returns whether the server is a Galera node
  */
-export async function readOwnWrites({ connection }: Target): Promise<boolean> {
+export async function readOwnWrites({ connection }: DatabaseTarget): Promise<boolean> {
   const [rows] = await connection.query<RowDataPacket[]>("SHOW GLOBAL VARIABLES LIKE 'wsrep_on'");
   if (rows[0]?.['Value'] !== 'ON') return false;
   await connection.query('SET SESSION wsrep_sync_wait = 15');

@@ -5,33 +5,33 @@
 
 import type { Connection } from 'mysql2/promise';
 import { clockTimes } from './clock-times.ts';
-import type { SessionSettings } from './connect.ts';
+import type { SqlSessionSettings } from './connect.ts';
 import { changesElsewhere, definesElsewhere } from './changes-elsewhere.ts';
 import { fingerprintOf, readSchema, type Schema } from './fingerprint.ts';
 import type { Journal } from './journal.ts';
 import type { JournalRow } from './journal-row.ts';
-import { readKnown, unknownDrift } from './known-drift.ts';
+import { readExpectedDrift, unexpectedDrift } from './known-drift.ts';
 import { lineDifference } from './line-difference.ts';
 import { MigrationRefused } from './migration-failure.ts';
 import type { MigrationSet } from './migration-set.ts';
 import { notTransactionalElsewhere, notTransactionalTables } from './not-transactional.ts';
 import { fileStatuses, planMigrations, runningRow, type MigrationPlan, type PlannedFile } from './plan.ts';
 import type { LiveSchema } from './recovery.ts';
-import type { Step } from './shadow/rehearsal.ts';
-import { foresee, type Foresight } from './shadow/foresight.ts';
+import type { MigrationStep } from './shadow/rehearsal.ts';
+import { predict, type Prediction } from './shadow/foresight.ts';
 import type { ShadowSettings } from './shadow/performed-rehearsal.ts';
-import { changesOfOthers } from './take-over/changes-of-others.ts';
+import { changesToForeignObjects } from './take-over/changes-of-others.ts';
 
 /** A database with its journal. */
-export interface Site {
+export interface JournaledDatabase {
   readonly connection: Connection;
   readonly database: string;
   readonly journal: Journal;
 }
 
 /** Plans against the database's current state. A refusal shows every difference between the files and the journal. */
-export async function lookAndPlan(
-  { connection, database, journal }: Site,
+export async function inspectAndPlan(
+  { connection, database, journal }: JournaledDatabase,
   set: MigrationSet,
 ): Promise<{
   readonly plan: MigrationPlan;
@@ -79,7 +79,7 @@ function statementOf({ files }: MigrationSet, row: JournalRow): Interrupted | un
 
 /** Returns the non-transactional tables in other databases that the interrupted statement may have changed. */
 async function keptElsewhere(
-  { connection, database }: Pick<Site, 'connection' | 'database'>,
+  { connection, database }: Pick<JournaledDatabase, 'connection' | 'database'>,
   schema: Schema,
   { sql, before }: Interrupted,
 ): Promise<string[]> {
@@ -123,7 +123,7 @@ export async function changedStatements(
 }
 
 /** Returns the pending statements, in order. */
-export function pendingSteps(planned: readonly PlannedFile[]): Step[] {
+export function pendingSteps(planned: readonly PlannedFile[]): MigrationStep[] {
   return planned.flatMap(({ file, from, recovery }) =>
     file.statements
       .slice(recovery?.kind === 'applied' ? from : from - 1)
@@ -132,17 +132,17 @@ export function pendingSteps(planned: readonly PlannedFile[]): Step[] {
 }
 
 /** Returns the applied statements in order, according to the set's files. */
-export function appliedSteps(set: MigrationSet, planned: readonly PlannedFile[]): Step[] {
+export function appliedSteps(set: MigrationSet, planned: readonly PlannedFile[]): MigrationStep[] {
   const pending = new Set(pendingSteps(planned).map(({ statement }) => statement));
   return set.files.flatMap((file) =>
     file.statements.filter((statement) => !pending.has(statement)).map((statement) => ({ file, statement })),
   );
 }
 
-export interface ForesightRequest {
-  readonly site: Site;
+export interface PlanPredictionRequest {
+  readonly site: JournaledDatabase;
   readonly set: MigrationSet;
-  readonly session: SessionSettings;
+  readonly session: SqlSessionSettings;
   readonly shadow: ShadowSettings;
   readonly planned: readonly PlannedFile[];
   readonly rows: readonly JournalRow[];
@@ -154,12 +154,12 @@ export interface ForesightRequest {
  * Predicts the planned statements' effects on a shadow.
  * @throws MigrationRefused if they change another application's objects
  */
-export async function foreseePlan(request: ForesightRequest): Promise<Foresight> {
+export async function predictPlan(request: PlanPredictionRequest): Promise<Prediction> {
   const { site, set, session, shadow, planned, rows, live, signal } = request;
   const { connection, database } = site;
   const applied = appliedSteps(set, planned);
   const pending = pendingSteps(planned);
-  const prediction = await foresee({
+  const prediction = await predict({
     shadow,
     connection,
     database,
@@ -172,12 +172,12 @@ export async function foreseePlan(request: ForesightRequest): Promise<Foresight>
     signal,
   });
   if (prediction.kind === 'unknown') return prediction;
-  const known = await readKnown(site, live.objects);
+  const known = await readExpectedDrift(site, live.objects);
   const { steps, drift } = prediction;
-  const problems = changesOfOthers(pending, (index) => steps.known(index), known.others);
+  const problems = changesToForeignObjects(pending, (index) => steps.known(index), known.others);
   if (problems.length > 0) {
     await steps.abandon();
     throw new MigrationRefused(problems);
   }
-  return { ...prediction, drift: unknownDrift(drift, known) };
+  return { ...prediction, drift: unexpectedDrift(drift, known) };
 }

@@ -16,24 +16,24 @@
 
 import { leadingWords } from './allowed-statement.ts';
 import { tokenAt } from './lexer.ts';
-import { chunkVariables, type Allowance, type Backfill, type Phase } from './migration-set.ts';
-import type { SplitMark, SplitProblem, SplitStatement } from './statements.ts';
+import { chunkVariables, type Allowance, type Backfill, type MigrationPhase } from './migration-set.ts';
+import type { SplitDirective, SplitProblem, SplitStatement } from './statements.ts';
 
 /** The directives of one statement. */
-export interface StatementMarks {
+export interface StatementDirectives {
   readonly repeatable: boolean;
   readonly allowances: readonly Allowance[];
 }
 
-export interface FileMarks {
-  readonly phase: Phase;
+export interface FileDirectives {
+  readonly phase: MigrationPhase;
   readonly backfill?: Backfill;
   /** One entry for each statement. */
-  readonly statements: readonly StatementMarks[];
+  readonly statements: readonly StatementDirectives[];
   readonly problems: readonly SplitProblem[];
 }
 
-type Mark =
+type Directive =
   | { readonly kind: 'contract' }
   | { readonly kind: 'backfill'; readonly backfill: Backfill }
   | { readonly kind: 'repeatable' }
@@ -42,18 +42,21 @@ type Mark =
 const defaultRows = 1_000;
 const mostRows = 100_000;
 const understood = 'contract, backfill TABLE by KEY, repeatable, allow RULE REASON';
-const backfillMark =
+const backfillPattern =
   /^(?<table>`[^`]+`|[\w$]+)\s+by\s+(?<key>`[^`]+`|[\w$]+)(?:\s*,\s*(?<rows>\d+)\s+rows)?$/i;
-const allowMark = /^(?<rule>[a-z][a-z0-9-]*)(?:\s+(?<reason>\S.*))?$/;
+const allowPattern = /^(?<rule>[a-z][a-z0-9-]*)(?:\s+(?<reason>\S.*))?$/;
 
 /** Assigns every directive to the file or to its statement. */
-export function readMarks(marks: readonly SplitMark[], split: readonly SplitStatement[]): FileMarks {
+export function readDirectives(
+  marks: readonly SplitDirective[],
+  split: readonly SplitStatement[],
+): FileDirectives {
   const problems: SplitProblem[] = [];
   const said = split.map(() => ({ repeatable: false, allowances: [] as Allowance[] }));
-  const phases: Extract<Mark, { kind: 'contract' | 'backfill' }>[] = [];
+  const phases: Extract<Directive, { kind: 'contract' | 'backfill' }>[] = [];
   for (const mark of marks) {
-    const meaning = misplaced(mark) ?? parseMark(mark.text);
-    const problem = typeof meaning === 'string' ? meaning : give(meaning, mark, { said, phases });
+    const meaning = misplaced(mark) ?? parseDirective(mark.text);
+    const problem = typeof meaning === 'string' ? meaning : assign(meaning, mark, { said, phases });
     if (problem !== undefined) problems.push({ line: mark.line, message: problem });
   }
   const [phase = { kind: 'expand' as const }] = phases;
@@ -62,13 +65,13 @@ export function readMarks(marks: readonly SplitMark[], split: readonly SplitStat
   return { phase: phase.kind, backfill: phase.backfill, statements: said, problems };
 }
 
-function misplaced({ place, text }: SplitMark): string | undefined {
+function misplaced({ place, text }: SplitDirective): string | undefined {
   if (place === 'inside') return 'a Holdfast directive must be above a statement, not inside one';
   if (place === 'beside') return 'a Holdfast directive must be on its own line, above its statement';
   return text.startsWith('--') ? undefined : 'a Holdfast directive is written -- holdfast: …';
 }
 
-function parseMark(text: string): Mark | string {
+function parseDirective(text: string): Directive | string {
   const [, verb = '', rest = ''] = /^--\s*holdfast\s*:\s*(\S*)\s*(.*)$/i.exec(text.trim()) ?? [];
   switch (verb) {
     case 'contract':
@@ -83,8 +86,8 @@ function parseMark(text: string): Mark | string {
   }
 }
 
-function parseBackfill(text: string): Mark | string {
-  const { table, key, rows } = backfillMark.exec(text)?.groups ?? {};
+function parseBackfill(text: string): Directive | string {
+  const { table, key, rows } = backfillPattern.exec(text)?.groups ?? {};
   if (table === undefined || key === undefined) {
     return 'a backfill names its table and a unique key: -- holdfast: backfill members by id, 1000 rows';
   }
@@ -97,8 +100,8 @@ function unquoted(name: string): string {
   return name.replaceAll('`', '');
 }
 
-function parseAllowance(text: string): Mark | string {
-  const { rule, reason } = allowMark.exec(text)?.groups ?? {};
+function parseAllowance(text: string): Directive | string {
+  const { rule, reason } = allowPattern.exec(text)?.groups ?? {};
   if (rule === undefined) return '"allow" needs a rule and a reason: -- holdfast: allow RULE REASON';
   if (reason === undefined) return `"allow ${rule}" needs a reason after it`;
   return { kind: 'allow', allowance: { rule, reason } };
@@ -106,14 +109,14 @@ function parseAllowance(text: string): Mark | string {
 
 interface Receivers {
   readonly said: { repeatable: boolean; readonly allowances: Allowance[] }[];
-  readonly phases: Extract<Mark, { kind: 'contract' | 'backfill' }>[];
+  readonly phases: Extract<Directive, { kind: 'contract' | 'backfill' }>[];
 }
 
 /**
  * Assigns one directive.
  * @returns an error message, if any
  */
-function give(mark: Mark, { after }: SplitMark, { said, phases }: Receivers): string | undefined {
+function assign(mark: Directive, { after }: SplitDirective, { said, phases }: Receivers): string | undefined {
   if (mark.kind === 'contract' || mark.kind === 'backfill') {
     if (after > 0) return `"${mark.kind}" is for the whole file: write it above the first statement`;
     if (phases.length > 0) return 'a file has one phase: this is its second phase directive';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { OperationError } from '../base/errors.ts';
-import { MigrationFailure, MigrationRefused, needsPerson } from './migration-failure.ts';
+import { MigrationFailure, MigrationRefused, isPermanentFailure } from './migration-failure.ts';
 import type { MigrationFile, Statement } from './migration-set.ts';
 
 function refusal(errno: number, message: string): MigrationFailure {
@@ -24,7 +24,7 @@ test('a migration is retried when its server switches over, loses its cluster or
     refusal(1047, 'WSREP has not yet prepared node'),
     new OperationError('lost'),
   ];
-  assert.deepEqual(errors.filter(needsPerson), []);
+  assert.deepEqual(errors.filter(isPermanentFailure), []);
 });
 
 test('a migration that no server would accept is a permanent failure', () => {
@@ -33,5 +33,5 @@ test('a migration that no server would accept is a permanent failure', () => {
     refusal(1146, 'no table'),
     new MigrationRefused(['changed']),
   ];
-  assert.deepEqual(errors.filter(needsPerson), errors);
+  assert.deepEqual(errors.filter(isPermanentFailure), errors);
 });

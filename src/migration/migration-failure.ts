@@ -6,7 +6,7 @@ import { leadingWords } from './allowed-statement.ts';
 import type { MigrationFile, Statement } from './migration-set.ts';
 
 /** The migration files are invalid. */
-export class WrongMigrations extends UserError {
+export class InvalidMigrations extends UserError {
   /** One or more messages. Each starts with its file and line, if it has them. */
   readonly problems: readonly string[];
 
@@ -17,12 +17,12 @@ export class WrongMigrations extends UserError {
 }
 
 /** Builds the error for a folder whose files are invalid, regardless of the database. */
-export function wrongFolder(folder: string, problems: readonly string[]): WrongMigrations {
-  return new WrongMigrations(`the migrations in ${folder} can't be applied`, problems);
+export function invalidFolder(folder: string, problems: readonly string[]): InvalidMigrations {
+  return new InvalidMigrations(`the migrations in ${folder} can't be applied`, problems);
 }
 
 /** Nothing was run, because the files do not match what was applied or an operator has to decide. */
-export class MigrationRefused extends WrongMigrations {
+export class MigrationRefused extends InvalidMigrations {
   constructor(problems: readonly string[]) {
     super("the migrations can't be run", problems);
   }
@@ -32,7 +32,7 @@ export class MigrationRefused extends WrongMigrations {
  * Transient errors: lock wait timeout, deadlock, server shutdown, interrupted statement, killed connection, too many
  * connections, and a Galera node outside its cluster.
  */
-const passing = new Set([1205, 1213, 1053, 1317, 1927, 1040, 1047]);
+const transientErrors = new Set([1205, 1213, 1053, 1317, 1927, 1040, 1047]);
 const forbiddenByOption = 1290;
 
 /** The server rejected a statement. The earlier statements are applied and recorded in the journal. */
@@ -55,7 +55,7 @@ export class MigrationFailure extends OperationError {
     this.line = statement.line;
     this.statement = text;
     this.reason = reason;
-    this.mayPass = passing.has(errorNumber(options?.cause) ?? 0) || isReadOnly(options?.cause);
+    this.mayPass = transientErrors.has(errorNumber(options?.cause) ?? 0) || isReadOnly(options?.cause);
   }
 }
 
@@ -65,7 +65,7 @@ function isReadOnly(error: unknown): boolean {
 }
 
 /** Returns whether a retry would fail in the same way, so that the user has to change something. */
-export function needsPerson(error: unknown): error is UserError | MigrationFailure {
+export function isPermanentFailure(error: unknown): error is UserError | MigrationFailure {
   return error instanceof UserError || (error instanceof MigrationFailure && !error.mayPass);
 }
 

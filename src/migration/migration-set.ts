@@ -44,7 +44,7 @@ export const chunkVariables = ['CHUNK_FIRST', 'CHUNK_LAST'] as const;
  * When a file runs: `expand` before the application's new version starts, `backfill` while both versions run, and
  * `contract` when no instance of an older version is left.
  */
-export type Phase = 'expand' | 'backfill' | 'contract';
+export type MigrationPhase = 'expand' | 'backfill' | 'contract';
 
 export interface MigrationFile {
   /** A repeatable file runs after all versioned ones, and runs again whenever its checksum changes. */
@@ -58,7 +58,7 @@ export interface MigrationFile {
   readonly name: string;
   /** The file name. */
   readonly file: string;
-  readonly phase: Phase;
+  readonly phase: MigrationPhase;
   /** Set only in the `backfill` phase. */
   readonly backfill?: Backfill;
   /**

@@ -10,7 +10,7 @@ import { holderElsewhere } from './lease.ts';
 import { lockHolder } from './lock.ts';
 import type { MigrationSet } from './migration-set.ts';
 import { fileStatuses, type FileState, type FileStatus } from './plan.ts';
-import { foreignObstacles } from './take-over/foreign-obstacle.ts';
+import { firstRunBlockers } from './take-over/foreign-obstacle.ts';
 
 export type MigrationState =
   /** Every file of the set is applied as it is now. The database may be ahead of the set. */
@@ -55,7 +55,7 @@ export async function migrationStatus(options: {
     const { connection, database } = target;
     const rows = await new Journal(connection, database).rows();
     const all = fileStatuses(options.set, rows);
-    const [obstacle] = await foreignObstacles(target, options.set, rows);
+    const [obstacle] = await firstRunBlockers(target, options.set, rows);
     const files = options.forInstances === true ? all.filter(isNeeded) : all;
     const isRunning =
       (await lockHolder(connection, database)) !== undefined ||

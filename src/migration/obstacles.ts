@@ -3,7 +3,7 @@
 import type { MigrationFile, MigrationSet } from './migration-set.ts';
 
 /** Returns why `pending` cannot run, in version order and with locations. It is empty if they can. */
-export function obstaclesOf(
+export function blockersOf(
   { format }: Pick<MigrationSet, 'format'>,
   pending: readonly MigrationFile[],
 ): string[] {

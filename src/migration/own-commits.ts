@@ -11,10 +11,10 @@ import { isDataChange, setsSession } from './allowed-statement.ts';
 import { changedTables } from './changed-tables.ts';
 import { leadsElsewhere, outside } from './changes-elsewhere.ts';
 import type { Schema } from './fingerprint.ts';
-import type { Expectation } from './journal-writing.ts';
+import type { SchemaExpectation } from './journal-writing.ts';
 import type { SchemaChange } from './schema-difference.ts';
 
-export interface Surroundings {
+export interface CommitConditions {
   /** Whether the server is a Galera node. */
   readonly isCluster: boolean;
   /** The names of the non-transactional tables before the run. */
@@ -31,7 +31,7 @@ export class OwnCommits {
   readonly #database: string;
   #enough: boolean;
 
-  constructor({ isCluster, notTransactional, hasLarge, database, objects }: Surroundings) {
+  constructor({ isCluster, notTransactional, hasLarge, database, objects }: CommitConditions) {
     this.#database = database;
     const staysHere = ![...objects].some(([object, text]) => leadsElsewhere(object, text, database));
     this.#enough = !isCluster && !hasLarge && notTransactional.length === 0 && staysHere;
@@ -43,7 +43,7 @@ export class OwnCommits {
   }
 
   /** Call it for every statement that has run, with its prediction. */
-  ran(sql: string, { isSingle, changes }: Expectation): void {
+  ran(sql: string, { isSingle, changes }: SchemaExpectation): void {
     if (isDataChange(sql) || setsSession(sql)) return;
     // A statement with several effects may have created different tables than on the shadow.
     const isKnown = isSingle === true && changes !== undefined;

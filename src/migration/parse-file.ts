@@ -4,12 +4,12 @@
  */
 
 import { sha256 } from '../base/digest.ts';
-import { refusal } from './allowed-statement.ts';
+import { statementRefusal } from './allowed-statement.ts';
 import { readUpSections } from './dbmate-file.ts';
 import type { FileName } from './file-names.ts';
-import { undoingSection } from './foreign-sections.ts';
+import { findDownSection } from './foreign-sections.ts';
 import { tokenAt, usualEscapes } from './lexer.ts';
-import { readMarks } from './marks.ts';
+import { readDirectives } from './marks.ts';
 import type { MigrationFile, Statement } from './migration-set.ts';
 import { missingValue, replacePlaceholders, type Placeholders } from './placeholders.ts';
 import { splitStatements, type SplitProblem, type SplitStatement } from './statements.ts';
@@ -36,7 +36,7 @@ const nothing: SplitStatement = { sql: 'DO 0', line: 1 };
 export function parseFile({ file, content, name }: NamedFile, placeholders?: Placeholders): ParsedFile {
   const { text, notes, obstacles } = applicableText(name.format, content);
   const split = splitStatements(text);
-  const marks = readMarks(split.marks, split.statements);
+  const marks = readDirectives(split.marks, split.statements);
   const { kind, version } = name;
   const cutOff = obstacles.length === 0 ? split.problems.filter(({ isCutOff }) => isCutOff) : [];
   const problems = [...marks.problems, ...cutOff].map((problem) => placed(file, problem));
@@ -99,7 +99,7 @@ function applicableText(format: NamedFile['name']['format'], content: Uint8Array
   const obstacles: SplitProblem[] =
     decoded === undefined ? [{ line: firstBadLine(content), message: notUtf8 }] : [];
   if (format !== 'dbmate') {
-    const undoing = undoingSection(whole);
+    const undoing = findDownSection(whole);
     return { text: whole, notes: [], obstacles: undoing ? [...obstacles, undoing] : obstacles };
   }
   const { text, problems, withoutTransaction } = readUpSections(whole);
@@ -151,7 +151,7 @@ function literalPlaceholder(
 /** Returns the problems of statements that a migration must not contain. */
 function refusals(statements: readonly ReadStatement[]): SplitProblem[] {
   return statements.flatMap(({ line, sql }) => {
-    const message = refusal(sql);
+    const message = statementRefusal(sql);
     return message === undefined ? [] : [{ line, message }];
   });
 }

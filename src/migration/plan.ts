@@ -11,11 +11,11 @@ import {
   isRepeatableVersion,
   type MigrationFile,
   type MigrationSet,
-  type Phase,
+  type MigrationPhase,
   type Statement,
 } from './migration-set.ts';
-import { obstaclesOf } from './obstacles.ts';
-import { closedWayText } from './release-phase.ts';
+import { blockersOf } from './obstacles.ts';
+import { missingContractText } from './release-phase.ts';
 import { interruptedStatement, type LiveSchema, type Recovery } from './recovery.ts';
 import { sessionBefore } from './session-plan.ts';
 
@@ -46,7 +46,7 @@ export interface FileStatus {
   /** Absent if only the journal knows the version. */
   readonly file?: string;
   /** Absent if only the journal knows the version. */
-  readonly phase?: Phase;
+  readonly phase?: MigrationPhase;
   readonly state: FileState;
   /** How many of its statements are applied. */
   readonly applied: number;
@@ -100,7 +100,7 @@ export function planMigrations(
     if (typeof step === 'string') problems.push(step);
     else planned.push(step);
   }
-  problems.push(...obstaclesOf(set, pending));
+  problems.push(...blockersOf(set, pending));
   return problems.length > 0 ? { kind: 'refused', problems } : { kind: 'run', files: planned };
 }
 
@@ -123,7 +123,7 @@ function planFile(file: MigrationFile, applied: number, { rows, live }: Observed
   if (recovery?.kind === 'unclear') return recovery.reason;
   const edited = editedBackfill(file, own);
   if (edited !== undefined) return edited;
-  const planned = goOn(file, applied + 1, recovery);
+  const planned = resumeAt(file, applied + 1, recovery);
   return typeof planned === 'string' || own.length === 0 ? planned : { ...planned, journaled: true };
 }
 
@@ -143,7 +143,11 @@ function editedBackfill(
 }
 
 /** Plans a file from statement `from` on, including the session state that it needs. */
-function goOn(file: MigrationFile, from: number, recovery: PlannedFile['recovery']): PlannedFile | string {
+function resumeAt(
+  file: MigrationFile,
+  from: number,
+  recovery: PlannedFile['recovery'],
+): PlannedFile | string {
   const session = sessionBefore(file, recovery?.kind === 'applied' ? from + 1 : from);
   if (session.kind === 'lost') return session.reason;
   return { file, from, session: session.statements, ...(recovery ? { recovery } : {}) };
@@ -224,7 +228,7 @@ function unknownVersion(version: string, rows: readonly JournalRow[], last: stri
   if (last === undefined || compareVersions(version, last) > 0) {
     const hasTakenAway = rows.some(({ isContract, state }) => isContract === true && state !== 'failed');
     if (!hasTakenAway) return { version, name, state: 'ahead', applied };
-    return { version, name, state: 'missing', applied, problem: closedWayText(file) };
+    return { version, name, state: 'missing', applied, problem: missingContractText(file) };
   }
   const problem = `${file} has been applied, but is no longer in the folder: put it back`;
   return { version, name, state: 'missing', applied, problem };

@@ -4,14 +4,14 @@ import { leadingTokens, leadingWords } from './allowed-statement.ts';
 import type { Statement } from './migration-set.ts';
 import type { SessionVariables } from './session-variables.ts';
 
-export interface Prepared {
+export interface TrackedPreparedStatement {
   readonly statement: Statement;
   /** Whether preparing it again would give the same text. */
   readonly isSame: boolean;
 }
 
 /** The prepared statements by lower-case name. */
-export type PreparedStatements = Map<string, Prepared>;
+export type PreparedStatements = Map<string, TrackedPreparedStatement>;
 
 /** Updates `prepared` after a statement. `variables` must already include that statement. */
 export function followPrepared(

@@ -3,15 +3,15 @@
 import { readSession } from './connect.ts';
 import { setForDatabase } from './flyway-in-use.ts';
 import { Journal } from './journal.ts';
-import { lookAndPlan, pendingSteps } from './look.ts';
+import { inspectAndPlan, pendingSteps } from './look.ts';
 import { MigrationRefused, shownStatement } from './migration-failure.ts';
-import type { MigrationSet, Phase, Statement } from './migration-set.ts';
+import type { MigrationSet, MigrationPhase, Statement } from './migration-set.ts';
 import { withTarget } from './with-target.ts';
 import { describeChange, describeDifference } from './schema-difference.ts';
 import { unrepeatable } from './session-plan.ts';
 import type { ShadowSettings } from './shadow/performed-rehearsal.ts';
 import { readOwnTopology } from './tables/own-topology.ts';
-import { foreseeGuarded } from './tables/table-guard.ts';
+import { predictGuarded } from './tables/table-guard.ts';
 import { requireOwnHistory } from './take-over/foreign-obstacle.ts';
 
 export interface PreviewOptions {
@@ -25,7 +25,7 @@ export interface PreviewedStatement {
   readonly file: string;
   readonly line: number;
   /** The phase of its file. */
-  readonly phase: Phase;
+  readonly phase: MigrationPhase;
   /** Its text, shortened and without passwords. */
   readonly statement: string;
   /**
@@ -52,13 +52,13 @@ export async function previewMigrations(options: PreviewOptions): Promise<Previe
     const { shadow, signal } = options;
     const site = { connection, database, journal: new Journal(connection, database) };
     const set = await setForDatabase(site, options.set);
-    const { plan, live, rows } = await lookAndPlan(site, set);
+    const { plan, live, rows } = await inspectAndPlan(site, set);
     await requireOwnHistory(site, set, rows);
     if (plan.kind === 'refused') throw new MigrationRefused(plan.problems);
     if (pendingSteps(plan.files).length === 0) return { statements: [], drift: [] };
     const session = await readSession(connection);
     const request = { site, set, session, shadow, planned: plan.files, rows, live, signal };
-    const { planned, prediction: seen } = await foreseeGuarded(request, await readOwnTopology(connection));
+    const { planned, prediction: seen } = await predictGuarded(request, await readOwnTopology(connection));
     const pending = pendingSteps(planned);
     const steps = seen.kind === 'known' ? seen.steps : undefined;
     const withoutShadow = seen.kind === 'known' ? await seen.steps.finish() : seen.reason;

@@ -5,7 +5,7 @@ import type { LeaseHolder } from './lease.ts';
 import type { LockHolder } from './lock.ts';
 
 /** The location of a statement. */
-interface Place {
+interface StatementLocation {
   readonly version: string;
   readonly file: string;
   /** The 1-based index in the file. */
@@ -19,15 +19,15 @@ export type MigrationProgress =
   /** An informational message. */
   | { readonly kind: 'note'; readonly text: string }
   /** A statement starts. `statements` is the number in its file. */
-  | (Place & { readonly kind: 'statement'; readonly statements: number })
+  | (StatementLocation & { readonly kind: 'statement'; readonly statements: number })
   /** The application holds a lock that the statement needs, so the statement gave up and will be retried. */
-  | (Place & { readonly kind: 'blocked'; readonly attempt: number; readonly reason: string })
+  | (StatementLocation & { readonly kind: 'blocked'; readonly attempt: number; readonly reason: string })
   /** A backfill's progress, reported once per percent. */
-  | (Place & { readonly kind: 'backfill' } & BackfillStatus)
+  | (StatementLocation & { readonly kind: 'backfill' } & BackfillStatus)
   /** A backfill is paused because of load. */
-  | (Place & { readonly kind: 'throttled'; readonly reason: string })
+  | (StatementLocation & { readonly kind: 'throttled'; readonly reason: string })
   /** An earlier run had begun this statement. It was found either applied, or not applied and now runs. */
-  | (Place & { readonly kind: 'recovered'; readonly outcome: 'applied' | 'not-applied' })
+  | (StatementLocation & { readonly kind: 'recovered'; readonly outcome: 'applied' | 'not-applied' })
   /** A file is done. */
   | {
       readonly kind: 'applied';

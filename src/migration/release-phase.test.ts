@@ -1,18 +1,22 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Phase } from './migration-set.ts';
+import type { MigrationPhase } from './migration-set.ts';
 import {
   appliedContract,
   contractWarning,
   divideByContract,
   hasContract,
-  type Division,
+  type PhaseSplit,
 } from './release-phase.ts';
 
-type File = Readonly<{ file: string; phase: Phase; version: string }>;
+type File = Readonly<{ file: string; phase: MigrationPhase; version: string }>;
 
-const file = (version: string, phase: Phase = 'expand'): File => ({ file: `V${version}`, phase, version });
-const divided = (...files: readonly File[]): Division<File> => divideByContract(files, (one) => one);
+const file = (version: string, phase: MigrationPhase = 'expand'): File => ({
+  file: `V${version}`,
+  phase,
+  version,
+});
+const divided = (...files: readonly File[]): PhaseSplit<File> => divideByContract(files, (one) => one);
 
 test('without a contract everything may be applied', () => {
   const files = [file('1'), file('2', 'backfill')];

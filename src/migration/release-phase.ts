@@ -13,7 +13,7 @@ export type ReleasePhase = 'expand' | 'contract';
 
 type ContractFile = Pick<MigrationFile, 'file' | 'phase' | 'version'>;
 
-export interface Division<File> {
+export interface PhaseSplit<File> {
   /** The files that may be applied now, in order. */
   readonly now: readonly File[];
   /** The files that wait until no instance of an older version is left. */
@@ -29,7 +29,7 @@ export interface Division<File> {
 export function divideByContract<Entry>(
   pending: readonly Entry[],
   fileOf: (entry: Entry) => Pick<MigrationFile, 'file' | 'phase' | 'version'>,
-): Division<Entry> {
+): PhaseSplit<Entry> {
   const isContract = (entry: Entry): boolean => fileOf(entry).phase === 'contract';
   const first = pending.find(isContract);
   if (first === undefined) return { now: pending, later: [] };
@@ -63,7 +63,7 @@ export function hasContract(files: readonly ContractFile[], version: string): bo
 }
 
 /** Explains why a version without these contract files cannot become active once they are applied. */
-export function closedWayText(files: string): string {
+export function missingContractText(files: string): string {
   return (
     `${files} is applied but no longer among the migrations, so this version can't work. ` +
     'Put the file back; to restore what it removed, write a new migration'

@@ -8,7 +8,7 @@ import { UserError } from '../base/errors.ts';
 import { readSession, restoreSession } from './connect.ts';
 import { Journal } from './journal.ts';
 import { holdLocks } from './locks.ts';
-import { lockWishes, type RunOptions } from './run.ts';
+import { lockOptions, type RunOptions } from './run.ts';
 import { withTarget } from './with-target.ts';
 
 export interface RepairOptions extends Omit<RunOptions, 'set' | 'shadow'> {
@@ -30,7 +30,7 @@ export async function repairMigration(options: RepairOptions): Promise<void> {
     const { connection, database } = target;
     const { version, statement, outcome, reason } = options;
     await restoreSession(connection, await readSession(connection));
-    await using locks = await holdLocks(target, lockWishes(options));
+    await using locks = await holdLocks(target, lockOptions(options));
     const journal = new Journal(connection, database);
     const known = (await journal.rows()).find(
       (row) => row.version === version && row.statement === statement,

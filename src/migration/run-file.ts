@@ -4,13 +4,13 @@ import type { Connection } from 'mysql2/promise';
 import { isFatal } from '../database/server-error.ts';
 import { runBackfill } from './backfill/run-backfill.ts';
 import { reasonOf } from './connect.ts';
-import type { Expectations } from './expectations.ts';
+import type { Predictions } from './expectations.ts';
 import { MigrationFailure } from './migration-failure.ts';
 import type { MigrationFile, Statement } from './migration-set.ts';
 import type { PlannedFile } from './plan.ts';
-import { runStatement, type Workplace } from './run-statement.ts';
+import { runStatement, type MigrationContext } from './run-statement.ts';
 import { mayLeaveTraces } from './session-traces.ts';
-import type { Rehearsed } from './shadow/rehearsal.ts';
+import type { DryRunStep } from './shadow/rehearsal.ts';
 import { connectionLost } from './statement-error.ts';
 import { keepingRows } from './tables/converted-rows.ts';
 
@@ -23,9 +23,9 @@ export interface AppliedFile {
 
 /** Runs the file in a clean session, using the shadow's predictions. Throws like `runStatement`. */
 export async function runFile(
-  work: Workplace,
+  work: MigrationContext,
   planned: PlannedFile,
-  expectations: Expectations,
+  expectations: Predictions,
 ): Promise<AppliedFile> {
   const startedAt = performance.now();
   const { file } = planned;
@@ -55,7 +55,7 @@ export async function runFile(
  * @returns the index of the first statement to run
  */
 async function beginFile(
-  work: Workplace,
+  work: MigrationContext,
   { file, from, session, recovery, again, journaled }: PlannedFile,
 ): Promise<number> {
   const { journal, lease } = work;
@@ -80,15 +80,15 @@ async function repeat(connection: Connection, file: MigrationFile, statement: St
 }
 
 /** Returns whether the next file needs a session reset. */
-export function leavesTraces({ file, session }: PlannedFile, expected: Expectations): boolean {
+export function leavesTraces({ file, session }: PlannedFile, expected: Predictions): boolean {
   return session.length > 0 || file.statements.some((one) => mayLeaveTraces(one.sql, expected.known(one)));
 }
 
 function nextOf(
   file: MigrationFile,
   { index }: Statement,
-  expected: Expectations,
-): { statement: Statement; expected: Rehearsed } | undefined {
+  expected: Predictions,
+): { statement: Statement; expected: DryRunStep } | undefined {
   const statement = file.statements[index];
   const known = statement && expected.known(statement);
   return statement && known && { statement, expected: known };
@@ -98,7 +98,7 @@ type Outcome =
   | { readonly kind: 'statement'; readonly statements: number }
   | { readonly kind: 'recovered'; readonly outcome: 'applied' | 'not-applied' };
 
-function report(work: Workplace, file: MigrationFile, index: number, outcome: Outcome): void {
+function report(work: MigrationContext, file: MigrationFile, index: number, outcome: Outcome): void {
   const line = file.statements[index - 1]?.line ?? 1;
   work.progress({ version: file.version, file: file.file, statement: index, line, ...outcome });
 }

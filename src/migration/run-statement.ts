@@ -9,14 +9,14 @@ import type { SeveralServers } from '../app/several-servers.ts';
 import { sleepOrThrow } from '../base/sleep.ts';
 import { isFatal } from '../database/server-error.ts';
 import { isAtomicSchemaChange, isPlainSetting, leadingWords } from './allowed-statement.ts';
-import type { ConnectionBeside } from './connection-beside.ts';
+import type { SecondConnection } from './connection-beside.ts';
 import { sendGuarded, type LargeTables } from './copy-guard.ts';
 import { schemaFingerprint } from './fingerprint.ts';
 import { readEitherWay } from './ignored-space.ts';
-import type { Expectation } from './journal-writing.ts';
+import type { SchemaExpectation } from './journal-writing.ts';
 import type { Journal } from './journal.ts';
-import { LeaseLost, type HeldLease } from './lease.ts';
-import { tellLockedRows } from './locked-rows.ts';
+import { MigrationLeaseLost, type HeldLease } from './lease.ts';
+import { warnOfLockedRows } from './locked-rows.ts';
 import { MigrationFailure } from './migration-failure.ts';
 import type { MigrationFile, Statement } from './migration-set.ts';
 import type { OwnCommits } from './own-commits.ts';
@@ -33,10 +33,10 @@ import {
 import { tagged } from './statement-tag.ts';
 
 /** The context of a migration run. */
-export interface Workplace {
+export interface MigrationContext {
   /** The connection that runs the statements. */
   readonly connection: Connection;
-  readonly beside: ConnectionBeside;
+  readonly beside: SecondConnection;
   readonly database: string;
   readonly journal: Journal;
   readonly lease: HeldLease;
@@ -52,13 +52,13 @@ export interface Workplace {
   readonly topology?: SeveralServers | undefined;
 }
 
-export interface Task {
+export interface StatementTask {
   readonly file: MigrationFile;
   readonly statement: Statement;
   /** The shadow's prediction. Without one, the schema is read before the statement runs. */
-  readonly expected?: Expectation;
+  readonly expected?: SchemaExpectation;
   /** The file's next statement, if it has a prediction. */
-  readonly next?: { readonly statement: Statement; readonly expected: Expectation };
+  readonly next?: { readonly statement: Statement; readonly expected: SchemaExpectation };
 }
 
 /**
@@ -66,8 +66,8 @@ export interface Task {
  * @throws MigrationFailure if the server rejects the statement
  * @throws OperationError if the connection is lost; the next run then determines the outcome
  */
-export async function runStatement(work: Workplace, task: Task): Promise<void> {
-  await tellLockedRows(work, task);
+export async function runStatement(work: MigrationContext, task: StatementTask): Promise<void> {
+  await warnOfLockedRows(work, task);
   let blockedMs = 0;
   for (let attempt = 1; ; attempt += 1) {
     work.signal.throwIfAborted();
@@ -96,17 +96,20 @@ export async function runStatement(work: Workplace, task: Task): Promise<void> {
  * Reads the fingerprint on the second connection, which is unaffected by the file's settings and by temporary tables
  * that hide real ones.
  */
-async function fingerprintNow({ beside, database }: Workplace): Promise<string> {
+async function fingerprintNow({ beside, database }: MigrationContext): Promise<string> {
   return schemaFingerprint(await beside.connection(), database);
 }
 
-export interface Failure {
+export interface StatementFailure {
   /** Nothing was applied, and the statement can be retried. */
   readonly blocked: boolean;
   readonly error: MigrationFailure;
 }
 
-async function tryStatement(work: Workplace, task: Task): Promise<Failure | undefined> {
+async function tryStatement(
+  work: MigrationContext,
+  task: StatementTask,
+): Promise<StatementFailure | undefined> {
   let expected = task.expected;
   try {
     expected ??= { before: await fingerprintNow(work) };
@@ -116,7 +119,7 @@ async function tryStatement(work: Workplace, task: Task): Promise<Failure | unde
     await finish(work, { ...task, expected }, transactionAfter(result));
     return undefined;
   } catch (error) {
-    if (error instanceof LeaseLost || error === work.signal.reason) throw error;
+    if (error instanceof MigrationLeaseLost || error === work.signal.reason) throw error;
     if (isFatal(error)) throw connectionLost(task, error);
     return await settle(work, task, { error, expected });
   }
@@ -124,8 +127,8 @@ async function tryStatement(work: Workplace, task: Task): Promise<Failure | unde
 
 /** Opens the statement's transaction. Its journal row is either already committed or part of that transaction. */
 async function open(
-  { journal, lease, ownCommits }: Workplace,
-  task: Task & { readonly expected: Expectation },
+  { journal, lease, ownCommits }: MigrationContext,
+  task: StatementTask & { readonly expected: SchemaExpectation },
 ): Promise<void> {
   const { expected, statement } = task;
   if (expected.isSingle === true) return journal.openChange(task, expected, lease);
@@ -135,7 +138,7 @@ async function open(
 }
 
 /** @returns the server's response */
-async function send(work: Workplace, task: Task): Promise<unknown> {
+async function send(work: MigrationContext, task: StatementTask): Promise<unknown> {
   const { sql } = task.statement;
   const plain = (): Promise<unknown> =>
     readEitherWay(work.connection, async () => (await work.connection.query(tagged(sql)))[0]);
@@ -144,8 +147,8 @@ async function send(work: Workplace, task: Task): Promise<unknown> {
 
 /** Records the statement as applied, in the same commit if its transaction is still open. */
 async function finish(
-  { journal, lease, ownCommits }: Workplace,
-  task: Task & { readonly expected: Expectation },
+  { journal, lease, ownCommits }: MigrationContext,
+  task: StatementTask & { readonly expected: SchemaExpectation },
   transaction: TransactionState,
 ): Promise<void> {
   ownCommits.ran(task.statement.sql, task.expected);
@@ -160,7 +163,7 @@ async function finish(
 }
 
 /** Returns whether the schema alone would prove after a crash that the statement was applied. See recovery.ts. */
-function isEvident({ before, after, isSingle }: Expectation): boolean {
+function isEvident({ before, after, isSingle }: SchemaExpectation): boolean {
   return isSingle === true && after !== undefined && after !== before;
 }
 
@@ -177,10 +180,10 @@ export function transactionAfter(result: unknown): TransactionState {
 
 /** Rolls back what it can, and records the outcome in the journal. */
 export async function settle(
-  work: Workplace,
-  task: Task,
-  { error, expected }: { error: unknown; expected: Expectation | undefined },
-): Promise<Failure> {
+  work: MigrationContext,
+  task: StatementTask,
+  { error, expected }: { error: unknown; expected: SchemaExpectation | undefined },
+): Promise<StatementFailure> {
   const reason = explained(error);
   const wrap = (text: string): MigrationFailure =>
     new MigrationFailure(task.file, task.statement, text, { cause: error });
@@ -193,14 +196,14 @@ export async function settle(
       return { blocked, error: wrap(reason) };
     }
   } catch (second) {
-    if (isFatal(second) && !(second instanceof LeaseLost)) throw connectionLost(task, second);
+    if (isFatal(second) && !(second instanceof MigrationLeaseLost)) throw connectionLost(task, second);
     throw second;
   }
   return { blocked: false, error: wrap(`${reason}; a part of the statement may have been applied`) };
 }
 
 /** A single statement that fails has done nothing, but one that runs other statements may have completed some. */
-async function leftNothing(work: Workplace, task: Task, before: string): Promise<boolean> {
+async function leftNothing(work: MigrationContext, task: StatementTask, before: string): Promise<boolean> {
   const { sql } = task.statement;
   const isSingle = task.expected?.isSingle ?? isAtomicSchemaChange(sql);
   if (!(await work.journal.hasBegun(task)) || isSingle) return true;

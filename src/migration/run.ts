@@ -5,16 +5,16 @@
 
 import type { SeveralServers } from '../app/several-servers.ts';
 import { CleanSession } from './clean-session.ts';
-import type { Target } from './connect.ts';
-import { ConnectionBeside } from './connection-beside.ts';
-import { Expectations } from './expectations.ts';
+import type { DatabaseTarget } from './connect.ts';
+import { SecondConnection } from './connection-beside.ts';
+import { Predictions } from './expectations.ts';
 import { schemaFingerprint } from './fingerprint.ts';
-import { requireClearText, requireFitting, requirePacketSize } from './fitting.ts';
+import { requireUnambiguousEscapes, requireMatchingJournal, requirePacketSize } from './fitting.ts';
 import { setForDatabase } from './flyway-in-use.ts';
 import { Journal } from './journal.ts';
 import type { HeldLease } from './lease.ts';
-import { holdLocks, type LockWishes } from './locks.ts';
-import { lookAndPlan, pendingSteps, type Site } from './look.ts';
+import { holdLocks, type MigrationLockOptions } from './locks.ts';
+import { inspectAndPlan, pendingSteps, type JournaledDatabase } from './look.ts';
 import { MigrationRefused } from './migration-failure.ts';
 import type { MigrationFile, MigrationSet } from './migration-set.ts';
 import { OwnCommits } from './own-commits.ts';
@@ -23,12 +23,12 @@ import type { ReportProgress } from './progress.ts';
 import type { LiveSchema } from './recovery.ts';
 import type { ReleasePhase } from './release-phase.ts';
 import { leavesTraces, runFile, type AppliedFile } from './run-file.ts';
-import type { Workplace } from './run-statement.ts';
-import type { ForeseenSteps, Foresight } from './shadow/foresight.ts';
+import type { MigrationContext } from './run-statement.ts';
+import type { PredictedSteps, Prediction } from './shadow/foresight.ts';
 import type { ShadowSettings } from './shadow/performed-rehearsal.ts';
 import { readTableSizes, smallBytes } from './table-sizes.ts';
 import { readOwnTopology } from './tables/own-topology.ts';
-import { foreseeGuarded, type GuardedPlan } from './tables/table-guard.ts';
+import { predictGuarded, type GuardedPlan } from './tables/table-guard.ts';
 import { withTarget } from './with-target.ts';
 
 export interface RunOptions {
@@ -89,7 +89,7 @@ export async function runMigrations(options: RunOptions): Promise<MigrationRepor
 }
 
 /** Extracts the lock options from the run options. */
-export function lockWishes(options: Omit<RunOptions, 'set'>): LockWishes {
+export function lockOptions(options: Omit<RunOptions, 'set'>): MigrationLockOptions {
   const { url, signal, progress, lockWaitMs = defaultLockWaitMs, leaseLifeMs } = options;
   return { url, signal, progress, waitMs: lockWaitMs, ...(leaseLifeMs === undefined ? {} : { leaseLifeMs }) };
 }
@@ -99,16 +99,16 @@ interface Done {
   readonly later: readonly MigrationFile[];
 }
 
-async function migrate(target: Target, requested: RunOptions): Promise<Done> {
+async function migrate(target: DatabaseTarget, requested: RunOptions): Promise<Done> {
   const { connection, database } = target;
-  await using beside = new ConnectionBeside(requested.url);
+  await using beside = new SecondConnection(requested.url);
   const session = await CleanSession.begin(target, beside);
-  const site: Site = { connection, database, journal: new Journal(connection, database) };
-  await using locks = await holdLocks(target, lockWishes(requested));
+  const site: JournaledDatabase = { connection, database, journal: new Journal(connection, database) };
+  await using locks = await holdLocks(target, lockOptions(requested));
   const options = { ...requested, set: await setForDatabase(site, requested.set) };
-  const { now: pending, later } = await requireFitting(site, options);
+  const { now: pending, later } = await requireMatchingJournal(site, options);
   if (pending.length === 0) return { applied: [], later };
-  requireClearText(pending, session.settings);
+  requireUnambiguousEscapes(pending, session.settings);
   await requirePacketSize(target, pending);
   await site.journal.prepare();
   const lease = await locks.takeLease();
@@ -121,7 +121,7 @@ async function migrate(target: Target, requested: RunOptions): Promise<Done> {
 interface Run {
   readonly options: RunOptions;
   readonly session: CleanSession;
-  readonly beside: ConnectionBeside;
+  readonly beside: SecondConnection;
   readonly lease: HeldLease;
   /** The files that are left for a later phase. */
   readonly later: readonly MigrationFile[];
@@ -130,23 +130,23 @@ interface Run {
 }
 
 /** The caller must hold both locks. */
-async function applyPending(site: Site, run: Run): Promise<AppliedFile[]> {
+async function applyPending(site: JournaledDatabase, run: Run): Promise<AppliedFile[]> {
   const { options, session, later, topology } = run;
   const { signal, progress, shadow } = options;
-  const { plan, live, rows } = await lookAndPlan(site, options.set);
+  const { plan, live, rows } = await inspectAndPlan(site, options.set);
   if (plan.kind === 'refused') throw new MigrationRefused(plan.problems);
   const planned = plan.files.filter(({ file }) => !later.includes(file));
   const set = { ...options.set, files: options.set.files.filter((file) => !later.includes(file)) };
   const request = shadow && { site, set, session: session.settings, shadow, planned, rows, live, signal };
-  const guarded = request && (await foreseeGuarded(request, topology));
+  const guarded = request && (await predictGuarded(request, topology));
   const due = guarded?.planned ?? planned;
   const steps = guarded && announce(guarded, progress);
-  const expected = new Expectations(pendingSteps(due), steps);
+  const expected = new Predictions(pendingSteps(due), steps);
   try {
-    const work = await workplace(site, run, live);
+    const work = await runContext(site, run, live);
     const applied = await runFiles(work, due, { session, expected });
-    await tellSurprise(work, due, expected);
-    await tellUnfinished(work, steps);
+    await reportSchemaMismatch(work, due, expected);
+    await finishDryRun(work, steps);
     return applied;
   } catch (error) {
     await steps?.abandon();
@@ -158,23 +158,26 @@ async function applyPending(site: Site, run: Run): Promise<AppliedFile[]> {
  * Reports the notes that precede the run.
  * @returns the shadow's predictions
  */
-function announce({ prediction, notes }: GuardedPlan, progress: ReportProgress): ForeseenSteps | undefined {
-  for (const text of [foresightNote(prediction), ...notes])
+function announce({ prediction, notes }: GuardedPlan, progress: ReportProgress): PredictedSteps | undefined {
+  for (const text of [predictionNote(prediction), ...notes])
     if (text !== undefined) progress({ kind: 'note', text });
   return prediction.kind === 'known' ? prediction.steps : undefined;
 }
 
 /** Waits for the dry run, because its result is cached only if it finishes. */
-async function tellUnfinished({ progress }: Workplace, steps: ForeseenSteps | undefined): Promise<void> {
+async function finishDryRun(
+  { progress }: MigrationContext,
+  steps: PredictedSteps | undefined,
+): Promise<void> {
   const reason = await steps?.finish();
   if (reason !== undefined) progress({ kind: 'note', text: `the dry run did not finish: ${reason}` });
 }
 
-async function workplace(
-  site: Site,
+async function runContext(
+  site: JournaledDatabase,
   { options, beside, lease, isCluster, topology }: Run,
   { notTransactional, objects }: LiveSchema,
-): Promise<Workplace> {
+): Promise<MigrationContext> {
   const { signal, progress, blockedMs = defaultBlockedMs } = options;
   const { largeBytes = smallBytes, replicas = [] } = options;
   const large = { sizes: await readTableSizes(site.connection, site.database), fromBytes: largeBytes };
@@ -190,9 +193,9 @@ async function workplace(
 }
 
 async function runFiles(
-  work: Workplace,
+  work: MigrationContext,
   planned: readonly PlannedFile[],
-  { session, expected }: { readonly session: CleanSession; readonly expected: Expectations },
+  { session, expected }: { readonly session: CleanSession; readonly expected: Predictions },
 ): Promise<AppliedFile[]> {
   const applied: AppliedFile[] = [];
   try {
@@ -205,13 +208,13 @@ async function runFiles(
     await work.journal.flush(work.lease);
     return applied;
   } catch (error) {
-    await tellRest(work);
+    await flushJournal(work);
     throw error;
   }
 }
 
 /** Writes any deferred journal record if that is still possible. Otherwise the next run infers it from the schema. */
-async function tellRest({ connection, journal, lease }: Workplace): Promise<void> {
+async function flushJournal({ connection, journal, lease }: MigrationContext): Promise<void> {
   try {
     // A statement that was never sent may have left its transaction open.
     await connection.query('ROLLBACK');
@@ -222,7 +225,7 @@ async function tellRest({ connection, journal, lease }: Workplace): Promise<void
 }
 
 /** Returns the message about the dry run, if there is anything to say before the statements run. */
-function foresightNote(prediction: Foresight): string | undefined {
+function predictionNote(prediction: Prediction): string | undefined {
   if (prediction.kind === 'unknown')
     return `no dry run on a shadow database (${prediction.reason}): an interrupted statement will be judged by its keywords`;
   if (prediction.drift.length === 0) return undefined;
@@ -231,10 +234,10 @@ function foresightNote(prediction: Foresight): string | undefined {
 }
 
 /** Reports a successful run whose resulting schema differs from the shadow's. */
-async function tellSurprise(
-  { beside, database, progress }: Workplace,
+async function reportSchemaMismatch(
+  { beside, database, progress }: MigrationContext,
   planned: readonly PlannedFile[],
-  expected: Expectations,
+  expected: Predictions,
 ): Promise<void> {
   const last = pendingSteps(planned).at(-1);
   const after = last && expected.known(last.statement)?.after;

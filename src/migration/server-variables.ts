@@ -38,7 +38,7 @@ const unusual = {
 const numbers = /^(?:BIGINT|INT|DOUBLE)/;
 
 /** Reads the non-default variables from information_schema, which every account may see. */
-export async function readUnusual(connection: Connection, of: keyof typeof unusual): Promise<Variables> {
+export async function readNonDefault(connection: Connection, of: keyof typeof unusual): Promise<Variables> {
   const { value, usual, scope } = unusual[of];
   const [rows] = await connection.query<RowDataPacket[]>(
     `SELECT LOWER(VARIABLE_NAME) AS name, ${value} AS value, VARIABLE_TYPE AS type

@@ -17,7 +17,7 @@ import {
 } from './temporary-tables.ts';
 
 /** A file cannot resume by itself if it was interrupted after statement `since` and before `needing`. */
-export interface Loss {
+export interface SessionLoss {
   /** The index of the statement that created the state. */
   readonly since: number;
   /** The statement that cannot run without it. */
@@ -26,7 +26,7 @@ export interface Loss {
 }
 
 /** Returns all losses, in the order of the statements that need the state. */
-export function lossesOf(statements: readonly Statement[]): Loss[] {
+export function lossesOf(statements: readonly Statement[]): SessionLoss[] {
   const variables = new SessionVariables();
   const prepared: PreparedStatements = new Map();
   const tables: TemporaryTables = new Map();
@@ -44,7 +44,7 @@ export function lossesOf(statements: readonly Statement[]): Loss[] {
   });
 }
 
-type Found = Omit<Loss, 'needing'> | undefined;
+type Found = Omit<SessionLoss, 'needing'> | undefined;
 
 function valueLost(needing: Statement, variables: SessionVariables): Found {
   const since = variables.lostSince(needing);

@@ -9,7 +9,7 @@ import type { MigrationFile, Statement } from './migration-set.ts';
 import {
   followPrepared,
   preparation,
-  type Prepared,
+  type TrackedPreparedStatement,
   type PreparedStatements,
 } from './prepared-statements.ts';
 import { lossesOf } from './session-losses.ts';
@@ -80,7 +80,11 @@ function variablesAndPrepared(before: readonly Statement[], after: readonly Stat
   return [{ repeat }, ...[...prepared].map(([name, known]) => preparedFor(name, known, after))];
 }
 
-function preparedFor(name: string, { statement }: Prepared, after: readonly Statement[]): Remainder {
+function preparedFor(
+  name: string,
+  { statement }: TrackedPreparedStatement,
+  after: readonly Statement[],
+): Remainder {
   const needing = after.find(({ sql }) => preparation(sql).name === name);
   const verb = needing && preparation(needing.sql).verb;
   if (verb === 'EXECUTE') return { repeat: [statement] };

@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { UserError } from '../base/errors.ts';
 import { compareVersions } from './migration-set.ts';
 import { withFlywayPlaceholders } from './flyway-in-use.ts';
-import { obstaclesOf } from './obstacles.ts';
+import { blockersOf } from './obstacles.ts';
 import { parseMigrations } from './source.ts';
 
 function source(
@@ -21,7 +21,7 @@ const notUtf8 =
 function problems(...sources: { file: string; content: Uint8Array }[]): string[] {
   try {
     const set = parseMigrations('migrations', sources);
-    return obstaclesOf(set, set.files);
+    return blockersOf(set, set.files);
   } catch (error) {
     assert.ok(error instanceof UserError);
     return error.message
@@ -174,14 +174,14 @@ test('what another tool has run is not an error, but is reported if Holdfast wou
     source('flyway.conf', ''),
   ]);
   assert.deepEqual(
-    obstaclesOf(set, set.files).map((text) => text.slice(0, 55)),
+    blockersOf(set, set.files).map((text) => text.slice(0, 55)),
     [
       'V1__dump.sql:2: locked tables would block the journal: ',
       'V3__goose.sql:3: this starts a down migration for goose',
       'V4__site.sql:1: ${site} is a Flyway placeholder without',
     ].map((text) => text.slice(0, 55)),
   );
-  assert.deepEqual(obstaclesOf(set, set.files.slice(1, 2)), []);
+  assert.deepEqual(blockersOf(set, set.files.slice(1, 2)), []);
   assert.equal(set.files[1]?.statements.length, 1);
 });
 
@@ -193,7 +193,7 @@ test('without a flyway.conf ${name} in quotes and comments is text, with the has
   ]) {
     const files = [source('V1__a.sql', sql), source('R__b.sql', sql)];
     const set = parseMigrations('m', files);
-    assert.deepEqual(obstaclesOf(set, set.files), []);
+    assert.deepEqual(blockersOf(set, set.files), []);
     assert.deepEqual(
       set.files.map(({ statements, unclear }) => [statements[0]?.sql, unclear]),
       [
@@ -212,13 +212,13 @@ test('without a flyway.conf ${name} in quotes and comments is text, with the has
 
 test('${name} is a placeholder without a flyway.conf if it is not valid SQL, or Flyway has migrated the database', () => {
   const bare = parseMigrations('m', [source('V1__a.sql', 'CREATE TABLE app_${prefix} (id INT)')]);
-  assert.match(obstaclesOf(bare, bare.files).join(), /^V1__a\.sql:1: \$\{prefix\} is a Flyway placeholder/);
+  assert.match(blockersOf(bare, bare.files).join(), /^V1__a\.sql:1: \$\{prefix\} is a Flyway placeholder/);
   const quoted = parseMigrations('m', [
     source('V1__a.sql', "SELECT '${a}'"),
     source('V2__b.sql', "SELECT '${b}'"),
   ]);
   const set = withFlywayPlaceholders(quoted, new Set(['1']));
-  assert.match(obstaclesOf(set, set.files).join(), /^V2__b\.sql:1: \$\{b\} is a Flyway placeholder/);
+  assert.match(blockersOf(set, set.files).join(), /^V2__b\.sql:1: \$\{b\} is a Flyway placeholder/);
 });
 
 test("a placeholder gets its value, which changes only a repeatable file's identity", () => {

@@ -10,16 +10,16 @@ import { join } from 'node:path';
 import { sha256 } from '../base/digest.ts';
 import { errorCode, UserError } from '../base/errors.ts';
 import { listed } from '../base/format.ts';
-import { hasUpMark } from './dbmate-file.ts';
+import { hasUpDirective } from './dbmate-file.ts';
 import { readFileName, type FileName } from './file-names.ts';
-import { wrongFolder } from './migration-failure.ts';
+import { invalidFolder } from './migration-failure.ts';
 import {
   compareVersions,
   type MigrationFile,
   type MigrationFormat,
   type MigrationSet,
 } from './migration-set.ts';
-import { obstaclesOf } from './obstacles.ts';
+import { blockersOf } from './obstacles.ts';
 import { parseFile } from './parse-file.ts';
 import { placeholderFile, readPlaceholders, type Placeholders } from './placeholders.ts';
 import { decodeText, guessText } from './text.ts';
@@ -87,7 +87,7 @@ interface ReadFile extends SourceFile {
 
 /**
  * Parses a folder's files, including Flyway's settings files. `folder` is used only in messages.
- * @throws UserError that lists all problems. Blockers (see `obstaclesOf`) are listed too, but do not cause an error by
+ * @throws UserError that lists all problems. Blockers (see `blockersOf`) are listed too, but do not cause an error by
  * themselves.
  */
 export function parseMigrations(folder: string, sources: readonly SourceFile[]): MigrationSet {
@@ -105,7 +105,7 @@ export function parseMigrations(folder: string, sources: readonly SourceFile[]):
     .toSorted((a, b) => compareVersions(a.version, b.version));
   findings.problems.push(...sameVersions(files));
   if (findings.problems.length > 0)
-    throw wrongFolder(folder, byFile([...obstaclesOf({ format }, files), ...findings.problems]));
+    throw invalidFolder(folder, byFile([...blockersOf({ format }, files), ...findings.problems]));
   const notes = [...findings.notes, ...notesOnLiterals(files)];
   return {
     folder,
@@ -146,7 +146,7 @@ function conditionsIn(source: SourceFile): string[] {
       ];
 }
 
-interface Manner {
+interface FolderContext {
   readonly format: MigrationFormat;
   readonly placeholders: Placeholders | undefined;
   readonly findings: Findings;
@@ -155,7 +155,7 @@ interface Manner {
 /** Returns the parsed file, or nothing if it is not a migration to apply. */
 function parseSource(
   { file, content, name }: ReadFile,
-  { format, placeholders, findings }: Manner,
+  { format, placeholders, findings }: FolderContext,
 ): MigrationFile[] {
   if (name.kind === 'wrong') findings.problems.push(`${file}: ${expectedName[format] ?? name.problem}`);
   if (name.kind === 'wrong' || name.kind === 'left-alone') return [];
@@ -186,7 +186,7 @@ function readSource({ file, content }: SourceFile): ReadFile {
   return {
     file,
     content,
-    name: readFileName(file, () => hasUpMark(decodeText(content) ?? guessText(content))),
+    name: readFileName(file, () => hasUpDirective(decodeText(content) ?? guessText(content))),
   };
 }
 

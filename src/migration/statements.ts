@@ -23,7 +23,7 @@ export interface SplitProblem {
 }
 
 /** A comment that is a Holdfast directive. See marks.ts. */
-export interface SplitMark {
+export interface SplitDirective {
   /** The whole comment. */
   readonly text: string;
   readonly line: number;
@@ -36,7 +36,7 @@ export interface SplitMark {
 export interface SplitResult {
   readonly statements: readonly SplitStatement[];
   readonly problems: readonly SplitProblem[];
-  readonly marks: readonly SplitMark[];
+  readonly marks: readonly SplitDirective[];
 }
 
 /** Splits text with LF line endings. It never throws, and reports errors in `problems`. */
@@ -50,13 +50,13 @@ const delimiterCommand = /delimiter(?:[ \t]+([^\n]*))?(?=\n|$)/iy;
 /** The client takes either quoted text or everything up to a space as the delimiter. */
 const delimiterArgument = /^(?:'([^'\\]+)'|"([^"\\]+)"|`([^`\\]+)`|([^\s'"`\\][^\s\\]*)(?!\S))/;
 const wordCharacter = /[\p{L}\p{N}_]/u;
-const markComment = /^(?:--|#|\/\*)\s*holdfast\s*:/i;
+const directiveComment = /^(?:--|#|\/\*)\s*holdfast\s*:/i;
 const dashedLine = /--[^\n]*/y;
 
 class Splitter {
   readonly statements: SplitStatement[] = [];
   readonly problems: SplitProblem[] = [];
-  readonly marks: SplitMark[] = [];
+  readonly marks: SplitDirective[] = [];
   readonly #text: string;
   #position = 0;
   #delimiter = ';';
@@ -151,7 +151,7 @@ class Splitter {
 
   #takeComment(from: number): void {
     const text = this.#text.slice(from, this.#position);
-    if (!markComment.test(text)) return;
+    if (!directiveComment.test(text)) return;
     const isAlone = this.#isFirstOnLine(from) && this.#restOfLine().trim() === '';
     const place = this.#start === undefined ? (isAlone ? 'alone' : 'beside') : 'inside';
     this.marks.push({ text, line: this.#lineOf(from), after: this.statements.length, place });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { divideUnseen } from './unseen.ts';
+import { separateHidden } from './unseen.ts';
 
 const routine = { object: 'function f', expected: 'ROUTINE_DEFINITION: RETURN 1', found: 'DEFINER: x' };
 const trigger = { object: 'trigger t', expected: 'ACTION_STATEMENT: SET @a = 1' };
@@ -8,11 +8,11 @@ const table = { object: 'table t', expected: 'a', found: 'b' };
 const all = [routine, trigger, table];
 
 function unseen(...grants: string[]): unknown {
-  return divideUnseen(all, 'my_app', grants).unseen.map((text) => text.replace(/:.* needs/, ' needs'));
+  return separateHidden(all, 'my_app', grants).unseen.map((text) => text.replace(/:.* needs/, ' needs'));
 }
 
 test('what an account may not see is not drift, and the missing privilege is named', () => {
-  assert.deepEqual(divideUnseen(all, 'my_app', []).drift, [table]);
+  assert.deepEqual(separateHidden(all, 'my_app', []).drift, [table]);
   assert.deepEqual(unseen('GRANT SELECT ON `my\\_app`.* TO `ci`@`%`'), [
     'function f needs SELECT ON mysql.proc',
     'trigger t needs TRIGGER ON my_app.*',

@@ -13,7 +13,7 @@ export async function readGrants(connection: Connection): Promise<string[]> {
 }
 
 /** Returns the privileges that apply to the whole database. */
-function rightsOn(database: string, grants: readonly string[]): Set<string> {
+function privilegesOn(database: string, grants: readonly string[]): Set<string> {
   const rights = grants.flatMap((grant) => {
     const [, list = '', on = ''] = /^GRANT (.+?) ON (`(?:[^`]|``)+`\.\*|\*\.\*) TO /.exec(grant) ?? [];
     return on === '*.*' || isNamed(database, on.slice(1, -3)) ? list.split(', ') : [];
@@ -31,7 +31,7 @@ function isNamed(database: string, pattern: string): boolean {
   return new RegExp(`^${expression.join('')}$`).test(database);
 }
 
-export interface Compared {
+export interface VisibleDrift {
   /** The real differences. */
   readonly drift: readonly ObjectDifference[];
   /** Messages about what cannot be compared, each with the missing privilege. */
@@ -39,17 +39,17 @@ export interface Compared {
 }
 
 /** Separates real differences from objects that the account may not see. Each `found` is what the account sees. */
-export function divideUnseen(
+export function separateHidden(
   differences: readonly ObjectDifference[],
   database: string,
   grants: readonly string[],
-): Compared {
-  const rights = rightsOn(database, grants);
+): VisibleDrift {
+  const rights = privilegesOn(database, grants);
   const lacks = (right: string): boolean => !rights.has(right) && !rights.has('ALL PRIVILEGES');
   const drift: ObjectDifference[] = [];
   const unseen: string[] = [];
   for (const difference of differences) {
-    const right = missingRight(difference, lacks);
+    const right = missingPrivilege(difference, lacks);
     if (right === undefined) drift.push(difference);
     // A routine's parameters are reported with the routine.
     else if (!difference.object.startsWith('parameter '))
@@ -61,7 +61,7 @@ export function divideUnseen(
 /** Reading this table is required to see the bodies of other accounts' routines. */
 const routineTable = 'mysql.proc';
 
-function missingRight(
+function missingPrivilege(
   { object, found, expected }: ObjectDifference,
   lacks: (right: string) => boolean,
 ): string | undefined {
@@ -95,7 +95,7 @@ function grantOf(right: string, database: string): string {
   return right === routineTable ? `SELECT ON ${routineTable}` : `${right} ON ${database}.*`;
 }
 
-const rightsByKind: Readonly<Record<string, string>> = {
+const privilegesByKind: Readonly<Record<string, string>> = {
   VIEW: 'SHOW VIEW',
   TRIGGER: 'TRIGGER',
   EVENT: 'EVENT',
@@ -104,6 +104,6 @@ const rightsByKind: Readonly<Record<string, string>> = {
 };
 
 /** Returns the privilege that SHOW CREATE needs for this kind of object, as it appears in a GRANT. */
-export function rightToShow(kind: string, database: string): string {
-  return grantOf(rightsByKind[kind] ?? 'SELECT', database);
+export function privilegeToShow(kind: string, database: string): string {
+  return grantOf(privilegesByKind[kind] ?? 'SELECT', database);
 }

@@ -7,7 +7,7 @@ import { readSession, reasonOf } from './connect.ts';
 import { readSchema } from './fingerprint.ts';
 import { setForDatabase } from './flyway-in-use.ts';
 import { Journal } from './journal.ts';
-import { readKnown, unknownDrift } from './known-drift.ts';
+import { readExpectedDrift, unexpectedDrift } from './known-drift.ts';
 import type { JournalRow } from './journal-row.ts';
 import { changedStatements } from './look.ts';
 import { MigrationRefused } from './migration-failure.ts';
@@ -17,8 +17,8 @@ import { withTarget } from './with-target.ts';
 import type { ObjectDifference } from './schema-difference.ts';
 import { historyDrift } from './shadow/foresight.ts';
 import type { ShadowSettings } from './shadow/performed-rehearsal.ts';
-import type { Step } from './shadow/rehearsal.ts';
-import { divideUnseen, readGrants } from './unseen.ts';
+import type { MigrationStep } from './shadow/rehearsal.ts';
+import { separateHidden, readGrants } from './unseen.ts';
 
 export interface VerifyOptions {
   /** The database's URL, with an account that may see the whole schema. See connection-url.ts. */
@@ -71,9 +71,12 @@ export async function verifySchema(options: VerifyOptions): Promise<Verification
         times,
         signal,
       });
-      const differences = unknownDrift(drift, await readKnown({ connection, database, journal }, live));
+      const differences = unexpectedDrift(
+        drift,
+        await readExpectedDrift({ connection, database, journal }, live),
+      );
       const grants = await readGrants(connection);
-      return { ...divideUnseen(differences, database, grants), broken, statements: applied.length };
+      return { ...separateHidden(differences, database, grants), broken, statements: applied.length };
     } catch (error) {
       signal.throwIfAborted();
       throw new OperationError(`the expected schema can't be determined: ${reasonOf(error)}`, {
@@ -91,7 +94,7 @@ export function historyOf(
   set: MigrationSet,
   rows: readonly JournalRow[],
   changed: readonly string[] = [],
-): Step[] {
+): MigrationStep[] {
   const statuses = fileStatuses(set, rows);
   const wrong = statuses.filter(({ state }) => state === 'changed' || state === 'missing');
   if (wrong.length > 0) throw new MigrationRefused([...wrong.map(({ problem = '' }) => problem), ...changed]);

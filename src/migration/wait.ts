@@ -32,7 +32,7 @@ export type WaitVerdict =
   | { readonly kind: 'refused'; readonly problem: string };
 
 /** The timeout of one poll, in ms. */
-const lookMs = 20_000;
+const pollTimeoutMs = 20_000;
 
 /** Decides what a status means for a waiter. A database that is ahead of the set is fine. Pure. */
 export function waitVerdict(status: MigrationStatus): WaitVerdict {
@@ -64,7 +64,7 @@ export async function waitForMigrations(input: MigrationWait): Promise<void> {
   const { url, set, throughFailures = false, waiting, ...wait } = input;
   let seenFailing: string | undefined;
   const poll = async (signal: AbortSignal): Promise<string | undefined> => {
-    const verdict = await askOnce({ url, set, signal });
+    const verdict = await pollOnce({ url, set, signal });
     if (verdict.kind !== 'failed') seenFailing = undefined;
     switch (verdict.kind) {
       case 'done':
@@ -82,7 +82,7 @@ export async function waitForMigrations(input: MigrationWait): Promise<void> {
         return failureWords(verdict.problem);
     }
   };
-  await waitUntil({ ...wait, look: poll, waiting: tellingFailuresOnce(waiting) });
+  await waitUntil({ ...wait, look: poll, waiting: reportingFailuresOnce(waiting) });
 }
 
 const FAILURE = 'a migration failed: ';
@@ -92,7 +92,7 @@ function failureWords(problem: string): string {
 }
 
 /** Reports each failure only once, because its message is long and it may last for hours. */
-function tellingFailuresOnce(waiting: ReportWait): ReportWait {
+function reportingFailuresOnce(waiting: ReportWait): ReportWait {
   let reported: string | undefined;
   return (missing, waitedMs) => {
     if (missing === reported) return;
@@ -102,12 +102,12 @@ function tellingFailuresOnce(waiting: ReportWait): ReportWait {
 }
 
 /** An unreachable database is waited for like one that has not been migrated. */
-async function askOnce(options: {
+async function pollOnce(options: {
   url: string;
   set: MigrationSet;
   signal: AbortSignal;
 }): Promise<WaitVerdict> {
-  const signal = AbortSignal.any([options.signal, AbortSignal.timeout(lookMs)]);
+  const signal = AbortSignal.any([options.signal, AbortSignal.timeout(pollTimeoutMs)]);
   try {
     return waitVerdict(await migrationStatus({ ...options, signal, forInstances: true }));
   } catch (error) {

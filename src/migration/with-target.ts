@@ -1,7 +1,7 @@
 /** Opens one connection for one migration task. */
 
 import { OperationError, UserError } from '../base/errors.ts';
-import { connect, disconnect, stopStatement, type Target } from './connect.ts';
+import { connect, disconnect, stopStatement, type DatabaseTarget } from './connect.ts';
 import { explained } from './statement-error.ts';
 
 export interface TargetOptions {
@@ -14,7 +14,7 @@ export interface TargetOptions {
 /** Connects, runs `work` and disconnects. Aborting the signal kills the running statement. */
 export async function withTarget<Result>(
   { url, signal }: TargetOptions,
-  work: (target: Target) => Promise<Result>,
+  work: (target: DatabaseTarget) => Promise<Result>,
 ): Promise<Result> {
   signal.throwIfAborted();
   const target = await connect(url);

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { givingInstance } from '../../test/support/giving-instance.ts';
 import type { Member } from '../protocol/told-table.ts';
-import type { CopiedTable } from '../routing/hand-over/copied-table.ts';
-import { draftOf, followingTable } from '../routing/hand-over/following-table.ts';
-import { HandOverWork, tellEverybody, type FormedTable } from './hand-over-work.ts';
+import type { ReplicatedTable } from '../routing/hand-over/copied-table.ts';
+import { draftOf, tableFromDraft } from '../routing/hand-over/following-table.ts';
+import { HandoffCoordinator, broadcastTable, type PreEncodedTable } from './hand-over-work.ts';
 
 test('a table is sent to all instances at once, and only the involved ones are awaited for long', async () => {
   const told: string[] = [];
@@ -14,7 +14,7 @@ test('a table is sent to all instances at once, and only the involved ones are a
     return new Promise((resolve) => taken.set(url, resolve));
   };
   let isOver = false;
-  const over = tellEverybody(['new', 'old'], ['deaf', 'slow'], tell).then(() => (isOver = true));
+  const over = broadcastTable(['new', 'old'], ['deaf', 'slow'], tell).then(() => (isOver = true));
   assert.deepEqual(told, ['new', 'old', 'deaf', 'slow']);
   for (const url of ['new', 'slow']) taken.get(url)?.();
   await Promise.race([over, Promise.resolve()]);
@@ -24,11 +24,11 @@ test('a table is sent to all instances at once, and only the involved ones are a
 });
 
 /** The first member owns every slot, and the second is the backup owner. */
-function tableOf(...members: readonly Member[]): CopiedTable {
+function tableOf(...members: readonly Member[]): ReplicatedTable {
   const draft = draftOf(undefined, members);
   draft.owners.fill(0);
   draft.seconds.fill(1);
-  return followingTable(undefined, draft, { service: 'login' });
+  return tableFromDraft(undefined, draft, { service: 'login' });
 }
 
 const about = { kind: 'hand-over', service: 'login', epoch: 2, as: 'owner', reason: '' } as const;
@@ -37,9 +37,12 @@ test('slots are handed off in batches, and an instance that rejects a delta gets
   await using giver = await givingInstance('a');
   await using taker = await givingInstance('b', { isPlain: true });
   const [from, to] = [giver.member, taker.member];
-  const work = new HandOverWork({ token: () => Promise.resolve('secret'), urls: () => [from.url, to.url] });
-  const stored: CopiedTable[] = [];
-  const store = ({ table }: FormedTable): Promise<void> => Promise.resolve(void stored.push(table));
+  const work = new HandoffCoordinator({
+    token: () => Promise.resolve('secret'),
+    urls: () => [from.url, to.url],
+  });
+  const stored: ReplicatedTable[] = [];
+  const store = ({ table }: PreEncodedTable): Promise<void> => Promise.resolve(void stored.push(table));
   await work.handOver({ ...about, from, to, slots: [1, 2, 3, 4, 5], atATime: 2 }, tableOf(from, to), store);
   assert.deepEqual(giver.asked, [2, 2, 1]);
   assert.deepEqual(
@@ -60,7 +63,7 @@ test('a handoff stops early when another instance starts draining, but not when 
     await using giver = await givingInstance('a', { onAsked });
     const { member: from } = giver;
     const to = { ...from, id: 'c', incarnation: 'c/1' };
-    const work = new HandOverWork({ token: () => Promise.resolve('secret'), urls: () => [] });
+    const work = new HandoffCoordinator({ token: () => Promise.resolve('secret'), urls: () => [] });
     const order = { ...about, from, to, slots: [1, 2, 3], atATime: 1 };
     await work.handOver(order, tableOf(from, to), () => Promise.resolve());
     assert.deepEqual(giver.asked, asked);

@@ -8,17 +8,17 @@
 import { setImmediate } from 'node:timers/promises';
 import { OperationError } from '../base/errors.ts';
 import { sleep } from '../base/sleep.ts';
-import { toldTable, type CopiedTable } from '../routing/hand-over/copied-table.ts';
-import { afterHandOver } from '../routing/hand-over/after-hand-over.ts';
-import type { HandOver } from '../routing/hand-over/next-change.ts';
-import { askHandOver, tellTable } from '../routing/hand-over/participant-client.ts';
-import { ToldTexts } from '../protocol/told-texts.ts';
+import { toWireTable, type ReplicatedTable } from '../routing/hand-over/copied-table.ts';
+import { tableAfterHandoff } from '../routing/hand-over/after-hand-over.ts';
+import type { HandoffStep } from '../routing/hand-over/next-change.ts';
+import { requestHandoff, sendTable } from '../routing/hand-over/participant-client.ts';
+import { TableEncodings } from '../protocol/told-texts.ts';
 import { LatestOnly } from '../base/latest-only.ts';
-import type { HandOverActivity } from './observation.ts';
+import type { HandoffActivity } from './observation.ts';
 import { PostponedSlots } from './postponed-slots.ts';
 
 /** How long a step waits for the instances that it does not involve to acknowledge a table, in ms. */
-const TELL_PATIENCE_MS = 250;
+const BROADCAST_WAIT_MS = 250;
 
 /**
  * The shortest interval between two router updates, in ms. The router may skip tables, because a slot's previous owner
@@ -30,18 +30,18 @@ const ROUTER_PAUSE_MS = 100;
 const ROUTER_AFTER_MS = 50;
 
 /** The longest pause between two batches, in ms. A batch that takes longer was mostly waiting, not using CPU. */
-const LONGEST_REST_MS = 250;
+const MAX_BATCH_PAUSE_MS = 250;
 
 /** A table together with its wire and storage encodings, which are slow to compute. */
-export interface FormedTable {
-  readonly table: CopiedTable;
-  readonly told: ToldTexts;
+export interface PreEncodedTable {
+  readonly table: ReplicatedTable;
+  readonly told: TableEncodings;
   /** The platform's storage encoding. */
   readonly stored: object | undefined;
 }
 
 /** What the coordinator needs from the platform. */
-export interface HandOverPlace {
+export interface HandoffPlatform {
   /**
    * Returns the token of a service's instances.
    * @throws OperationError when there is none
@@ -50,19 +50,19 @@ export interface HandOverPlace {
   /** Returns the handoff URLs of a service's instances. */
   urls(service: string): readonly string[];
   /** Encodes a table for storage. A platform provides it if encoding is slow enough to do ahead of time. */
-  storedForm?(table: CopiedTable): object;
+  storedForm?(table: ReplicatedTable): object;
   /** Pushes the active table to the router. A platform whose routers watch the tables themselves omits it. */
-  follow?(table: CopiedTable): Promise<void>;
+  follow?(table: ReplicatedTable): Promise<void>;
 }
 
 /**
  * Stores a table and so makes it active.
  * @throws when the table that it was derived from is no longer the active one
  */
-export type StoreTable = (table: FormedTable) => Promise<void>;
+export type StoreTable = (table: PreEncodedTable) => Promise<void>;
 
 /** A handoff in progress. */
-interface Busy {
+interface ActiveHandoff {
   /** The run id of the source instance. */
   readonly from: string;
   /** Stops the handoff after the current batch. */
@@ -74,7 +74,7 @@ interface Busy {
  * also until their backup owners do, which need the table to acknowledge writes. Resolves when all of `needed` have
  * responded, and the others have responded or timed out.
  */
-export async function tellEverybody(
+export async function broadcastTable(
   needed: readonly string[],
   others: readonly string[],
   tell: (url: string) => Promise<void>,
@@ -82,7 +82,7 @@ export async function tellEverybody(
   const enough = new AbortController();
   const all = needed.map(tell);
   const rest = Promise.all(others.map(tell));
-  const patience = sleep(TELL_PATIENCE_MS, enough.signal);
+  const patience = sleep(BROADCAST_WAIT_MS, enough.signal);
   await Promise.all([...all, Promise.race([rest, patience])]);
   enough.abort();
 }
@@ -90,27 +90,27 @@ export async function tellEverybody(
 /**
  * Pauses between batches to leave CPU for requests. Moving slots slows down all users, not only those whose slots move.
  */
-async function rest(ms: number, end: AbortSignal): Promise<void> {
-  await sleep(Math.min(ms, LONGEST_REST_MS), end);
+async function pauseBetweenBatches(ms: number, end: AbortSignal): Promise<void> {
+  await sleep(Math.min(ms, MAX_BATCH_PAUSE_MS), end);
 }
 
-export class HandOverWork {
-  readonly #platform: HandOverPlace;
+export class HandoffCoordinator {
+  readonly #platform: HandoffPlatform;
   /** The handoff in progress, by service. */
-  readonly #busy = new Map<string, Busy>();
+  readonly #busy = new Map<string, ActiveHandoff>();
   /** The number of tables being sent, by service. */
   readonly #publishing = new Map<string, number>();
   readonly #postponed = new PostponedSlots();
   readonly #sendQueues = new Map<string, Promise<void>>();
-  readonly #router: LatestOnly<CopiedTable>;
+  readonly #router: LatestOnly<ReplicatedTable>;
 
-  constructor(place: HandOverPlace) {
+  constructor(place: HandoffPlatform) {
     this.#platform = place;
-    const follow = (table: CopiedTable): Promise<void> => place.follow?.(table) ?? Promise.resolve();
+    const follow = (table: ReplicatedTable): Promise<void> => place.follow?.(table) ?? Promise.resolve();
     this.#router = new LatestOnly(follow, ROUTER_PAUSE_MS);
   }
 
-  activity(service: string): HandOverActivity {
+  activity(service: string): HandoffActivity {
     return {
       isBusy: this.#busy.has(service),
       isPublishing: this.#publishing.has(service) || this.#router.isAtWork(service),
@@ -122,8 +122,8 @@ export class HandOverWork {
    * Sends a table to one instance.
    * @throws OperationError when the instance does not accept it
    */
-  async tell(table: CopiedTable, url: string): Promise<void> {
-    await tellTable(url, await this.#platform.token(table.service), new ToldTexts(toldTable(table)));
+  async tell(table: ReplicatedTable, url: string): Promise<void> {
+    await sendTable(url, await this.#platform.token(table.service), new TableEncodings(toWireTable(table)));
   }
 
   /** Stops the service's handoff after the current batch, for example because an instance was lost. */
@@ -145,7 +145,7 @@ export class HandOverWork {
    * @returns once the table is stored, a function that updates the router and waits until the router and the instances
    * have the table
    */
-  async publish(table: CopiedTable, store: StoreTable): Promise<() => Promise<void>> {
+  async publish(table: ReplicatedTable, store: StoreTable): Promise<() => Promise<void>> {
     const told = await this.#publish(this.#encode(table), store, []);
     return async () => {
       // Encoding the table for the router is slow and users are waiting for the instances, so the instances go first.
@@ -161,7 +161,7 @@ export class HandOverWork {
    * @param inForce the table that the order was planned from
    * @throws OperationError when no slot was moved; the next table unfreezes the slots that were frozen
    */
-  async handOver(order: HandOver, inForce: CopiedTable, store: StoreTable): Promise<void> {
+  async handOver(order: HandoffStep, inForce: ReplicatedTable, store: StoreTable): Promise<void> {
     const { service, slots, atATime, from } = order;
     if (this.#busy.has(service)) throw new OperationError(`${service} already has a handoff in progress`);
     const end = new AbortController();
@@ -172,14 +172,18 @@ export class HandOverWork {
         const some = { ...order, epoch: table.epoch + 1, slots: slots.slice(at, at + atATime) };
         const began = performance.now();
         table = await this.#handOffBatch(some, table, store);
-        if (at + atATime < slots.length) await rest(performance.now() - began, end.signal);
+        if (at + atATime < slots.length) await pauseBetweenBatches(performance.now() - began, end.signal);
       }
     } finally {
       this.#busy.delete(service);
     }
   }
 
-  async #handOffBatch(order: HandOver, inForce: CopiedTable, store: StoreTable): Promise<CopiedTable> {
+  async #handOffBatch(
+    order: HandoffStep,
+    inForce: ReplicatedTable,
+    store: StoreTable,
+  ): Promise<ReplicatedTable> {
     const next = await this.#moveBatch(order, inForce);
     await (
       await this.#publish(next, store, [order.to.url, order.from.url])
@@ -189,29 +193,29 @@ export class HandOverWork {
     return next.table;
   }
 
-  async #moveBatch(order: HandOver, inForce: CopiedTable): Promise<FormedTable> {
+  async #moveBatch(order: HandoffStep, inForce: ReplicatedTable): Promise<PreEncodedTable> {
     const { service, from, to } = order;
     // Requests for these slots are blocked from here on, so the most likely next table is computed while the instances
     // work.
     const [slots, expected] = await Promise.all([
-      askHandOver(from.url, await this.#platform.token(service), order),
-      setImmediate().then(() => this.#encode(afterHandOver(inForce, order, order.slots))),
+      requestHandoff(from.url, await this.#platform.token(service), order),
+      setImmediate().then(() => this.#encode(tableAfterHandoff(inForce, order, order.slots))),
     ]);
     this.#postponed.note(service, order.slots, slots);
     if (slots.length === 0) throw new OperationError(`${from.id} could not hand off any slot to ${to.id}`);
     return slots.length === order.slots.length
       ? expected
-      : this.#encode(afterHandOver(inForce, order, slots));
+      : this.#encode(tableAfterHandoff(inForce, order, slots));
   }
 
-  #encode(table: CopiedTable): FormedTable {
-    const told = new ToldTexts(toldTable(table));
+  #encode(table: ReplicatedTable): PreEncodedTable {
+    const told = new TableEncodings(toWireTable(table));
     told.prepare();
     return { table, told, stored: this.#platform.storedForm?.(table) };
   }
 
   async #publish(
-    table: FormedTable,
+    table: PreEncodedTable,
     store: StoreTable,
     first: readonly string[],
   ): Promise<() => Promise<void>> {
@@ -233,11 +237,11 @@ export class HandOverWork {
   }
 
   /** Ignores failures. An instance that misses the table gets it again as soon as it reports an older epoch. */
-  async #sendToAll({ table: { service }, told }: FormedTable, first: readonly string[]): Promise<void> {
+  async #sendToAll({ table: { service }, told }: PreEncodedTable, first: readonly string[]): Promise<void> {
     const token = await this.#platform.token(service);
-    const tell = (url: string): Promise<void> => tellTable(url, token, told).catch(() => undefined);
+    const tell = (url: string): Promise<void> => sendTable(url, token, told).catch(() => undefined);
     const others = this.#platform.urls(service).filter((url) => !first.includes(url));
-    await tellEverybody(first, others, tell);
+    await broadcastTable(first, others, tell);
   }
 
   async #enqueue(service: string, work: () => Promise<void>): Promise<void> {

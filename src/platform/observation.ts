@@ -4,7 +4,7 @@
  */
 import { needsOperator } from '../database/recovery/data-report.ts';
 import type { ServerState } from '../database/server/server-state.ts';
-import type { ParticipantAnswer } from '../routing/hand-over/participant-client.ts';
+import type { ParticipantState } from '../routing/hand-over/participant-client.ts';
 import type { Member } from '../protocol/told-table.ts';
 import type { LoadSample } from '../scaling/load.ts';
 
@@ -80,12 +80,12 @@ export interface SessionObservation {
   /** How long it has been unresponsive, in ms. */
   readonly silentFor?: number;
   /** Its last response, and its entry for an owner table. Both are absent until it has responded to this controller. */
-  readonly answer?: ParticipantAnswer;
+  readonly answer?: ParticipantState;
   readonly member?: Member;
 }
 
 /** The handoff work in progress for a service. */
-export interface HandOverActivity {
+export interface HandoffActivity {
   /** Whether slots are being moved. */
   readonly isBusy: boolean;
   /** Whether a table is being sent to the instances or the router. */
@@ -116,7 +116,7 @@ export interface DatabaseMember extends Pick<ServerState, 'state' | 'problem'> {
  * Kubernetes only: the state of the preflight Job, which checks that the desired server can start while the old one
  * keeps running.
  */
-export interface DatabaseTrial {
+export interface DatabasePreflight {
   readonly name: string;
   readonly state: 'missing' | 'running' | 'passed';
   /** Why the Job is not making progress. */
@@ -132,7 +132,7 @@ export interface DatabaseObservation extends Omit<DatabaseMember, 'id' | 'role' 
   readonly readySince?: number;
   /** The ids of other database processes that must be started or restarted. */
   readonly missing?: readonly string[];
-  readonly trial?: DatabaseTrial;
+  readonly trial?: DatabasePreflight;
   /** Kubernetes only: why the servers cannot change to the desired state, and what to do about it. */
   readonly held?: string;
   /** Kubernetes only: the progress of such a change, with several servers. */
@@ -287,7 +287,7 @@ export interface Observation {
   /** The latest load sample, if Holdfast itself autoscales a service. */
   readonly load?: LoadSample;
   /** The handoff activity of each service with handoff. */
-  readonly handOvers?: Readonly<Record<string, HandOverActivity>>;
+  readonly handOvers?: Readonly<Record<string, HandoffActivity>>;
   /** Kubernetes only: the application's objects, and the rollout of each service. */
   readonly objects?: readonly ObjectObservation[];
   readonly rollouts?: Readonly<Record<string, RolloutObservation>>;

@@ -10,7 +10,7 @@ import type { Observation } from './observation.ts';
 import type { MachineStep } from './step.ts';
 
 /** An application with everything resolved that depends on the platform. */
-export interface Prepared {
+export interface ResolvedApp {
   readonly app: App;
   /** The revision hash of each service. */
   readonly templates: Readonly<Record<string, string>>;
@@ -28,21 +28,21 @@ export interface Prepared {
 }
 
 /** The state that the active application keeps when it is resolved again. */
-export interface Standing<P extends Prepared> {
+export interface ActiveAppState<P extends ResolvedApp> {
   /** See `ResolvedApp.contract`. */
   readonly contract?: string | undefined;
   /** The previous result of resolving it, if there is one. */
   readonly prepared?: P;
 }
 
-export interface Platform<P extends Prepared = Prepared> {
+export interface Platform<P extends ResolvedApp = ResolvedApp> {
   /**
    * Resolves an application's values and files.
    * @param standing given for the active application, which keeps the migrations that were applied instead of reading
    * the current files
    * @throws UserError when something that the file refers to is missing
    */
-  prepare(app: App, restarts: Readonly<Record<string, number>>, standing?: Standing<P>): Promise<P>;
+  prepare(app: App, restarts: Readonly<Record<string, number>>, standing?: ActiveAppState<P>): Promise<P>;
   /** Observes the current state of the desired and the active application. */
   observe(wanted: P, inForce: P | undefined): Promise<Observation>;
   /**
@@ -70,13 +70,13 @@ export interface Platform<P extends Prepared = Prepared> {
 export class StepRefused extends OperationError {}
 
 /** The resolved application is stale. The step can only succeed after the application is resolved again. */
-export class PreparationOutdated extends OperationError {}
+export class ResolvedAppOutdated extends OperationError {}
 
 /** A user-provided Secret is missing or lacks a key. Creating it fixes this without a change to the spec. */
 export class SecretIsMissing extends UserError {}
 
 /** The state that the controller persists across its own restarts. */
-export interface Settings {
+export interface ControllerState {
   /** The active application. */
   readonly inForce?: App;
   /** The active application's `ResolvedApp.contract`. */
@@ -91,7 +91,7 @@ export interface Settings {
   readonly restarts: Readonly<Record<string, number>>;
 }
 
-export interface SettingsStore {
-  load(): Promise<Settings>;
-  save(settings: Settings): Promise<void>;
+export interface ControllerStateStore {
+  load(): Promise<ControllerState>;
+  save(settings: ControllerState): Promise<void>;
 }

@@ -3,7 +3,7 @@
  * idempotent, and either finishes quickly or continues in the background, where the next observation shows its
  * progress.
  */
-import type { HandOver } from '../routing/hand-over/next-change.ts';
+import type { HandoffStep } from '../routing/hand-over/next-change.ts';
 import type { OwnerTable } from '../routing/owner-table.ts';
 import type { InstanceStep } from '../scaling/rollout.ts';
 
@@ -62,7 +62,7 @@ export type SessionStep =
       readonly epoch: number;
     }
   /** Moves slots or their session replicas, and publishes the resulting table. */
-  | HandOver;
+  | HandoffStep;
 
 /** The steps for a platform on which Holdfast starts and stops every process. */
 export type ProcessStep =
@@ -122,7 +122,7 @@ export type ClusterStep = SharedStep | ObjectStep | SessionStep;
 export type Step = ReleaseStep | MachineStep | ClusterStep;
 
 /** Returns the component that a step concerns: a service, an instance or a built-in component. */
-export function partOf(step: Step): string {
+export function componentOfStep(step: Step): string {
   switch (step.kind) {
     case 'migrate':
     case 'admit':

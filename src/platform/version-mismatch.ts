@@ -4,13 +4,13 @@ import type { Build } from '../base/own-build.ts';
 /** The releases before 0.3.0 don't report a version, and their charts and images are all tagged 0.1.0. */
 export const UNREPORTED = '0.1.0 or 0.2.0';
 
-export interface Mismatch {
+export interface VersionMismatch {
   /** A sentence that names each component and its version. */
   readonly found: string;
   readonly remedy: string;
 }
 
-export interface ControllerMismatch extends Mismatch {
+export interface ControllerMismatch extends VersionMismatch {
   /** `up` replaces every controller that is not newer. */
   readonly isNewer: boolean;
 }
@@ -52,7 +52,7 @@ export function describeVersions({ cli, controller, chart, appChart }: ClusterVe
     .join(', ');
 }
 
-export function clusterMismatch(versions: ClusterVersions): Mismatch | undefined {
+export function clusterMismatch(versions: ClusterVersions): VersionMismatch | undefined {
   const { cli, controller, chart, appChart } = versions;
   const known = [cli, controller, chart, appChart].filter((version) => version !== undefined);
   const newest = known.toSorted(compareVersions).at(-1) ?? cli;

@@ -5,8 +5,8 @@ import { encoded, nextTable, NO_TABLE, type TestTable } from '../../test/session
 import { inSoak } from '../../test/support/soak.ts';
 import { SLOTS } from './slot.ts';
 import { applyChanges, encodeChanges } from './table-changes.ts';
-import { decodeToldTable } from './table-form.ts';
-import type { ToldTable } from './told-table.ts';
+import { decodeHandoffTable } from './table-form.ts';
+import type { HandoffTable } from './told-table.ts';
 
 const MOST = 2_048;
 
@@ -35,7 +35,7 @@ function following(before: TestTable, { order, seats }: Step): TestTable {
   });
 }
 
-const told = (table: TestTable): ToldTable => decodeToldTable(encoded(table));
+const told = (table: TestTable): HandoffTable => decodeHandoffTable(encoded(table));
 
 const name = fc.nat(NAMES.length - 1);
 const step = fc.record({

@@ -2,29 +2,29 @@
  * Encodes a table as a delta against earlier ones, so that a handoff step costs only what it changes. A slot's term
  * shows when it last changed. Consecutive slots with equal values share one entry.
  */
-import { decodeMembers, encodeMembers, refused, type EncodedMembers } from './table-form.ts';
-import { NOBODY, type Member, type ToldTable } from './told-table.ts';
+import { decodeMembers, encodeMembers, invalidTable, type EncodedMembers } from './table-form.ts';
+import { NOBODY, type Member, type HandoffTable } from './told-table.ts';
 
 /** The first slot, the count, the owner, the backup owner, the term, and the two members' `since`. */
-type Stretch = readonly [number, number, number, number, number, number, number];
+type DeltaEntry = readonly [number, number, number, number, number, number, number];
 const NUMBERS = 7;
 
 export interface EncodedChanges extends EncodedMembers {
   /** The delta applies to the table of this epoch or a later one. */
   readonly after: number;
-  readonly changes: readonly Stretch[];
+  readonly changes: readonly DeltaEntry[];
 }
 
 /** Returns the changes since epoch `after`, or undefined if they need more than `most` entries. */
-export function encodeChanges(table: ToldTable, after: number, most: number): EncodedChanges | undefined {
+export function encodeChanges(table: HandoffTable, after: number, most: number): EncodedChanges | undefined {
   const changes = stretchesAfter(table, after, most);
   return changes.length > most ? undefined : { ...encodeMembers(table), after, changes };
 }
 
 /** This loop is a function of its own, for the reason given at `writeSlots`. */
-function stretchesAfter(table: ToldTable, after: number, most: number): Stretch[] {
+function stretchesAfter(table: HandoffTable, after: number, most: number): DeltaEntry[] {
   const { terms } = table;
-  const found: Stretch[] = [];
+  const found: DeltaEntry[] = [];
   for (let slot = 0; slot < terms.length && found.length <= most; slot += 1) {
     if ((terms[slot] ?? 0) <= after) continue;
     const end = endOfStretch(table, slot);
@@ -34,7 +34,10 @@ function stretchesAfter(table: ToldTable, after: number, most: number): Stretch[
   return found;
 }
 
-function endOfStretch({ owners, seconds, terms, ownerSince, secondSince }: ToldTable, from: number): number {
+function endOfStretch(
+  { owners, seconds, terms, ownerSince, secondSince }: HandoffTable,
+  from: number,
+): number {
   let to = from + 1;
   while (
     to < terms.length &&
@@ -48,7 +51,7 @@ function endOfStretch({ owners, seconds, terms, ownerSince, secondSince }: ToldT
   return to;
 }
 
-function stretchOf(table: ToldTable, slot: number, count: number): Stretch {
+function stretchOf(table: HandoffTable, slot: number, count: number): DeltaEntry {
   const { owners, seconds, terms, ownerSince, secondSince } = table;
   const [owner = NOBODY, second = NOBODY, term = 0] = [owners[slot], seconds[slot], terms[slot]];
   return [slot, count, owner, second, term, ownerSince[slot] ?? 0, secondSince[slot] ?? 0];
@@ -62,10 +65,11 @@ export function isChanges(value: unknown): value is Pick<EncodedChanges, 'change
  * Applies a delta. Returns undefined if `known` is not a valid base for it.
  * @throws OperationError if `value` is not an `EncodedChanges`
  */
-export function applyChanges(known: ToldTable | undefined, value: unknown): ToldTable | undefined {
+export function applyChanges(known: HandoffTable | undefined, value: unknown): HandoffTable | undefined {
   const head = decodeMembers(value);
   const { after, changes } = value as Partial<EncodedChanges>;
-  if (!Number.isSafeInteger(after) || !Array.isArray(changes)) throw refused('after and changes are needed');
+  if (!Number.isSafeInteger(after) || !Array.isArray(changes))
+    throw invalidTable('after and changes are needed');
   if (known === undefined || known.epoch < Number(after) || known.epoch >= head.epoch) return undefined;
   const places = placesIn(head.members, known.members);
   const table = {
@@ -78,7 +82,7 @@ export function applyChanges(known: ToldTable | undefined, value: unknown): Told
   };
   for (const stretch of changes) change(table, stretch);
   if (table.owners.includes(UNNAMED) || table.seconds.includes(UNNAMED))
-    throw refused('a slot that has not changed belongs to an instance that is not named');
+    throw invalidTable('a slot that has not changed belongs to an instance that is not named');
   return table;
 }
 
@@ -107,9 +111,9 @@ function renumber(numbers: Uint16Array, places: Uint16Array): void {
   for (let slot = 0; slot < numbers.length; slot += 1) numbers[slot] = places[numbers[slot] ?? 0] ?? 0;
 }
 
-function change(table: ToldTable, value: unknown): void {
+function change(table: HandoffTable, value: unknown): void {
   if (!isStretch(value, table))
-    throw refused('a change must be seven numbers that refer to existing slots and instances');
+    throw invalidTable('a change must be seven numbers that refer to existing slots and instances');
   const [slot, count, owner, second, term, ownerSince, secondSince] = value;
   const end = slot + count;
   table.owners.fill(owner, slot, end);
@@ -119,9 +123,9 @@ function change(table: ToldTable, value: unknown): void {
   table.secondSince.fill(secondSince, slot, end);
 }
 
-function isStretch(value: unknown, { owners, members }: ToldTable): value is Stretch {
+function isStretch(value: unknown, { owners, members }: HandoffTable): value is DeltaEntry {
   if (!Array.isArray(value) || value.length !== NUMBERS) return false;
-  const [slot, count, owner, second] = value as unknown as Stretch;
+  const [slot, count, owner, second] = value as unknown as DeltaEntry;
   const isMember = (place: number): boolean => place === NOBODY || place < members.length;
   const isNumber = (number: unknown): boolean => Number.isSafeInteger(number) && Number(number) >= 0;
   return value.every(isNumber) && slot + count <= owners.length && isMember(owner) && isMember(second);

@@ -5,7 +5,7 @@
 import { deflateSync, inflateSync } from 'node:zlib';
 import { OperationError } from '../base/errors.ts';
 import { SLOTS } from './slot.ts';
-import { NOBODY, type Member, type ToldTable } from './told-table.ts';
+import { NOBODY, type Member, type HandoffTable } from './told-table.ts';
 
 const BYTES_PER_SLOT = 16;
 
@@ -20,11 +20,11 @@ export interface EncodedMembers {
 }
 
 /** A table as JSON. `slots` is base64 of zlib-compressed (RFC 1950) data, with 16 bytes per slot. */
-export interface EncodedToldTable extends EncodedMembers {
+export interface EncodedHandoffTable extends EncodedMembers {
   readonly slots: string;
 }
 
-export function encodeMembers({ service, epoch, members, gone }: ToldTable): EncodedMembers {
+export function encodeMembers({ service, epoch, members, gone }: HandoffTable): EncodedMembers {
   return {
     service,
     epoch,
@@ -34,7 +34,7 @@ export function encodeMembers({ service, epoch, members, gone }: ToldTable): Enc
   };
 }
 
-export function encodeToldTable(table: ToldTable): EncodedToldTable {
+export function encodeHandoffTable(table: HandoffTable): EncodedHandoffTable {
   const bytes = new DataView(new ArrayBuffer(SLOTS * BYTES_PER_SLOT));
   writeSlots(bytes, table);
   return { ...encodeMembers(table), slots: deflateSync(bytes, { level: 1 }).toString('base64') };
@@ -45,7 +45,10 @@ export function encodeToldTable(table: ToldTable): EncodedToldTable {
  * reaches code after such a loop, and reloads imports and properties in every iteration. That is five times slower,
  * while users wait.
  */
-function writeSlots(bytes: DataView, { owners, seconds, terms, ownerSince, secondSince }: ToldTable): void {
+function writeSlots(
+  bytes: DataView,
+  { owners, seconds, terms, ownerSince, secondSince }: HandoffTable,
+): void {
   const size = BYTES_PER_SLOT;
   for (let slot = 0; slot < owners.length; slot += 1) {
     const at = slot * size;
@@ -58,10 +61,10 @@ function writeSlots(bytes: DataView, { owners, seconds, terms, ownerSince, secon
 }
 
 /** @throws OperationError if `value` is not an `EncodedHandoffTable` */
-export function decodeToldTable(value: unknown): ToldTable {
+export function decodeHandoffTable(value: unknown): HandoffTable {
   const head = decodeMembers(value);
-  const { slots: text } = value as Partial<EncodedToldTable>;
-  if (typeof text !== 'string') throw refused('slots are needed');
+  const { slots: text } = value as Partial<EncodedHandoffTable>;
+  if (typeof text !== 'string') throw invalidTable('slots are needed');
   const slots = inflated(text);
   const arrays = {
     owners: new Uint16Array(SLOTS),
@@ -78,14 +81,14 @@ export function decodeToldTable(value: unknown): ToldTable {
  * Decodes the instances of a full or delta table.
  * @throws OperationError
  */
-export function decodeMembers(value: unknown): Pick<ToldTable, 'service' | 'epoch' | 'members' | 'gone'> {
-  if (!isEncoded(value)) throw refused('service, epoch, instances and gone are needed');
+export function decodeMembers(value: unknown): Pick<HandoffTable, 'service' | 'epoch' | 'members' | 'gone'> {
+  if (!isEncoded(value)) throw invalidTable('service, epoch, instances and gone are needed');
   const { service, epoch, gone } = value;
   const members = Object.entries(value.instances).map(([id, member]) => toMember(id, member));
   return { service, epoch, members, gone: new Set(gone) };
 }
 
-type SlotArrays = Pick<ToldTable, 'owners' | 'seconds' | 'terms' | 'ownerSince' | 'secondSince'>;
+type SlotArrays = Pick<HandoffTable, 'owners' | 'seconds' | 'terms' | 'ownerSince' | 'secondSince'>;
 
 /** This loop is a function of its own, for the reason given at `writeSlots`. */
 function readSlots(
@@ -98,8 +101,8 @@ function readSlots(
     const at = slot * size;
     const owner = slots.getUint16(at, true);
     const second = slots.getUint16(at + 2, true);
-    if (owner >= members && owner !== nobody) throw refused(`there is no instance ${owner}`);
-    if (second >= members && second !== nobody) throw refused(`there is no instance ${second}`);
+    if (owner >= members && owner !== nobody) throw invalidTable(`there is no instance ${owner}`);
+    if (second >= members && second !== nobody) throw invalidTable(`there is no instance ${second}`);
     owners[slot] = owner;
     seconds[slot] = second;
     terms[slot] = slots.getUint32(at + 4, true);
@@ -112,19 +115,19 @@ function inflated(slots: string): DataView {
   const length = SLOTS * BYTES_PER_SLOT;
   try {
     const bytes = inflateSync(Buffer.from(slots, 'base64'), { maxOutputLength: length });
-    if (bytes.length !== length) throw refused(`${bytes.length} bytes of slots instead of ${length}`);
+    if (bytes.length !== length) throw invalidTable(`${bytes.length} bytes of slots instead of ${length}`);
     return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   } catch (cause) {
     if (cause instanceof OperationError) throw cause;
-    throw refused('the slots cannot be inflated', cause);
+    throw invalidTable('the slots cannot be inflated', cause);
   }
 }
 
 function toMember(id: string, value: unknown): Member {
-  if (!isRecord(value)) throw refused(`instance ${id} is not an object`);
+  if (!isRecord(value)) throw invalidTable(`instance ${id} is not an object`);
   const { incarnation, url, http } = value;
   if (typeof incarnation !== 'string' || typeof url !== 'string' || typeof http !== 'string') {
-    throw refused(`instance ${id} needs incarnation, url and http`);
+    throw invalidTable(`instance ${id} needs incarnation, url and http`);
   }
   return { id, incarnation, url, http };
 }
@@ -145,6 +148,6 @@ function isRecord(value: unknown): value is Record<string, unknown> {
 }
 
 /** Returns the error for an invalid table. */
-export function refused(what: string, cause?: unknown): OperationError {
+export function invalidTable(what: string, cause?: unknown): OperationError {
   return new OperationError(`This is not a table: ${what}`, { cause });
 }

@@ -15,7 +15,7 @@ export interface Member {
   readonly http: string;
 }
 
-export interface ToldTable {
+export interface HandoffTable {
   readonly service: string;
   /** The table's version, which starts at 1 and increases with every change. */
   readonly epoch: number;
@@ -33,7 +33,7 @@ export interface ToldTable {
 }
 
 /** One slot's row of a table. */
-export interface Seat {
+export interface SlotAssignment {
   readonly owner: Member | undefined;
   readonly second: Member | undefined;
   readonly term: number;
@@ -41,7 +41,7 @@ export interface Seat {
   readonly secondSince: number;
 }
 
-export function seatOf(table: ToldTable, slot: number): Seat {
+export function assignmentOf(table: HandoffTable, slot: number): SlotAssignment {
   return {
     owner: table.members[table.owners[slot] ?? NOBODY],
     second: table.members[table.seconds[slot] ?? NOBODY],
@@ -55,7 +55,7 @@ export function seatOf(table: ToldTable, slot: number): Seat {
  * Returns the epoch since which an instance has been a member of the slot without a break, or undefined if it is not
  * one.
  */
-export function memberSince(seat: Seat, incarnation: string): number | undefined {
+export function memberSince(seat: SlotAssignment, incarnation: string): number | undefined {
   if (seat.owner?.incarnation === incarnation) return seat.ownerSince;
   return seat.second?.incarnation === incarnation ? seat.secondSince : undefined;
 }

@@ -1,7 +1,7 @@
 /** A table's full and delta encodings. Each is computed on first use, because that is slow. */
 import { encodeChanges } from './table-changes.ts';
-import { encodeToldTable } from './table-form.ts';
-import type { ToldTable } from './told-table.ts';
+import { encodeHandoffTable } from './table-form.ts';
+import type { HandoffTable } from './told-table.ts';
 
 /** A delta works for an instance that has missed fewer tables than this. */
 const RECENT_TABLES = 8;
@@ -16,12 +16,12 @@ export function isAboutEpoch(status: number | undefined): boolean {
   return status === 200 || status === 409;
 }
 
-export class ToldTexts {
-  readonly #table: ToldTable;
+export class TableEncodings {
+  readonly #table: HandoffTable;
   #whole: string | undefined;
   #changes: { readonly text: string | undefined } | undefined;
 
-  constructor(table: ToldTable) {
+  constructor(table: HandoffTable) {
     this.#table = table;
   }
 
@@ -31,7 +31,7 @@ export class ToldTexts {
   }
 
   get whole(): string {
-    return (this.#whole ??= JSON.stringify(encodeToldTable(this.#table)));
+    return (this.#whole ??= JSON.stringify(encodeHandoffTable(this.#table)));
   }
 
   /** The recent changes, or undefined if they would not be smaller than the full table. */

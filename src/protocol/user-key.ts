@@ -34,7 +34,7 @@ export interface KeyedRequest {
 }
 
 /** How to find a key in some text, with regular expressions that mean the same in HAProxy and Node. */
-interface Place {
+interface KeyPattern {
   /** HAProxy's sample fetch for the text. */
   readonly text: string;
   /** Matches a text that contains the key. The second group is the key, still encoded. */
@@ -152,7 +152,7 @@ function cookieKey(value: string): Buffer | undefined {
   return bare === '' ? undefined : (decoded(bare, false) ?? Buffer.from(bare, 'latin1'));
 }
 
-function placeOf(key: Exclude<UserKey, { kind: 'header' }>): Place {
+function placeOf(key: Exclude<UserKey, { kind: 'header' }>): KeyPattern {
   switch (key.kind) {
     case 'cookie':
       return cookiePlace(key.name);
@@ -167,7 +167,7 @@ function placeOf(key: Exclude<UserKey, { kind: 'header' }>): Place {
  * Follows RFC 6265: the value extends to the next `;`, as a browser stores it. HAProxy's `req.cook` follows RFC 2965,
  * and loses a cookie that comes after a comma or a quote.
  */
-function cookiePlace(cookie: string): Place {
+function cookiePlace(cookie: string): KeyPattern {
   const name = ` *${plain(cookie)} *=`;
   return {
     text: 'req.fhdr(cookie)',
@@ -186,7 +186,7 @@ function cookiePlace(cookie: string): Place {
  * Follows the URL Standard, whereas HAProxy's `url_param` also ends a parameter at `;` and `?`. Some parsers split at
  * `;`, so a query for which that matters is rejected.
  */
-function queryPlace(parameter: string): Place {
+function queryPlace(parameter: string): KeyPattern {
   const name = anySpelling(parameter);
   return {
     text: 'query',
@@ -205,7 +205,7 @@ function queryPlace(parameter: string): Place {
  * No segment up to the key may be empty or contain an encoded slash. Nothing after it may lead back up the path, and
  * URL parsers treat a backslash as a slash.
  */
-function pathPlace(segment: number): Place {
+function pathPlace(segment: number): KeyPattern {
   const dots = '/([.]|%2[Ee]){1,2}(/|$)';
   const disguised = `^(/[^/]*){1,${segment}}%(2[Ff]|5[Cc])`;
   return {

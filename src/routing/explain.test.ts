@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import { parseApp } from '../app/parse.ts';
 import { explainKey, statefulServiceOf } from './explain.ts';
 import { slotOf } from '../protocol/slot.ts';
-import { alike } from './tables/member.ts';
+import { equallyWeighted } from './tables/member.ts';
 import { steadyTable } from './tables/steady.ts';
 
-const table = steadyTable(undefined, 'login', alike(['login-1']));
+const table = steadyTable(undefined, 'login', equallyWeighted(['login-1']));
 
 test('a user without a sticky session goes to the table’s owner', () => {
   assert.deepEqual(explainKey(table, 'alice'), {
@@ -46,7 +46,7 @@ test('a sticky session on the owner is reported', () => {
 });
 
 test('a slot without an owner means 503', () => {
-  const empty = steadyTable(table, 'login', alike([]));
+  const empty = steadyTable(table, 'login', equallyWeighted([]));
   const explanation = explainKey(empty, 'alice');
   assert.equal(explanation.owner, undefined);
   assert.equal(explanation.servedBy, undefined);

@@ -6,7 +6,7 @@ import { defined } from '../base/defined.ts';
 import { UserError } from '../base/errors.ts';
 import type { App } from '../app/model.ts';
 import { duration } from '../base/format.ts';
-import { isCopied } from './hand-over/copied-table.ts';
+import { isReplicated } from './hand-over/copied-table.ts';
 import { NOBODY, ownerOfSlot } from './owner-table.ts';
 import { slotOf } from '../protocol/slot.ts';
 import type { OwnerTable } from './owner-table.ts';
@@ -34,7 +34,7 @@ export interface Explanation {
 }
 
 /** The inputs of an explanation other than the table. */
-export interface Known {
+export interface ExplainFacts {
   /** The instance that the user's sticky session points to, if any. */
   readonly pin?: string | undefined;
   /** If that instance is draining, its remaining drain time in ms. */
@@ -66,7 +66,7 @@ export function statefulServiceOf({ services }: App, wanted: string | undefined)
 }
 
 /** @throws UserError for an empty key or an impossible change */
-export function explainKey(table: OwnerTable, key: string, known: Known = {}): Explanation {
+export function explainKey(table: OwnerTable, key: string, known: ExplainFacts = {}): Explanation {
   const { pin, history = [], changes = [], users = {} } = known;
   if (key === '') throw new UserError('an empty key identifies no user: the router responds with 400');
   const slot = slotOf(key);
@@ -77,28 +77,28 @@ export function explainKey(table: OwnerTable, key: string, known: Known = {}): E
     slot,
     epoch,
     owner,
-    ...defined({ second: secondOf(table, slot) }),
+    ...defined({ second: backupOwnerOf(table, slot) }),
     servedBy: pin ?? owner,
     pinned: pin !== undefined,
-    reason: [reasonOf(table, slot, known), ...copyWords(table, slot)].join('; '),
+    reason: [reasonOf(table, slot, known), ...replicaText(table, slot)].join('; '),
     moves: movesOf(history, table, slot),
     ...(changes.length === 0 ? {} : { whatIf: whatIf(table, { changes, slot, pin, users }) }),
   };
 }
 
-function secondOf(table: OwnerTable, slot: number): string | undefined {
-  return isCopied(table) ? table.owners[table.seconds[slot] ?? NOBODY] : undefined;
+function backupOwnerOf(table: OwnerTable, slot: number): string | undefined {
+  return isReplicated(table) ? table.owners[table.seconds[slot] ?? NOBODY] : undefined;
 }
 
-function copyWords(table: OwnerTable, slot: number): string[] {
-  if (!isCopied(table) || ownerOfSlot(table, slot) === undefined) return [];
-  const second = secondOf(table, slot);
+function replicaText(table: OwnerTable, slot: number): string[] {
+  if (!isReplicated(table) || ownerOfSlot(table, slot) === undefined) return [];
+  const second = backupOwnerOf(table, slot);
   return [
     second === undefined ? 'the session has no replica' : `${second} is the backup owner and has a replica`,
   ];
 }
 
-function reasonOf(table: OwnerTable, slot: number, { pin, leavesIn }: Known): string {
+function reasonOf(table: OwnerTable, slot: number, { pin, leavesIn }: ExplainFacts): string {
   const owner = ownerOfSlot(table, slot);
   const byTable =
     owner === undefined
@@ -114,7 +114,7 @@ function reasonOf(table: OwnerTable, slot: number, { pin, leavesIn }: Known): st
 }
 
 /** A request to explain one user's routing. */
-export interface UserQuestion {
+export interface ExplainRequest {
   readonly key: string;
   /** Required when more than one service is stateful. */
   readonly service: string | undefined;
@@ -128,16 +128,16 @@ export function requireTable(service: string, table: OwnerTable | undefined): Ow
   throw new UserError(`${service} has no owners yet: none of its instances has been ready`);
 }
 
-export interface KnownInstance {
+export interface ExplainedInstance {
   readonly id: string;
   readonly state: string;
   readonly leaveBy?: number;
 }
 
 /** Returns the remaining drain time of an instance in ms, or undefined if it is not draining. */
-export function leavesIn(
+export function remainingDrainTime(
   id: string | undefined,
-  instances: readonly KnownInstance[],
+  instances: readonly ExplainedInstance[],
   now: number,
 ): number | undefined {
   const { leaveBy } = instances.find((one) => one.id === id && one.state === 'leaving') ?? {};

@@ -5,7 +5,7 @@ import { OperationError } from '../base/errors.ts';
 import { decodeTable, encodeTable, movedSlots, NOBODY, ownerOf } from './owner-table.ts';
 import { slotOf, SLOTS } from '../protocol/slot.ts';
 import type { OwnerTable } from './owner-table.ts';
-import { alike } from './tables/member.ts';
+import { equallyWeighted } from './tables/member.ts';
 import { steadyTable } from './tables/steady.ts';
 import { inSoak } from '../../test/support/soak.ts';
 
@@ -27,7 +27,7 @@ test('the owner of a key is the owner of its slot', () => {
 test('a table survives JSON', () => {
   fc.assert(
     fc.property(fc.uniqueArray(fc.nat(99), { maxLength: 12 }), (numbers) => {
-      const table = steadyTable(undefined, 'login', alike(numbers.map((n) => `login-${n}`)));
+      const table = steadyTable(undefined, 'login', equallyWeighted(numbers.map((n) => `login-${n}`)));
       assert.deepEqual(decodeTable(JSON.parse(JSON.stringify(encodeTable(table)))), table);
     }),
     { numRuns: inSoak(20, 5) },
@@ -35,7 +35,7 @@ test('a table survives JSON', () => {
 });
 
 test('a corrupt table is rejected with the reason', () => {
-  const good = encodeTable(steadyTable(undefined, 'login', alike(['login-1', 'login-2'])));
+  const good = encodeTable(steadyTable(undefined, 'login', equallyWeighted(['login-1', 'login-2'])));
   const damaged: readonly (readonly [unknown, RegExp])[] = [
     [undefined, /expected object/],
     [{ ...good, epoch: 0 }, /epoch/],
@@ -60,7 +60,7 @@ test('a corrupt table is rejected with the reason', () => {
 });
 
 test('moved slots are counted by owner id, not by index', () => {
-  const table = steadyTable(undefined, 'login', alike(['a', 'b']));
+  const table = steadyTable(undefined, 'login', equallyWeighted(['a', 'b']));
   const renumbered: OwnerTable = {
     ...table,
     owners: ['b', 'a'],

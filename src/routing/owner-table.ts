@@ -9,7 +9,7 @@ import { defined } from '../base/defined.ts';
 import { OperationError } from '../base/errors.ts';
 import type { TableKind } from '../app/model.ts';
 import { slotOf, SLOTS } from '../protocol/slot.ts';
-import { eachCommonStretch, eachStretch, lengthOf, slotsOf, type Stretch } from './stretch.ts';
+import { eachCommonRange, eachRange, lengthOf, slotsOf, type SlotRange } from './stretch.ts';
 
 /** The value of a slot without an owner. */
 export const NOBODY = 0xffff;
@@ -61,7 +61,7 @@ export function ownerOfSlot(table: OwnerTable, slot: number): string | undefined
 /** Returns the number of slots of each owner, in the order of `owners`. */
 export function slotCounts(table: Pick<OwnerTable, 'owners' | 'slots'>): number[] {
   const counts = table.owners.map(() => 0);
-  eachStretch(table.slots, (place, from, to) => {
+  eachRange(table.slots, (place, from, to) => {
     if (place < counts.length) counts[place] = (counts[place] ?? 0) + to - from;
   });
   return counts;
@@ -69,19 +69,19 @@ export function slotCounts(table: Pick<OwnerTable, 'owners' | 'slots'>): number[
 
 /** Returns the slots whose owner differs between two tables. Without `before`, no slot had an owner. */
 export function changedSlots(before: OwnerTable | undefined, after: OwnerTable): number[] {
-  return slotsOf(changedStretches(before, after));
+  return slotsOf(changedRanges(before, after));
 }
 
 /** An index that matches neither an owner nor `NOBODY`. */
 const GONE = NOBODY - 1;
 
 /** Like `changedSlots`, but returns ranges. All slots of a range had the same owner. */
-export function changedStretches(before: OwnerTable | undefined, after: OwnerTable): Stretch[] {
+export function changedRanges(before: OwnerTable | undefined, after: OwnerTable): SlotRange[] {
   const { owners, slots } = before ?? { owners: [], slots: new Uint16Array(SLOTS).fill(NOBODY) };
   const numbers = new Map(after.owners.map((owner, place) => [owner, place]));
   const places = owners.map((owner) => numbers.get(owner) ?? GONE);
-  const found: Stretch[] = [];
-  eachCommonStretch(slots, after.slots, (was, is, from, to) => {
+  const found: SlotRange[] = [];
+  eachCommonRange(slots, after.slots, (was, is, from, to) => {
     if ((places[was] ?? NOBODY) !== is) found.push({ from, to });
   });
   return found;
@@ -89,7 +89,7 @@ export function changedStretches(before: OwnerTable | undefined, after: OwnerTab
 
 /** Returns the number of slots whose owner differs between two tables. Without `before`, no slot had an owner. */
 export function movedSlots(before: OwnerTable | undefined, after: OwnerTable): number {
-  return lengthOf(changedStretches(before, after));
+  return lengthOf(changedRanges(before, after));
 }
 
 export function encodeTable(table: OwnerTable): EncodedTable {
@@ -123,7 +123,7 @@ export function decodeTable(value: unknown): OwnerTable {
     throw damaged(`${weights.length} weights of ${owners.length} owners`);
   const slots = new Uint16Array(SLOTS);
   littleEndian(bytes).copy(new Uint8Array(slots.buffer));
-  eachStretch(slots, (owner, from) => {
+  eachRange(slots, (owner, from) => {
     if (owner >= owners.length && owner !== NOBODY)
       throw damaged(`slot ${from} belongs to an owner that is not listed`);
   });

@@ -3,10 +3,10 @@
  * lost. A packed record takes a few kilobytes. Pure.
  */
 import { deflateSync, inflateSync } from 'node:zlib';
-import { isCopied } from './hand-over/copied-table.ts';
-import { changedStretches, NOBODY, type OwnerTable } from './owner-table.ts';
+import { isReplicated } from './hand-over/copied-table.ts';
+import { changedRanges, NOBODY, type OwnerTable } from './owner-table.ts';
 import { SLOTS } from '../protocol/slot.ts';
-import { eachCommonStretch, type Stretch } from './stretch.ts';
+import { eachCommonRange, type SlotRange } from './stretch.ts';
 
 export interface SlotMoves {
   /** The previous owners. Null means no owner. */
@@ -38,7 +38,7 @@ export interface Flow {
  * @param before undefined if no slot had an owner
  */
 export function movesBetween(before: OwnerTable | undefined, after: OwnerTable): SlotMoves | undefined {
-  const changed = changedStretches(before, after);
+  const changed = changedRanges(before, after);
   if (before === undefined)
     return changed.length === 0
       ? undefined
@@ -53,7 +53,7 @@ export function movesBetween(before: OwnerTable | undefined, after: OwnerTable):
   return { owners: [...owners, null, ...(lost.length === 0 ? [] : owners)], lostFrom, slots };
 }
 
-function marked(changed: readonly Stretch[], mark: (slot: number) => number): Uint16Array {
+function marked(changed: readonly SlotRange[], mark: (slot: number) => number): Uint16Array {
   const slots = new Uint16Array(SLOTS);
   for (const { from, to } of changed) slots.fill(mark(from), from, to);
   return slots;
@@ -70,7 +70,7 @@ export function formerOwner(
 
 /** An instance that restarts under the same name counts as a different one, because it has lost its memory. */
 function lostSlots(before: OwnerTable, after: OwnerTable): number[] {
-  if (!isCopied(before) || !isCopied(after)) return [];
+  if (!isReplicated(before) || !isReplicated(after)) return [];
   const gone = new Set(after.gone);
   const hasEnded = before.members.map(({ incarnation }) => gone.has(incarnation));
   if (!hasEnded.includes(true)) return [];
@@ -94,7 +94,7 @@ export function joined(earlier: SlotMoves, later: SlotMoves): SlotMoves | undefi
   const [earlierIndexes, laterIndexes] = [indexes(earlier), indexes(later)];
   const slots = new Uint16Array(SLOTS);
   let hasMovedTwice = false;
-  eachCommonStretch(earlier.slots, later.slots, (ofEarlier, ofLater, from, to) => {
+  eachCommonRange(earlier.slots, later.slots, (ofEarlier, ofLater, from, to) => {
     const [first, second] = [earlierIndexes[ofEarlier] ?? 0, laterIndexes[ofLater] ?? 0];
     hasMovedTwice ||= first !== 0 && second !== 0;
     slots.fill(first + second, from, to);
@@ -108,7 +108,7 @@ export function joined(earlier: SlotMoves, later: SlotMoves): SlotMoves | undefi
  */
 export function flowsOf({ owners, lostFrom, slots }: SlotMoves, after: OwnerTable): Flow[] {
   const counts = new Map<number, number>();
-  eachCommonStretch(slots, after.slots, (former, owner, from, to) => {
+  eachCommonRange(slots, after.slots, (former, owner, from, to) => {
     const flow = (former - 1) * (NOBODY + 1) + owner;
     if (former !== 0) counts.set(flow, (counts.get(flow) ?? 0) + to - from);
   });

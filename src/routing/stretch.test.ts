@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { eachCommonStretch } from './stretch.ts';
+import { eachCommonRange } from './stretch.ts';
 
 const LENGTH = 1_500;
 /** There are few values, which differ in either byte, so a range often equals the one before the previous. */
@@ -20,7 +20,7 @@ test('ranges end where a slot-by-slot scan says they do', () => {
         (at) => first[at] !== first[at - 1] || second[at] !== second[at - 1],
       );
       const found: number[][] = [];
-      eachCommonStretch(first, second, (...stretch) => found.push(stretch));
+      eachCommonRange(first, second, (...stretch) => found.push(stretch));
       assert.deepEqual(
         found,
         starts.map((from, at) => [first[from], second[from], from, starts[at + 1] ?? LENGTH]),

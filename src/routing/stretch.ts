@@ -4,7 +4,7 @@
  */
 
 /** A range of slots. `to` is exclusive. */
-export interface Stretch {
+export interface SlotRange {
   readonly from: number;
   readonly to: number;
 }
@@ -13,7 +13,7 @@ export interface Stretch {
 const SHORT = 64;
 
 /** Returns the first index after `from` with a different value, or `limit` if there is none before it. */
-export function stretchEnd(values: Uint16Array, from: number, limit = values.length): number {
+export function rangeEnd(values: Uint16Array, from: number, limit = values.length): number {
   const near = Math.min(limit, from + SHORT);
   const end = scanned(values, from, near);
   return end < near || near === limit ? end : scanned(values, nearEnd(values, near - 1, limit), limit);
@@ -45,37 +45,37 @@ function nearEnd(values: Uint16Array, from: number, limit: number): number {
 }
 
 /** Calls `visit` for each range of equal values, in order. */
-export function eachStretch(
+export function eachRange(
   values: Uint16Array,
   visit: (value: number, from: number, to: number) => void,
 ): void {
   for (let from = 0, to = 0; from < values.length; from = to) {
-    to = stretchEnd(values, from);
+    to = rangeEnd(values, from);
     visit(values[from] ?? 0, from, to);
   }
 }
 
 /** Like `eachRange`, for the ranges in which neither of two equally long arrays changes. */
-export function eachCommonStretch(
+export function eachCommonRange(
   first: Uint16Array,
   second: Uint16Array,
   visit: (ofFirst: number, ofSecond: number, from: number, to: number) => void,
 ): void {
-  eachStretch(first, (value, start, limit) => {
+  eachRange(first, (value, start, limit) => {
     for (let from = start, to = start; from < limit; from = to) {
-      to = stretchEnd(second, from, limit);
+      to = rangeEnd(second, from, limit);
       visit(value, second[from] ?? 0, from, to);
     }
   });
 }
 
 /** Lists every slot in these ranges. */
-export function slotsOf(stretches: readonly Stretch[]): number[] {
+export function slotsOf(stretches: readonly SlotRange[]): number[] {
   const slots: number[] = [];
   for (const { from, to } of stretches) for (let slot = from; slot < to; slot += 1) slots.push(slot);
   return slots;
 }
 
-export function lengthOf(stretches: readonly Stretch[]): number {
+export function lengthOf(stretches: readonly SlotRange[]): number {
   return stretches.reduce((sum, { from, to }) => sum + to - from, 0);
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import type { Member } from '../protocol/told-table.ts';
-import type { CopiedTable } from './hand-over/copied-table.ts';
+import type { ReplicatedTable } from './hand-over/copied-table.ts';
 import { nextChange } from './hand-over/next-change.ts';
 import { movedSlots, ownerOfSlot, type OwnerTable } from './owner-table.ts';
 import { SLOTS } from '../protocol/slot.ts';
@@ -16,7 +16,7 @@ import {
   type TableChange,
 } from './table-history.ts';
 import { maglevTable } from './tables/maglev.ts';
-import { alike, type MakeTable } from './tables/member.ts';
+import { equallyWeighted, type MakeTable } from './tables/member.ts';
 import { steadyTable } from './tables/steady.ts';
 import { inSoak } from '../../test/support/soak.ts';
 
@@ -29,7 +29,7 @@ function scenes(
   for (const [n, count] of counts.entries()) {
     const before = tables.at(-1);
     const ids = Array.from({ length: count }, (_, index) => `login-${index + 1}`);
-    const after = make(before, 'login', alike(ids));
+    const after = make(before, 'login', equallyWeighted(ids));
     if (after === before) continue;
     history = parseHistory(withChange(history, before, after, { at: 1_000 * n, reason: `${count} owners` }));
     tables.push(after);
@@ -101,7 +101,7 @@ function pair(life: number): Member[] {
   return ['login-1', 'login-2'].map((id) => ({ id, incarnation: `${id}/${life}`, url: 'u', http: 'h' }));
 }
 
-function copied(before: CopiedTable | undefined, members: readonly Member[]): CopiedTable {
+function copied(before: ReplicatedTable | undefined, members: readonly Member[]): ReplicatedTable {
   const participants = new Map(
     members.map((member) => [
       member.incarnation,
@@ -143,7 +143,7 @@ function handedOver(before: OwnerTable, first: number, last: number): OwnerTable
 }
 
 test('the steps of one change are one record, as long as no slot moves again', () => {
-  const before = steadyTable(undefined, 'login', alike(['login-1', 'login-2']));
+  const before = steadyTable(undefined, 'login', equallyWeighted(['login-1', 'login-2']));
   const second = handedOver(before, 0, 9);
   const third = handedOver(second, 10, 29);
   const reason = '{to} gets its share';

@@ -26,7 +26,7 @@ const CHARACTERS_KEPT = 64 * 1024;
 /** The number of flows that are kept for each change. */
 const FLOWS_KEPT = 20;
 /** A step within this many ms of the previous one belongs to the same change. Busy slots are postponed for 10 s. */
-const IN_A_ROW = 30_000;
+const MERGE_WINDOW_MS = 30_000;
 
 export interface TableChange {
   /** The epoch of the resulting table. */
@@ -56,7 +56,7 @@ export interface SlotMove extends Pick<TableChange, 'epoch' | 'firstEpoch' | 'at
 }
 
 /** A loss of sessions. */
-export interface Loss extends Pick<TableChange, 'epoch' | 'at' | 'reason'> {
+export interface LostSessions extends Pick<TableChange, 'epoch' | 'at' | 'reason'> {
   /** The number of slots whose sessions were lost. */
   readonly slots: number;
 }
@@ -104,7 +104,7 @@ function joinedWith(
   moves: SlotMoves,
   { at, reason }: Pick<TableChange, 'at' | 'reason'>,
 ): SlotMoves | undefined {
-  const isNext = latest.reason === reason && at - latest.at <= IN_A_ROW;
+  const isNext = latest.reason === reason && at - latest.at <= MERGE_WINDOW_MS;
   if (!isNext || latest.lost !== undefined || hasLosses(moves)) return undefined;
   const begun = latest.former && unpackMoves(latest.former);
   return begun && joined(begun, moves);
@@ -160,7 +160,7 @@ function nameOf(id: string | null): string {
 const NO_MOVES: SlotMoves = { owners: [], lostFrom: 0, slots: new Uint16Array() };
 
 /** Returns the most recent known loss of sessions. */
-export function latestLoss(history: readonly TableChange[]): Loss | undefined {
+export function latestLoss(history: readonly TableChange[]): LostSessions | undefined {
   for (const { epoch, at, reason, lost } of history)
     if (lost !== undefined) return { epoch, at, reason, slots: lost };
   return undefined;

@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { movedSlots, slotCounts, type OwnerTable } from './owner-table.ts';
 import { SLOTS } from '../protocol/slot.ts';
-import { alike } from './tables/member.ts';
+import { equallyWeighted } from './tables/member.ts';
 import { steadyTable } from './tables/steady.ts';
-import { WARM, warmingMembers, type Candidate } from './warm-up.ts';
+import { WARM, warmingMembers, type WarmUpCandidate } from './warm-up.ts';
 import { inSoak } from '../../test/support/soak.ts';
 
 const WARMUP = 60_000;
@@ -18,22 +18,27 @@ const names = (count: number): string[] => Array.from({ length: count }, (_, n) 
 
 const HOUR = 3_600_000;
 
-const old = (count: number): Candidate[] => names(count).map((id) => ({ id, readyFor: HOUR, runsFor: HOUR }));
+const old = (count: number): WarmUpCandidate[] =>
+  names(count).map((id) => ({ id, readyFor: HOUR, runsFor: HOUR }));
 
-const fresh = (id: string, readyFor: number | undefined): Candidate => ({
+const fresh = (id: string, readyFor: number | undefined): WarmUpCandidate => ({
   id,
   readyFor,
   runsFor: 1_000 + (readyFor ?? 0),
 });
 
 /** Returns the next table for these candidates. */
-function next(table: OwnerTable | undefined, candidates: readonly Candidate[], warmup = WARMUP): OwnerTable {
+function next(
+  table: OwnerTable | undefined,
+  candidates: readonly WarmUpCandidate[],
+  warmup = WARMUP,
+): OwnerTable {
   return steadyTable(table, 'login', warmingMembers(table, candidates, warmup));
 }
 
 test('the first instances have their full share at once, also when some have just got ready', () => {
   const candidates = [...old(2), fresh('login-3', 0)];
-  assert.deepEqual(next(undefined, candidates), steadyTable(undefined, 'login', alike(names(3))));
+  assert.deepEqual(next(undefined, candidates), steadyTable(undefined, 'login', equallyWeighted(names(3))));
 });
 
 test('without a warm-up a new instance has its full share at once', () => {

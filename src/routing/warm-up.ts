@@ -7,13 +7,13 @@
  * unnecessarily.
  */
 import { slotCounts, type OwnerTable } from './owner-table.ts';
-import type { Member } from './tables/member.ts';
+import type { WeightedMember } from './tables/member.ts';
 
 /** The weight of a fully warmed-up instance. */
 export const WARM = 10;
 
 /** An instance that may own slots. */
-export interface Candidate {
+export interface WarmUpCandidate {
   readonly id: string;
   /** How long it has been ready, in ms, or undefined if it is not ready. */
   readonly readyFor: number | undefined;
@@ -29,9 +29,9 @@ export interface Candidate {
  */
 export function warmingMembers(
   table: OwnerTable | undefined,
-  candidates: readonly Candidate[],
+  candidates: readonly WarmUpCandidate[],
   warmupMs: number,
-): Member[] {
+): WeightedMember[] {
   const slots = slotsById(table);
   const fullest = Math.max(0, ...candidates.map(({ id }) => slots.get(id) ?? 0));
   if (fullest === 0 || warmupMs === 0) return candidates.map(({ id }) => ({ id, weight: WARM }));

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { CopiedTable } from './hand-over/copied-table.ts';
-import { followingTable, draftOf } from './hand-over/following-table.ts';
+import type { ReplicatedTable } from './hand-over/copied-table.ts';
+import { tableFromDraft, draftOf } from './hand-over/following-table.ts';
 import { movedSlots, ownerOfSlot, slotCounts } from './owner-table.ts';
 import { SLOTS } from '../protocol/slot.ts';
 import { makeTable } from './tables/make-table.ts';
-import { alike } from './tables/member.ts';
+import { equallyWeighted } from './tables/member.ts';
 import { whatIf } from './what-if.ts';
 
 const ids = ['login-1', 'login-2'];
@@ -13,8 +13,8 @@ const about = { slot: 7, pin: undefined, users: {} };
 
 test('the prediction matches what the table’s algorithm does', () => {
   for (const kind of ['steady', 'maglev', 'ring', 'rendezvous'] as const) {
-    const table = makeTable(kind, undefined, 'login', alike(ids));
-    const then = makeTable(kind, table, 'login', alike([...ids, 'login-3']));
+    const table = makeTable(kind, undefined, 'login', equallyWeighted(ids));
+    const then = makeTable(kind, table, 'login', equallyWeighted([...ids, 'login-3']));
     const found = whatIf(table, { ...about, changes: ['+1'] });
     assert.deepEqual(found.members, [...ids, 'login-3']);
     assert.equal(found.movedSlots, movedSlots(table, then));
@@ -23,7 +23,7 @@ test('the prediction matches what the table’s algorithm does', () => {
 });
 
 test('several changes are predicted together', () => {
-  const table = makeTable('steady', undefined, 'login', alike(ids));
+  const table = makeTable('steady', undefined, 'login', equallyWeighted(ids));
   const found = whatIf(table, { ...about, changes: ['-login-1', '+2'] });
   assert.deepEqual(found.members, ['login-2', 'login-3', 'login-4'], 'a new one is not the one that goes');
 });
@@ -31,7 +31,7 @@ test('several changes are predicted together', () => {
 test('without any instance no user is served, and sessions are lost', () => {
   const users = { 'login-1': 1, 'login-2': 2 };
   const changes = ['-login-1', '-login-2'];
-  for (const table of [makeTable('steady', undefined, 'login', alike(ids)), copied(ids)]) {
+  for (const table of [makeTable('steady', undefined, 'login', equallyWeighted(ids)), copied(ids)]) {
     const found = whatIf(table, { ...about, pin: 'login-1', users, changes });
     assert.deepEqual([found.members, found.owner, found.movedSlots, found.users], [[], undefined, SLOTS, 3]);
     assert.match(
@@ -44,7 +44,7 @@ test('without any instance no user is served, and sessions are lost', () => {
 });
 
 test('users with a session stay, and only those of a removed instance are affected', () => {
-  const table = makeTable('steady', undefined, 'login', alike(ids));
+  const table = makeTable('steady', undefined, 'login', equallyWeighted(ids));
   const users = { 'login-1': 30, 'login-2': 12 };
   assert.equal(whatIf(table, { ...about, users, changes: ['+1'] }).users, 0);
   const gone = whatIf(table, { ...about, users, pin: 'login-2', changes: ['-login-2'] });
@@ -54,14 +54,14 @@ test('users with a session stay, and only those of a removed instance are affect
   assert.equal(whatIf(table, { ...about, users: { 'login-1': 30 }, changes: ['+1'] }).users, undefined);
 });
 
-function copied(names: readonly string[]): CopiedTable {
+function copied(names: readonly string[]): ReplicatedTable {
   const members = names.map((id) => ({ id, incarnation: `${id}-x`, url: 'http://u', http: 'http://h' }));
   const draft = draftOf(undefined, members);
   draft.owners.forEach((_, slot) => {
     draft.owners[slot] = slot % members.length;
     draft.seconds[slot] = (slot + 1) % members.length;
   });
-  return followingTable(undefined, draft, { service: 'login' });
+  return tableFromDraft(undefined, draft, { service: 'login' });
 }
 
 test('with handoff the fewest slots move, and their sessions with them', () => {
@@ -77,7 +77,7 @@ test('with handoff the fewest slots move, and their sessions with them', () => {
 });
 
 test('an impossible change is rejected with an explanation', () => {
-  const table = makeTable('steady', undefined, 'login', alike(ids));
+  const table = makeTable('steady', undefined, 'login', equallyWeighted(ids));
   const asked = (change: string) => (): unknown => whatIf(table, { ...about, changes: [change] });
   assert.throws(asked('-login-9'), /the owners are login-1, login-2/);
   assert.throws(asked('login-3'), /use \+1 .* or -INSTANCE/);

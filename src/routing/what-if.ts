@@ -4,9 +4,9 @@
  */
 import { UserError } from '../base/errors.ts';
 import { counted } from '../base/format.ts';
-import { isCopied } from './hand-over/copied-table.ts';
+import { isReplicated } from './hand-over/copied-table.ts';
 import { expectedTable } from './hand-over/expected-table.ts';
-import { tableOfNobody } from './hand-over/after-hand-over.ts';
+import { unownedTable } from './hand-over/after-hand-over.ts';
 import { movedSlots, ownerOfSlot, slotCounts, type OwnerTable } from './owner-table.ts';
 import { SLOTS } from '../protocol/slot.ts';
 import { kindOf, makeTable } from './tables/make-table.ts';
@@ -32,7 +32,7 @@ export interface WhatIf {
   readonly words: readonly string[];
 }
 
-export interface Question {
+export interface WhatIfRequest {
   /** For example, `+1` adds an instance and `-login-2` removes one. */
   readonly changes: readonly string[];
   readonly slot: number;
@@ -43,7 +43,7 @@ export interface Question {
 }
 
 /** @throws UserError for a malformed change, or one that removes an instance that is not in the table */
-export function whatIf(table: OwnerTable, question: Question): WhatIf {
+export function whatIf(table: OwnerTable, question: WhatIfRequest): WhatIf {
   const { changes, slot } = question;
   const members = membersAfter(table, changes);
   const next = tableFor(table, members);
@@ -58,13 +58,13 @@ export function whatIf(table: OwnerTable, question: Question): WhatIf {
     movedSlots: moved,
     movedShare,
     users,
-    words: [userWords(table, members, owner, question), othersWords(next, moved, users)],
+    words: [userText(table, members, owner, question), othersText(next, moved, users)],
   };
 }
 
 function tableFor(table: OwnerTable, members: readonly string[]): OwnerTable {
-  if (isCopied(table) && members.length === 0) return tableOfNobody(table);
-  if (isCopied(table)) return expectedTable(table, members);
+  if (isReplicated(table) && members.length === 0) return unownedTable(table);
+  if (isReplicated(table)) return expectedTable(table, members);
   const weights = new Map(table.owners.map((id, index) => [id, table.weights?.[index] ?? 1]));
   const weighted = members.map((id) => ({ id, weight: weights.get(id) ?? 1 }));
   return makeTable(kindOf(table), table, table.service, weighted);
@@ -112,7 +112,7 @@ function affectedUsers(
 ): number | undefined {
   if (!table.owners.every((id) => users[id] !== undefined)) return undefined;
   const gone = table.owners.filter((id) => !next.owners.includes(id));
-  if (!isCopied(table)) return gone.reduce((sum, id) => sum + (users[id] ?? 0), 0);
+  if (!isReplicated(table)) return gone.reduce((sum, id) => sum + (users[id] ?? 0), 0);
   const counts = slotCounts(table);
   const left = table.owners.map(
     (_, index) => lostSlots(table, next, index) / Math.max(1, counts[index] ?? 0),
@@ -128,19 +128,19 @@ function lostSlots(table: OwnerTable, next: OwnerTable, owner: number): number {
   );
 }
 
-function userWords(
+function userText(
   table: OwnerTable,
   members: readonly string[],
   owner: string | undefined,
-  { slot, pin }: Question,
+  { slot, pin }: WhatIfRequest,
 ): string {
   if (members.length === 0) {
-    const hasSession = isCopied(table) || pin !== undefined;
+    const hasSession = isReplicated(table) || pin !== undefined;
     return `no instance is left: the user gets 503 until an instance is ready${hasSession ? ', and the session is lost' : ''}`;
   }
   const before = ownerOfSlot(table, slot);
   const to = owner ?? 'nobody';
-  if (isCopied(table))
+  if (isReplicated(table))
     return owner === before ? `the user stays at ${to}` : `the user's session is handed off to ${to}`;
   const then = owner === before ? `the slot stays with ${to}` : `the slot moves to ${to}`;
   if (pin === undefined) return `${then}; the user has no session that would keep them elsewhere`;
@@ -149,13 +149,13 @@ function userWords(
     : `the user stays at ${pin} until the session is idle or the drain time of ${pin} is over; ${then}`;
 }
 
-function othersWords(next: OwnerTable, moved: number, users: number | undefined): string {
+function othersText(next: OwnerTable, moved: number, users: number | undefined): string {
   const share = `${moved} of ${SLOTS} slots`;
   if (next.owners.length === 0)
     return `${share} then have no owner${users === undefined ? '' : `; about ${counted(users, 'session')} would be lost`}`;
   const slots = `${share} move (${((100 * moved) / SLOTS).toFixed(1)} %)`;
   if (users === undefined) return slots;
-  if (isCopied(next)) return `${slots}, with about ${counted(users, 'session')}`;
+  if (isReplicated(next)) return `${slots}, with about ${counted(users, 'session')}`;
   if (users === 0) return `${slots}; all users with a session stay`;
   const leaving = `${counted(users, 'user')} ${users === 1 ? 'has' : 'have'} a session at a removed instance`;
   return `${slots}; ${leaving}, all other users with a session stay`;

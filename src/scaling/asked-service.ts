@@ -3,7 +3,7 @@ import { UserError } from '../base/errors.ts';
 import type { App, Service } from '../app/model.ts';
 
 /** @throws UserError when there is no service with this name */
-export function askedService({ services }: App, name: string): Service {
+export function requireService({ services }: App, name: string): Service {
   const found = services.find((service) => service.name === name);
   if (found !== undefined) return found;
   throw new UserError(`there is no service "${name}"; there are ${services.map((s) => s.name).join(', ')}`);
@@ -14,7 +14,7 @@ export function askedService({ services }: App, name: string): Service {
  * @throws UserError when the count is outside them
  */
 export function requireWithinBounds(app: App, name: string, count: number): { min: number; max: number } {
-  const { min, max } = askedService(app, name).instances;
+  const { min, max } = requireService(app, name).instances;
   if (count >= min && count <= max) return { min, max };
   throw new UserError(
     `${name} can have ${min} to ${max} instances; change "instances" in the file for ${count}`,

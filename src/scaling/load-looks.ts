@@ -5,7 +5,7 @@ import type { LoadSample } from './load.ts';
 const INTERVAL = 4_000;
 const RETRY = 1_000;
 
-export class LoadLooks {
+export class LoadSampler {
   readonly #now: () => number;
   #newest: LoadSample | undefined;
 

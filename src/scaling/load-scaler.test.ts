@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import type { InstanceCount, Service } from '../app/model.ts';
 import { seededRandom } from '../base/seeded-random.ts';
 import type { InstanceLoad, LoadSample } from './load.ts';
-import { CALM, scaleByLoad, type ScalerMemory } from './load-scaler.ts';
+import { STABILIZATION_WINDOW_MS, scaleByLoad, type AutoscalerState } from './load-scaler.ts';
 
 const LOOK = 5_000;
 
@@ -31,7 +31,7 @@ function play(
   loads: readonly number[],
   limit: 'cpu' | 'sessions' | 'requests',
 ): Played {
-  let memory: ScalerMemory = { needs: {} };
+  let memory: AutoscalerState = { needs: {} };
   let [count, ready, changes] = [limits.min, limits.min, 0];
   const used = new Map<string, number>();
   const counts = loads.map((load, look) => {
@@ -100,7 +100,7 @@ test('on a machine, CPU load never scales beyond the number of CPUs', () => {
 });
 
 test('it scales down only after the load has stayed lower for the whole stabilization window', () => {
-  const looks = CALM / LOOK;
+  const looks = STABILIZATION_WINDOW_MS / LOOK;
   const loads = [...steady(900, 10), ...steady(250, looks - 2), 900, ...steady(250, looks + 3)];
   const { counts, changes } = play({ min: 2, max: 10, sessions: 100 }, loads, 'sessions');
   assert.equal(counts[8 + looks], 9, 'the short rise has begun the wait anew');
@@ -111,27 +111,27 @@ test('it scales down only after the load has stayed lower for the whole stabiliz
 test('it does not scale down during a release, and a manual count holds for a while', () => {
   const one = service({ min: 1, max: 9, sessions: 100 });
   const ids = ['a', 'b', 'c'];
-  let memory: ScalerMemory = { needs: {} };
+  let memory: AutoscalerState = { needs: {} };
   const at = (ms: number, isReleased: boolean, count: number): number | undefined => {
     const instances = new Map(ids.map((id) => [id, { sessions: 10 }]));
     const scaled = scaleByLoad(memory, { at: ms, instances }, [{ service: one, count, ids, isReleased }]);
     memory = scaled.memory;
     return scaled.changes['login']?.count;
   };
-  for (let ms = 0; ms <= 2 * CALM; ms += LOOK) assert.equal(at(ms, true, 3), undefined);
-  const over = 2 * CALM;
+  for (let ms = 0; ms <= 2 * STABILIZATION_WINDOW_MS; ms += LOOK) assert.equal(at(ms, true, 3), undefined);
+  const over = 2 * STABILIZATION_WINDOW_MS;
   assert.equal(at(over + LOOK, false, 3), undefined);
-  assert.equal(at(over + CALM, false, 3), 1);
-  assert.equal(at(over + CALM + LOOK, false, 5), undefined, 'five were asked for');
-  assert.equal(at(over + 2 * CALM, false, 5), undefined);
-  assert.equal(at(over + 2 * CALM + LOOK, false, 5), 1);
+  assert.equal(at(over + STABILIZATION_WINDOW_MS, false, 3), 1);
+  assert.equal(at(over + STABILIZATION_WINDOW_MS + LOOK, false, 5), undefined, 'five were asked for');
+  assert.equal(at(over + 2 * STABILIZATION_WINDOW_MS, false, 5), undefined);
+  assert.equal(at(over + 2 * STABILIZATION_WINDOW_MS + LOOK, false, 5), 1);
 });
 
 test('a count that is lowered manually or by the file stays while the load allows it', () => {
   const ids = ['a', 'b'];
   const instances = new Map(ids.map((id) => [id, { sessions: 10 }]));
   for (const max of [9, 2]) {
-    const memory: ScalerMemory = { sample: { at: 0, instances }, needs: { login: [{ at: 0, count: 8 }] } };
+    const memory: AutoscalerState = { sample: { at: 0, instances }, needs: { login: [{ at: 0, count: 8 }] } };
     const lowered = { service: service({ min: 1, max, sessions: 100 }), count: 2, ids, isReleased: false };
     assert.deepEqual(scaleByLoad(memory, { at: LOOK, instances }, [lowered]).changes, {});
   }

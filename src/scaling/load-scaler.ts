@@ -3,21 +3,21 @@
  * short lull causes no restarts or session moves. It follows the rules of a HorizontalPodAutoscaler. Pure.
  */
 import type { Service } from '../app/model.ts';
-import { advise, followsLoad, type Advice, type LoadSample } from './load.ts';
+import { recommendCount, isAutoscaled, type ScaleRecommendation, type LoadSample } from './load.ts';
 
 /** The scale-down stabilization window, in ms. */
-export const CALM = 300_000;
+export const STABILIZATION_WINDOW_MS = 300_000;
 /** One sample can multiply the instance count by at most this factor, because it may show only a spike. */
-const MOST_GROWTH = 2;
+const MAX_GROWTH_FACTOR = 2;
 
 /** The state that is kept between samples. */
-export interface ScalerMemory {
+export interface AutoscalerState {
   readonly sample?: LoadSample;
   /** The recent recommendations for each service. */
-  readonly needs: Readonly<Record<string, readonly Need[]>>;
+  readonly needs: Readonly<Record<string, readonly PastRecommendation[]>>;
 }
 
-interface Need {
+interface PastRecommendation {
   readonly at: number;
   readonly count: number;
 }
@@ -32,55 +32,55 @@ export interface ScaledService {
   readonly isReleased: boolean;
 }
 
-export interface Scaled {
-  readonly memory: ScalerMemory;
+export interface AutoscaleResult {
+  readonly memory: AutoscalerState;
   /** The new count of each service whose count changes. */
-  readonly changes: Readonly<Record<string, Advice>>;
+  readonly changes: Readonly<Record<string, ScaleRecommendation>>;
 }
 
 /** @param sample the latest sample; one that has already been processed changes nothing */
 export function scaleByLoad(
-  memory: ScalerMemory,
+  memory: AutoscalerState,
   sample: LoadSample,
   services: readonly ScaledService[],
-): Scaled {
+): AutoscaleResult {
   const { sample: before } = memory;
   if (before !== undefined && sample.at <= before.at) return { memory, changes: {} };
   const looked = services
-    .filter(({ service }) => followsLoad(service))
-    .map((one) => look(one, { before, now: sample, needs: memory.needs[one.service.name] ?? [] }));
+    .filter(({ service }) => isAutoscaled(service))
+    .map((one) => evaluate(one, { before, now: sample, needs: memory.needs[one.service.name] ?? [] }));
   return {
     memory: { sample, needs: Object.fromEntries(looked.map(({ name, needs }) => [name, needs])) },
     changes: Object.fromEntries(looked.flatMap(({ name, change }) => (change ? [[name, change]] : []))),
   };
 }
 
-interface Looked {
+interface Evaluation {
   readonly name: string;
-  readonly needs: readonly Need[];
-  readonly change?: Advice;
+  readonly needs: readonly PastRecommendation[];
+  readonly change?: ScaleRecommendation;
 }
 
-function look(
+function evaluate(
   { service, count, ids, isReleased }: ScaledService,
   known: {
     readonly before: LoadSample | undefined;
     readonly now: LoadSample;
-    readonly needs: readonly Need[];
+    readonly needs: readonly PastRecommendation[];
   },
-): Looked {
+): Evaluation {
   const { before, now, needs } = known;
   const { name, instances } = service;
-  const advice = advise(service, { before, now, ids });
+  const advice = recommendCount(service, { before, now, ids });
   const needed = within(advice?.count ?? count, {
     ...instances,
-    max: Math.min(instances.max, count * MOST_GROWTH),
+    max: Math.min(instances.max, count * MAX_GROWTH_FACTOR),
   });
   // A manually raised count, or the count at the first sample, is held for a full stabilization window.
   const isNews = needs.length === 0 || isReleased || Math.max(...needs.map((need) => need.count)) < count;
   // Earlier recommendations can keep instances, but never bring back those that were removed manually.
   const kept = needs
-    .filter(({ at }) => now.at - at < CALM)
+    .filter(({ at }) => now.at - at < STABILIZATION_WINDOW_MS)
     .map((need) => ({ ...need, count: Math.min(need.count, count) }));
   const all = [...kept, { at: now.at, count: isNews ? Math.max(needed, count) : needed }];
   const most = Math.max(...all.map((need) => need.count));
@@ -96,6 +96,6 @@ function within(count: number, { min, max }: { readonly min: number; readonly ma
 }
 
 /** Drops the recommendations that a later, equal or higher one makes irrelevant. */
-function withoutCovered(needs: readonly Need[]): Need[] {
+function withoutCovered(needs: readonly PastRecommendation[]): PastRecommendation[] {
   return needs.filter(({ count }, at) => needs.slice(at + 1).every((later) => later.count < count));
 }

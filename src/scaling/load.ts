@@ -22,7 +22,7 @@ export interface LoadSample {
 }
 
 /** A recommended instance count, and a description of the reason. */
-export interface Advice {
+export interface ScaleRecommendation {
   readonly count: number;
   readonly reason: string;
 }
@@ -30,7 +30,7 @@ export interface Advice {
 /** A utilization within this fraction of the target causes no change. */
 const TOLERANCE = 0.1;
 /** The CPU time of one fully used CPU, in ms per second. */
-const PROCESSOR = 1000;
+const ONE_CPU = 1000;
 
 interface Measured {
   readonly limit: keyof InstanceLoad;
@@ -41,7 +41,7 @@ interface Measured {
 }
 
 /** Two successive samples, and the instances to measure between them. */
-export interface Looks {
+export interface SamplePair {
   readonly before: LoadSample | undefined;
   readonly now: LoadSample;
   /** The instances' run ids. */
@@ -49,25 +49,25 @@ export interface Looks {
 }
 
 /** Returns whether a service scales by a metric that Holdfast itself can measure. */
-export function followsLoad({ instances: { cpu, requests, sessions } }: Service): boolean {
+export function isAutoscaled({ instances: { cpu, requests, sessions } }: Service): boolean {
   return (cpu ?? requests ?? sessions) !== undefined;
 }
 
 /** Returns whether a service scales by sessions or requests, which a HorizontalPodAutoscaler cannot do. */
-export function followsUsers({ instances: { sessions, requests } }: Service): boolean {
+export function scalesByTraffic({ instances: { sessions, requests } }: Service): boolean {
   return (sessions ?? requests) !== undefined;
 }
 
 /** Returns the recommendation for this load, or undefined if there is no data yet. */
-export function advise({ instances }: Service, looks: Looks): Advice | undefined {
+export function recommendCount({ instances }: Service, looks: SamplePair): ScaleRecommendation | undefined {
   const { cpu, requests, sessions } = instances;
-  const targets = defined({ cpu: cpu && (cpu / 100) * PROCESSOR, requests, sessions });
+  const targets = defined({ cpu: cpu && (cpu / 100) * ONE_CPU, requests, sessions });
   const advices = Object.entries(targets).flatMap(([name, each]) => {
     const limit = name as keyof InstanceLoad;
     const amounts = looks.ids.flatMap((id) => amountOf(id, limit, looks) ?? []);
     if (amounts.length === 0) return [];
     const total = amounts.reduce((sum, one) => sum + one);
-    return [adviceOf({ limit, each, total }, amounts.length, looks.now.processors)];
+    return [recommendationOf({ limit, each, total }, amounts.length, looks.now.processors)];
   });
   return advices.toSorted((a, b) => b.count - a.count)[0];
 }
@@ -76,7 +76,7 @@ export function advise({ instances }: Service, looks: Looks): Advice | undefined
  * Sessions need only one sample. A rate needs an instance that was ready in both, because startup alone can use a whole
  * CPU.
  */
-function amountOf(id: string, limit: keyof InstanceLoad, { before, now }: Looks): number | undefined {
+function amountOf(id: string, limit: keyof InstanceLoad, { before, now }: SamplePair): number | undefined {
   const end = now.instances.get(id)?.[limit];
   if (limit === 'sessions' || end === undefined) return end;
   const first = before?.instances.get(id);
@@ -85,7 +85,11 @@ function amountOf(id: string, limit: keyof InstanceLoad, { before, now }: Looks)
   return Math.max(0, end - (first[limit] ?? 0)) / ((now.at - before.at) / 1000);
 }
 
-function adviceOf({ limit, total, each }: Measured, instances: number, processors = Infinity): Advice {
+function recommendationOf(
+  { limit, total, each }: Measured,
+  instances: number,
+  processors = Infinity,
+): ScaleRecommendation {
   const use = total / (each * instances);
   const count = Math.abs(use - 1) <= TOLERANCE ? instances : Math.ceil(total / each);
   const most = limit === 'cpu' ? Math.max(instances, processors) : Infinity;
@@ -94,12 +98,12 @@ function adviceOf({ limit, total, each }: Measured, instances: number, processor
 }
 
 const IN_WORDS: Readonly<Record<keyof InstanceLoad, (amount: number) => string>> = {
-  cpu: (ms) => `${(ms / PROCESSOR).toFixed(2)} CPUs`,
+  cpu: (ms) => `${(ms / ONE_CPU).toFixed(2)} CPUs`,
   requests: (number) => `${number < 10 ? Number(number.toFixed(1)) : Math.round(number)} requests a second`,
   sessions: (number) => `${number} sessions`,
 };
 
 /** Returns whether a service scales by sessions that only the router can count, from its stick table. */
-export function followsPins({ instances, stateful }: Service): boolean {
+export function scalesByStickySessions({ instances, stateful }: Service): boolean {
   return instances.sessions !== undefined && stateful?.handoff === false;
 }

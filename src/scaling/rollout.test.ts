@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { planRollout, type InstanceStep, type RolloutInstance, type RolloutWanted } from './rollout.ts';
+import { planRollout, type InstanceStep, type RolloutInstance, type DesiredRollout } from './rollout.ts';
 
-const wanted: RolloutWanted = {
+const wanted: DesiredRollout = {
   service: 'login',
   count: 2,
   template: 'new',
@@ -38,7 +38,7 @@ function instance(
 const nobody = (): { drained: boolean; users: number } => ({ drained: true, users: 0 });
 const busy = (): { drained: boolean; users: number } => ({ drained: false, users: 7 });
 
-function steps(instances: RolloutInstance[], over: Partial<RolloutWanted> = {}, traffic = busy): string[] {
+function steps(instances: RolloutInstance[], over: Partial<DesiredRollout> = {}, traffic = busy): string[] {
   return planRollout({ ...wanted, ...over }, instances, traffic, NOW).map(short);
 }
 

@@ -25,7 +25,7 @@ export interface RolloutInstance {
   readonly session?: { readonly isSilent: boolean };
 }
 
-export interface RolloutWanted {
+export interface DesiredRollout {
   readonly service: string;
   readonly count: number;
   readonly template: string;
@@ -69,8 +69,8 @@ export type InstanceStep =
   | { readonly kind: 'kill-instance'; readonly id: string; readonly reason: string }
   | { readonly kind: 'forget-instance'; readonly id: string };
 
-interface Situation {
-  readonly wanted: RolloutWanted;
+interface RolloutState {
+  readonly wanted: DesiredRollout;
   readonly now: number;
   readonly traffic: (id: string) => Traffic;
   readonly instances: readonly RolloutInstance[];
@@ -78,33 +78,36 @@ interface Situation {
 
 /** Returns the steps that are due now. An empty list means that the service is either up to date or waiting. */
 export function planRollout(
-  wanted: RolloutWanted,
+  wanted: DesiredRollout,
   instances: readonly RolloutInstance[],
   traffic: (id: string) => Traffic,
   now: number,
 ): InstanceStep[] {
   const situation = { wanted, instances, traffic, now };
-  return [...endings(situation), ...calmly(situation, changes(situation))];
+  return [...shutdowns(situation), ...limitConcurrentStarts(situation, changes(situation))];
 }
 
 /**
  * A start is assumed to use a whole CPU for at most this many ms. One that takes longer is mostly waiting for something
  * else.
  */
-const START_AT_WORK = 2_000;
+const BUSY_START_MS = 2_000;
 
 /** Limits concurrent starts, because they take CPU from the instances that are serving users. */
-function calmly({ wanted, instances, now }: Situation, steps: readonly InstanceStep[]): InstanceStep[] {
+function limitConcurrentStarts(
+  { wanted, instances, now }: RolloutState,
+  steps: readonly InstanceStep[],
+): InstanceStep[] {
   if (!instances.some(isReady)) return [...steps];
   const starting = instances.filter(
-    ({ state, startedAt }) => state === 'starting' && now - startedAt < START_AT_WORK,
+    ({ state, startedAt }) => state === 'starting' && now - startedAt < BUSY_START_MS,
   );
   let room = wanted.startsAtOnce - starting.length;
   return steps.filter(({ kind }) => kind !== 'start-instance' || room-- > 0);
 }
 
 /** Returns the steps for draining and stopping instances, and for those that hang or never became ready. */
-function endings({ wanted, instances, traffic, now }: Situation): InstanceStep[] {
+function shutdowns({ wanted, instances, traffic, now }: RolloutState): InstanceStep[] {
   return instances.flatMap((instance): InstanceStep[] => {
     const { id } = instance;
     const stop = (reason: string, failure: boolean): InstanceStep[] => [
@@ -112,7 +115,7 @@ function endings({ wanted, instances, traffic, now }: Situation): InstanceStep[]
     ];
     switch (instance.state) {
       case 'stopping':
-        return endStopping(instance, wanted.stopWithin, now);
+        return finishStopping(instance, wanted.stopWithin, now);
       case 'leaving':
         if (traffic(id).drained) return stop('its users are gone', false);
         return now >= (instance.leaveBy ?? now)
@@ -139,7 +142,7 @@ function hangs({ session }: RolloutInstance): string {
  * Returns the steps for a stopping instance. It is signalled if the controller died before doing so, and killed if it
  * does not exit in time. Times are in ms.
  */
-export function endStopping(instance: RolloutInstance, within: number, now: number): InstanceStep[] {
+export function finishStopping(instance: RolloutInstance, within: number, now: number): InstanceStep[] {
   const { id } = instance;
   if (!instance.signalled)
     return [
@@ -151,20 +154,20 @@ export function endStopping(instance: RolloutInstance, within: number, now: numb
 }
 
 /** Returns the steps that add, remove or replace instances. */
-function changes(situation: Situation): InstanceStep[] {
+function changes(situation: RolloutState): InstanceStep[] {
   const { wanted, instances } = situation;
   const staying = instances.filter((i) => i.state !== 'leaving' && i.state !== 'stopping');
   const current = staying.filter((i) => i.template === wanted.template);
   const outdated = staying.filter((i) => i.template !== wanted.template);
   return [
-    ...revivals(situation, current),
+    ...restarts(situation, current),
     ...additions(situation, current, outdated),
-    ...departures(situation, current, outdated),
+    ...removals(situation, current, outdated),
   ];
 }
 
 /** Restarts dead instances of the desired revision under their old id, with backoff. */
-function revivals({ wanted, now }: Situation, current: readonly RolloutInstance[]): InstanceStep[] {
+function restarts({ wanted, now }: RolloutState, current: readonly RolloutInstance[]): InstanceStep[] {
   const keep = byValue(current).slice(0, wanted.count);
   return keep
     .filter((i) => i.state === 'dead' && restartsIn(i, now) === 0)
@@ -172,13 +175,13 @@ function revivals({ wanted, now }: Situation, current: readonly RolloutInstance[
 }
 
 function additions(
-  { wanted, instances }: Situation,
+  { wanted, instances }: RolloutState,
   current: readonly RolloutInstance[],
   outdated: readonly RolloutInstance[],
 ): InstanceStep[] {
   const alive = outdated.filter((i) => i.state !== 'dead').length;
   const surge = alive === 0 ? 0 : Math.max(1, Math.floor(wanted.count / 4));
-  const there = current.length + instances.filter((i) => comesBack(i, wanted)).length;
+  const there = current.length + instances.filter((i) => willRestart(i, wanted)).length;
   const room = Math.min(wanted.count - there, wanted.count + surge - there - alive);
   if (room <= 0) return [];
   const returning = instances
@@ -198,12 +201,12 @@ function additions(
 }
 
 /** An instance that never became ready is restarted under its own id, so that its failures are counted. */
-function comesBack({ state, failed, hung, template }: RolloutInstance, wanted: RolloutWanted): boolean {
+function willRestart({ state, failed, hung, template }: RolloutInstance, wanted: DesiredRollout): boolean {
   return state === 'stopping' && failed && !hung && template === wanted.template;
 }
 
-function departures(
-  { wanted, now }: Situation,
+function removals(
+  { wanted, now }: RolloutState,
   current: readonly RolloutInstance[],
   outdated: readonly RolloutInstance[],
 ): InstanceStep[] {

@@ -1,4 +1,4 @@
-/** The argument and result types of `SessionKeeper`. */
+/** The argument and result types of `SessionStore`. */
 import type { Member } from '../protocol/told-table.ts';
 
 /** What to do with a request for a slot. */
@@ -7,16 +7,16 @@ export type Admission =
   | { readonly to: 'forward'; readonly owner: Member };
 
 /** Whether a response may be sent. `wait` means not now, but possibly later. */
-export type MayAnswer = 'yes' | 'wait' | 'no';
+export type MayRespond = 'yes' | 'wait' | 'no';
 
 /** A running request. `stint` identifies the period of ownership in which it began. */
-export interface Run {
+export interface RunningRequest {
   readonly slot: number;
   readonly stint: number;
 }
 
 /** The write tickets that were resolved since the last call of `takeNews`. */
-export interface News {
+export interface ResolvedTickets {
   /** The tickets of acknowledged writes. */
   readonly settled: readonly number[];
   /** The tickets of writes whose outcome this instance will never learn. */

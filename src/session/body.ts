@@ -7,7 +7,7 @@ import { OperationError } from '../base/errors.ts';
 export const BODY_BYTES = 64 * 1024 * 1024;
 
 /** A body exceeds `BODY_BYTES`. */
-export class TooMuchError extends OperationError {
+export class BodyTooLargeError extends OperationError {
   constructor() {
     super(`The body has more than ${BODY_BYTES} bytes`);
   }
@@ -39,7 +39,7 @@ async function* pieces(request: IncomingMessage): AsyncGenerator<string> {
   let bytes = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
     bytes += chunk.length;
-    if (bytes > BODY_BYTES) throw new TooMuchError();
+    if (bytes > BODY_BYTES) throw new BodyTooLargeError();
     yield decoder.write(chunk);
   }
   yield decoder.end();

@@ -12,24 +12,24 @@ export interface CarriedSession {
   readonly unused: number;
 }
 
-export type CopyEntry =
+export type ReplicationEntry =
   | { readonly type: 'session'; readonly term: number; readonly session: CarriedSession }
   | { readonly type: 'deleted'; readonly term: number; readonly slot: number; readonly key: string }
   /** The entries between `whole` and `complete` are a full copy of these slots. */
   | { readonly type: 'whole' | 'complete'; readonly term: number; readonly slots: readonly number[] };
 
 /** A replication message from an owner to a backup owner. */
-export interface Copy {
+export interface ReplicationMessage {
   /** The owner's run id. */
   readonly from: string;
   /** A number that increases with every copy from this owner. */
   readonly sequence: number;
   /** The epoch of the owner's table. */
   readonly epoch: number;
-  readonly entries: readonly CopyEntry[];
+  readonly entries: readonly ReplicationEntry[];
 }
 
-export interface CopyAnswer {
+export interface ReplicationResponse {
   /** The epoch of the backup owner's table. */
   readonly epoch: number;
   /**
@@ -42,7 +42,7 @@ export interface CopyAnswer {
  * Sessions that an owner sends to the instance which will have the slots in table `epoch`. That table is not yet
  * published.
  */
-export interface Import {
+export interface SessionImport {
   readonly epoch: number;
   /** The owner's run id. */
   readonly from: string;

@@ -4,19 +4,19 @@
  *
  * A table can change every slot while users wait, so the common case allocates as little as possible.
  */
-import { newHold, NO_TICKETS, takeTickets, unsend, type Hold, type Sessions } from './hold.ts';
-import { memberSince, type Member, type Seat } from '../protocol/told-table.ts';
+import { newSlotState, NO_TICKETS, takeTickets, unsend, type SlotState, type Sessions } from './hold.ts';
+import { memberSince, type Member, type SlotAssignment } from '../protocol/told-table.ts';
 
 export interface Imported {
   readonly epoch: number;
   readonly sessions: Sessions | undefined;
 }
 
-export interface Change {
+export interface SlotChange {
   readonly slot: number;
   /** This instance's run id. */
   readonly self: string;
-  readonly seat: Seat;
+  readonly seat: SlotAssignment;
   /** The import for this slot under the new term, or under the epoch in which this instance became a member. */
   readonly imported: Imported | undefined;
   /** The id for a new period of ownership, if one begins. */
@@ -33,15 +33,15 @@ export interface ServesFrom {
   readonly empty: (slot: number) => number;
 }
 
-export interface Followed {
-  readonly hold: Hold | undefined;
+export interface SlotUpdate {
+  readonly hold: SlotState | undefined;
   /** The tickets of writes that are now acknowledged. */
   readonly settled: readonly number[];
   /** The tickets of writes whose outcome this instance will never learn. */
   readonly lost: readonly number[];
 }
 
-export function follow(held: Hold | undefined, change: Change): Followed {
+export function applySlotChange(held: SlotState | undefined, change: SlotChange): SlotUpdate {
   const { slot, self, seat } = change;
   const { owner } = seat;
   const since = memberSince(seat, self);
@@ -49,22 +49,22 @@ export function follow(held: Hold | undefined, change: Change): Followed {
     return { hold: undefined, settled: NO_TICKETS, lost: ticketsOf(held) };
   const kept = held?.since === since ? held : undefined;
   const dropped = kept === undefined ? ticketsOf(held) : NO_TICKETS;
-  const hold = kept ?? newHold(slot, owner);
+  const hold = kept ?? newSlotState(slot, owner);
   hold.since = since;
   const { settled, lost } =
     owner.incarnation === self ? own(hold, owner, change) : second(hold, owner, change);
   return { hold, settled, lost: dropped.length === 0 ? lost : [...dropped, ...lost] };
 }
 
-function ticketsOf(hold: Hold | undefined): readonly number[] {
+function ticketsOf(hold: SlotState | undefined): readonly number[] {
   return hold === undefined ? NO_TICKETS : takeTickets(hold);
 }
 
-type Tickets = Omit<Followed, 'hold'>;
+type Tickets = Omit<SlotUpdate, 'hold'>;
 
 const NOBODY_WAITED: Tickets = { settled: NO_TICKETS, lost: NO_TICKETS };
 
-function own(hold: Hold, owner: Member, change: Change): Tickets {
+function own(hold: SlotState, owner: Member, change: SlotChange): Tickets {
   const { seat } = change;
   const goesOn = hold.role === 'owner';
   if (!goesOn) beginToOwn(hold, change);
@@ -82,7 +82,7 @@ function own(hold: Hold, owner: Member, change: Change): Tickets {
   return { settled: takeTickets(hold), lost: NO_TICKETS };
 }
 
-function beginToOwn(hold: Hold, { imported, servesFrom, stint }: Change): void {
+function beginToOwn(hold: SlotState, { imported, servesFrom, stint }: SlotChange): void {
   const takesOver = hold.isCurrent;
   hold.role = 'owner';
   hold.stint = stint;
@@ -105,7 +105,7 @@ function beginToOwn(hold: Hold, { imported, servesFrom, stint }: Change): void {
   }
 }
 
-function second(hold: Hold, owner: Member, { seat, imported }: Change): Tickets {
+function second(hold: SlotState, owner: Member, { seat, imported }: SlotChange): Tickets {
   const lost = takeTickets(hold);
   hold.role = 'second';
   hold.term = seat.term;

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { hostAndPort } from '../base/host-and-port.ts';
 import { forward } from './forward.ts';
-import { QuietPeers } from './quiet-peers.ts';
+import { DeadPeerDetector } from './quiet-peers.ts';
 
 async function listening(host: string, handler: RequestListener): Promise<Server & AsyncDisposable> {
   const server = createServer(handler).listen(0, host);
@@ -22,7 +22,7 @@ function urlOf(server: Server): string {
 for (const host of ['127.0.0.1', '::1'])
   test(`an owner at ${host} serves what another instance forwards`, async () => {
     await using owner = await listening(host, ({ url }, response) => response.end(`owner of ${url ?? ''}`));
-    const [agent, peers] = [new Agent(), new QuietPeers()];
+    const [agent, peers] = [new Agent(), new DeadPeerDetector()];
     const to = { http: urlOf(owner), epoch: 1, token: 'secret', agent, peers };
     await using other = await listening('127.0.0.1', (request, response) =>
       forward(request, response, to, () => response.writeHead(503).end('the owner is not reached')),

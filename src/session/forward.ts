@@ -2,8 +2,8 @@
 import { request as send, type Agent, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { socketHost } from '../base/host-and-port.ts';
-import type { QuietPeers } from './quiet-peers.ts';
-import { answerPlainly, refuseUpgrade } from './unavailable.ts';
+import type { DeadPeerDetector } from './quiet-peers.ts';
+import { respondWithText, refuseUpgrade } from './unavailable.ts';
 
 /** The header with the epoch of the table by which a request was forwarded. It counts only together with the token. */
 export const FORWARDED = 'holdfast-forwarded';
@@ -25,7 +25,7 @@ export interface Forwarding {
   readonly epoch: number;
   readonly token: string;
   readonly agent: Agent;
-  readonly peers: QuietPeers;
+  readonly peers: DeadPeerDetector;
 }
 
 /**
@@ -67,7 +67,7 @@ export function forward(
   sent.once('error', () => {
     const mayRepeat = !isReached || (READS.has(request.method ?? '') && !hasBody && !response.headersSent);
     if (mayRepeat) unreached();
-    else answerPlainly(response, 502, 'The owner of the session cannot be reached.');
+    else respondWithText(response, 502, 'The owner of the session cannot be reached.');
   });
   response.once('close', () => sent.destroy());
 }

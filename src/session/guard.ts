@@ -6,31 +6,36 @@ import { Agent, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { UserKey } from '../app/model.ts';
 import { forward, forwardUpgrade, AUTHORIZATION, FORWARDED, type Forwarding } from './forward.ts';
-import { holdAnswer } from './held-answer.ts';
-import { now, type Instance } from './instance.ts';
-import type { Admission, Run } from './admission.ts';
-import { QuietPeers } from './quiet-peers.ts';
+import { holdResponse } from './held-answer.ts';
+import { now, type SessionInstance } from './instance.ts';
+import type { Admission, RunningRequest } from './admission.ts';
+import { DeadPeerDetector } from './quiet-peers.ts';
 import { requestKey, type RequestKey } from '../protocol/request-key.ts';
-import { answerPlainly, answerUnavailable, refuseUpgrade, SessionUnavailableError } from './unavailable.ts';
-import type { Turned } from './waiting-room.ts';
+import {
+  respondWithText,
+  respondUnavailable,
+  refuseUpgrade,
+  SessionUnavailableError,
+} from './unavailable.ts';
+import type { WaitFailure } from './waiting-room.ts';
 
 /** An unmasked WebSocket close frame (RFC 6455) with status 1012, "Service Restart". */
 const CLOSE_1012 = Buffer.from([0x88, 0x02, 0x03, 0xf4]);
 
 export interface GuardOptions {
-  readonly instance: Instance;
+  readonly instance: SessionInstance;
   readonly key: UserKey;
   readonly token: string;
   readonly formatVersion: number;
 }
 
 /** Where a request goes once it no longer has to wait. */
-type Way = Exclude<Admission, { to: 'wait' }>;
+type Destination = Exclude<Admission, { to: 'wait' }>;
 
-export class Guard {
+export class RequestGuard {
   readonly #options: GuardOptions;
   readonly #agent = new Agent({ keepAlive: true, maxFreeSockets: 64 });
-  readonly #peers = new QuietPeers();
+  readonly #peers = new DeadPeerDetector();
   #running = 0;
   #lastAt = -Infinity;
 
@@ -62,7 +67,7 @@ export class Guard {
     const user = requestKey(this.#options.key, request);
     if (user === undefined) return void run(undefined);
     this.#lastAt = now();
-    if (user === 'invalid') return answerPlainly(response, 400, 'The name of the user is not UTF-8.');
+    if (user === 'invalid') return respondWithText(response, 400, 'The name of the user is not UTF-8.');
     const way = this.#way(user, request);
     if (way !== undefined) return this.#go(way, { request, response, user, run });
     void this.#options.instance.waiting
@@ -97,7 +102,7 @@ export class Guard {
   }
 
   /** Returns undefined if the request must wait. */
-  #way({ slot }: RequestKey, request: IncomingMessage): Way | undefined {
+  #way({ slot }: RequestKey, request: IncomingMessage): Destination | undefined {
     const { keeper } = this.#options.instance;
     const admission = keeper.admit(slot, now());
     if (admission.to === 'wait') return undefined;
@@ -115,22 +120,22 @@ export class Guard {
     return Number(epoch);
   }
 
-  #go(way: Way | Turned, visit: Visit): void {
+  #go(way: Destination | WaitFailure, visit: GuardedRequest): void {
     const { response, request } = visit;
-    if (way === 'late') return answerUnavailable(response, 'The session is being moved. Try again.');
-    if (way === 'full') return answerUnavailable(response, 'Too many requests are waiting. Try again.');
+    if (way === 'late') return respondUnavailable(response, 'The session is being moved. Try again.');
+    if (way === 'full') return respondUnavailable(response, 'Too many requests are waiting. Try again.');
     if (way.to === 'nobody')
-      return answerUnavailable(response, 'No instance owns this session right now. Try again.');
+      return respondUnavailable(response, 'No instance owns this session right now. Try again.');
     if (way.to !== 'forward') return this.#run(visit);
     const to = this.#forwarding(way.owner.http);
     forward(request, response, to, () => this.#goLater(visit, to.epoch));
   }
 
   /** Retries with the next table, after the owner in table `epoch` was unreachable. */
-  #goLater(visit: Visit, epoch: number): void {
+  #goLater(visit: GuardedRequest, epoch: number): void {
     const { request, response, user } = visit;
     const { keeper, waiting } = this.#options.instance;
-    const attempt = (): Way | 'left' | undefined => {
+    const attempt = (): Destination | 'left' | undefined => {
       if (response.destroyed) return 'left';
       return keeper.epoch > epoch ? this.#way(user, request) : undefined;
     };
@@ -139,16 +144,16 @@ export class Guard {
     });
   }
 
-  #run({ response, user, run }: Visit): void {
+  #run({ response, user, run }: GuardedRequest): void {
     const { instance, formatVersion } = this.#options;
     const { keeper } = instance;
     const { slot, key } = user;
     if ((keeper.formatOf(slot, key) ?? 0) > formatVersion) {
-      return answerUnavailable(response, 'The session was written by a newer version.');
+      return respondUnavailable(response, 'The session was written by a newer version.');
     }
     const begun = keeper.begin(slot);
     const end = this.#counted(begun);
-    holdAnswer(response, {
+    holdResponse(response, {
       mayAnswer: () => keeper.mayAnswer(begun, now()),
       decided: () => this.#decided(begun, response),
       onEventStream: () => {
@@ -171,7 +176,7 @@ export class Guard {
     void result.catch((error: unknown) => fail(response, error)).finally(partEnded);
   }
 
-  async #decided(begun: Run, response: ServerResponse): Promise<'yes' | 'no'> {
+  async #decided(begun: RunningRequest, response: ServerResponse): Promise<'yes' | 'no'> {
     const { keeper, waiting } = this.#options.instance;
     const attempt = (): 'yes' | 'no' | undefined => {
       const may = response.destroyed ? 'no' : keeper.mayAnswer(begun, now());
@@ -181,7 +186,7 @@ export class Guard {
   }
 
   /** Counts the request as running until the returned function is called. */
-  #counted(run: Run): () => void {
+  #counted(run: RunningRequest): () => void {
     let isOver = false;
     this.#running += 1;
     return () => {
@@ -204,7 +209,7 @@ export class Guard {
   }
 }
 
-interface Visit {
+interface GuardedRequest {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   readonly user: RequestKey;
@@ -214,5 +219,5 @@ interface Visit {
 /** Turns an uncaught `SessionUnavailableError` into a 503, and rethrows any other error. */
 function fail(response: ServerResponse, error: unknown): void {
   if (!(error instanceof SessionUnavailableError)) throw error;
-  answerUnavailable(response, error.message);
+  respondUnavailable(response, error.message);
 }

@@ -2,10 +2,10 @@
  * Tracks handoffs in progress: slots that are frozen and exported on the old owner, and imported on the target. Only a
  * table decides whether they have moved, so nothing changes until one arrives with at least the handoff's epoch.
  */
-import type { CarriedSession, Import } from './carried.ts';
+import type { CarriedSession, SessionImport } from './carried.ts';
 import type { Imported } from './follow.ts';
-import { arrived, carried, isQuiet, type Hold, type Session, type Sessions } from './hold.ts';
-import { memberSince, type Seat } from '../protocol/told-table.ts';
+import { arrived, carried, isQuiescent, type SlotState, type StoredSession, type Sessions } from './hold.ts';
+import { memberSince, type SlotAssignment } from '../protocol/told-table.ts';
 
 /** The run id of a handoff's target, and its future role. */
 export interface Recipient {
@@ -13,14 +13,14 @@ export interface Recipient {
   readonly as: 'owner' | 'second';
 }
 
-export class HandOvers {
+export class Handoffs {
   readonly #self: string;
-  readonly #owned: (slot: number) => Hold | undefined;
+  readonly #owned: (slot: number) => SlotState | undefined;
   readonly #frozen = new Set<number>();
   readonly #imports = new Map<number, Imported>();
 
   /** @param owned returns a slot's state if this instance owns it */
-  constructor(self: string, owned: (slot: number) => Hold | undefined) {
+  constructor(self: string, owned: (slot: number) => SlotState | undefined) {
     this.#self = self;
     this.#owned = owned;
   }
@@ -49,7 +49,7 @@ export class HandOvers {
     const isSecond = hold.second?.incarnation === to;
     if (as === 'second') return !isSecond;
     // A target that is the backup owner may miss the import's table, so its own replica must be complete.
-    return isQuiet(hold) && (!isSecond || hold.isCopied);
+    return isQuiescent(hold) && (!isSecond || hold.isCopied);
   }
 
   leaveOut(epoch: number, slots: readonly number[]): void {
@@ -62,7 +62,7 @@ export class HandOvers {
   }
 
   /** @param slots slots that are ready; any that are not frozen for this epoch are skipped */
-  export(epoch: number, slots: readonly number[], { to, now }: { to: string; now: number }): Import {
+  export(epoch: number, slots: readonly number[], { to, now }: { to: string; now: number }): SessionImport {
     const given: number[] = [];
     const sessions: CarriedSession[] = [];
     for (const slot of slots) {
@@ -75,10 +75,10 @@ export class HandOvers {
     return { epoch, from: this.#self, slots: given, sessions };
   }
 
-  import({ epoch, slots, sessions }: Import, now: number): void {
+  import({ epoch, slots, sessions }: SessionImport, now: number): void {
     const bySlot = new Map<number, Sessions>();
     for (const session of sessions) {
-      const found = bySlot.get(session.slot) ?? new Map<string, Session>();
+      const found = bySlot.get(session.slot) ?? new Map<string, StoredSession>();
       bySlot.set(session.slot, found.set(session.key, arrived(session, now)));
     }
     for (const slot of slots) {
@@ -91,7 +91,7 @@ export class HandOvers {
    * Returns the import that applies to a slot. If the instance missed the import's own table, its `since` still
    * identifies it.
    */
-  importedFor(slot: number, seat: Seat): Imported | undefined {
+  importedFor(slot: number, seat: SlotAssignment): Imported | undefined {
     const imported = this.#imports.get(slot);
     if (imported === undefined) return undefined;
     const counts = imported.epoch === seat.term || imported.epoch === memberSince(seat, this.#self);

@@ -4,11 +4,11 @@
  * closed if the headers were already sent.
  */
 import type { ServerResponse } from 'node:http';
-import type { MayAnswer } from './admission.ts';
-import { answerUnavailable } from './unavailable.ts';
+import type { MayRespond } from './admission.ts';
+import { respondUnavailable } from './unavailable.ts';
 
-export interface AnswerGate {
-  readonly mayAnswer: () => MayAnswer;
+export interface ResponseGate {
+  readonly mayAnswer: () => MayRespond;
   /** Resolves when the wait is over. A timeout counts as `no`. */
   readonly decided: () => Promise<'yes' | 'no'>;
   /** Called just before the headers of a server-sent event stream are sent. */
@@ -16,12 +16,12 @@ export interface AnswerGate {
 }
 
 /** Overrides the response's methods with own properties, because frameworks replace its prototype. */
-export function holdAnswer(response: ServerResponse, gate: AnswerGate): void {
+export function holdResponse(response: ServerResponse, gate: ResponseGate): void {
   const inner = methodsOf(response);
   const held = new HeldCalls(response, gate, () => {
     // The 503 uses the original methods, and anything that the handler still writes is discarded.
     Object.assign(response, inner);
-    answerUnavailable(response, 'The session has moved. Try again.');
+    respondUnavailable(response, 'The session has moved. Try again.');
     Object.assign(response, SILENT);
   });
   let hasBegun = false;
@@ -49,14 +49,14 @@ export function holdAnswer(response: ServerResponse, gate: AnswerGate): void {
 /** Runs calls of a response's methods immediately, later in the same order, or never. */
 class HeldCalls {
   readonly #response: ServerResponse;
-  readonly #gate: AnswerGate;
+  readonly #gate: ResponseGate;
   readonly #refuse: () => void;
   /** The deferred calls, or undefined while none is deferred. */
   #waiting: (() => unknown)[] | undefined;
   /** Set during a permitted call, because the response's methods call each other. */
   #isInside = false;
 
-  constructor(response: ServerResponse, gate: AnswerGate, refuse: () => void) {
+  constructor(response: ServerResponse, gate: ResponseGate, refuse: () => void) {
     this.#response = response;
     this.#gate = gate;
     this.#refuse = refuse;

@@ -5,7 +5,7 @@
 import type { Member } from '../protocol/told-table.ts';
 import type { CarriedSession } from './carried.ts';
 
-export interface Session {
+export interface StoredSession {
   /** The value as JSON text. */
   readonly text: string;
   readonly formatVersion: number;
@@ -15,10 +15,10 @@ export interface Session {
   told: number;
 }
 
-export type Sessions = Map<string, Session>;
+export type Sessions = Map<string, StoredSession>;
 
 /** A session change that the backup owner does not have yet, with the tickets of the callers waiting for it. */
-export interface Pending {
+export interface PendingChange {
   /** Whether the session has changed since it was last sent. */
   isDirty: boolean;
   /** The tickets that wait for the next copy. */
@@ -27,7 +27,7 @@ export interface Pending {
   sent: number[];
 }
 
-export interface Hold {
+export interface SlotState {
   readonly slot: number;
   role: 'owner' | 'second';
   /** The id of the current period of ownership, which changes whenever the instance becomes the owner. */
@@ -53,7 +53,7 @@ export interface Hold {
   /** On the owner: the number of running requests. */
   running: number;
   /** The unreplicated changes by key, or undefined if there are none. */
-  pending: Map<string, Pending> | undefined;
+  pending: Map<string, PendingChange> | undefined;
   /** On the owner: the epoch of the table that will thaw the slot, or 0 if it is not frozen. */
   frozenFor: number;
   /** On the owner: the coming table and the target's run id, once the slot has been exported. */
@@ -64,7 +64,7 @@ export interface Hold {
 }
 
 /** Returns the state of a slot that is not yet owned or replicated. */
-export function newHold(slot: number, owner: Member): Hold {
+export function newSlotState(slot: number, owner: Member): SlotState {
   return {
     slot,
     role: 'second',
@@ -87,7 +87,7 @@ export function newHold(slot: number, owner: Member): Hold {
 }
 
 /** Marks a session for replication. `ticket` is resolved when the backup owner has it. */
-export function markDirty(hold: Hold, key: string, ticket?: number): void {
+export function markDirty(hold: SlotState, key: string, ticket?: number): void {
   hold.pending ??= new Map();
   const pending = hold.pending.get(key) ?? { isDirty: true, tickets: [], sent: [] };
   pending.isDirty = true;
@@ -96,12 +96,12 @@ export function markDirty(hold: Hold, key: string, ticket?: number): void {
 }
 
 /** Whether no caller is waiting for this session's replication. Uses and expiries have no ticket. */
-export function isSettled(pending: Pending | undefined): boolean {
+export function isSettled(pending: PendingChange | undefined): boolean {
   return pending === undefined || (pending.tickets.length === 0 && pending.sent.length === 0);
 }
 
 /** Whether no request is running, and every write is acknowledged. */
-export function isQuiet(hold: Hold): boolean {
+export function isQuiescent(hold: SlotState): boolean {
   return hold.running === 0 && [...(hold.pending?.values() ?? [])].every(isSettled);
 }
 
@@ -109,7 +109,7 @@ export function isQuiet(hold: Hold): boolean {
 export const NO_TICKETS: readonly number[] = [];
 
 /** Clears a slot's pending changes, and returns their tickets. */
-export function takeTickets(hold: Hold): readonly number[] {
+export function takeTickets(hold: SlotState): readonly number[] {
   if (hold.pending === undefined) return NO_TICKETS;
   const tickets = [...hold.pending.values()].flatMap(({ sent, tickets }) => [...sent, ...tickets]);
   hold.pending = undefined;
@@ -117,7 +117,7 @@ export function takeTickets(hold: Hold): readonly number[] {
 }
 
 /** Marks a change as unsent, because its delivery failed or is in doubt. */
-export function unsend(pending: Pending): void {
+export function unsend(pending: PendingChange): void {
   pending.isDirty = true;
   pending.tickets = [...pending.sent, ...pending.tickets];
   pending.sent = [];
@@ -125,13 +125,13 @@ export function unsend(pending: Pending): void {
 
 export function carried(
   slot: number,
-  [key, session]: readonly [string, Session],
+  [key, session]: readonly [string, StoredSession],
   now: number,
 ): CarriedSession {
   const { text, formatVersion, used } = session;
   return { slot, key, text, formatVersion, unused: Math.max(0, now - used) };
 }
 
-export function arrived({ text, formatVersion, unused }: CarriedSession, now: number): Session {
+export function arrived({ text, formatVersion, unused }: CarriedSession, now: number): StoredSession {
   return { text, formatVersion, used: now - unused, told: now - unused };
 }

@@ -3,13 +3,13 @@
  * under the entry's term. It accepts a copy only if it is the sender's newest, so late messages change nothing. Every
  * response grants the sender a serving lease.
  */
-import { arrived, type Hold, type Sessions } from './hold.ts';
-import type { Copy, CopyAnswer, CopyEntry } from './carried.ts';
+import { arrived, type SlotState, type Sessions } from './hold.ts';
+import type { ReplicationMessage, ReplicationResponse, ReplicationEntry } from './carried.ts';
 import type { Tally } from './tally.ts';
 import { PROMISE_MS } from './timing.ts';
 
 export class IncomingCopies {
-  readonly #hold: (slot: number) => Hold | undefined;
+  readonly #hold: (slot: number) => SlotState | undefined;
   readonly #known: { readonly term: (slot: number) => number; readonly tally: Tally };
   /** The last sequence number from each owner. */
   readonly #sequences = new Map<string, number>();
@@ -18,7 +18,7 @@ export class IncomingCopies {
 
   /** @param known `term` returns a slot's term in the newest table */
   constructor(
-    hold: (slot: number) => Hold | undefined,
+    hold: (slot: number) => SlotState | undefined,
     known: { readonly term: (slot: number) => number; readonly tally: Tally },
   ) {
     this.#hold = hold;
@@ -37,7 +37,7 @@ export class IncomingCopies {
   }
 
   /** Applies the acceptable entries. Returns undefined if a newer copy from the same owner has already arrived. */
-  take(copy: Copy, epoch: number, now: number): CopyAnswer | undefined {
+  take(copy: ReplicationMessage, epoch: number, now: number): ReplicationResponse | undefined {
     if (copy.sequence <= (this.#sequences.get(copy.from) ?? 0)) return undefined;
     this.#sequences.set(copy.from, copy.sequence);
     const refused = new Map<number, number>();
@@ -50,7 +50,7 @@ export class IncomingCopies {
     return { epoch, refused };
   }
 
-  #keep(from: string, slot: number, { entry, now }: { entry: CopyEntry; now: number }): boolean {
+  #keep(from: string, slot: number, { entry, now }: { entry: ReplicationEntry; now: number }): boolean {
     const hold = this.#hold(slot);
     if (hold?.role !== 'second' || hold.owner.incarnation !== from || hold.term !== entry.term) return false;
     switch (entry.type) {
@@ -68,7 +68,7 @@ export class IncomingCopies {
 }
 
 /** The old sessions are kept until the full copy is complete, because they have every write acknowledged so far. */
-function complete(hold: Hold, tally: Tally): boolean {
+function complete(hold: SlotState, tally: Tally): boolean {
   if (hold.staging === undefined) return false;
   hold.sessions = hold.staging;
   hold.staging = undefined;
@@ -77,13 +77,13 @@ function complete(hold: Hold, tally: Tally): boolean {
   return true;
 }
 
-function change(hold: Hold, apply: (sessions: Sessions) => void): boolean {
+function change(hold: SlotState, apply: (sessions: Sessions) => void): boolean {
   if (hold.staging === undefined && !hold.isCopied) return false;
   apply(hold.staging ?? (hold.sessions ??= new Map()));
   return true;
 }
 
-function slotsOf(entry: CopyEntry): readonly number[] {
+function slotsOf(entry: ReplicationEntry): readonly number[] {
   if (entry.type === 'session') return [entry.session.slot];
   return entry.type === 'deleted' ? [entry.slot] : entry.slots;
 }

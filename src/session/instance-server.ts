@@ -2,16 +2,16 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { OperationError } from '../base/errors.ts';
-import { jsonLines, parse, readText, TooMuchError } from './body.ts';
-import type { CarriedSession, CopyAnswer, Import } from './carried.ts';
-import { now, type HandOverRequest, type Instance } from './instance.ts';
+import { jsonLines, parse, readText, BodyTooLargeError } from './body.ts';
+import type { CarriedSession, ReplicationResponse, SessionImport } from './carried.ts';
+import { now, type SlotHandoffRequest, type SessionInstance } from './instance.ts';
 import { readCopy, readImport, type Addressed } from './wire.ts';
 
 /** With Node's default of 5 s, a connection sometimes closes just as a busy peer or the controller reuses it. */
 const KEEP_ALIVE_MS = 120_000;
 
 export interface InstanceServerOptions {
-  readonly instance: Instance;
+  readonly instance: SessionInstance;
   readonly token: string;
   readonly formatVersion: number;
   /**
@@ -101,7 +101,7 @@ function routesOf({ instance, formatVersion, upgrade }: InstanceServerOptions): 
     [
       'POST /import',
       async (request) => {
-        const { to, body }: Addressed<Import> = await readImport(jsonLines(request));
+        const { to, body }: Addressed<SessionImport> = await readImport(jsonLines(request));
         if (to !== instance.incarnation) return gone(to);
         const sessions = body.sessions.map(upgrade);
         const isKept = keeper.import({ ...body, sessions }, now());
@@ -118,7 +118,7 @@ function routesOf({ instance, formatVersion, upgrade }: InstanceServerOptions): 
   ]);
 }
 
-function copyAnswer({ epoch, refused }: CopyAnswer): object {
+function copyAnswer({ epoch, refused }: ReplicationResponse): object {
   return { epoch, refused: Object.fromEntries(refused) };
 }
 
@@ -131,7 +131,7 @@ function gone(incarnation: string): Answer {
   return { status: 410, body: { error: `${incarnation} is not here any more` } };
 }
 
-function readHandOver(value: unknown): HandOverRequest {
+function readHandOver(value: unknown): SlotHandoffRequest {
   const { epoch, slots, to, as = 'owner' } = (value ?? {}) as Record<string, unknown>;
   const { incarnation, url } = (to ?? {}) as Record<string, unknown>;
   const isComplete =
@@ -148,7 +148,7 @@ function isRole(value: unknown): value is 'owner' | 'second' {
 
 function failed(error: unknown): Answer {
   const message = error instanceof Error ? error.message : String(error);
-  if (error instanceof TooMuchError) return { status: 413, body: { error: message } };
+  if (error instanceof BodyTooLargeError) return { status: 413, body: { error: message } };
   return { status: error instanceof OperationError ? 400 : 500, body: { error: message } };
 }
 

@@ -6,17 +6,17 @@ import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers';
 import { AwakeTime } from './awake-time.ts';
 import { parse } from './body.ts';
-import type { Import } from './carried.ts';
+import type { SessionImport } from './carried.ts';
 import type { Recipient } from './hand-overs.ts';
-import { Keeper } from './keeper.ts';
+import { SessionKeeper } from './keeper.ts';
 import { OpenStreams } from './open-streams.ts';
 import type { PeerAddress, PeerClient } from './peer-client.ts';
 import { SLOTS } from '../protocol/slot.ts';
 import { Tickets } from './tickets.ts';
 import { applyChanges, isChanges } from '../protocol/table-changes.ts';
-import { decodeToldTable } from '../protocol/table-form.ts';
-import { NOBODY, type Member, type ToldTable } from '../protocol/told-table.ts';
-import { ToldTexts } from '../protocol/told-texts.ts';
+import { decodeHandoffTable } from '../protocol/table-form.ts';
+import { NOBODY, type Member, type HandoffTable } from '../protocol/told-table.ts';
+import { TableEncodings } from '../protocol/told-texts.ts';
 import { WaitingRoom } from './waiting-room.ts';
 
 const TICK_MS = 50;
@@ -34,24 +34,24 @@ export interface InstanceOptions {
   readonly peers?: PeerClient;
 }
 
-export interface HandOverRequest {
+export interface SlotHandoffRequest {
   readonly epoch: number;
   readonly slots: readonly number[];
   readonly to: PeerAddress;
   readonly as: Recipient['as'];
 }
 
-export interface HandedOver {
+export interface HandoffResult {
   readonly epoch: number;
   /** The slots that the target has imported. */
   readonly slots: readonly number[];
   readonly sessions: number;
 }
 
-export class Instance {
+export class SessionInstance {
   readonly id: string;
   readonly incarnation = randomUUID();
-  readonly keeper: Keeper;
+  readonly keeper: SessionKeeper;
   readonly streams = new OpenStreams();
   readonly #awake = new AwakeTime(now);
   readonly waiting = new WaitingRoom(() => this.#awake.now());
@@ -61,20 +61,20 @@ export class Instance {
   /** Whether it was told to stop, and is waiting for others to take over its slots. */
   isLeaving = false;
   /** The newest table, encoded for other instances. */
-  #told: ToldTexts | undefined;
+  #told: TableEncodings | undefined;
   #isDue = false;
 
   constructor({ id, idleMs, peers }: InstanceOptions) {
     this.id = id;
     this.#peers = peers;
-    this.keeper = new Keeper({ id, incarnation: this.incarnation, idleMs });
+    this.keeper = new SessionKeeper({ id, incarnation: this.incarnation, idleMs });
     this.#timer = setInterval(() => this.#tick(), TICK_MS);
     this.#timer.unref();
     if (peers === undefined) this.keeper.tell(tableOfOne({ id, incarnation: this.incarnation }), now());
   }
 
   /** The newest table in its encoded forms, or undefined before the first. */
-  get told(): ToldTexts | undefined {
+  get told(): TableEncodings | undefined {
     return this.#told;
   }
 
@@ -85,7 +85,7 @@ export class Instance {
    */
   take(value: unknown): 'taken' | 'older' | 'unknown' {
     const { table, epoch } = this.keeper;
-    if (!isChanges(value)) return this.#tell(decodeToldTable(value)) ? 'taken' : 'older';
+    if (!isChanges(value)) return this.#tell(decodeHandoffTable(value)) ? 'taken' : 'older';
     if (value.epoch <= epoch) return value.epoch === epoch ? 'taken' : 'older';
     const next = applyChanges(table, value);
     if (next === undefined) return 'unknown';
@@ -94,11 +94,11 @@ export class Instance {
   }
 
   /** Returns false if a newer table is known. */
-  #tell(table: ToldTable): boolean {
+  #tell(table: HandoffTable): boolean {
     const before = this.keeper.epoch;
     const isTaken = this.keeper.tell(table, now());
     if (this.keeper.epoch > before) {
-      this.#told = new ToldTexts(table);
+      this.#told = new TableEncodings(table);
       this.streams.closeWhere((slot) => this.keeper.admit(slot, now()).to === 'forward');
       this.look();
     }
@@ -123,7 +123,7 @@ export class Instance {
   }
 
   /** Exports slots for a table that is not yet published. Returns undefined if that table is already known. */
-  async handOver({ epoch, slots, to, as }: HandOverRequest): Promise<HandedOver | undefined> {
+  async handOver({ epoch, slots, to, as }: SlotHandoffRequest): Promise<HandoffResult | undefined> {
     const frozen = this.keeper.freeze(epoch, slots, now());
     if (frozen === undefined) return undefined;
     const recipient = { to: to.incarnation, as };
@@ -134,7 +134,7 @@ export class Instance {
     const exported = this.keeper.export(epoch, ready, { recipient, now: now() });
     this.keeper.leaveOut(epoch, frozen);
     this.look();
-    const sent: Import[] = [];
+    const sent: SessionImport[] = [];
     for (const part of parts(exported)) {
       if (await this.#peers?.import(to, part)) sent.push(part);
     }
@@ -203,8 +203,8 @@ export function now(): number {
 }
 
 /** Splits an import into parts that each fit into one request. */
-function parts(whole: Import): Import[] {
-  const found: { slots: number[]; sessions: Import['sessions'][number][] }[] = [];
+function parts(whole: SessionImport): SessionImport[] {
+  const found: { slots: number[]; sessions: SessionImport['sessions'][number][] }[] = [];
   const bySlot = Map.groupBy(whole.sessions, ({ slot }) => slot);
   let room = 0;
   for (const slot of whole.slots) {
@@ -223,7 +223,7 @@ function parts(whole: Import): Import[] {
 }
 
 /** Returns the table of a standalone instance, which owns every slot. */
-function tableOfOne(self: { readonly id: string; readonly incarnation: string }): ToldTable {
+function tableOfOne(self: { readonly id: string; readonly incarnation: string }): HandoffTable {
   const ones = new Uint32Array(SLOTS).fill(1);
   return {
     service: self.id,

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Copy } from './carried.ts';
-import { Keeper } from './keeper.ts';
-import { NOBODY, type ToldTable } from '../protocol/told-table.ts';
+import type { ReplicationMessage } from './carried.ts';
+import { SessionKeeper } from './keeper.ts';
+import { NOBODY, type HandoffTable } from '../protocol/told-table.ts';
 import { HEARTBEAT_MS, PROMISE_MS, LEASE_MS } from './timing.ts';
 
 const MEMBERS = ['a', 'b', 'c'].map((id) => ({
@@ -23,7 +23,7 @@ interface Told {
 }
 
 /** Returns a table with one slot. */
-function table({ epoch, seat, term = epoch, since = [1, 1], gone = [] }: Told): ToldTable {
+function table({ epoch, seat, term = epoch, since = [1, 1], gone = [] }: Told): HandoffTable {
   const index = (id: string | undefined): number => {
     const at = MEMBERS.findIndex((member) => member.id === id);
     return at === -1 ? NOBODY : at;
@@ -41,30 +41,30 @@ function table({ epoch, seat, term = epoch, since = [1, 1], gone = [] }: Told): 
   };
 }
 
-function keeper(id: string): Keeper {
-  return new Keeper({ id, incarnation: `${id}1`, idleMs: IDLE_MS });
+function keeper(id: string): SessionKeeper {
+  return new SessionKeeper({ id, incarnation: `${id}1`, idleMs: IDLE_MS });
 }
 
-function copyOf(from: Keeper, to: string, now: number): Copy {
+function copyOf(from: SessionKeeper, to: string, now: number): ReplicationMessage {
   const copy = from.nextCopy(to, now);
   assert.ok(copy !== undefined);
   return copy;
 }
 
 /** Delivers an owner's copies to the backup owner, and the responses back. */
-function copyAll(from: Keeper, to: Keeper, now: number): void {
+function copyAll(from: SessionKeeper, to: SessionKeeper, now: number): void {
   for (let copy = from.nextCopy('b1', now); copy !== undefined; copy = from.nextCopy('b1', now)) {
     from.copyAnswered('b1', copy.sequence, { answer: to.takeCopy(copy, now), now });
     if (from.nextCopyAt('b1', now) > now) return;
   }
 }
 
-function write(to: Keeper, key: string, text: string, ticket: number): boolean {
+function write(to: SessionKeeper, key: string, text: string, ticket: number): boolean {
   return to.write(0, key, { text, formatVersion: 1, ticket, now: 0 });
 }
 
 /** Returns an owner `a` and its backup owner `b`, fully replicated at time 0. */
-function pair(): [Keeper, Keeper] {
+function pair(): [SessionKeeper, SessionKeeper] {
   const [a, b] = [keeper('a'), keeper('b')];
   for (const one of [a, b]) one.tell(table({ epoch: 1, seat: 'ab' }), 0);
   copyAll(a, b, 0);
@@ -296,7 +296,7 @@ test('an idle session expires, and its deletion is replicated', () => {
 });
 
 test('a table that names an earlier run of the instance gives it no slots', () => {
-  const restarted = new Keeper({ id: 'a', incarnation: 'a2', idleMs: IDLE_MS });
+  const restarted = new SessionKeeper({ id: 'a', incarnation: 'a2', idleMs: IDLE_MS });
   restarted.tell(table({ epoch: 1, seat: 'ab' }), 0);
   assert.deepEqual(restarted.admit(0, 0), { to: 'nobody' });
 });

@@ -3,18 +3,18 @@
  * in ms on a monotonic clock. Callers that have to wait ask again after each event, and get resolved write tickets from
  * `takeNews`.
  */
-import type { Admission, MayAnswer, News, Run, SessionWrite } from './admission.ts';
-import type { Copy, CopyAnswer, Import } from './carried.ts';
-import { follow, type ServesFrom } from './follow.ts';
-import { HandOvers, type Recipient } from './hand-overs.ts';
-import type { Hold, Session } from './hold.ts';
+import type { Admission, MayRespond, ResolvedTickets, RunningRequest, SessionWrite } from './admission.ts';
+import type { ReplicationMessage, ReplicationResponse, SessionImport } from './carried.ts';
+import { applySlotChange, type ServesFrom } from './follow.ts';
+import { Handoffs, type Recipient } from './hand-overs.ts';
+import type { SlotState, StoredSession } from './hold.ts';
 import { IncomingCopies } from './incoming-copies.ts';
 import { OutgoingCopies, type CopyOutcome } from './outgoing-copies.ts';
 import { OwnedSessions } from './owned-sessions.ts';
 import { SLOTS } from '../protocol/slot.ts';
-import { changedSlots, isUnowned, secondsOf } from './table-differences.ts';
+import { changedSlots, isUnowned, backupOwnersOf } from './table-differences.ts';
 import { Tally, type KeeperState } from './tally.ts';
-import { seatOf, type Member, type ToldTable } from '../protocol/told-table.ts';
+import { assignmentOf, type Member, type HandoffTable } from '../protocol/told-table.ts';
 import { PROMISE_MS } from './timing.ts';
 
 /** A term that no real slot has, so that the first table changes every slot. */
@@ -28,13 +28,13 @@ export interface KeeperOptions {
   readonly idleMs: number;
 }
 
-export class Keeper {
+export class SessionKeeper {
   readonly #self: KeeperOptions;
-  #table: ToldTable | undefined;
+  #table: HandoffTable | undefined;
   /** The state of each slot of which this instance is a member. */
   // oxlint-disable-next-line no-new-array -- a hundred times as fast as Array.from, with so many
-  readonly #holds = new Array<Hold | undefined>(SLOTS).fill(undefined);
-  readonly #handOvers: HandOvers;
+  readonly #holds = new Array<SlotState | undefined>(SLOTS).fill(undefined);
+  readonly #handOvers: Handoffs;
   readonly #outgoing: OutgoingCopies;
   readonly #incoming: IncomingCopies;
   readonly #sessions: OwnedSessions;
@@ -47,8 +47,8 @@ export class Keeper {
 
   constructor(options: KeeperOptions) {
     this.#self = options;
-    const holdOf = (slot: number): Hold | undefined => this.#holds[slot];
-    this.#handOvers = new HandOvers(options.incarnation, (slot) => this.#owned(slot));
+    const holdOf = (slot: number): SlotState | undefined => this.#holds[slot];
+    this.#handOvers = new Handoffs(options.incarnation, (slot) => this.#owned(slot));
     const tally = this.#tally;
     const outgoing = new OutgoingCopies(options.incarnation, holdOf, tally);
     this.#outgoing = outgoing;
@@ -64,11 +64,11 @@ export class Keeper {
     return this.#table?.epoch ?? 0;
   }
 
-  get table(): ToldTable | undefined {
+  get table(): HandoffTable | undefined {
     return this.#table;
   }
 
-  takeNews(): News {
+  takeNews(): ResolvedTickets {
     const news = { settled: this.#settled, lost: this.#lost };
     this.#settled = [];
     this.#lost = [];
@@ -76,11 +76,11 @@ export class Keeper {
   }
 
   /** Applies a table. Returns false if a newer one is known. */
-  tell(table: ToldTable, now: number): boolean {
+  tell(table: HandoffTable, now: number): boolean {
     if (table.epoch <= this.epoch) return table.epoch === this.epoch;
     const before = this.#table;
     this.#table = table;
-    this.#outgoing.keep(secondsOf(table, this.#self.incarnation));
+    this.#outgoing.keep(backupOwnersOf(table, this.#self.incarnation));
     const servesFrom: ServesFrom = {
       imported: now,
       takenOver: (from) => this.#takesOverAt(from, now),
@@ -98,7 +98,7 @@ export class Keeper {
     if (this.#table === undefined) return { to: 'wait' };
     const hold = this.#holds[slot];
     if (hold?.role !== 'owner') {
-      const { owner } = seatOf(this.#table, slot);
+      const { owner } = assignmentOf(this.#table, slot);
       // An owner with this instance's id is an earlier run of it.
       return owner === undefined || owner.id === this.#self.id ? { to: 'nobody' } : { to: 'forward', owner };
     }
@@ -106,14 +106,14 @@ export class Keeper {
   }
 
   /** Counts an admitted request as running. */
-  begin(slot: number): Run {
+  begin(slot: number): RunningRequest {
     const hold = this.#owned(slot);
     if (hold === undefined) return { slot, stint: 0 };
     hold.running += 1;
     return { slot, stint: hold.stint };
   }
 
-  end({ slot, stint }: Run): void {
+  end({ slot, stint }: RunningRequest): void {
     const hold = this.#owned(slot);
     if (hold?.stint === stint) hold.running -= 1;
   }
@@ -122,7 +122,7 @@ export class Keeper {
    * Whether a request's response may be sent. It may wait for the lease only if no other instance has owned the slot
    * since.
    */
-  mayAnswer({ slot, stint }: Run, now: number): MayAnswer {
+  mayAnswer({ slot, stint }: RunningRequest, now: number): MayRespond {
     const hold = this.#owned(slot);
     if (hold?.stint !== stint) return 'no';
     return this.#mayServe(hold, now) ? 'yes' : 'wait';
@@ -137,7 +137,7 @@ export class Keeper {
   }
 
   /** Returns a session, including unacknowledged changes. `access` must have returned `open`. */
-  read(slot: number, key: string, now: number): Readonly<Session> | undefined {
+  read(slot: number, key: string, now: number): Readonly<StoredSession> | undefined {
     const hold = this.#owned(slot);
     return hold && this.#sessions.read(hold, key, now);
   }
@@ -180,14 +180,14 @@ export class Keeper {
     return this.#outgoing.nextAt(to, now);
   }
 
-  nextCopy(to: string, now: number): Copy | undefined {
+  nextCopy(to: string, now: number): ReplicationMessage | undefined {
     return this.#outgoing.next(to, this.epoch, now);
   }
 
   copyAnswered(
     from: string,
     sequence: number,
-    { answer, now }: { readonly answer: CopyAnswer | undefined; readonly now: number },
+    { answer, now }: { readonly answer: ReplicationResponse | undefined; readonly now: number },
   ): CopyOutcome['gap'] {
     const { settled, gap } = this.#outgoing.answered(from, sequence, { answer, epoch: this.epoch, now });
     this.#settled.push(...settled);
@@ -199,7 +199,7 @@ export class Keeper {
     this.#outgoing.caughtUp(to);
   }
 
-  takeCopy(copy: Copy, now: number): CopyAnswer | undefined {
+  takeCopy(copy: ReplicationMessage, now: number): ReplicationResponse | undefined {
     return this.#incoming.take(copy, this.epoch, now);
   }
 
@@ -230,7 +230,7 @@ export class Keeper {
     epoch: number,
     slots: readonly number[],
     { recipient, now }: { recipient: Recipient; now: number },
-  ): Import {
+  ): SessionImport {
     const ready = slots.filter((slot) => this.isReady(slot, recipient));
     return this.#handOvers.export(epoch, ready, { to: recipient.to, now });
   }
@@ -239,7 +239,7 @@ export class Keeper {
    * Stores sessions that a coming table may assign to this instance. Returns false if that table or a later one is
    * already known.
    */
-  import(sessions: Import, now: number): boolean {
+  import(sessions: SessionImport, now: number): boolean {
     if (sessions.epoch <= this.epoch) return false;
     this.#handOvers.import(sessions, now);
     return true;
@@ -251,7 +251,7 @@ export class Keeper {
   }
 
   /** Returns a read-only view of a slot's state. */
-  held(slot: number): Readonly<Hold> | undefined {
+  held(slot: number): Readonly<SlotState> | undefined {
     return this.#holds[slot];
   }
 
@@ -265,26 +265,26 @@ export class Keeper {
     return this.#tally.state({ epoch: this.epoch, pending, ...this.#handOvers.frozen() });
   }
 
-  #owned(slot: number): Hold | undefined {
+  #owned(slot: number): SlotState | undefined {
     const hold = this.#holds[slot];
     return hold?.role === 'owner' ? hold : undefined;
   }
 
-  #mayServe(hold: Hold, now: number): boolean {
+  #mayServe(hold: SlotState, now: number): boolean {
     return now >= hold.servesFrom && this.#outgoing.hasLease(hold, now);
   }
 
   /** Only the owner expires sessions, and not while another instance might already be serving them. */
-  #endIdle(hold: Hold | undefined, now: number): void {
+  #endIdle(hold: SlotState | undefined, now: number): void {
     if (hold?.role !== 'owner' || hold.frozenFor > 0 || !this.#mayServe(hold, now)) return;
     this.#sessions.endIdle(hold, now);
   }
 
-  #follow(slot: number, table: ToldTable, servesFrom: ServesFrom): void {
-    const seat = seatOf(table, slot);
+  #follow(slot: number, table: HandoffTable, servesFrom: ServesFrom): void {
+    const seat = assignmentOf(table, slot);
     const held = this.#holds[slot];
     this.#tally.count(held, -1);
-    const { hold, settled, lost } = follow(held, {
+    const { hold, settled, lost } = applySlotChange(held, {
       slot,
       self: this.#self.incarnation,
       seat,

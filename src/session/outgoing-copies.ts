@@ -3,8 +3,8 @@
  * responses grant. At most one copy is in flight per backup owner, and later changes go into the next. A response
  * counts for a slot only if the slot's term has not changed since the copy was made.
  */
-import { carried, unsend, type Hold } from './hold.ts';
-import type { Copy, CopyAnswer, CopyEntry } from './carried.ts';
+import { carried, unsend, type SlotState } from './hold.ts';
+import type { ReplicationMessage, ReplicationResponse, ReplicationEntry } from './carried.ts';
 import { SlotSet } from './slot-set.ts';
 import type { Tally } from './tally.ts';
 import { HEARTBEAT_MS, RETRY_MS, LEASE_MS } from './timing.ts';
@@ -16,7 +16,7 @@ export const USE_SHARE = 1 / 8;
 
 /** One slot's share of a copy in flight. */
 interface Part {
-  readonly hold: Hold;
+  readonly hold: SlotState;
   readonly stint: number;
   readonly term: number;
   readonly whole: boolean;
@@ -44,12 +44,12 @@ export interface CopyOutcome {
 
 export class OutgoingCopies {
   readonly #self: string;
-  readonly #hold: (slot: number) => Hold | undefined;
+  readonly #hold: (slot: number) => SlotState | undefined;
   readonly #tally: Tally;
   readonly #peers = new Map<string, Peer>();
   #sequence = 0;
 
-  constructor(self: string, hold: (slot: number) => Hold | undefined, tally: Tally) {
+  constructor(self: string, hold: (slot: number) => SlotState | undefined, tally: Tally) {
     this.#self = self;
     this.#hold = hold;
     this.#tally = tally;
@@ -77,14 +77,14 @@ export class OutgoingCopies {
   }
 
   /** Whether the owner has the serving lease for a slot. */
-  hasLease(hold: Hold, now: number): boolean {
+  hasLease(hold: SlotState, now: number): boolean {
     if (hold.second === undefined) return true;
     const lease = this.#peers.get(hold.second.incarnation)?.lease;
     return lease !== undefined && lease.epoch >= hold.term && now < lease.until;
   }
 
   /** Marks a slot as having something to replicate. */
-  due(hold: Hold): void {
+  due(hold: SlotState): void {
     if (hold.second !== undefined) this.#peers.get(hold.second.incarnation)?.due.add(hold.slot);
   }
 
@@ -108,7 +108,7 @@ export class OutgoingCopies {
   }
 
   /** Returns the copy to send now, if one is due. */
-  next(to: string, epoch: number, now: number): Copy | undefined {
+  next(to: string, epoch: number, now: number): ReplicationMessage | undefined {
     const peer = this.#peers.get(to);
     if (peer === undefined || this.nextAt(to, now) > now) return undefined;
     const parts: Part[] = [];
@@ -136,7 +136,7 @@ export class OutgoingCopies {
   }
 
   /** Handles the response to a copy, or its failure if `answer` is undefined. */
-  answered(from: string, sequence: number, known: Known): CopyOutcome {
+  answered(from: string, sequence: number, known: ReceivedResponse): CopyOutcome {
     const peer = this.#peers.get(from);
     const underWay = peer?.underWay;
     if (peer === undefined || underWay?.sequence !== sequence) return { settled: [], gap: undefined };
@@ -154,7 +154,7 @@ export class OutgoingCopies {
     return { settled, gap: gapBetween(epoch, answer.epoch) };
   }
 
-  #settle(part: Part, { refused }: CopyAnswer): number[] {
+  #settle(part: Part, { refused }: ReplicationResponse): number[] {
     const { hold } = part;
     const known = refused.get(hold.slot);
     if (known !== undefined) {
@@ -192,8 +192,8 @@ export class OutgoingCopies {
 }
 
 /** A response to a copy, with the owner's epoch and the time of its arrival. */
-export interface Known {
-  readonly answer: CopyAnswer | undefined;
+export interface ReceivedResponse {
+  readonly answer: ReplicationResponse | undefined;
   readonly epoch: number;
   readonly now: number;
 }
@@ -206,7 +206,7 @@ function gapBetween(own: number, theirs: number): CopyOutcome['gap'] {
 /** A shared empty list, because most slots in a full copy have no pending keys. */
 const NO_KEYS: readonly string[] = [];
 
-function takePart(hold: Hold): Part {
+function takePart(hold: SlotState): Part {
   const { stint, term, pending: all } = hold;
   const part = { hold, stint, term, whole: !hold.isCopied };
   if (all === undefined) return { ...part, keys: NO_KEYS };
@@ -221,7 +221,7 @@ function takePart(hold: Hold): Part {
   return { ...part, keys };
 }
 
-function settleKey(hold: Hold, key: string): number[] {
+function settleKey(hold: SlotState, key: string): number[] {
   const pending = hold.pending?.get(key);
   if (pending === undefined) return [];
   const { sent } = pending;
@@ -238,8 +238,8 @@ function size({ hold, whole, keys }: Part): number {
 }
 
 /** Builds a copy's entries. Full copies come first, grouped by term. */
-function entriesOf(parts: readonly Part[], now: number): CopyEntry[] {
-  const entries: CopyEntry[] = [];
+function entriesOf(parts: readonly Part[], now: number): ReplicationEntry[] {
+  const entries: ReplicationEntry[] = [];
   const wholes = Map.groupBy(
     parts.filter(({ whole }) => whole),
     ({ term }) => term,
@@ -258,7 +258,7 @@ function entriesOf(parts: readonly Part[], now: number): CopyEntry[] {
   return entries;
 }
 
-function entryOf(hold: Hold, key: string, now: number): CopyEntry {
+function entryOf(hold: SlotState, key: string, now: number): ReplicationEntry {
   const { slot, term } = hold;
   const session = hold.sessions?.get(key);
   if (session === undefined) return { type: 'deleted', term, slot, key };
@@ -267,6 +267,6 @@ function entryOf(hold: Hold, key: string, now: number): CopyEntry {
 }
 
 /** Whether a session's use is due for replication. The backup owner does not need every one. */
-export function isUseToTell(session: { readonly told: number }, idleMs: number, now: number): boolean {
+export function shouldReplicateUse(session: { readonly told: number }, idleMs: number, now: number): boolean {
   return now - session.told > idleMs * USE_SHARE;
 }

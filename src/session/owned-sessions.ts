@@ -1,10 +1,10 @@
 /** Reads, writes and expires the sessions of owned slots, and marks each change for replication. */
 import type { SessionWrite } from './admission.ts';
-import { isSettled, markDirty, type Hold, type Session } from './hold.ts';
-import { isUseToTell, type OutgoingCopies } from './outgoing-copies.ts';
+import { isSettled, markDirty, type SlotState, type StoredSession } from './hold.ts';
+import { shouldReplicateUse, type OutgoingCopies } from './outgoing-copies.ts';
 import type { Tally } from './tally.ts';
 
-export interface OwnedSessionsParts {
+export interface OwnedSessionsOptions {
   /** How long an unused session lives, in ms. */
   readonly idleMs: number;
   readonly outgoing: OutgoingCopies;
@@ -12,13 +12,13 @@ export interface OwnedSessionsParts {
 }
 
 export class OwnedSessions {
-  readonly #parts: OwnedSessionsParts;
+  readonly #parts: OwnedSessionsOptions;
 
-  constructor(parts: OwnedSessionsParts) {
+  constructor(parts: OwnedSessionsOptions) {
     this.#parts = parts;
   }
 
-  read(hold: Hold, key: string, now: number): Readonly<Session> | undefined {
+  read(hold: SlotState, key: string, now: number): Readonly<StoredSession> | undefined {
     const { idleMs } = this.#parts;
     const session = hold.sessions?.get(key);
     if (session === undefined) return undefined;
@@ -27,7 +27,7 @@ export class OwnedSessions {
       return undefined;
     }
     session.used = now;
-    if (hold.second !== undefined && isUseToTell(session, idleMs, now)) {
+    if (hold.second !== undefined && shouldReplicateUse(session, idleMs, now)) {
       session.told = now;
       this.#changed(hold, key);
     }
@@ -37,7 +37,7 @@ export class OwnedSessions {
   /**
    * Registers `ticket` to be resolved when the session's writes are acknowledged. Returns false if they already are.
    */
-  await(hold: Hold, key: string, ticket: number): boolean {
+  await(hold: SlotState, key: string, ticket: number): boolean {
     if (!hold.isProven) {
       this.#changed(hold, key, ticket);
       return true;
@@ -49,7 +49,7 @@ export class OwnedSessions {
   }
 
   /** Returns false if the write is already acknowledged, in which case its ticket is never resolved. */
-  write(hold: Hold, key: string, { text, formatVersion, now, ticket }: SessionWrite): boolean {
+  write(hold: SlotState, key: string, { text, formatVersion, now, ticket }: SessionWrite): boolean {
     this.#leave(hold, key);
     if (text !== undefined) {
       (hold.sessions ??= new Map()).set(key, { text, formatVersion, used: now, told: now });
@@ -60,25 +60,25 @@ export class OwnedSessions {
     return true;
   }
 
-  endIdle(hold: Hold, now: number): void {
+  endIdle(hold: SlotState, now: number): void {
     for (const [key, { used }] of hold.sessions ?? []) {
       if (now - used >= this.#parts.idleMs) this.#forget(hold, key);
     }
   }
 
-  #forget(hold: Hold, key: string): void {
+  #forget(hold: SlotState, key: string): void {
     this.#leave(hold, key);
     if (hold.second !== undefined) this.#changed(hold, key);
   }
 
-  #leave(hold: Hold, key: string): void {
+  #leave(hold: SlotState, key: string): void {
     const session = hold.sessions?.get(key);
     if (session === undefined) return;
     this.#parts.tally.countSession(session.formatVersion, -1);
     hold.sessions?.delete(key);
   }
 
-  #changed(hold: Hold, key: string, ticket?: number): void {
+  #changed(hold: SlotState, key: string, ticket?: number): void {
     markDirty(hold, key, ticket);
     this.#parts.outgoing.due(hold);
   }

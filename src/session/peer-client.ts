@@ -1,8 +1,8 @@
 /** The HTTP client for other instances. Every failure counts as a missing response, which the protocol tolerates. */
 import { Agent, request } from 'node:http';
-import type { Copy, CopyAnswer, Import } from './carried.ts';
+import type { ReplicationMessage, ReplicationResponse, SessionImport } from './carried.ts';
 import { parse, readText } from './body.ts';
-import { isAboutEpoch, type ToldTexts } from '../protocol/told-texts.ts';
+import { isAboutEpoch, type TableEncodings } from '../protocol/told-texts.ts';
 import { copyLines, importLines } from './wire.ts';
 
 /**
@@ -45,7 +45,7 @@ export class PeerClient {
   }
 
   /** Returns undefined if there was no response, or the peer already had a newer copy. */
-  async copy(peer: PeerAddress, copy: Copy): Promise<CopyAnswer | undefined> {
+  async copy(peer: PeerAddress, copy: ReplicationMessage): Promise<ReplicationResponse | undefined> {
     const body = copyLines(copy, peer.incarnation);
     return readCopyAnswer(
       await this.#send({ url: peer.url, method: 'POST', path: '/copy', body, timeoutMs: COPY_TIMEOUT_MS }),
@@ -53,14 +53,14 @@ export class PeerClient {
   }
 
   /** Returns whether the peer confirmed the whole import. */
-  async import(peer: PeerAddress, sessions: Import): Promise<boolean> {
+  async import(peer: PeerAddress, sessions: SessionImport): Promise<boolean> {
     const body = importLines(sessions, peer.incarnation);
     const message = { method: 'POST', path: '/import', body, timeoutMs: IMPORT_TIMEOUT_MS } as const;
     return (await this.#send({ url: peer.url, ...message })) !== undefined;
   }
 
   /** Returns whether the peer confirmed the table. */
-  async tellTable(url: string, table: ToldTexts): Promise<boolean> {
+  async tellTable(url: string, table: TableEncodings): Promise<boolean> {
     const tell = (body: string): Promise<PeerAnswer | undefined> =>
       this.#ask({ url, method: 'PUT', path: '/table', body, timeoutMs: TABLE_TIMEOUT_MS });
     const { changes } = table;
@@ -98,7 +98,7 @@ export class PeerClient {
   }
 }
 
-function readCopyAnswer(text: string | undefined): CopyAnswer | undefined {
+function readCopyAnswer(text: string | undefined): ReplicationResponse | undefined {
   if (text === undefined) return undefined;
   const answer = parse(text) as { readonly epoch?: unknown; readonly refused?: unknown } | null;
   if (typeof answer?.epoch !== 'number') return undefined;

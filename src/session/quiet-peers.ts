@@ -34,7 +34,7 @@ interface Peer {
   isAsked: boolean;
 }
 
-export class QuietPeers {
+export class DeadPeerDetector {
   readonly #peers = new Map<string, Peer>();
 
   /** Fails the request if the host of `http` (`http://HOST:PORT`) is found dead. */

@@ -8,9 +8,9 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { CarriedSession } from './carried.ts';
-import { Guard } from './guard.ts';
+import { RequestGuard } from './guard.ts';
 import { createInstanceServer } from './instance-server.ts';
-import { Instance, now } from './instance.ts';
+import { SessionInstance, now } from './instance.ts';
 import { PeerClient } from './peer-client.ts';
 import { settingsFrom, type SessionSettings } from './settings.ts';
 import { slotOf } from '../protocol/slot.ts';
@@ -71,8 +71,8 @@ export class Sessions<Value> {
   readonly ready: Promise<void>;
   readonly #format: Format<Value>;
   readonly #settings: SessionSettings;
-  readonly #instance: Instance;
-  readonly #guard: Guard;
+  readonly #instance: SessionInstance;
+  readonly #guard: RequestGuard;
   readonly #server: Server | undefined;
 
   /** Use `createSessions`. */
@@ -82,13 +82,13 @@ export class Sessions<Value> {
     const { participation, idleMs, key } = settings;
     const { formatVersion } = format;
     const token = participation?.token ?? '';
-    this.#instance = new Instance({
+    this.#instance = new SessionInstance({
       id: participation?.instance ?? 'alone',
       idleMs,
       ...(participation === undefined ? {} : { peers: new PeerClient(token) }),
     });
     const instance = this.#instance;
-    this.#guard = new Guard({ instance, key, token, formatVersion });
+    this.#guard = new RequestGuard({ instance, key, token, formatVersion });
     if (participation === undefined) {
       this.ready = Promise.resolve();
       return;

@@ -1,8 +1,8 @@
 /** Compares tables. Each loop over all slots is a function of its own, for the reason given at `writeSlots`. */
-import { NOBODY, seatOf, type ToldTable } from '../protocol/told-table.ts';
+import { NOBODY, assignmentOf, type HandoffTable } from '../protocol/told-table.ts';
 
 /** Returns the run ids of the backup owners of this owner's slots. */
-export function secondsOf(table: ToldTable, owner: string): Set<string> {
+export function backupOwnersOf(table: HandoffTable, owner: string): Set<string> {
   const self = table.members.findIndex(({ incarnation }) => incarnation === owner);
   if (self === -1) return new Set();
   const isSecond = new Uint8Array(NOBODY + 1);
@@ -11,7 +11,7 @@ export function secondsOf(table: ToldTable, owner: string): Set<string> {
   return new Set(found.map(({ incarnation }) => incarnation));
 }
 
-function markSeconds(isSecond: Uint8Array, { owners, seconds }: ToldTable, owner: number): void {
+function markSeconds(isSecond: Uint8Array, { owners, seconds }: HandoffTable, owner: number): void {
   for (let slot = 0; slot < owners.length; slot += 1)
     if (owners[slot] === owner) isSecond[seconds[slot] ?? 0] = 1;
 }
@@ -24,9 +24,9 @@ export function changedSlots(before: Uint32Array, after: Uint32Array): number[] 
 }
 
 /** Whether the slot certainly had no living owner before this table. */
-export function isUnowned(slot: number, before: ToldTable | undefined, table: ToldTable): boolean {
+export function isUnowned(slot: number, before: HandoffTable | undefined, table: HandoffTable): boolean {
   if (table.epoch === 1) return true;
   if (before?.epoch !== table.epoch - 1) return false;
-  const { owner } = seatOf(before, slot);
+  const { owner } = assignmentOf(before, slot);
   return owner === undefined || table.gone.has(owner.incarnation);
 }

@@ -2,7 +2,7 @@
  * Counts an instance's slots and sessions incrementally. The controller polls them many times a second during a
  * handoff, and scanning all slots each time would dominate a step.
  */
-import type { Hold } from './hold.ts';
+import type { SlotState } from './hold.ts';
 import { SlotSet } from './slot-set.ts';
 
 /** The counts for `GET /state`. */
@@ -50,7 +50,7 @@ export class Tally {
   }
 
   /** Must be called with -1 before a table changes a slot's state, and with 1 afterwards. */
-  count(hold: Hold | undefined, by: 1 | -1): void {
+  count(hold: SlotState | undefined, by: 1 | -1): void {
     if (hold === undefined) return;
     if (!hold.isCurrent) {
       if (by === 1) this.#lacking.add(hold.slot);
@@ -74,14 +74,14 @@ export class Tally {
   }
 
   /** Records whether an owned slot's backup owner has a full copy. */
-  setCopied(hold: Hold, isCopied: boolean): void {
+  setCopied(hold: SlotState, isCopied: boolean): void {
     if (hold.isCopied === isCopied) return;
     hold.isCopied = isCopied;
     this.#incomplete += isCopied ? -1 : 1;
   }
 
   /** Records that this instance now has every acknowledged write of a slot. */
-  setCurrent(hold: Hold): void {
+  setCurrent(hold: SlotState): void {
     hold.isCurrent = true;
     this.#lacking.delete(hold.slot);
   }

@@ -1,6 +1,6 @@
 /** Tickets, on which callers wait for a write to be acknowledged. */
 import { WAIT_MS } from './timing.ts';
-import type { News } from './admission.ts';
+import type { ResolvedTickets } from './admission.ts';
 
 export type TicketEnd = 'settled' | 'lost' | 'late';
 
@@ -30,7 +30,7 @@ export class Tickets {
     return new Promise((end) => this.#holders.set(ticket, { until: this.#now() + WAIT_MS, end }));
   }
 
-  take({ settled, lost }: News): void {
+  take({ settled, lost }: ResolvedTickets): void {
     for (const ticket of settled) this.#end(ticket, 'settled');
     for (const ticket of lost) this.#end(ticket, 'lost');
   }

@@ -18,11 +18,11 @@ export class SessionUnavailableError extends Error {
 }
 
 /** Responds with 503, or closes the connection if a response has already begun. */
-export function answerUnavailable(response: ServerResponse, reason: string): void {
-  answerPlainly(response, 503, reason);
+export function respondUnavailable(response: ServerResponse, reason: string): void {
+  respondWithText(response, 503, reason);
 }
 
-export function answerPlainly(response: ServerResponse, status: number, reason: string): void {
+export function respondWithText(response: ServerResponse, status: number, reason: string): void {
   if (response.headersSent) {
     response.destroy();
     return;

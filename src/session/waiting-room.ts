@@ -7,14 +7,14 @@ const MOST = 10_000;
 const MOST_PER_SLOT = 500;
 
 /** Why a wait failed: it timed out, or the queue was full. */
-export type Turned = 'late' | 'full';
+export type WaitFailure = 'late' | 'full';
 
 interface Waiting {
   readonly slot: number;
   readonly until: number;
   /** Returns true when the operation is finished. */
   readonly attempt: () => boolean;
-  readonly turn: (why: Turned) => void;
+  readonly turn: (why: WaitFailure) => void;
 }
 
 export class WaitingRoom {
@@ -32,7 +32,7 @@ export class WaitingRoom {
   }
 
   /** Calls `attempt` now, and again on every `look`, until it returns a value. */
-  until<T>(slot: number, attempt: () => T | undefined): Promise<T | Turned> {
+  until<T>(slot: number, attempt: () => T | undefined): Promise<T | WaitFailure> {
     const found = attempt();
     if (found !== undefined) return Promise.resolve(found);
     const inSlot = this.#perSlot.get(slot) ?? 0;

@@ -1,6 +1,6 @@
 /** Encodes and decodes copies and imports as NDJSON, as docs/session-handoff.md specifies. */
 import { OperationError } from '../base/errors.ts';
-import type { CarriedSession, Copy, CopyEntry, Import } from './carried.ts';
+import type { CarriedSession, ReplicationMessage, ReplicationEntry, SessionImport } from './carried.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -10,17 +10,17 @@ export interface Addressed<T> {
   readonly body: T;
 }
 
-export function copyLines({ from, sequence, epoch, entries }: Copy, to: string): string {
+export function copyLines({ from, sequence, epoch, entries }: ReplicationMessage, to: string): string {
   return `${[JSON.stringify({ from, to, sequence, epoch }), ...entries.map(entryLine)].join('\n')}\n`;
 }
 
-export function importLines({ from, epoch, slots, sessions }: Import, to: string): string {
+export function importLines({ from, epoch, slots, sessions }: SessionImport, to: string): string {
   const first = JSON.stringify({ from, to, epoch, slots });
   const last = JSON.stringify({ end: true, sessions: sessions.length });
   return `${[first, ...sessions.map((session) => sessionLine(session)), last].join('\n')}\n`;
 }
 
-function entryLine(entry: CopyEntry): string {
+function entryLine(entry: ReplicationEntry): string {
   const { term } = entry;
   switch (entry.type) {
     case 'session':
@@ -40,9 +40,9 @@ function sessionLine({ slot, key, text, formatVersion, unused }: CarriedSession,
 }
 
 /** @throws OperationError if the lines are not a valid copy */
-export async function readCopy(lines: AsyncIterable<unknown>): Promise<Addressed<Copy>> {
+export async function readCopy(lines: AsyncIterable<unknown>): Promise<Addressed<ReplicationMessage>> {
   let head: Fields | undefined;
-  const entries: CopyEntry[] = [];
+  const entries: ReplicationEntry[] = [];
   for await (const line of lines) {
     if (head === undefined) head = fields(line);
     else entries.push(readEntry(fields(line)));
@@ -54,7 +54,7 @@ export async function readCopy(lines: AsyncIterable<unknown>): Promise<Addressed
 }
 
 /** @throws OperationError if the import is invalid, lacks its last line, or has the wrong count */
-export async function readImport(lines: AsyncIterable<unknown>): Promise<Addressed<Import>> {
+export async function readImport(lines: AsyncIterable<unknown>): Promise<Addressed<SessionImport>> {
   let head: Fields | undefined;
   let end: Fields | undefined;
   const sessions: CarriedSession[] = [];
@@ -70,7 +70,7 @@ export async function readImport(lines: AsyncIterable<unknown>): Promise<Address
   return { to: text(to), body: { from: text(from), epoch: count(epoch), slots: counts(slots), sessions } };
 }
 
-function readEntry(entry: Fields): CopyEntry {
+function readEntry(entry: Fields): ReplicationEntry {
   const term = count(entry['term']);
   if (entry['whole'] === true) return { type: 'whole', term, slots: counts(entry['slots']) };
   if (entry['complete'] === true) return { type: 'complete', term, slots: counts(entry['slots']) };

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions, connectionUrl } from '../../src/database/connection-url.ts';
-import { followTables } from '../../src/database/follow-tables.ts';
+import { syncTablePrivileges } from '../../src/database/follow-tables.ts';
 import { accountsDigest, type AccountFiles } from '../../src/database/agent/account-files.ts';
 import { agentStateSchema, type AgentState } from '../../src/database/agent/agent-state.ts';
 import { freePort } from '../support/free-port.ts';
@@ -213,7 +213,7 @@ test('a service may run CREATE TABLE IF NOT EXISTS, but cannot create, change or
   ])
     await assert.rejects(connection.query(sql), /command denied/, sql);
   await pod.query('RENAME TABLE `Mine``s` TO other');
-  await followTables(pod.url('holdfast-migrator', accounts['holdfast-migrator']));
+  await syncTablePrivileges(pod.url('holdfast-migrator', accounts['holdfast-migrator']));
   assert.equal(await mayMakeSure(), false);
   await connection.query('CREATE TABLE IF NOT EXISTS other (id INT)');
   await pod.query('DROP TABLE other');

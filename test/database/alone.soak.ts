@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection, type Connection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
-import { outlook } from '../../src/database/replication/outlook.ts';
+import { failoverReadiness } from '../../src/database/replication/outlook.ts';
 import { connected } from './connected.ts';
 import type { Differences } from './placed.ts';
 import { ReplicatedDatabase } from './replicated.ts';
@@ -50,7 +50,7 @@ test('writes wait for a replica', async () => {
     admin.destroy();
     await until(
       () => `status says so: ${database.told()}`,
-      async () => /each write waits/.test(outlook('replication', await database.lease()).sentence),
+      async () => /each write waits/.test(failoverReadiness('replication', await database.lease()).sentence),
     );
     assert.equal(await Promise.race([write, Promise.resolve('waits')]), 'waits');
     for (const { id } of database.members) if (id !== (await database.lease()).primary) database.start(id);
@@ -63,7 +63,7 @@ test('writes continue on the primary alone if the settings allow it, which is re
     await connection.query('INSERT INTO written VALUES (1)');
     const lease = await database.lease();
     assert.ok(lease.alone);
-    assert.match(outlook('replication', lease).sentence, /stored only on/);
+    assert.match(failoverReadiness('replication', lease).sentence, /stored only on/);
     for (const { id } of database.members) if (id !== lease.primary) database.start(id);
     const { standby, alone } = await database.healthy();
     assert.ok(!alone);

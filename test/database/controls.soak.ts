@@ -9,14 +9,14 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { sequenceOf } from '../../src/database/replication/gtid.ts';
-import type { Lease } from '../../src/database/replication/lease.ts';
+import type { DatabaseLease } from '../../src/database/replication/lease.ts';
 import { contradictionsIn } from './kept-writes.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { SlowNetwork } from './slow-network.ts';
 import { until } from './verb.ts';
 import { Writers } from './writers.ts';
 
-type Fault = (database: ReplicatedDatabase, lease: Lease) => Promise<void>;
+type Fault = (database: ReplicatedDatabase, lease: DatabaseLease) => Promise<void>;
 
 /** The number of consecutive faults, of which one must lose a write. */
 const TIMES = 4;

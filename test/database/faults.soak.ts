@@ -4,7 +4,7 @@
  */
 import { test, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Lease } from '../../src/database/replication/lease.ts';
+import type { DatabaseLease } from '../../src/database/replication/lease.ts';
 import { randomFrom, type Random } from '../support/random.ts';
 import type { Differences } from './placed.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
@@ -122,7 +122,7 @@ async function storageFault(database: ReplicatedDatabase, random: Random): Promi
   return `${fault} storage of ${role ?? 'the third'}, ${crashed.length} crashed`;
 }
 
-function pidsOf({ parts, who }: Fault, lease: Lease, database: ReplicatedDatabase): number[] {
+function pidsOf({ parts, who }: Fault, lease: DatabaseLease, database: ReplicatedDatabase): number[] {
   const primary = lease.primary ?? '';
   const standby = lease.standby?.id ?? database.members.find(({ id }) => id !== primary)?.id ?? '';
   const third = database.members.find(({ id }) => id !== primary && id !== standby)?.id ?? '';

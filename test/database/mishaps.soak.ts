@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { sequenceOf } from '../../src/database/replication/gtid.ts';
-import type { Lease } from '../../src/database/replication/lease.ts';
+import type { DatabaseLease } from '../../src/database/replication/lease.ts';
 import { begin, deafenReplicas } from './by-topology.ts';
 import { connected } from './connected.ts';
 import { ReplicatedDatabase } from './replicated.ts';
@@ -23,7 +23,7 @@ const LONG = 5_000;
 /** The standby's backlog. It is more than a replica may lag to become the standby. */
 const MUCH = 1_200;
 
-function others(database: ReplicatedDatabase, { primary }: Lease): string[] {
+function others(database: ReplicatedDatabase, { primary }: DatabaseLease): string[] {
   return database.members.map(({ id }) => id).filter((id) => id !== primary);
 }
 

@@ -8,7 +8,7 @@ import type { SeveralServers } from '../../src/app/several-servers.ts';
 import { connectionUrl } from '../../src/database/connection-url.ts';
 import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../src/database/galera/group-certificate.ts';
 import { FileLeaseStore } from '../../src/database/replication/file-lease-store.ts';
-import type { Lease } from '../../src/database/replication/lease.ts';
+import type { DatabaseLease } from '../../src/database/replication/lease.ts';
 import type { MemberState } from '../../src/database/replication/member-parts.ts';
 import { isAlive, type ProcessIdentity } from '../../src/base/process-identity.ts';
 import { keepLog } from '../support/kept-logs.ts';
@@ -126,7 +126,7 @@ export class ReplicatedDatabase {
     return found;
   }
 
-  lease(): Promise<Lease> {
+  lease(): Promise<DatabaseLease> {
     return this.store.read();
   }
 
@@ -136,7 +136,7 @@ export class ReplicatedDatabase {
   }
 
   /** Resolves when a primary accepts writes and has a standby. */
-  async healthy(): Promise<Lease> {
+  async healthy(): Promise<DatabaseLease> {
     let lease = await this.lease();
     await until(
       () => `there is a primary with a standby; ${JSON.stringify(lease)}\n${this.told()}`,
@@ -161,7 +161,7 @@ export class ReplicatedDatabase {
   }
 
   /** Resolves when a primary of a later epoch accepts writes. */
-  async changed(epoch: number): Promise<Lease> {
+  async changed(epoch: number): Promise<DatabaseLease> {
     let lease = await this.lease();
     await until(
       () => `another primary than in epoch ${epoch}; ${JSON.stringify(lease)}\n${this.told()}`,

@@ -1,7 +1,7 @@
 /** What is merely slow is not treated as dead, and `status` says what is slow. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { outlook } from '../../src/database/replication/outlook.ts';
+import { failoverReadiness } from '../../src/database/replication/outlook.ts';
 import { endAgent } from './by-topology.ts';
 import { connected, isAnybody } from './connected.ts';
 import { keepsWrites, underWrites } from './under-writes.ts';
@@ -88,7 +88,7 @@ test('the timeout grows when failovers follow each other, and status says so', (
       await database.changed(epoch).finally(() => pids.forEach((pid) => process.kill(pid, 'SIGCONT')));
     }
     assert.match(
-      outlook('replication', await database.healthy()).sentence,
+      failoverReadiness('replication', await database.healthy()).sentence,
       /grown from 2 s to \d+ s, because 2 failovers/,
     );
   }));
@@ -102,7 +102,7 @@ test('a standby that is busy with one transaction is reported as behind, and a f
     await holder.query('LOCK TABLES written READ');
     await until(
       () => `a failover would be slow: ${database.told()}`,
-      async () => /would be slow/.test(outlook('replication', await database.lease()).sentence),
+      async () => /would be slow/.test(failoverReadiness('replication', await database.lease()).sentence),
     );
     assert.ok(((await database.stateOf(third))?.behind ?? 0) >= 5, 'its replica is behind with it');
     holder.destroy();

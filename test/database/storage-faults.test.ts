@@ -5,7 +5,7 @@ import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import type { Lease } from '../../src/database/replication/lease.ts';
+import type { DatabaseLease } from '../../src/database/replication/lease.ts';
 import { soak } from '../support/soak.ts';
 import { endAgent } from './by-topology.ts';
 import { connected } from './connected.ts';
@@ -39,7 +39,7 @@ async function rolesOf(
   return { primary, standby, third: ALL.find((id) => id !== primary && id !== standby) ?? '' };
 }
 
-async function blocked(database: ReplicatedDatabase, why: RegExp): Promise<Lease> {
+async function blocked(database: ReplicatedDatabase, why: RegExp): Promise<DatabaseLease> {
   await until(
     () => `the members stop and ask: ${database.told()}`,
     async () => why.test((await database.lease()).blocked ?? ''),

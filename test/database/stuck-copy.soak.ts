@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { endStuck } from '../../src/database/galera/stuck-copy.ts';
+import { killHungDonor } from '../../src/database/galera/stuck-copy.ts';
 import type { MemberServer } from '../../src/database/replication/member-parts.ts';
 import { ServerSession } from '../../src/database/replication/server-session.ts';
 import { ReplicatedDatabase } from './replicated.ts';
@@ -35,7 +35,11 @@ test('a donor whose clone has blocked all writes is killed', async () => {
   const said: string[] = [];
   const kill = (): void => database.killServer('db-1');
   const server = { connect, kill } as unknown as MemberServer;
-  await endStuck(server, { admin: ADMIN, log: (line) => void said.push(line) }, AbortSignal.timeout(TIMEOUT));
+  await killHungDonor(
+    server,
+    { admin: ADMIN, log: (line) => void said.push(line) },
+    AbortSignal.timeout(TIMEOUT),
+  );
   assert.match(said.join('\n'), /a clone of its data has blocked all writes/);
   await Promise.all([writing, copying]);
 });

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { errorNumber } from '../../src/database/server-error.ts';
-import type { Lease } from '../../src/database/replication/lease.ts';
+import type { DatabaseLease } from '../../src/database/replication/lease.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 
 /** `refused` means that the row was certainly not written. */
@@ -32,7 +32,7 @@ export class Writers implements AsyncDisposable {
   readonly #all: Promise<unknown>;
   /** Each connection with the function that cancels its pending query. */
   readonly #connections = new Map<Connection, () => void>();
-  #lease: Lease | undefined;
+  #lease: DatabaseLease | undefined;
   #ids = 0;
 
   /** The table `written (id BIGINT PRIMARY KEY)` must exist. */

@@ -10,7 +10,7 @@ import { ownersData } from '../../src/platform/kubernetes/objects/owners-data.ts
 import { explainUser } from '../../src/client/kubernetes/explain-user.ts';
 import type { Explanation } from '../../src/routing/explain.ts';
 import { ownerOf } from '../../src/routing/owner-table.ts';
-import { alike } from '../../src/routing/tables/member.ts';
+import { equallyWeighted } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';
 import { fakeApi, json, refuse, type Asked } from './fake-api.ts';
 
@@ -18,7 +18,7 @@ const APP = parseApp(
   'name: shop\nservices:\n  login: { run: x, stateful: { key: { header: u } } }\nroutes: { /: login }\n',
   'holdfast.yaml',
 );
-const TABLE = steadyTable(undefined, 'login', alike(['login-a', 'login-b']));
+const TABLE = steadyTable(undefined, 'login', equallyWeighted(['login-a', 'login-b']));
 const OWNER = ownerOf(TABLE, 'ann') ?? '';
 const OTHER = OWNER === 'login-a' ? 'login-b' : 'login-a';
 /** The number of users with a session on each instance. */

@@ -1,13 +1,13 @@
 /** Versioned Leases as an API server keeps them, for candidates that can be partitioned individually. */
 import type { ServerResponse } from 'node:http';
-import type { Lease } from '../../src/kube/lease.ts';
+import type { CoordinationLease } from '../../src/kube/lease.ts';
 import { json, refuse, type Asked } from './fake-api.ts';
 
 /** A request is either answered, lost before it arrives, or executed with its response lost. */
 export type Fate = 'answered' | 'lost' | 'answer-lost';
 
 export class FakeLeases {
-  lease: Lease | undefined;
+  lease: CoordinationLease | undefined;
   /** The candidate is identified by its user agent. */
   fate: (candidate: string, asked: Asked) => Fate = () => 'answered';
   writes = 0;
@@ -36,7 +36,7 @@ export class FakeLeases {
 
   #keep({ method, body }: Asked): string | undefined {
     if (method === 'GET') return undefined;
-    const wanted = JSON.parse(body) as Lease;
+    const wanted = JSON.parse(body) as CoordinationLease;
     const current = this.lease?.metadata.resourceVersion;
     if (method === 'POST' && current !== undefined) return 'AlreadyExists';
     if (method === 'PUT' && wanted.metadata.resourceVersion !== current) return 'Conflict';

@@ -1,7 +1,7 @@
 /** A fake API server with ConfigMaps, in which a test can interfere with every list and watch. */
 import type { ServerResponse } from 'node:http';
 import type { TestContext } from 'node:test';
-import { Informer, type InformerPace } from '../../src/kube/informer.ts';
+import { Informer, type InformerTiming } from '../../src/kube/informer.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';
 import { fakeApi, json, listOf, type Asked, type FakeApi } from './fake-api.ts';
 
@@ -13,7 +13,7 @@ interface Stored {
 }
 
 /** Short timeouts and almost no backoff. */
-const PACE: Partial<InformerPace> = { delays: { first: 1, most: 5 }, silence: 5_000, watchLife: 60_000 };
+const PACE: Partial<InformerTiming> = { delays: { first: 1, most: 5 }, silence: 5_000, watchLife: 60_000 };
 
 export class WatchedConfigMaps {
   /** Called before every response. It returns true if it has responded itself. */
@@ -119,7 +119,7 @@ export interface Watching {
 export async function watching(
   t: TestContext,
   cluster: WatchedConfigMaps,
-  pace: Partial<InformerPace> = {},
+  pace: Partial<InformerTiming> = {},
 ): Promise<Watching> {
   const api = await fakeApi(t, (asked, response) => cluster.answer(asked, response));
   const informer = new Informer<KubeObject>(api.client, {

@@ -8,7 +8,7 @@ import { alreadyExists, isConflict, isForbidden } from '../../src/kube/kube-erro
 import { keyOf, RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';
 import { kubeconfigConnection } from '../../src/kube/kubeconfig.ts';
 import { lead } from '../../src/kube/leader-election.ts';
-import type { Lease } from '../../src/kube/lease.ts';
+import type { CoordinationLease } from '../../src/kube/lease.ts';
 import { until } from '../cluster/until.ts';
 import { buildImages, startCluster, type TestCluster } from './support/cluster.ts';
 
@@ -198,7 +198,7 @@ test('leadership goes from one to the next by a real Lease', async () => {
   });
   await eventually('one leads', () => terms.length === 1);
   const leader = stops.find(({ identity }) => identity === terms[0]) ?? assert.fail();
-  const held = await client.get<Lease>(RESOURCE_TYPES.Lease, lease);
+  const held = await client.get<CoordinationLease>(RESOURCE_TYPES.Lease, lease);
   assert.equal(held?.spec?.holderIdentity, leader.identity);
   leader.stop.abort();
   await leader.ended;
@@ -208,6 +208,6 @@ test('leadership goes from one to the next by a real Lease', async () => {
     stop.abort();
     await ended;
   }
-  const released = await client.get<Lease>(RESOURCE_TYPES.Lease, lease);
+  const released = await client.get<CoordinationLease>(RESOURCE_TYPES.Lease, lease);
   assert.equal(released?.spec?.holderIdentity, '');
 });

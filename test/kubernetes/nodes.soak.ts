@@ -4,7 +4,7 @@ import { after, afterEach, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import { conditionOf, type Node, type Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { OWNERS_AWAITED } from '../../src/daemon/router/table-memory.ts';
+import { TABLE_OWNER_WAIT_MS } from '../../src/daemon/router/table-memory.ts';
 import { logIn, type SessionLoad } from '../example/session-load.ts';
 import { until } from '../cluster/until.ts';
 import { soak } from '../support/soak.ts';
@@ -279,7 +279,7 @@ describe('nodes under load', () => {
         for (const { instance } of await logIn(url, [email], PASSWORD)) served.add(instance);
         await delay(50);
       }
-      assert.ok(performance.now() - begun > 2 * OWNERS_AWAITED);
+      assert.ok(performance.now() - begun > 2 * TABLE_OWNER_WAIT_MS);
       assert.deepEqual(served, before);
       // A router that is busy may have given the controller no answer in time, which asks it again.
       await app.until('the App says what is missing', 30_000, async () =>

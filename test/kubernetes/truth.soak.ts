@@ -1,7 +1,7 @@
 /** Checks that the App's conditions are true at the moment when they are reported. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { holds, type Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
+import { isConditionTrue, type Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { logIn } from '../example/session-load.ts';
 import { auditLog, isWrite } from './support/audit.ts';
 import { Community } from './support/community.ts';
@@ -66,7 +66,7 @@ describe('what an App says', () => {
     await reserve('512Mi');
     await app.until('another server runs', REACTION, async () => {
       const now = await server();
-      return now !== undefined && now.metadata.uid !== before?.metadata.uid && holds(now, 'Ready');
+      return now !== undefined && now.metadata.uid !== before?.metadata.uid && isConditionTrue(now, 'Ready');
     });
     await app.ready();
   });

@@ -9,7 +9,7 @@ import { sleep } from '../../src/base/sleep.ts';
 import type { Entry } from '../../src/ledger/entry.ts';
 import { LogReader } from '../../src/ledger/log-reader.ts';
 import { makeTables } from '../../src/ledger/schema.ts';
-import type { Outcome, Waiting } from '../../src/ledger/sequencer/append-queue.ts';
+import type { AppendOutcome, PendingAppend } from '../../src/ledger/sequencer/append-queue.ts';
 import { BatchWriter, LeaseLost, type BatchInput } from '../../src/ledger/sequencer/batch.ts';
 import { isLocked, LedgerSession, type Statements } from '../../src/ledger/sequencer/ledger-session.ts';
 import { takeLease } from '../../src/ledger/sequencer/lease.ts';
@@ -68,11 +68,11 @@ describe('a batch', () => {
     return 'epoch' in lease ? lease.epoch : 0;
   }
 
-  function input(waiting: readonly Waiting[], more: Partial<BatchInput> = {}): BatchInput {
+  function input(waiting: readonly PendingAppend[], more: Partial<BatchInput> = {}): BatchInput {
     return { epoch, now: Date.now() * 1_000, waiting, most: 500, passesOverLocked: false, ...more };
   }
 
-  function write(waiting: readonly Waiting[], by: Statements = session): Promise<unknown> {
+  function write(waiting: readonly PendingAppend[], by: Statements = session): Promise<unknown> {
     return new BatchWriter(by).write(input(waiting));
   }
 
@@ -250,11 +250,13 @@ describe('a batch', () => {
   });
 });
 
-function waitingFor(key: string): Waiting {
+function waitingFor(key: string): PendingAppend {
   return { log: LOG, key, payload: key, mayBeThere: false, settle: () => undefined };
 }
 
-function receiptIn(outcome: Outcome | undefined): Extract<Outcome, { kind: 'numbered' }>['receipt'] {
+function receiptIn(
+  outcome: AppendOutcome | undefined,
+): Extract<AppendOutcome, { kind: 'numbered' }>['receipt'] {
   if (outcome?.kind === 'numbered') return outcome.receipt;
   throw new Error(`it was not numbered: ${outcome?.kind}`);
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { olderLog, sizeOf } from '../../src/platform/machine/log-file.ts';
+import { rotatedLog, sizeOf } from '../../src/platform/machine/log-file.ts';
 import { ask } from '../routing/load.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
@@ -56,6 +56,6 @@ test('100 MB of output are bounded while they are written and followed', async (
 
 async function isBounded(app: AppFolder): Promise<boolean> {
   const log = join(app.state.logs, 'chatty-1.log');
-  const [current, older] = await Promise.all([sizeOf(log), sizeOf(olderLog(log))]);
+  const [current, older] = await Promise.all([sizeOf(log), sizeOf(rotatedLog(log))]);
   return current <= LOG_BYTES && older > 0 && older <= LOG_BYTES;
 }

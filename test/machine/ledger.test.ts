@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { followTables } from '../../src/database/follow-tables.ts';
+import { syncTablePrivileges } from '../../src/database/follow-tables.ts';
 import { parseCheckpoint } from '../../src/ledger/checkpoint.ts';
 import type { Entry, Receipt } from '../../src/ledger/entry.ts';
 import { ledgerTables } from '../../src/ledger/table-names.ts';
@@ -77,7 +77,7 @@ test('the ledger runs beside the application, and is used from the command line'
   );
   await migrator.query('CREATE VIEW own_orders AS SELECT id FROM orders');
   await migrator.end();
-  await followTables(migratorUrl);
+  await syncTablePrivileges(migratorUrl);
   await onlySubmits(databaseUrl, 'a');
   // A server creates its accounts again when it starts. The very first connection must not get more.
   killNow(app.pids()['database'] ?? 0);

@@ -6,7 +6,7 @@ import { createConnection, type Connection, type RowDataPacket } from 'mysql2/pr
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { begin, commit, writeAtOnce } from '../../src/migration/combined-writes.ts';
 import { Journal } from '../../src/migration/journal.ts';
-import { LeaseLost, prepareLease, takeLease, type HeldLease } from '../../src/migration/lease.ts';
+import { MigrationLeaseLost, prepareLease, takeLease, type HeldLease } from '../../src/migration/lease.ts';
 import type { RowKey } from '../../src/migration/journal-row.ts';
 import { startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
 import { setOf } from './support.ts';
@@ -131,7 +131,7 @@ test('a migrator that has lost the lease leaves nothing of a DML statement', asy
   await connection.query(data.statement.sql);
   // This runs inside the transaction, because another connection would be blocked by it.
   await connection.query('UPDATE app.holdfast_migration SET epoch = epoch + 1');
-  await assert.rejects(journal.finish(data, lease), LeaseLost);
+  await assert.rejects(journal.finish(data, lease), MigrationLeaseLost);
   assert.deepEqual(await rows('SELECT @@in_transaction'), [[0]]);
   assert.deepEqual(await rows('SELECT * FROM app.t'), []);
   assert.deepEqual(await rows('SELECT state, began FROM app.holdfast_migration'), [['running', 0]]);
@@ -173,7 +173,7 @@ test('a migrator that has lost the lease leaves nothing of DML with its row', as
   // The transaction does not lock the lease, so another migrator takes it without waiting.
   await other.query('UPDATE app.holdfast_migration_lease SET epoch = epoch + 1');
   await other.end();
-  await assert.rejects(journal.finish(data, lease), LeaseLost);
+  await assert.rejects(journal.finish(data, lease), MigrationLeaseLost);
   assert.deepEqual(await rows('SELECT @@in_transaction'), [[0]]);
   assert.deepEqual(await rows('SELECT * FROM app.t'), []);
   assert.deepEqual(await committedRows(), []);
@@ -208,7 +208,10 @@ test('failed DML with its row leaves a failed row, and the record of the previou
 test('a migrator that has lost the lease begins no schema change', async () => {
   const { journal, lease, change } = await stage();
   await connection.query('UPDATE app.holdfast_migration_lease SET epoch = epoch + 1');
-  await assert.rejects(journal.openChange(change, { before: 'a', isSingle: true }, lease), LeaseLost);
+  await assert.rejects(
+    journal.openChange(change, { before: 'a', isSingle: true }, lease),
+    MigrationLeaseLost,
+  );
   assert.deepEqual(await rows('SELECT @@in_transaction'), [[0]]);
   assert.deepEqual(await rows('SELECT * FROM app.holdfast_migration'), []);
 });

@@ -3,16 +3,16 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
-import { readSession, type SessionSettings } from '../../src/migration/connect.ts';
-import { observeBaseline, type Baseline } from '../../src/migration/lint/baseline.ts';
-import type { Finding } from '../../src/migration/lint/finding.ts';
-import { openConnections, type LintPlace } from '../../src/migration/lint/lint-place.ts';
+import { readSession, type SqlSessionSettings } from '../../src/migration/connect.ts';
+import { observeBaseline, type ReplayBaseline } from '../../src/migration/lint/baseline.ts';
+import type { LintFinding } from '../../src/migration/lint/finding.ts';
+import { openConnections, type LintContext } from '../../src/migration/lint/lint-place.ts';
 import { lintSteps } from '../../src/migration/lint/lint-steps.ts';
 import { lockRule } from '../../src/migration/lint/lock-finding.ts';
 import { tryStatement } from '../../src/migration/lint/lock-trial.ts';
 import type { Parameter, RecordedStatement } from '../../src/migration/lint/recording.ts';
 import { standaloneSettings } from '../../src/migration/lint/situation.ts';
-import type { Step } from '../../src/migration/shadow/rehearsal.ts';
+import type { MigrationStep } from '../../src/migration/shadow/rehearsal.ts';
 import { startShadow, type ShadowServer } from '../../src/migration/shadow/shadow-server.ts';
 import { inSoak } from '../support/soak.ts';
 import { queriesOf, readCorpus, type CorpusChange, type CorpusQuery } from './corpus/corpus.ts';
@@ -27,10 +27,10 @@ const signal = new AbortController().signal;
 const searchPath = process.env['PATH'] ?? '';
 let folder: string;
 let shadow: ShadowServer;
-let session: SessionSettings;
-let place: LintPlace;
+let session: SqlSessionSettings;
+let place: LintContext;
 /** The baseline for the schema and queries that most changes share. */
-let usual: Baseline;
+let usual: ReplayBaseline;
 const createDatabase = 'CREATE DATABASE app CHARACTER SET utf8mb4 COLLATE utf8mb4_general_ci';
 
 before(async () => {
@@ -67,12 +67,12 @@ function atOnce(text: string): string {
     .join(';\n');
 }
 
-function stepsOf(text: string, phase = ''): Step[] {
+function stepsOf(text: string, phase = ''): MigrationStep[] {
   const set = setOf({ 'V1__change.sql': `${phase === 'contract' ? '-- holdfast: contract\n' : ''}${text}` });
   return set.files.flatMap((file) => file.statements.map((statement) => ({ file, statement })));
 }
 
-function observe(queries: Readonly<Record<string, CorpusQuery>>): Promise<Baseline> {
+function observe(queries: Readonly<Record<string, CorpusQuery>>): Promise<ReplayBaseline> {
   const recorded = Object.entries(queries).map(([name, query]) => recordedOf(name, query));
   return observeBaseline(place.application, { database: 'app', signal }, recorded);
 }
@@ -88,7 +88,7 @@ function parameterOf(parameter: CorpusQuery['params'][number]): Parameter {
     : { type: type as Parameter['type'], value };
 }
 
-async function lint(change: CorpusChange): Promise<readonly Finding[]> {
+async function lint(change: CorpusChange): Promise<readonly LintFinding[]> {
   await prepare(change.schema ?? '');
   const isUsual =
     change.schema === undefined && change.queries === undefined && change.replaces === undefined;
@@ -98,7 +98,7 @@ async function lint(change: CorpusChange): Promise<readonly Finding[]> {
 }
 
 /** Returns the queries that a change is known to affect but that no finding names. */
-function unnamed(change: CorpusChange, findings: readonly Finding[]): string[] {
+function unnamed(change: CorpusChange, findings: readonly LintFinding[]): string[] {
   const named = new Set(findings.flatMap(({ uses }) => uses.map(({ statement }) => statement)));
   // A sequence never returns the same value twice, so its rule names the sequence and not the queries.
   if (findings.some(({ rule }) => rule === 'restarts-sequence')) return [];

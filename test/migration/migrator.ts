@@ -3,7 +3,7 @@
  * are the migrations folder, the folder for shadows, and optionally the dry-run cache.
  */
 
-import { needsPerson } from '../../src/migration/migration-failure.ts';
+import { isPermanentFailure } from '../../src/migration/migration-failure.ts';
 import { runMigrations } from '../../src/migration/run.ts';
 import { readMigrations } from '../../src/migration/source.ts';
 
@@ -25,6 +25,6 @@ await runMigrations({
     process.stdout.write(`${JSON.stringify(event)}\n`);
   },
 }).catch((error: unknown) => {
-  if (needsPerson(error)) process.stderr.write('a person is needed\n');
+  if (isPermanentFailure(error)) process.stderr.write('a person is needed\n');
   throw error;
 });

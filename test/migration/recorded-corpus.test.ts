@@ -9,7 +9,7 @@ import { after, before, test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { lintMigrations } from '../../src/migration/lint/lint-migrations.ts';
-import type { Recording } from '../../src/migration/lint/recording.ts';
+import type { StatementRecording } from '../../src/migration/lint/recording.ts';
 import { startMariadb, type TestServer } from '../support/mariadb.ts';
 import { parameterValue, readCorpus, type CorpusChange } from './corpus/corpus.ts';
 import { lintFolder } from './lint-folder.ts';
@@ -45,7 +45,7 @@ function sample(): (readonly [string, CorpusChange])[] {
 }
 
 /** Sends every query of the corpus as the application while it is recorded. */
-async function recordCorpus(url: string): Promise<Recording> {
+async function recordCorpus(url: string): Promise<StatementRecording> {
   const application = await createConnection({ ...connectionOptions(url), dateStrings: true });
   try {
     const { statements } = await recordedDuring(server.url(), async () => {

@@ -9,7 +9,7 @@ import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { readSession } from '../../src/migration/connect.ts';
 import { readLiveSettings } from '../../src/migration/shadow/live-settings.ts';
-import { rehearse, type Rehearsal } from '../../src/migration/shadow/rehearsal.ts';
+import { dryRun, type DryRun } from '../../src/migration/shadow/rehearsal.ts';
 import { startShadow } from '../../src/migration/shadow/shadow-server.ts';
 import { startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
 import { migrationHistory } from '../../bench/migration-history.ts';
@@ -76,7 +76,7 @@ DROP TABLE plain;`,
 async function rehearsal(
   from: Readonly<Record<string, string>>,
   thorough: boolean,
-): Promise<Rehearsal | undefined> {
+): Promise<DryRun | undefined> {
   const live = await createConnection(connectionOptions(server.urlOf(testAccounts.migrator)));
   try {
     const { signal } = new AbortController();
@@ -87,7 +87,7 @@ async function rehearsal(
     const steps = setOf(from).files.flatMap((file) =>
       file.statements.map((statement) => ({ file, statement })),
     );
-    return await rehearse({ shadow, database: 'app', session, signal }, steps, { thorough });
+    return await dryRun({ shadow, database: 'app', session, signal }, steps, { thorough });
   } finally {
     live.destroy();
   }

@@ -10,7 +10,11 @@ import type { ReleasePhase } from '../../src/migration/release-phase.ts';
 import { runMigrations, type MigrationReport } from '../../src/migration/run.ts';
 import type { ShadowSettings } from '../../src/migration/shadow/performed-rehearsal.ts';
 import { parseMigrations } from '../../src/migration/source.ts';
-import { prepareOthers, readObjectNames, writeOthers } from '../../src/migration/take-over/others-objects.ts';
+import {
+  prepareForeignObjects,
+  readObjectNames,
+  writeForeignObjects,
+} from '../../src/migration/take-over/others-objects.ts';
 import { testAccounts, type TestServer } from '../support/mariadb.ts';
 
 /** A set from the content of its files. */
@@ -45,8 +49,8 @@ export interface RunSettings {
 /** Declares a test's hand-made objects as foreign, as `migrate baseline none` does. */
 export async function leaveAlone(connection: Connection): Promise<void> {
   const objects = await readObjectNames(connection, 'app');
-  await prepareOthers(connection, 'app');
-  await writeOthers(connection, 'app', { objects, by: 'a test', reason: 'made by hand' });
+  await prepareForeignObjects(connection, 'app');
+  await writeForeignObjects(connection, 'app', { objects, by: 'a test', reason: 'made by hand' });
 }
 
 /** Runs before the first migration, on its own connection, since the test's may have an open transaction. */

@@ -16,7 +16,7 @@ import {
   readFlywayChecksums,
   readForeignHistory,
 } from '../../src/migration/take-over/read-foreign-history.ts';
-import { takeOver } from '../../src/migration/take-over/take-over.ts';
+import { adoptHistory } from '../../src/migration/take-over/take-over.ts';
 import { readMigrations } from '../../src/migration/source.ts';
 import { startMariadb, type TestServer } from '../support/mariadb.ts';
 
@@ -55,7 +55,7 @@ async function taken(admin: Connection, files: Readonly<Record<string, string>>)
     const set = await readMigrations(folder);
     const history = await readForeignHistory(admin, { database: 'app' });
     assert.ok(history);
-    const result = takeOver(history, { set, journaled: [], checksums: await readFlywayChecksums(set) });
+    const result = adoptHistory(history, { set, journaled: [], checksums: await readFlywayChecksums(set) });
     return result.kind === 'taken' ? result.files.map(({ file }) => file.version) : result.problems;
   } finally {
     await rm(folder, { recursive: true });

@@ -13,11 +13,11 @@ import { appFromData } from '../../src/app/parse.ts';
 import { service as serviceSchema } from '../../src/app/service-schema.ts';
 import { UserError } from '../../src/base/errors.ts';
 import { keysOf, valueAt } from '../../src/base/raw-value.ts';
-import { templates } from '../../src/platform/kubernetes/objects/application-objects.ts';
+import { revisionHashes } from '../../src/platform/kubernetes/objects/application-objects.ts';
 import { digest } from '../../src/platform/kubernetes/objects/manifest.ts';
-import { KeptPorts } from '../../src/platform/machine/kept-ports.ts';
+import { SavedPorts } from '../../src/platform/machine/kept-ports.ts';
 import { openStateFolder } from '../../src/platform/machine/open-state-folder.ts';
-import { prepare } from '../../src/platform/machine/prepared.ts';
+import { resolveMachineApp } from '../../src/platform/machine/prepared.ts';
 import { ROUTER, type ProcessRecord } from '../../src/platform/machine/process-record.ts';
 import type { ProcessView } from '../../src/platform/machine/process-table.ts';
 import { stateFolder } from '../../src/platform/machine/state-folder.ts';
@@ -37,11 +37,11 @@ const table = {
 } satisfies Partial<ProcessView> as unknown as ProcessView;
 
 const HASH_OF = {
-  kubernetes: async (app: App) => templates(app, surroundings())['web'],
+  kubernetes: async (app: App) => revisionHashes(app, surroundings())['web'],
   machine: async (app: App) => {
     const context = { state, folder, shell: process.env };
-    const ports = new KeptPorts(join(folder, 'ports.json'), folder);
-    return (await prepare({ app, restarts: {}, context, ports, table })).templates['web'];
+    const ports = new SavedPorts(join(folder, 'ports.json'), folder);
+    return (await resolveMachineApp({ app, restarts: {}, context, ports, table })).templates['web'];
   },
 };
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { Agent } from 'node:http';
 import { afterEach, beforeEach, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { OWNERS_WITHIN } from '../../src/daemon/router/router-driver.ts';
-import { OWNERS_AWAITED } from '../../src/daemon/router/table-memory.ts';
+import { OWNER_WAIT_MS } from '../../src/daemon/router/router-driver.ts';
+import { TABLE_OWNER_WAIT_MS } from '../../src/daemon/router/table-memory.ts';
 import { ownerOf, type OwnerTable } from '../../src/routing/owner-table.ts';
 import { eventually, type TestInstance } from '../support/haproxy.ts';
 import type { ClusterRouter } from './cluster-router.ts';
@@ -332,7 +332,7 @@ test('a new table waits for its owners’ endpoints while the active one works',
   shop.own('login-a', 'login-b');
   const published = performance.now();
   // Each request is from a new user, because one with a sticky session would not notice.
-  for (let n = 0; performance.now() - published < 2 * OWNERS_AWAITED; n += 1) {
+  for (let n = 0; performance.now() - published < 2 * TABLE_OWNER_WAIT_MS; n += 1) {
     const ask = { host: router.host, path: '/login', headers: { 'x-user': `newcomer-${n}` } };
     assert.deepEqual(await request(ask), { status: 200, body: 'login-a' });
   }
@@ -371,7 +371,7 @@ soak('while another router is serving, a starting router waits longer for the ow
   shop.own('login-a', 'login-b');
   const router = await shop.router(3);
   const started = performance.now();
-  while (performance.now() - started < 2 * OWNERS_WITHIN) {
+  while (performance.now() - started < 2 * OWNER_WAIT_MS) {
     assert.equal(await router.isReady(), false);
     await delay(100);
   }

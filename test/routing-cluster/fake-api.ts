@@ -1,7 +1,7 @@
 /** Watches on a fake Kubernetes API, which is a map that the tests fill. */
 import type { KubeObject } from '../../src/kube/kube-object.ts';
 import type { EndpointSlice } from '../../src/daemon/router/endpoint-slices.ts';
-import type { WatchChoice, Watched, WatchObjects } from '../../src/daemon/router/router-source.ts';
+import type { WatchSelector, Watched, WatchObjects } from '../../src/daemon/router/router-source.ts';
 import { encodeTable, type OwnerTable } from '../../src/routing/owner-table.ts';
 import type { PublishedStructure } from '../../src/routing/router/published-structure.ts';
 
@@ -10,7 +10,7 @@ export const APP = 'shop';
 type Listener = (key: string, object: KubeObject | undefined) => void;
 
 interface Watcher {
-  readonly choice: WatchChoice;
+  readonly choice: WatchSelector;
   readonly listeners: Listener[];
   readonly known: Map<string, KubeObject>;
   readonly synced: PromiseWithResolvers<void>;
@@ -52,7 +52,7 @@ export class FakeApi {
   }
 
   get watch(): WatchObjects {
-    return <T extends KubeObject>(choice: WatchChoice, signal: AbortSignal): Watched<T> => {
+    return <T extends KubeObject>(choice: WatchSelector, signal: AbortSignal): Watched<T> => {
       const synced = Promise.withResolvers<void>();
       synced.promise.catch(() => undefined);
       const watcher: Watcher = { choice, listeners: [], known: new Map(), synced, hasSynced: false };
@@ -90,7 +90,7 @@ export class FakeApi {
 
 const keyOf = ({ kind, metadata }: KubeObject): string => `${kind}/${metadata.name}`;
 
-function isChosen({ kind, metadata }: KubeObject, { type, fieldSelector }: WatchChoice): boolean {
+function isChosen({ kind, metadata }: KubeObject, { type, fieldSelector }: WatchSelector): boolean {
   return (
     kind === type.kind && (fieldSelector === undefined || fieldSelector === `metadata.name=${metadata.name}`)
   );

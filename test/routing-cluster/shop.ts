@@ -1,7 +1,7 @@
 /** A test application with the stateful service `login` and the stateless service `web`, for up to two routers. */
 import { TestInstance } from '../support/haproxy.ts';
 import type { PublishedStructure } from '../../src/routing/router/published-structure.ts';
-import { alike } from '../../src/routing/tables/member.ts';
+import { equallyWeighted } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';
 import type { OwnerTable } from '../../src/routing/owner-table.ts';
 import { ClusterRouter, type RouterAt } from './cluster-router.ts';
@@ -65,7 +65,7 @@ export class Shop {
 
   /** Publishes the next table of `login`. */
   own(...owners: string[]): OwnerTable {
-    this.table = steadyTable(this.table, 'login', alike(owners));
+    this.table = steadyTable(this.table, 'login', equallyWeighted(owners));
     this.publish(this.table);
     return this.table;
   }

@@ -1,5 +1,5 @@
 /** Returns the run ids of a slot's owner and backup owner. */
-import type { CopiedTable } from '../../src/routing/hand-over/copied-table.ts';
+import type { ReplicatedTable } from '../../src/routing/hand-over/copied-table.ts';
 import { NOBODY } from '../../src/routing/owner-table.ts';
 
 export interface Assignment {
@@ -7,7 +7,7 @@ export interface Assignment {
   readonly second: string | undefined;
 }
 
-export function assignmentOf(table: CopiedTable, slot: number): Assignment {
+export function assignmentOf(table: ReplicatedTable, slot: number): Assignment {
   return {
     owner: table.members[table.slots[slot] ?? NOBODY]?.incarnation,
     second: table.members[table.seconds[slot] ?? NOBODY]?.incarnation,

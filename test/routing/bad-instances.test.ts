@@ -8,7 +8,7 @@ import { Agent, createServer as createHttpServer, type ServerResponse } from 'no
 import { createServer, type Socket } from 'node:net';
 import { afterEach, test } from 'node:test';
 import { ownerOf, type OwnerTable } from '../../src/routing/owner-table.ts';
-import { alike } from '../../src/routing/tables/member.ts';
+import { equallyWeighted } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';
 import { eventually, HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
 import { askAs, Load } from './load.ts';
@@ -32,7 +32,7 @@ async function scene(patience = '10s'): Promise<Scene> {
   const bad = await new TestInstance('login-1').start();
   const good = await new TestInstance('login-2').start();
   resources.defer(() => Promise.all([bad.crash(), good.crash()]).then(() => undefined));
-  const table: OwnerTable = steadyTable(undefined, 'login', alike([bad.name, good.name]));
+  const table: OwnerTable = steadyTable(undefined, 'login', equallyWeighted([bad.name, good.name]));
   const router = await TestRouter.create();
   resources.defer(() => router.close());
   router.change = (config) => config.replace('timeout check 10000ms', `timeout check ${patience}`);

@@ -13,7 +13,7 @@ import {
   RouterUnreachable,
   RuntimeSocket,
 } from '../../src/routing/router/runtime/runtime-socket.ts';
-import { alike } from '../../src/routing/tables/member.ts';
+import { equallyWeighted } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';
 import { eventually, haproxyBinary, HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
 import type { Layout } from '../support/haproxy.ts';
@@ -26,7 +26,7 @@ afterEach(async () => {
 });
 
 const table = (names: readonly string[], previous?: OwnerTable): OwnerTable =>
-  steadyTable(previous, 'login', alike(names));
+  steadyTable(previous, 'login', equallyWeighted(names));
 
 async function folder(): Promise<string> {
   const made = await mkdtemp(join(tmpdir(), 'holdfast-driver-'));

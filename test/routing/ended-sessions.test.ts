@@ -4,7 +4,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { afterEach, test } from 'node:test';
 import type { UserKey } from '../../src/app/model.ts';
 import type { BackendSpec } from '../../src/routing/router/config/router-spec.ts';
-import { alike } from '../../src/routing/tables/member.ts';
+import { equallyWeighted } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';
 import { eventually, HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
 import type { Layout } from '../support/haproxy.ts';
@@ -16,8 +16,8 @@ afterEach(async () => {
   resources = new AsyncDisposableStack();
 });
 
-const before = steadyTable(undefined, 'login', alike(['login-1']));
-const moved = steadyTable(before, 'login', alike(['login-2']));
+const before = steadyTable(undefined, 'login', equallyWeighted(['login-1']));
+const moved = steadyTable(before, 'login', equallyWeighted(['login-2']));
 const HEADER: UserKey = { kind: 'header', name: 'x-user' };
 const COOKIE: UserKey = { kind: 'cookie', name: 'my.sid', assign: false };
 
@@ -102,7 +102,7 @@ test('a logged-out user follows the table, delays no drain, and is sticky again 
   assert.equal(await router.pinOf('login', 'ann'), undefined);
   assert.equal((await login.ask('ann')).body, 'login-2');
   assert.equal((await login.ask('bob')).body, 'login-1');
-  await router.publishTable(steadyTable(moved, 'login', alike(['login-1'])));
+  await router.publishTable(steadyTable(moved, 'login', equallyWeighted(['login-1'])));
   assert.equal((await login.ask('ann')).body, 'login-2', 'a session that began anew is kept');
   assert.equal(await router.pinOf('login', 'ann'), 'login-2');
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { UserKey } from '../../src/app/model.ts';
-import { alike } from '../../src/routing/tables/member.ts';
+import { equallyWeighted } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';
 import { HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
 import { ask, type Answer } from './load.ts';
@@ -35,7 +35,7 @@ before(async () => {
   }));
   const routes = backends.map(({ service }) => ({ path: `/${service}`, service }));
   const tables = backends.flatMap(({ service, stateful }) =>
-    stateful ? steadyTable(undefined, service, alike(['one'])) : [],
+    stateful ? steadyTable(undefined, service, equallyWeighted(['one'])) : [],
   );
   await router.writeFiles({ routes, backends }, 'first', tables);
   await router.start('first');

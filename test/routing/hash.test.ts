@@ -5,7 +5,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { pinKey } from '../../src/routing/router/config/haproxy-backend.ts';
+import { stickTableKey } from '../../src/routing/router/config/haproxy-backend.ts';
 import { slotOf, SLOTS } from '../../src/protocol/slot.ts';
 import { freePort } from '../support/free-port.ts';
 import { eventually, haproxyBinary, HOST } from '../support/haproxy.ts';
@@ -49,7 +49,7 @@ after(() => resources.disposeAsync());
 
 async function assertSame(key: string): Promise<void> {
   const { body } = await ask(port, { headers: { 'x-user': asHeader(key) } });
-  assert.equal(body, `${slotOf(key)} ${pinKey(key)}`, JSON.stringify(key));
+  assert.equal(body, `${slotOf(key)} ${stickTableKey(key)}`, JSON.stringify(key));
 }
 
 test('HAProxy computes the same slot and stick-table key for keys of every length', async () => {

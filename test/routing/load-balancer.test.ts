@@ -1,7 +1,7 @@
 /** A load balancer or proxy in front of the router: its health checks, its connections, and its forwarding headers. */
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
-import { END_COMMAND } from '../../src/routing/router/config/router-end.ts';
+import { SHUTDOWN_COMMAND } from '../../src/routing/router/config/router-end.ts';
 import type { ConfigChange, Layout } from '../support/haproxy.ts';
 import { HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
 
@@ -31,7 +31,7 @@ test('the router serves its own readiness path, even without a service at /, and
   const status = async (path: string): Promise<number> =>
     (await fetch(`http://${HOST}:${router.port}${path}`)).status;
   assert.deepEqual([await status('/'), await status('/.holdfast/ready')], [404, 200]);
-  await router.runtime.tell(END_COMMAND);
+  await router.runtime.tell(SHUTDOWN_COMMAND);
   assert.deepEqual([await status('/app'), await status('/.holdfast/ready')], [200, 503]);
 });
 

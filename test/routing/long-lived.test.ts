@@ -8,7 +8,7 @@ import type { Duplex } from 'node:stream';
 import { afterEach, test } from 'node:test';
 import type { BackendSpec } from '../../src/routing/router/config/router-spec.ts';
 import { ownerOf, type OwnerTable } from '../../src/routing/owner-table.ts';
-import { alike } from '../../src/routing/tables/member.ts';
+import { equallyWeighted } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';
 import { eventually, HOST, TestInstance, TestRouter, type Layout } from '../support/haproxy.ts';
 import { askAs } from './load.ts';
@@ -20,7 +20,7 @@ afterEach(async () => {
 });
 
 const table = (names: readonly string[], previous?: OwnerTable): OwnerTable =>
-  steadyTable(previous, 'login', alike(names));
+  steadyTable(previous, 'login', equallyWeighted(names));
 
 function layout(servers: readonly TestInstance[], pins: boolean): Layout {
   const login: BackendSpec = {

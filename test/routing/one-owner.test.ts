@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 import type { OwnerTable } from '../../src/routing/owner-table.ts';
-import { alike } from '../../src/routing/tables/member.ts';
+import { equallyWeighted } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';
 import { eventually, HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
 import { askAs } from './load.ts';
@@ -72,7 +72,7 @@ interface Scene {
 async function underLoad(): Promise<Scene> {
   const runs: Run[] = [];
   const instances = await loggingInstances(runs);
-  const table = steadyTable(undefined, 'login', alike(NAMES.slice(0, 2)));
+  const table = steadyTable(undefined, 'login', equallyWeighted(NAMES.slice(0, 2)));
   const routers = [await routerTo(instances, table), await routerTo(instances, table)];
   const over = new AbortController();
   const onTheirWay = new Map<string, Promise<unknown>>();
@@ -105,7 +105,7 @@ async function publish(
   routers: readonly TestRouter[],
 ): Promise<void> {
   const before = tables.at(-1)?.table;
-  const table = steadyTable(before, 'login', alike(NAMES.slice(0, count)));
+  const table = steadyTable(before, 'login', equallyWeighted(NAMES.slice(0, count)));
   const began = performance.now();
   await Promise.all(routers.map(({ router }) => router.publishTable(table)));
   // A request that was routed earlier may still be on its way to its instance.
@@ -137,7 +137,7 @@ test('a router that misses a table is caught by what the instances have run', as
   );
 });
 
-const owned = steadyTable(undefined, 'login', alike(['login-1']));
+const owned = steadyTable(undefined, 'login', equallyWeighted(['login-1']));
 const since = [{ table: owned, began: 0, inForce: 0 }];
 const run: Run = { instance: 'login-1', user: 'ann', request: '1', began: 10, ended: 20 };
 
@@ -146,7 +146,7 @@ test('the checker detects a request that runs twice, two concurrent owners, and 
   assert.deepEqual(ownerConflicts([run, { ...run, began: 30, ended: 31 }], since), [
     '1 of ann was run by login-1, a second time',
   ]);
-  const moved = steadyTable(owned, 'login', alike(['login-2']));
+  const moved = steadyTable(owned, 'login', equallyWeighted(['login-2']));
   const tables = [...since, { table: moved, began: 15, inForce: 18 }];
   const other = { ...run, instance: 'login-2', request: '2' };
   assert.deepEqual(ownerConflicts([run, { ...other, began: 16 }], tables), [

@@ -9,9 +9,9 @@ import { afterEach, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackendSpec } from '../../src/routing/router/config/router-spec.ts';
 import { infoField } from '../../src/routing/router/runtime/runtime-replies.ts';
-import { alike } from '../../src/routing/tables/member.ts';
+import { equallyWeighted } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';
-import { PINS_KNOWN, WAIT_FOR_PINS } from '../../src/routing/router/config/wait-for-pins.ts';
+import { IS_SYNCED, WAIT_FOR_SYNC } from '../../src/routing/router/config/wait-for-pins.ts';
 import { eventually, HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
 import type { Layout } from '../support/haproxy.ts';
 import { inSoak } from '../support/soak.ts';
@@ -38,8 +38,8 @@ const RECONNECTING = names('reconnecting', 150);
 /** Users who send at most one more request. Their entries make the sync take longer. */
 const SILENT = names('silent', 3_000);
 
-const before = steadyTable(undefined, 'login', alike(['login-1']));
-const moved = steadyTable(before, 'login', alike(['login-2']));
+const before = steadyTable(undefined, 'login', equallyWeighted(['login-1']));
+const moved = steadyTable(before, 'login', equallyWeighted(['login-2']));
 
 /** A router on which all users stick to `login-1` while its table names `login-2`. */
 class MovedRouter {
@@ -227,8 +227,8 @@ test('if a stopping worker routed by its own table, such users would go to anoth
 test('without waiting for the sync, such users go to another instance', async () => {
   const moved = await MovedRouter.start((config) =>
     config
-      .replace(new RegExp(`^ *http-request ${WAIT_FOR_PINS}.*$`, 'm'), '')
-      .replaceAll(` ${PINS_KNOWN}`, ''),
+      .replace(new RegExp(`^ *http-request ${WAIT_FOR_SYNC}.*$`, 'm'), '')
+      .replaceAll(` ${IS_SYNCED}`, ''),
   );
   // The number of requests before the sync depends on the machine.
   assert.ok(new Set(await moved.askOfUntaught(KEPT)).has('login-2'));

@@ -5,7 +5,7 @@ import { HaproxyRouter } from '../../src/routing/router/runtime/haproxy-router.t
 import { movedSlots, ownerOfSlot, type OwnerTable } from '../../src/routing/owner-table.ts';
 import { SLOTS } from '../../src/protocol/slot.ts';
 import { changesFile, EPOCH_ENTRY, mapFile } from '../../src/routing/router/config/router-maps.ts';
-import { alike } from '../../src/routing/tables/member.ts';
+import { equallyWeighted } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';
 import { TestRouter, type Layout } from '../support/haproxy.ts';
 
@@ -36,7 +36,7 @@ async function running(table: OwnerTable): Promise<TestRouter> {
 }
 
 const names = (count: number): string[] => Array.from({ length: count }, (_, n) => `login-${n + 1}`);
-const first = steadyTable(undefined, 'login', alike(names(10)));
+const first = steadyTable(undefined, 'login', equallyWeighted(names(10)));
 
 /** Returns the next table, in which some slots have another owner. */
 function withMoved(table: OwnerTable, slots: readonly number[], owner: number): OwnerTable {

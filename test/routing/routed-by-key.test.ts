@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 import type { UserKey } from '../../src/app/model.ts';
 import { ownerOf, type OwnerTable } from '../../src/routing/owner-table.ts';
-import { alike } from '../../src/routing/tables/member.ts';
+import { equallyWeighted } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';
 import { eventually, HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
 import { ask, type Ask } from './load.ts';
@@ -15,7 +15,7 @@ afterEach(async () => {
 });
 
 const NAMES = ['login-1', 'login-2', 'login-3'];
-const OWNERS = steadyTable(undefined, 'login', alike(NAMES));
+const OWNERS = steadyTable(undefined, 'login', equallyWeighted(NAMES));
 /** The same table with every slot moved to the next instance. */
 const TURNED: OwnerTable = { ...OWNERS, epoch: 2, slots: OWNERS.slots.map((owner) => (owner + 1) % 3) };
 

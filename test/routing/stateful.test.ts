@@ -3,7 +3,7 @@ import { afterEach, test } from 'node:test';
 import type { BackendSpec } from '../../src/routing/router/config/router-spec.ts';
 import { ownerOf } from '../../src/routing/owner-table.ts';
 import type { OwnerTable } from '../../src/routing/owner-table.ts';
-import { alike } from '../../src/routing/tables/member.ts';
+import { equallyWeighted } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';
 import { eventually, HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
 import type { Layout } from '../support/haproxy.ts';
@@ -28,7 +28,7 @@ async function instances(count: number): Promise<TestInstance[]> {
 }
 
 const table = (names: readonly string[], previous?: OwnerTable): OwnerTable =>
-  steadyTable(previous, 'login', alike(names));
+  steadyTable(previous, 'login', equallyWeighted(names));
 
 function layout(servers: readonly TestInstance[]): Layout {
   const login: BackendSpec = {

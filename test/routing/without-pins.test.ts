@@ -3,7 +3,7 @@ import { Agent } from 'node:http';
 import { afterEach, test } from 'node:test';
 import { ownerOf, type OwnerTable } from '../../src/routing/owner-table.ts';
 import { ownerMap } from '../../src/routing/router/config/router-maps.ts';
-import { alike } from '../../src/routing/tables/member.ts';
+import { equallyWeighted } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';
 import { eventually, HOST, TestInstance, TestRouter, type Layout } from '../support/haproxy.ts';
 import { ask, askAs } from './load.ts';
@@ -17,7 +17,7 @@ afterEach(async () => {
 const USERS = Array.from({ length: 40 }, (_, n) => `user-${n}`);
 
 const table = (names: readonly string[], previous?: OwnerTable): OwnerTable =>
-  steadyTable(previous, 'login', alike(names));
+  steadyTable(previous, 'login', equallyWeighted(names));
 
 async function running(
   names: readonly string[],

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { describe, test } from 'node:test';
-import type { Verdict } from '../../src/session/check/check-instance.ts';
+import type { RuleVerdict } from '../../src/session/check/check-instance.ts';
 import { program } from '../support/programs.ts';
 import { service, startTarget } from './support/start-target.ts';
 
@@ -35,7 +35,7 @@ async function brokenBy(name: string): Promise<string[]> {
     '--json',
   );
   assert.notEqual(stdout, '', stderr);
-  const verdicts = JSON.parse(stdout) as Verdict[];
+  const verdicts = JSON.parse(stdout) as RuleVerdict[];
   assert.ok(verdicts.every(({ result }) => result !== 'skipped'));
   const broken = verdicts.filter(({ result }) => result === 'broken');
   assert.equal(code, broken.length === 0 ? 0 : 1);

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { slotOf } from '../../src/protocol/slot.ts';
 import { encodeChanges } from '../../src/protocol/table-changes.ts';
-import { decodeToldTable } from '../../src/protocol/table-form.ts';
+import { decodeHandoffTable } from '../../src/protocol/table-form.ts';
 import { FakeInstance } from './support/fake-instance.ts';
 import { encoded } from './support/table.ts';
 import { ANSWER_MS, Controller, send, shownTable, state, type Target } from './support/target.ts';
@@ -80,7 +80,7 @@ export function checkConformance(name: string, start: () => Promise<Target>): vo
       const older = await controller.tell(first);
       assert.equal(older.status, 409);
       assert.deepEqual(await older.json(), { epoch: 2 });
-      assert.deepEqual(await shownTable(target), decodeToldTable(encoded(controller.table)));
+      assert.deepEqual(await shownTable(target), decodeHandoffTable(encoded(controller.table)));
       const { epoch, owned, alone } = await state(target);
       assert.deepEqual({ epoch, owned, alone }, { epoch: 2, owned: 65_537, alone: 65_537 });
     },
@@ -91,7 +91,7 @@ export function checkConformance(name: string, start: () => Promise<Target>): vo
     async ({ target, controller, self, other }) => {
       await controller.publish({ owner: self, second: undefined });
       controller.miss({ owner: other, second: self });
-      const table = decodeToldTable(encoded(controller.table));
+      const table = decodeHandoffTable(encoded(controller.table));
       const changes = JSON.stringify(encodeChanges(table, 1, 1));
       const { status } = await send(target, 'PUT', '/table', changes);
       assert.notEqual(status, 409);

@@ -5,7 +5,7 @@ import { Agent, createServer, request as httpRequest, type IncomingMessage } fro
 import type { AddressInfo, Socket } from 'node:net';
 import { afterEach, test } from 'node:test';
 import { forward, forwardUpgrade } from '../../src/session/forward.ts';
-import { QuietPeers } from '../../src/session/quiet-peers.ts';
+import { DeadPeerDetector } from '../../src/session/quiet-peers.ts';
 import { eventually } from '../support/haproxy.ts';
 import { ask } from '../routing/load.ts';
 import { FarInstance } from '../routing-cluster/far-instance.ts';
@@ -25,7 +25,7 @@ async function farInstance(name: string, number: number): Promise<FarInstance> {
 /** Starts a server that forwards every request, and returns its port. */
 async function forwarding(to: FarInstance): Promise<number> {
   const agent = new Agent({ keepAlive: true });
-  const peers = new QuietPeers();
+  const peers = new DeadPeerDetector();
   const http = `http://${to.host}:${to.port}`;
   const forwarding = { http, epoch: 1, token: 'a token', agent, peers };
   const server = createServer((request, response) =>

@@ -6,19 +6,19 @@ import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { holdAnswer } from '../../src/session/held-answer.ts';
-import type { MayAnswer } from '../../src/session/admission.ts';
+import { holdResponse } from '../../src/session/held-answer.ts';
+import type { MayRespond } from '../../src/session/admission.ts';
 
 type Handler = (response: ServerResponse, request: IncomingMessage) => void;
 
 async function answerOf(
   handler: Handler,
-  mayAnswer: () => MayAnswer,
+  mayAnswer: () => MayRespond,
   decided: () => Promise<'yes' | 'no'> = () => Promise.reject(new Error('nobody has to wait')),
 ): Promise<{ status: number; body: string; type: string }> {
   let streams = 0;
   const server = createServer((request, response) => {
-    holdAnswer(response, { mayAnswer, decided, onEventStream: () => (streams += 1) });
+    holdResponse(response, { mayAnswer, decided, onEventStream: () => (streams += 1) });
     handler(response, request);
   }).listen(0, '127.0.0.1');
   try {
@@ -54,8 +54,8 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
 };
 
 /** Simulates an expired lease that is renewed, or lost, in a later turn of the event loop. */
-function lapsed(becomes: 'yes' | 'no'): [() => MayAnswer, () => Promise<'yes' | 'no'>] {
-  let may: MayAnswer = 'wait';
+function lapsed(becomes: 'yes' | 'no'): [() => MayRespond, () => Promise<'yes' | 'no'>] {
+  let may: MayRespond = 'wait';
   return [
     () => may,
     async () => {

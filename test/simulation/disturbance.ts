@@ -1,6 +1,6 @@
 /** The faults that can hit controllers and their cluster, as data that fast-check can shrink. */
 import * as fc from 'fast-check';
-import type { Kind } from '../../src/platform/kubernetes/cluster-view.ts';
+import type { ResourceKind } from '../../src/platform/kubernetes/cluster-view.ts';
 import { KINDS, type Fate } from './simulated-controller.ts';
 import { APP, type Release, type Simulation } from './simulation.ts';
 
@@ -12,7 +12,7 @@ export type Disturbance =
   | ({
       readonly act: 'round';
       readonly who: number;
-      readonly hears: readonly Kind[];
+      readonly hears: readonly ResourceKind[];
     } & Pick<Fate, 'dieAfter' | 'network'>)
   /** A reconciliation that hangs before a write until it is thawed. */
   | { readonly act: 'freeze'; readonly who: number; readonly atWrite: number }

@@ -5,7 +5,12 @@
 import assert from 'node:assert/strict';
 import { digest, type Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
 import { ANNOTATIONS } from '../../src/platform/kubernetes/objects/names.ts';
-import { holds, type ConfigMap, type Job, type Secret } from '../../src/platform/kubernetes/observe/kinds.ts';
+import {
+  isConditionTrue,
+  type ConfigMap,
+  type Job,
+  type Secret,
+} from '../../src/platform/kubernetes/observe/kinds.ts';
 import type { SimulatedApi } from './simulated-api.ts';
 import type { SimulatedKubernetes } from './simulated-kubernetes.ts';
 
@@ -127,7 +132,7 @@ export class Promises {
   #checkJob(job: Manifest & Job): void {
     if (job.metadata.annotations?.[ANNOTATIONS.phase] !== 'contract') return;
     const files = filesIn(job);
-    if (holds(job, 'Complete')) this.#contracted.add(files);
+    if (isConditionTrue(job, 'Complete')) this.#contracted.add(files);
     if (job.status !== undefined || this.#contracted.has(files)) return;
     assert.ok(this.#accepted.has(files), `the contract of ${files} began before its release was accepted`);
     assert.deepEqual(this.#filesInUse(), [files], `the contract of ${files} began beside other versions`);

@@ -3,16 +3,16 @@ import { createHash } from 'node:crypto';
 import { appFromData } from '../../src/app/parse.ts';
 import type { App } from '../../src/app/model.ts';
 import {
-  foundation,
+  foundationLayer,
   migrationSource,
   routerLayer,
   serviceLayer,
-  templates,
-  type Surroundings,
+  revisionHashes,
+  type RenderContext,
 } from '../../src/platform/kubernetes/objects/application-objects.ts';
-import type { Manifest, WantedObject } from '../../src/platform/kubernetes/objects/manifest.ts';
+import type { Manifest, DesiredObject } from '../../src/platform/kubernetes/objects/manifest.ts';
 import { migrationJob, migrationSetOf } from '../../src/platform/kubernetes/objects/migration-job.ts';
-import type { ClusterPrepared } from '../../src/platform/kubernetes/objects/prepared.ts';
+import type { ClusterResolvedApp } from '../../src/platform/kubernetes/objects/prepared.ts';
 import { routingStructure } from '../../src/platform/kubernetes/objects/routing-structure.ts';
 import { instanceCount } from '../../src/scaling/instance-count.ts';
 
@@ -44,7 +44,7 @@ export const FULL = {
   ledger: { store: 'database' },
 } as const;
 
-export function surroundings(over: Partial<Surroundings> = {}): Surroundings {
+export function surroundings(over: Partial<RenderContext> = {}): RenderContext {
   let made = 0;
   return {
     namespace: NAMESPACE,
@@ -73,20 +73,20 @@ export function surroundings(over: Partial<Surroundings> = {}): Surroundings {
   };
 }
 
-export function prepared(app: App, over: Partial<Surroundings> = {}): ClusterPrepared {
+export function prepared(app: App, over: Partial<RenderContext> = {}): ClusterResolvedApp {
   const around = surroundings(over);
   const files = migrationSource(app);
   return {
     app,
-    objects: [...foundation(app, around), ...serviceLayer(app, around), ...routerLayer(app, around)],
-    templates: templates(app, around),
+    objects: [...foundationLayer(app, around), ...serviceLayer(app, around), ...routerLayer(app, around)],
+    templates: revisionHashes(app, around),
     structure: routingStructure(app, around.namespace).generation,
     ...(files === undefined ? {} : { migrationSet: migrationSetOf(app, files) }),
   };
 }
 
 /** Every object, the Job of the migrations among them. */
-export function rendered(spec: object, over: Partial<Surroundings> = {}): Manifest[] {
+export function rendered(spec: object, over: Partial<RenderContext> = {}): Manifest[] {
   const app = appFromData(spec);
   const { namespace, owner, images } = surroundings(over);
   const files = migrationSource(app);
@@ -94,7 +94,7 @@ export function rendered(spec: object, over: Partial<Surroundings> = {}): Manife
   const jobs = extents.flatMap((extent) =>
     files === undefined ? [] : [migrationJob({ app, files, images, namespace, owner, extent })],
   );
-  return [...prepared(app, over).objects.map(({ manifest }: WantedObject) => manifest), ...jobs];
+  return [...prepared(app, over).objects.map(({ manifest }: DesiredObject) => manifest), ...jobs];
 }
 
 export interface PodTemplate {

@@ -5,26 +5,26 @@
  */
 import { LoadScaling } from '../../src/controller/load-scaling.ts';
 import { PerApp } from '../../src/platform/kubernetes/per-app.ts';
-import type { RoundCache } from '../../src/platform/kubernetes/round-cache.ts';
-import { LoadLooks } from '../../src/scaling/load-looks.ts';
+import type { ReconcileCache } from '../../src/platform/kubernetes/round-cache.ts';
+import { LoadSampler } from '../../src/scaling/load-looks.ts';
 import { reconcileApp, type ReconcileContext } from '../../src/daemon/operator/reconcile-app.ts';
 import type { ReconcilePlatform } from '../../src/controller/reconcile.ts';
 import { KubeApiError, KubeUnreachable } from '../../src/kube/kube-error.ts';
 import type { KubeClient } from '../../src/kube/kube-client.ts';
-import { roundParts } from '../../src/platform/kubernetes/application-round.ts';
+import { reconcileInputs } from '../../src/platform/kubernetes/application-round.ts';
 import type { ClusterPlatform } from '../../src/platform/kubernetes/cluster-platform.ts';
 import { ClusterSessions } from '../../src/platform/kubernetes/cluster-sessions.ts';
-import { DatabaseTurns } from '../../src/platform/kubernetes/database-turns.ts';
+import { DatabaseUpgradeQueue } from '../../src/platform/kubernetes/database-turns.ts';
 import { ConfirmedRouters } from '../../src/platform/kubernetes/confirmed-routers.ts';
-import { ClusterView, OWNED_KINDS, type Kind } from '../../src/platform/kubernetes/cluster-view.ts';
+import { ClusterView, OWNED_KINDS, type ResourceKind } from '../../src/platform/kubernetes/cluster-view.ts';
 import type { Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
-import type { ClusterPrepared } from '../../src/platform/kubernetes/objects/prepared.ts';
+import type { ClusterResolvedApp } from '../../src/platform/kubernetes/objects/prepared.ts';
 import type { AppObject } from '../../src/platform/kubernetes/observe/kinds.ts';
 import type { SimulatedApi } from './simulated-api.ts';
 import { verbsOf } from './simulated-client.ts';
 import type { SimulatedRouters } from './simulated-routers.ts';
 
-export const KINDS: readonly Kind[] = [
+export const KINDS: readonly ResourceKind[] = [
   'App',
   'Node',
   'StorageClass',
@@ -35,7 +35,7 @@ export const KINDS: readonly Kind[] = [
 export const IMAGES = { holdfast: 'holdfast:1', database: 'holdfast-database:1', pullPolicy: 'Never' };
 
 /** A deliberately broken controller, which the checks must catch. */
-export type Variant = (platform: ClusterPlatform) => ReconcilePlatform<ClusterPrepared>;
+export type Variant = (platform: ClusterPlatform) => ReconcilePlatform<ClusterResolvedApp>;
 
 type VariantParts = Awaited<ReturnType<ReconcileContext['parts']>>;
 
@@ -58,17 +58,17 @@ interface Cluster {
   readonly api: SimulatedApi;
   readonly routers: SimulatedRouters;
   /** Called for each reconciliation. */
-  readonly computed: () => RoundCache;
+  readonly computed: () => ReconcileCache;
 }
 
 export class SimulatedController {
   readonly #api: SimulatedApi;
   readonly #routers: SimulatedRouters;
   readonly #confirmed = new ConfirmedRouters();
-  readonly #loadLooks = new PerApp(() => new LoadLooks(() => this.#api.now));
-  readonly #computed: () => RoundCache;
+  readonly #loadLooks = new PerApp(() => new LoadSampler(() => this.#api.now));
+  readonly #computed: () => ReconcileCache;
   readonly #scaling = new PerApp(() => new LoadScaling());
-  readonly #databaseTurns = new DatabaseTurns(() => undefined);
+  readonly #databaseTurns = new DatabaseUpgradeQueue(() => undefined);
   /** No application in this simulation uses handoff. */
   readonly #sessions = new ClusterSessions({
     wake: () => undefined,
@@ -80,8 +80,8 @@ export class SimulatedController {
   readonly #app: string;
   readonly #variant: Variant;
   /** By kind: how much of the history is known. */
-  readonly #seen = new Map<Kind, number>(KINDS.map((kind) => [kind, 0]));
-  readonly #cache = new Map<Kind, Map<string, Manifest>>(KINDS.map((kind) => [kind, new Map()]));
+  readonly #seen = new Map<ResourceKind, number>(KINDS.map((kind) => [kind, 0]));
+  readonly #cache = new Map<ResourceKind, Map<string, Manifest>>(KINDS.map((kind) => [kind, new Map()]));
   #view: ClusterView | undefined;
   /** Requests to write, whether they changed anything or not. */
   writes = 0;
@@ -113,7 +113,7 @@ export class SimulatedController {
   }
 
   /** Updates its cache, optionally for some kinds only. */
-  catchUp(kinds: readonly Kind[] = KINDS): void {
+  catchUp(kinds: readonly ResourceKind[] = KINDS): void {
     for (const kind of kinds) {
       const objects = this.#cache.get(kind);
       for (const change of this.#api.history.slice(this.#seen.get(kind), this.#api.changedAt(kind))) {
@@ -167,7 +167,7 @@ export class SimulatedController {
       random: (bytes: number) => this.#api.secret(bytes),
     };
     const parts = async (): Promise<VariantParts> => {
-      const { platform, ...others } = await roundParts(around, object);
+      const { platform, ...others } = await reconcileInputs(around, object);
       return { ...others, platform: this.#variant(platform) };
     };
     const looked = await reconcileApp(`default/${this.#app}`, { ...around, parts }, () => true);

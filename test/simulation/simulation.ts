@@ -9,7 +9,7 @@ import {
   type ConfigMap,
   type Deployment,
 } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { RoundCache } from '../../src/platform/kubernetes/round-cache.ts';
+import { ReconcileCache } from '../../src/platform/kubernetes/round-cache.ts';
 import { Promises, type Memory } from './promises.ts';
 import { SimulatedApi } from './simulated-api.ts';
 import { KINDS, SimulatedController, type Variant } from './simulated-controller.ts';
@@ -77,7 +77,7 @@ export interface SimulationOptions {
   readonly checksVersions?: boolean;
   readonly variant?: Variant;
   /** The cache of rendered objects. It affects no decision, so controllers and runs may share it. */
-  readonly computed?: () => RoundCache;
+  readonly computed?: () => ReconcileCache;
 }
 
 export class Simulation {
@@ -87,12 +87,12 @@ export class Simulation {
   readonly kubernetes: SimulatedKubernetes;
   readonly routers: SimulatedRouters;
   readonly controllers: readonly SimulatedController[];
-  readonly computed: () => RoundCache;
+  readonly computed: () => ReconcileCache;
   readonly #promises: Promises;
   #harms = 0;
 
   constructor({ checksVersions, variant, computed }: SimulationOptions = {}) {
-    const own = new RoundCache();
+    const own = new ReconcileCache();
     this.computed = computed ?? (() => own);
     this.api = new SimulatedApi(checksVersions);
     this.kubernetes = new SimulatedKubernetes(this.api);

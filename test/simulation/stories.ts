@@ -1,7 +1,7 @@
 /** Long seeded fault sequences. Each has an installation, random faults and releases, and a final release. */
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { RoundCache } from '../../src/platform/kubernetes/round-cache.ts';
+import { ReconcileCache } from '../../src/platform/kubernetes/round-cache.ts';
 import { disturb, disturbance } from './disturbance.ts';
 import { Simulation, type Release, type SimulationOptions } from './simulation.ts';
 
@@ -13,7 +13,7 @@ export const LAST: Release = { number: 9, kind: 'good', files: 9, more: false };
 const SPECS = 100;
 
 /** Disables the cache of rendered objects. */
-export const COMPUTES_ANEW: SimulationOptions = { computed: () => new RoundCache() };
+export const COMPUTES_ANEW: SimulationOptions = { computed: () => new ReconcileCache() };
 
 export async function told(
   seed: number,
@@ -44,7 +44,7 @@ export interface Told {
 
 /** @throws with the seed of the first story that breaks a promise, or does not end as if nothing had happened */
 export async function tell(wanted: Stories): Promise<Told> {
-  const cache = new RoundCache(SPECS);
+  const cache = new ReconcileCache(SPECS);
   const undisturbed = (await told(0, 0)).state();
   let [faults, stories] = [0, 0];
   for (let { seed } = wanted; faults < wanted.faults; seed += wanted.stride)

@@ -19,7 +19,7 @@ import { changesFile, mapFile, ownerMap } from '../../src/routing/router/config/
 import type { RouterSpec } from '../../src/routing/router/config/router-spec.ts';
 import { RuntimeSocket } from '../../src/routing/router/runtime/runtime-socket.ts';
 import { INSTANCE_SCRIPT, INSTANCE_SCRIPT_FILE } from '../../src/routing/router/config/wait-for-instance.ts';
-import { PINS_SCRIPT, PINS_SCRIPT_FILE } from '../../src/routing/router/config/wait-for-pins.ts';
+import { SYNC_SCRIPT, SYNC_SCRIPT_FILE } from '../../src/routing/router/config/wait-for-pins.ts';
 import { keepLog } from './kept-logs.ts';
 import { Looks } from './looks.ts';
 import { freePort } from './free-port.ts';
@@ -173,7 +173,7 @@ export class TestRouter {
       await writeFile(join(this.folder, mapFile(table.service)), ownerMap(table));
       await writeFile(join(this.folder, changesFile(table.service)), '');
     }
-    await writeFile(join(this.folder, PINS_SCRIPT_FILE), PINS_SCRIPT);
+    await writeFile(join(this.folder, SYNC_SCRIPT_FILE), SYNC_SCRIPT);
     await writeFile(join(this.folder, INSTANCE_SCRIPT_FILE), INSTANCE_SCRIPT);
     await writeFile(this.configFile, this.change(config));
   }

@@ -14,7 +14,7 @@ import { connectionUrl } from '../../src/database/connection-url.ts';
 import { emptyTemporaryFolder, initialiseDataFolder } from '../../src/database/data-folder.ts';
 import { probeDatabase } from '../../src/database/probe.ts';
 import { requireProgram } from '../../src/base/programs.ts';
-import { singleServer, type SingleServer } from '../../src/database/single-server.ts';
+import { serverConfig, type ServerConfig } from '../../src/database/single-server.ts';
 import { keepLog } from './kept-logs.ts';
 import { freePort } from './free-port.ts';
 
@@ -22,7 +22,7 @@ export interface TestServer {
   /** The server's own folder. */
   readonly folder: string;
   readonly port: number;
-  readonly configuration: SingleServer;
+  readonly configuration: ServerConfig;
   /** URL of the administrator, for `database` or the one named. */
   url(database?: string): string;
   /** URL of any account, for the application's database. */
@@ -89,7 +89,7 @@ export async function databaseAnswers(url: string, timeoutMs: number, signal: Ab
 class MariadbProcess implements TestServer {
   readonly folder: string;
   readonly port: number;
-  readonly configuration: SingleServer;
+  readonly configuration: ServerConfig;
   readonly #options: readonly string[];
   #accounts: DatabaseAccounts;
   #child: ChildProcess | undefined;
@@ -100,7 +100,7 @@ class MariadbProcess implements TestServer {
     this.port = port;
     this.#options = options;
     this.#accounts = accounts;
-    this.configuration = singleServer({
+    this.configuration = serverConfig({
       folder,
       socketPath: join(folder, 'mariadb.sock'),
       port,

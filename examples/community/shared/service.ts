@@ -93,14 +93,14 @@ export async function jsonBody(request: { json(): Promise<unknown> }): Promise<R
 }
 
 /** The session store of a stateful service, which decides which requests run here and when the instance may exit. */
-export type SessionKeeper = Pick<Sessions<unknown>, 'serve' | 'ready' | 'left' | 'close'>;
+export type SessionStore = Pick<Sessions<unknown>, 'serve' | 'ready' | 'left' | 'close'>;
 
 /** Serves until SIGTERM or SIGINT, then shuts down gracefully. It resolves when everything is closed. */
 export async function serveUntilSignal(
   app: Hono,
   { host, port, instance }: Settings,
   lifecycle: Lifecycle,
-  sessions?: SessionKeeper,
+  sessions?: SessionStore,
 ): Promise<void> {
   const listener = getRequestListener(app.fetch, { hostname: host });
   const server = createServer(sessions === undefined ? listener : sessions.serve(listener));

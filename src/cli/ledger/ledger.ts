@@ -7,7 +7,7 @@ import { parseCheckpoint } from '../../ledger/checkpoint.ts';
 import { LedgerConflictError, LedgerRefusedError } from '../../ledger/client/ledger-error.ts';
 import type { Ledger } from '../../ledger/client/ledger.ts';
 import type { Entry } from '../../ledger/entry.ts';
-import { MOST_PAYLOAD_BYTES } from '../../ledger/limits.ts';
+import { MAX_PAYLOAD_BYTES } from '../../ledger/limits.ts';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 
@@ -47,9 +47,9 @@ export async function payloadOf(input: AsyncIterable<Buffer>): Promise<string> {
   let bytes = Buffer.alloc(0);
   for await (const chunk of input) {
     bytes = Buffer.concat([bytes, chunk]);
-    if (bytes.length > MOST_PAYLOAD_BYTES)
+    if (bytes.length > MAX_PAYLOAD_BYTES)
       throw new UserError(
-        `the payload on standard input has more than ${MOST_PAYLOAD_BYTES} bytes; split it, or append its hash`,
+        `the payload on standard input has more than ${MAX_PAYLOAD_BYTES} bytes; split it, or append its hash`,
       );
   }
   if (isUtf8(bytes)) return bytes.toString('utf8');

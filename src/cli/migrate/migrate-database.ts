@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { separateUrls } from '../../database/connection-url.ts';
-import { needsPerson } from '../../migration/migration-failure.ts';
+import { isPermanentFailure } from '../../migration/migration-failure.ts';
 import type { MigrationSet } from '../../migration/migration-set.ts';
 import type { ShadowSettings } from '../../migration/shadow/performed-rehearsal.ts';
 import { readMigrations } from '../../migration/source.ts';
@@ -59,7 +59,7 @@ export async function endingClearly(context: CommandContext, work: () => Promise
   } catch (error) {
     if (context.interrupted.aborted)
       throw new OperationError('interrupted by a signal; run it again to resume');
-    if (needsPerson(error)) throw new UserError(shortened(error.message), { cause: error });
+    if (isPermanentFailure(error)) throw new UserError(shortened(error.message), { cause: error });
     throw error;
   }
 }

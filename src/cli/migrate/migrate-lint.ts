@@ -5,8 +5,8 @@ import { errorCode, EXIT_FAILED, UserError } from '../../base/errors.ts';
 import { readIfThere } from '../../base/files.ts';
 import { lintMigrations, type LintOptions, type LintReport } from '../../migration/lint/lint-migrations.ts';
 import { describeReport, githubAnnotations, problemAnnotations } from '../../migration/lint/lint-report.ts';
-import { parseRecording, recordingName, type Recording } from '../../migration/lint/recording.ts';
-import { WrongMigrations } from '../../migration/migration-failure.ts';
+import { parseRecording, recordingName, type StatementRecording } from '../../migration/lint/recording.ts';
+import { InvalidMigrations } from '../../migration/migration-failure.ts';
 import { readMigrations } from '../../migration/source.ts';
 import type { CommandContext } from '../command.ts';
 import { EXIT_UNTRIED, print, printJson } from '../display/output.ts';
@@ -38,7 +38,7 @@ export async function migrateLint(
     if (report.findings.some(({ severity }) => severity === 'error')) return EXIT_FAILED;
     return report.untried.length > 0 ? EXIT_UNTRIED : 0;
   } catch (error) {
-    if (options.github === true && error instanceof WrongMigrations)
+    if (options.github === true && error instanceof InvalidMigrations)
       annotate(problemAnnotations(folder, error.problems), options, context);
     throw error;
   }
@@ -92,7 +92,7 @@ async function recordingFor(
   folder: string,
   { recording: path, from }: MigrateLintOptions,
   context: CommandContext,
-): Promise<Recording | undefined> {
+): Promise<StatementRecording | undefined> {
   if (path !== undefined) return readRecording(path);
   const usual = join(folder, recordingName);
   const text = await readIfThere(usual);
@@ -107,7 +107,7 @@ async function recordingFor(
   return undefined;
 }
 
-async function readRecording(path: string): Promise<Recording> {
+async function readRecording(path: string): Promise<StatementRecording> {
   try {
     return parseRecording(path, await readFile(path, 'utf8'));
   } catch (error) {

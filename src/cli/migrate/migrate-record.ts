@@ -8,7 +8,7 @@ import {
   recordingName,
   recordingText,
   type RecordedStatement,
-  type Recording,
+  type StatementRecording,
 } from '../../migration/lint/recording.ts';
 import {
   recordStatements,
@@ -29,7 +29,7 @@ export interface MigrateRecordOptions extends CommonOptions {
   readonly anew?: boolean;
 }
 
-const nothing: Recording = { statements: [], rows: [] };
+const nothing: StatementRecording = { statements: [], rows: [] };
 
 /**
  * Records until the time is up or Ctrl-C, and merges the statements into the file.
@@ -63,7 +63,7 @@ export async function migrateRecord(
   return 0;
 }
 
-async function recordingIn(file: string): Promise<Recording> {
+async function recordingIn(file: string): Promise<StatementRecording> {
   const text = await readIfThere(file);
   return text === undefined ? nothing : parseRecording(file, text);
 }
@@ -87,7 +87,7 @@ function describeProgress(event: RecordProgress, time: string): string {
 interface Written {
   readonly file: string;
   readonly added: number;
-  readonly recording: Recording;
+  readonly recording: StatementRecording;
 }
 
 function describeRecord({ counts }: StatementRecord, { file, added, recording }: Written): string[] {

@@ -4,8 +4,8 @@ import { ownName } from '../../migration/lease.ts';
 import { describeProgress, type MigrationProgress } from '../../migration/progress.ts';
 import {
   baselineDatabase,
-  takeOverDatabase,
-  type TakenOver,
+  adoptDatabase,
+  type AdoptionReport,
 } from '../../migration/take-over/count-as-applied.ts';
 import type { CommandContext, CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
@@ -34,7 +34,7 @@ export async function migrateTakeOver(
 ): Promise<number> {
   return endingClearly(context, async () => {
     const base = await request(folder, context);
-    const taken = await takeOverDatabase({ ...base, ...(table === undefined ? {} : { table }) });
+    const taken = await adoptDatabase({ ...base, ...(table === undefined ? {} : { table }) });
     return told(taken, json, context);
   });
 }
@@ -62,7 +62,7 @@ export async function migrateBaseline(
 async function request(
   folder: string,
   context: CommandContext,
-): Promise<Omit<Parameters<typeof takeOverDatabase>[0], 'table'>> {
+): Promise<Omit<Parameters<typeof adoptDatabase>[0], 'table'>> {
   return {
     url: databaseUrl(context),
     set: await readSet(folder, context),
@@ -75,7 +75,7 @@ async function request(
   };
 }
 
-function told(taken: TakenOver, json: boolean | undefined, context: CommandContext): number {
+function told(taken: AdoptionReport, json: boolean | undefined, context: CommandContext): number {
   if (json === true) {
     printJson(context, taken);
     return 0;

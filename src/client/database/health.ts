@@ -1,8 +1,8 @@
 /** Reports a database's members, and what would happen if its primary failed now. */
 import { hasSeveralServers } from '../../app/several-servers.ts';
 import { UserError } from '../../base/errors.ts';
-import type { Lease } from '../../database/replication/lease.ts';
-import { outlook, type Outlook } from '../../database/replication/outlook.ts';
+import type { DatabaseLease } from '../../database/replication/lease.ts';
+import { failoverReadiness, type FailoverReadiness } from '../../database/replication/outlook.ts';
 import type { Status } from '../../platform/status.ts';
 import type { AppClient } from '../app-client.ts';
 import { unreplicatedRows } from './members.ts';
@@ -10,8 +10,8 @@ import { unreplicatedRows } from './members.ts';
 export interface DatabaseHealth {
   readonly database: Status['database'];
   /** Only a database with several servers has a lease. */
-  readonly lease: Lease | undefined;
-  readonly failover: Outlook;
+  readonly lease: DatabaseLease | undefined;
+  readonly failover: FailoverReadiness;
 }
 
 export async function databaseHealth(client: AppClient, signal: AbortSignal): Promise<DatabaseHealth> {
@@ -29,13 +29,16 @@ export async function databaseStatusOf(client: AppClient): Promise<Status['datab
 }
 
 /** Reads the lease of a database with several servers, which names the primary and its standby. */
-export async function readLease(client: AppClient, signal: AbortSignal): Promise<Lease> {
+export async function readLease(client: AppClient, signal: AbortSignal): Promise<DatabaseLease> {
   const store = await (await client.database()).leaseStore();
   return store.read(signal);
 }
 
 /** The members' own reports are newer than the lease, which names a standby that has stopped until the primary replaces it. */
-function failoverOf({ topology, members = [] }: Status['database'], lease: Lease | undefined): Outlook {
+function failoverOf(
+  { topology, members = [] }: Status['database'],
+  lease: DatabaseLease | undefined,
+): FailoverReadiness {
   if (unreplicatedRows(members).length > 0)
     return {
       sentence: 'A failover would lose the rows of tables that are not replicated: see the warnings.',
@@ -43,5 +46,5 @@ function failoverOf({ topology, members = [] }: Status['database'], lease: Lease
     };
   const standby = members.find(({ id }) => id === lease?.standby?.id);
   const isDown = lease !== undefined && standby !== undefined && standby.state !== 'ready';
-  return outlook(topology, isDown ? { ...lease, standby: null } : lease, standby?.behind);
+  return failoverReadiness(topology, isDown ? { ...lease, standby: null } : lease, standby?.behind);
 }

@@ -2,7 +2,7 @@
 import { OperationError, UserError } from '../../base/errors.ts';
 import { sleepOrThrow } from '../../base/sleep.ts';
 import type { LeaseStore } from '../../database/replication/lease-store.ts';
-import type { Lease } from '../../database/replication/lease.ts';
+import type { DatabaseLease } from '../../database/replication/lease.ts';
 import type { MemberStatus } from '../../platform/status.ts';
 import type { AppClient, Target } from '../app-client.ts';
 import { databaseStatusOf } from './health.ts';
@@ -42,11 +42,11 @@ export async function switchPrimary(
 }
 
 /** Whether no server accepts writes until the operator chooses the one whose data counts. */
-function isChoice({ primary, blocked }: Lease): boolean {
+function isChoice({ primary, blocked }: DatabaseLease): boolean {
   return primary === null || blocked !== null;
 }
 
-function newPrimary(to: string | undefined, lease: Lease): string {
+function newPrimary(to: string | undefined, lease: DatabaseLease): string {
   if (to === undefined && lease.blocked !== null) throw new UserError(lease.blocked);
   if (to === undefined && lease.primary === null)
     throw new UserError('only a database with topology replication or galera can switch over');
@@ -80,7 +80,7 @@ async function untilPromoted(
   store: LeaseStore,
   { to, epoch }: { readonly to: string; readonly epoch: number },
   target: Target,
-): Promise<Lease> {
+): Promise<DatabaseLease> {
   const limit = AbortSignal.timeout(SWITCHOVER_TIMEOUT);
   let said: string | null = null;
   try {
@@ -100,7 +100,7 @@ async function untilPromoted(
 }
 
 function failureOf(
-  { wanted, state, obstacle, primary }: Lease,
+  { wanted, state, obstacle, primary }: DatabaseLease,
   to: string,
   isLate: boolean,
 ): string | undefined {

@@ -10,7 +10,7 @@ import { KubeUnreachable } from '../../kube/kube-error.ts';
 import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
 import { appCondition } from '../../platform/kubernetes/observe/readiness.ts';
 import { restartAnnotations, scaleAnnotations } from '../../platform/kubernetes/wishes.ts';
-import type { Explanation, UserQuestion } from '../../routing/explain.ts';
+import type { Explanation, ExplainRequest } from '../../routing/explain.ts';
 import { changeApp, readApp } from './app-access.ts';
 import { statusOfApp, stillPending, withPendingOverrides, type PendingOverrides } from './app-status.ts';
 import type { ClusterApp } from './connection.ts';
@@ -86,7 +86,7 @@ export class ClusterControl implements ApplicationControl {
     return this.status();
   }
 
-  async explain(question: UserQuestion): Promise<Explanation> {
+  async explain(question: ExplainRequest): Promise<Explanation> {
     const { client, ref } = this.#app;
     const object = await readApp(client, ref);
     const instances = statusOfApp(object).services.flatMap((service) => service.instances);

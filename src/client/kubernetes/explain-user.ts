@@ -2,18 +2,18 @@
 import type { App } from '../../app/model.ts';
 import {
   explainKey,
-  leavesIn,
+  remainingDrainTime,
   requireTable,
   statefulServiceOf,
   type Explanation,
-  type KnownInstance,
-  type UserQuestion,
+  type ExplainedInstance,
+  type ExplainRequest,
 } from '../../routing/explain.ts';
 import { decodeStoredText, HISTORY_KEY, TABLE_KEY } from '../../routing/router/published-structure.ts';
 import { instanceState, pinState, TOKEN_HEADER } from '../../routing/router/router-state.ts';
 import { parseHistoryText } from '../../routing/table-history.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
-import { isForbidden, parseObject, refusal } from '../../kube/kube-error.ts';
+import { isForbidden, parseObject, apiError } from '../../kube/kube-error.ts';
 import { objectPath, RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { namesOf, PORTS, selectorOf } from '../../platform/kubernetes/objects/names.ts';
 import {
@@ -32,7 +32,12 @@ export async function explainUser(
   client: KubeClient,
   ref: AppRef,
   app: App,
-  { key, service, changes, instances = [] }: UserQuestion & { readonly instances?: readonly KnownInstance[] },
+  {
+    key,
+    service,
+    changes,
+    instances = [],
+  }: ExplainRequest & { readonly instances?: readonly ExplainedInstance[] },
 ): Promise<Explanation> {
   const name = statefulServiceOf(app, service);
   const owners = { namespace: ref.namespace, name: namesOf(ref.name).owners(name) };
@@ -47,7 +52,7 @@ export async function explainUser(
     return explainKey(table, key, {
       ...published,
       pin,
-      leavesIn: leavesIn(pin, instances, Date.now()),
+      leavesIn: remainingDrainTime(pin, instances, Date.now()),
       users,
     });
   } catch (error) {
@@ -88,7 +93,7 @@ async function readyRouters(client: KubeClient, { namespace, name }: AppRef): Pr
       const path = `${objectPath(RESOURCE_TYPES.Pod, { namespace, name: pod }, 'proxy')}/${query}`;
       const options = { headers: { [TOKEN_HEADER]: token }, timeoutMs: ROUTER_TIMEOUT };
       const { status, body } = await client.raw('GET', path, options);
-      if (status === 403) throw refusal('ask a router', status, body);
+      if (status === 403) throw apiError('ask a router', status, body);
       const picked = status === 200 ? pick(parseObject(body.toString())) : undefined;
       if (picked !== undefined) return picked;
     }

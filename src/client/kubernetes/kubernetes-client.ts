@@ -3,7 +3,7 @@ import { logLineAsText } from '../../base/log.ts';
 import type { AppStatus } from '../../controller/control.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
-import type { Explanation, UserQuestion } from '../../routing/explain.ts';
+import type { Explanation, ExplainRequest } from '../../routing/explain.ts';
 import type { AppClient, DatabaseClient, LedgerAccess, LogLine, LogQuery, Target } from '../app-client.ts';
 import { withAgentReports } from './agent-reports.ts';
 import { ClusterControl, PACE } from './app-control.ts';
@@ -41,7 +41,7 @@ export class KubernetesClient implements AppClient {
     return (await this.#appControl()).status();
   }
 
-  async explain(question: UserQuestion): Promise<Explanation> {
+  async explain(question: ExplainRequest): Promise<Explanation> {
     return (await this.#appControl()).explain(question);
   }
 

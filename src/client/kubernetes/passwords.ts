@@ -6,10 +6,10 @@ import { migratorUser } from '../../database/accounts.ts';
 import { accountsDigest, type AccountFiles } from '../../database/agent/account-files.ts';
 import { agentStateSchema } from '../../database/agent/agent-state.ts';
 import {
-  endBefore,
+  revokeOldValues,
   keepsCertificate,
-  makeNext,
-  useNext,
+  generateNextValues,
+  activateNextValues,
   type FileChanges,
 } from '../../database/agent/password-change.ts';
 import { parseConnectionUrl } from '../../database/connection-url.ts';
@@ -49,11 +49,11 @@ class ClusterPasswords implements PasswordRotation {
   }
 
   begin(): Promise<void> {
-    return this.#change(makeNext);
+    return this.#change(generateNextValues);
   }
 
   async use(): Promise<void> {
-    await this.#change(useNext);
+    await this.#change(activateNextValues);
     const { database, urls } = namesOf(this.#app.name);
     await this.#until(async () => {
       const password = (await this.#read(database))[migratorUser];
@@ -79,7 +79,7 @@ class ClusterPasswords implements PasswordRotation {
   }
 
   end(): Promise<void> {
-    return this.#change(endBefore);
+    return this.#change(revokeOldValues);
   }
 
   /** The certificate is changed first, so a server that reports the new accounts also has the new certificate. */

@@ -2,7 +2,7 @@
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { APP_LABEL } from '../../platform/kubernetes/objects/names.ts';
-import { holds, type Job, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import { isConditionTrue, type Job, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
 import { startProblem } from '../../platform/kubernetes/observe/observe-migrations.ts';
 import type { AppRef } from './app-access.ts';
 
@@ -19,7 +19,9 @@ export async function retryMigrations(
   const own = { namespace, labelSelector: `${APP_LABEL}=${name},app.kubernetes.io/name=migrations` };
   const { items: jobs } = await client.list<Job>(RESOURCE_TYPES.Job, own);
   const { items: pods } = await client.list<Pod>(RESOURCE_TYPES.Pod, own);
-  const stuck = jobs.filter((job) => holds(job, 'Failed') || startProblem(job, { pods, now }) !== undefined);
+  const stuck = jobs.filter(
+    (job) => isConditionTrue(job, 'Failed') || startProblem(job, { pods, now }) !== undefined,
+  );
   for (const { metadata } of stuck)
     await client.remove(RESOURCE_TYPES.Job, { namespace, name: metadata.name }, { uid: metadata.uid ?? '' });
   return stuck.length;

@@ -2,7 +2,7 @@
 import { hostAndPort } from '../../base/host-and-port.ts';
 import type { AppStatus } from '../../controller/control.ts';
 import { PORTS, SERVICE_LABEL } from '../../platform/kubernetes/objects/names.ts';
-import { holds, time, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import { isConditionTrue, time, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
 import type { InstanceStatus, ServiceStatus } from '../../platform/status.ts';
 
 const REASON =
@@ -55,7 +55,7 @@ function stateOf(pod: Pod, before: InstanceStatus['state']): InstanceStatus['sta
 }
 
 function isReady(pod: Pod): boolean {
-  return pod.metadata.deletionTimestamp === undefined && holds(pod, 'Ready');
+  return pod.metadata.deletionTimestamp === undefined && isConditionTrue(pod, 'Ready');
 }
 
 function nameOf({ metadata }: Pod): string | undefined {

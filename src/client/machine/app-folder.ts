@@ -33,7 +33,7 @@ async function folderOf(app: string | undefined, cwd: string): Promise<string> {
 
 /** Explains why no controller responds and what to do. Its processes may still be running. */
 export async function notRunning({ state }: Pick<AppFolder, 'state'>): Promise<UserError> {
-  const { survivors } = await import('../../platform/machine/survivors.ts');
+  const { ownRunningProcesses: survivors } = await import('../../platform/machine/survivors.ts');
   const { refuseOrphans } = await import('../../platform/machine/orphans.ts');
   await refuseOrphans(state);
   const left = await survivors(state);

@@ -12,7 +12,7 @@ import {
   type ProcessRecord,
 } from '../../platform/machine/process-record.ts';
 import { leaseFolder, type StateFolder } from '../../platform/machine/state-folder.ts';
-import { survivors } from '../../platform/machine/survivors.ts';
+import { ownRunningProcesses } from '../../platform/machine/survivors.ts';
 import type { DatabaseClient, Target, UrlRequest } from '../app-client.ts';
 import { notRunning, type AppFolder } from './app-folder.ts';
 
@@ -58,7 +58,7 @@ export function storedPassword(state: StateFolder, user: string): Promise<string
 
 /** Returns the process that accepts writes: the proxy if there are several servers. @throws UserError when none runs */
 export async function databaseEndpoint(state: StateFolder): Promise<ProcessRecord> {
-  const records = (await survivors(state)).map(({ record }) => record);
+  const records = (await ownRunningProcesses(state)).map(({ record }) => record);
   const server =
     records.find(({ id }) => id === DATABASE_PROXY) ?? records.find(({ id }) => isDatabaseServer(id));
   if (server === undefined) throw await notRunning({ state });

@@ -12,7 +12,7 @@ import { checkStateFolder } from '../../platform/machine/open-state-folder.ts';
 import { isFree } from '../../platform/machine/ports.ts';
 import { ROUTER } from '../../platform/machine/process-record.ts';
 import { stateFolder, type StateFolder } from '../../platform/machine/state-folder.ts';
-import { survivors } from '../../platform/machine/survivors.ts';
+import { ownRunningProcesses } from '../../platform/machine/survivors.ts';
 import type { Target } from '../app-client.ts';
 import { dotenvFinding, type Finding } from '../finding.ts';
 import { runningMismatch } from './running-version.ts';
@@ -65,7 +65,7 @@ async function appFindings(target: Target): Promise<Finding[]> {
     const { app, file, folder } = await loadApp(target.app, target.cwd);
     const state = stateFolder(folder);
     await checkStateFolder(state);
-    const runs = (await survivors(state)).some(({ record }) => record.id === ROUTER);
+    const runs = (await ownRunningProcesses(state)).some(({ record }) => record.id === ROUTER);
     const clashes = (await dotenvClashes(app, folder)).map(dotenvFinding);
     return [
       { check: 'file', ok: true, found: file },

@@ -7,7 +7,7 @@ import { checkStateFolder } from '../../platform/machine/open-state-folder.ts';
 import { ledgerFiles, ledgerUrl } from '../../platform/machine/prepared-ledger.ts';
 import { LEDGER } from '../../platform/machine/process-record.ts';
 import type { StateFolder } from '../../platform/machine/state-folder.ts';
-import { survivors } from '../../platform/machine/survivors.ts';
+import { ownRunningProcesses } from '../../platform/machine/survivors.ts';
 import type { LedgerAccess } from '../app-client.ts';
 import { notRunning, type AppFolder } from './app-folder.ts';
 
@@ -22,7 +22,7 @@ export function machineLedger({ state }: AppFolder): LedgerAccess {
 
 async function runningUrl(state: StateFolder): Promise<string> {
   await checkStateFolder(state);
-  const running = await survivors(state);
+  const running = await ownRunningProcesses(state);
   if (running.length === 0) throw await notRunning({ state });
   const ledger = running.find(({ record }) => record.id === LEDGER)?.record;
   const token = await readIfThere(ledgerFiles(state).token);

@@ -3,17 +3,17 @@ import { loadApp } from '../../app/load.ts';
 import { Controller } from '../../controller/machine/controller.ts';
 import type { NamedPhasePlan } from '../../controller/plan.ts';
 import { claimStateFolder } from '../../platform/machine/claim.ts';
-import { tryLock, type Lock } from '../../platform/machine/lock.ts';
+import { tryLock, type ControllerLock } from '../../platform/machine/lock.ts';
 import { MachinePlatform } from '../../platform/machine/machine-platform.ts';
 import { openStateFolder } from '../../platform/machine/open-state-folder.ts';
 import { refuseOrphans } from '../../platform/machine/orphans.ts';
-import { fileSettings } from '../../platform/machine/settings-file.ts';
+import { fileStateStore } from '../../platform/machine/settings-file.ts';
 import type { LocalSetup } from './local-setup.ts';
 
 /** The machine platform of an application, locked for this process alone. */
 export interface LockedMachine {
   readonly platform: MachinePlatform;
-  readonly lock: Lock;
+  readonly lock: ControllerLock;
   /** Releases the lock. The application's processes keep running. */
   release(): Promise<void>;
 }
@@ -54,7 +54,7 @@ export async function planApplication(setup: LocalSetup): Promise<readonly Named
   const machine = await lockMachine(setup);
   if (machine === undefined) return undefined;
   try {
-    const controller = new Controller(machine.platform, fileSettings(setup.state));
+    const controller = new Controller(machine.platform, fileStateStore(setup.state));
     await controller.wishes.open();
     return await controller.preview(app);
   } finally {

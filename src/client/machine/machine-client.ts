@@ -3,7 +3,7 @@ import { UserError } from '../../base/errors.ts';
 import type { AppStatus, Detail, MachineControl } from '../../controller/control.ts';
 import { checkStateFolder } from '../../platform/machine/open-state-folder.ts';
 import { controlSocket } from '../../platform/machine/state-folder.ts';
-import type { Explanation, UserQuestion } from '../../routing/explain.ts';
+import type { Explanation, ExplainRequest } from '../../routing/explain.ts';
 import type { AppClient, DatabaseClient, LedgerAccess, LogLine, LogQuery, Target } from '../app-client.ts';
 import { findAppFolder, notRunning, type AppFolder } from './app-folder.ts';
 import { controlClient, NotRunning, requireStillRunning } from './control-client.ts';
@@ -35,7 +35,7 @@ export class MachineClient implements AppClient {
     return this.#request((control) => control.status(detail));
   }
 
-  explain(question: UserQuestion): Promise<Explanation> {
+  explain(question: ExplainRequest): Promise<Explanation> {
     return this.#request((control) => control.explain(question));
   }
 

@@ -5,18 +5,18 @@ import { writeFileSafely } from '../../base/files.ts';
 import { adminUser } from '../../database/accounts.ts';
 import { BEFORE, NEXT, type AccountFiles } from '../../database/agent/account-files.ts';
 import {
-  endBefore,
+  revokeOldValues,
   keepsCertificate,
-  makeNext,
-  useNext,
+  generateNextValues,
+  activateNextValues,
   type FileChanges,
 } from '../../database/agent/password-change.ts';
 import { connectionUrl } from '../../database/connection-url.ts';
 import { GROUP_CERTIFICATE } from '../../database/galera/group-certificate.ts';
-import { probeDatabase, type DatabaseAnswer } from '../../database/probe.ts';
+import { probeDatabase, type DatabaseProbeResult } from '../../database/probe.ts';
 import { isDatabaseServer } from '../../platform/machine/process-record.ts';
 import type { StateFolder } from '../../platform/machine/state-folder.ts';
-import { survivors } from '../../platform/machine/survivors.ts';
+import { ownRunningProcesses } from '../../platform/machine/survivors.ts';
 import { untilApplied, type PasswordRotation } from '../database/password-rotation.ts';
 
 /** How long the servers may take to apply a step, and one server to respond, in ms. */
@@ -38,18 +38,18 @@ export class MachinePasswords implements PasswordRotation {
   }
 
   async begin(): Promise<void> {
-    await this.#write(makeNext(await this.#files()));
+    await this.#write(generateNextValues(await this.#files()));
     const next = (await this.#files())[NEXT + adminUser];
     if (next !== undefined) await this.#everyServer(({ answers }) => answers, next);
   }
 
   async use(): Promise<void> {
-    await this.#write(useNext(await this.#files()));
+    await this.#write(activateNextValues(await this.#files()));
   }
 
   async end(): Promise<void> {
     const before = (await this.#files())[BEFORE + adminUser];
-    await this.#write(endBefore(await this.#files()));
+    await this.#write(revokeOldValues(await this.#files()));
     if (before !== undefined) await this.#everyServer((answer) => !answer.answers && answer.refused, before);
   }
 
@@ -76,10 +76,10 @@ export class MachinePasswords implements PasswordRotation {
   }
 
   /** Logs in as the administrator, whose password is the last one that a server changes. */
-  async #everyServer(isSo: (answer: DatabaseAnswer) => boolean, password: string): Promise<void> {
+  async #everyServer(isSo: (answer: DatabaseProbeResult) => boolean, password: string): Promise<void> {
     const limit = AbortSignal.any([this.#options.signal, AbortSignal.timeout(FOLLOW_TIMEOUT)]);
     const lateServers = async (): Promise<string[]> => {
-      const records = (await survivors(this.#options.state)).map(({ record }) => record);
+      const records = (await ownRunningProcesses(this.#options.state)).map(({ record }) => record);
       const late = await Promise.all(
         records
           .filter(({ id }) => isDatabaseServer(id))

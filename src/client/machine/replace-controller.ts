@@ -11,7 +11,7 @@ import { holderOf, type StartedProcess } from '../../platform/machine/lock-holde
 import { MIGRATIONS } from '../../platform/machine/migration-command.ts';
 import { controlSocket } from '../../platform/machine/state-folder.ts';
 import { inheritedShell, requireStartable } from '../../platform/machine/successor.ts';
-import { survivors } from '../../platform/machine/survivors.ts';
+import { ownRunningProcesses } from '../../platform/machine/survivors.ts';
 import type { ControllerMismatch } from '../../platform/version-mismatch.ts';
 import type { Target } from '../app-client.ts';
 import { controlClient, unlessGone } from './control-client.ts';
@@ -103,7 +103,7 @@ async function untilNoMigration(
   for (let isFirst = true; !limit.aborted; isFirst = false) {
     const { migrations } = (await client.status().catch(unlessGone)) ?? {};
     if (![migrations?.state, migrations?.contract?.state].includes('running')) return;
-    if ((await survivors(state)).some(({ record }) => record.id === MIGRATIONS)) return;
+    if ((await ownRunningProcesses(state)).some(({ record }) => record.id === MIGRATIONS)) return;
     if (isFirst) target.notify('Waiting for the old controller to finish its migrations.');
     await sleep(POLL);
   }

@@ -7,20 +7,20 @@ import type { App } from '../../app/model.ts';
 import { messageOf, UserError } from '../../base/errors.ts';
 import type { Observation } from '../../platform/observation.ts';
 import {
-  PreparationOutdated,
+  ResolvedAppOutdated,
   type Platform,
-  type Prepared,
-  type SettingsStore,
+  type ResolvedApp,
+  type ControllerStateStore,
 } from '../../platform/platform.ts';
 import type { Status } from '../../platform/status.ts';
 import {
   describeStep,
-  partOf,
+  componentOfStep,
   type AdmitStep,
   type MachineStep,
   type ScaleStep,
 } from '../../platform/step.ts';
-import type { Explanation, UserQuestion } from '../../routing/explain.ts';
+import type { Explanation, ExplainRequest } from '../../routing/explain.ts';
 import type { TableChange } from '../../routing/table-history.ts';
 import { downgradeBlocker } from '../contract.ts';
 import { LoadScaling } from '../load-scaling.ts';
@@ -41,7 +41,7 @@ const IDLE_INTERVAL = 2_000;
 /** How long the loop stays fast after the last event, in ms. */
 const BUSY_FOR = 5_000;
 
-export class Controller<P extends Prepared> {
+export class Controller<P extends ResolvedApp> {
   readonly wishes: DesiredStore<P>;
   readonly #platform: Platform<P>;
   readonly #listeners = new Set<(event: ControllerEvent) => void>();
@@ -56,7 +56,7 @@ export class Controller<P extends Prepared> {
   #lastChange = 0;
   #roundWaiters: (() => void)[] = [];
 
-  constructor(platform: Platform<P>, store: SettingsStore) {
+  constructor(platform: Platform<P>, store: ControllerStateStore) {
     this.#platform = platform;
     this.wishes = new DesiredStore(platform, store, () => this.#pause.end());
   }
@@ -77,7 +77,7 @@ export class Controller<P extends Prepared> {
    * Explains which instance owns a user.
    * @throws UserError for a stateless service
    */
-  async explain(question: UserQuestion): Promise<Explanation> {
+  async explain(question: ExplainRequest): Promise<Explanation> {
     const { app } = this.wishes;
     return explainOnMachine(question, { app, platform: this.#platform, observed: this.#observed });
   }
@@ -182,7 +182,7 @@ export class Controller<P extends Prepared> {
 
   /** Starts a step, unless the same component has one in progress or has just failed one. */
   #begin(step: AdmitStep | MachineStep, { wanted, inForce }: MachineDesired<P>): void {
-    const part = partOf(step);
+    const part = componentOfStep(step);
     if (!this.#atWork.mayBegin(part)) return;
     this.#emit(part, 'step', describeStep(step));
     this.#atWork.begin(part, () =>
@@ -192,7 +192,7 @@ export class Controller<P extends Prepared> {
 
   async #failed(part: string, error: unknown): Promise<void> {
     this.#emit(part, 'problem', messageOf(error));
-    if (!(error instanceof PreparationOutdated)) return;
+    if (!(error instanceof ResolvedAppOutdated)) return;
     await this.wishes.renew().catch((cause: unknown) => this.#emit(part, 'problem', messageOf(cause)));
   }
 

@@ -5,23 +5,28 @@
 import type { App } from '../../app/model.ts';
 import { defined } from '../../base/defined.ts';
 import { UserError } from '../../base/errors.ts';
-import type { Platform, Prepared, Settings, SettingsStore } from '../../platform/platform.ts';
-import { askedService, requireWithinBounds } from '../../scaling/asked-service.ts';
+import type {
+  Platform,
+  ResolvedApp,
+  ControllerState,
+  ControllerStateStore,
+} from '../../platform/platform.ts';
+import { requireService, requireWithinBounds } from '../../scaling/asked-service.ts';
 import type { Desired } from '../desired.ts';
 import { keptScale } from './kept-scale.ts';
 
 export type MachineDesired<P> = Desired & { readonly wanted: P; readonly inForce?: P };
 
-export class DesiredStore<P extends Prepared> {
+export class DesiredStore<P extends ResolvedApp> {
   readonly #platform: Platform<P>;
-  readonly #store: SettingsStore;
+  readonly #store: ControllerStateStore;
   readonly #onChange: () => void;
-  #settings: Settings = { scale: {}, restarts: {} };
+  #settings: ControllerState = { scale: {}, restarts: {} };
   #turn: Promise<void> = Promise.resolve();
   #wanted: P | undefined;
   #inForce: P | undefined;
 
-  constructor(platform: Platform<P>, store: SettingsStore, onChange: () => void) {
+  constructor(platform: Platform<P>, store: ControllerStateStore, onChange: () => void) {
     this.#platform = platform;
     this.#store = store;
     this.#onChange = onChange;
@@ -88,7 +93,7 @@ export class DesiredStore<P extends Prepared> {
   /** Replaces every instance of a service. Each new instance starts before an old one stops. */
   async restart(service: string): Promise<void> {
     await this.#inTurn(async () => {
-      const { name } = askedService(this.app, service);
+      const { name } = requireService(this.app, service);
       const restarts = { ...this.#settings.restarts, [name]: (this.#settings.restarts[name] ?? 0) + 1 };
       const wanted = await this.#platform.prepare(this.app, restarts);
       const inForce = await this.#inForceAnew(restarts);
@@ -116,14 +121,14 @@ export class DesiredStore<P extends Prepared> {
     });
   }
 
-  async #inForceAnew(restarts: Settings['restarts']): Promise<P | undefined> {
+  async #inForceAnew(restarts: ControllerState['restarts']): Promise<P | undefined> {
     const prepared = this.#inForce;
     return (
       prepared && this.#platform.prepare(prepared.app, restarts, { contract: prepared.contract, prepared })
     );
   }
 
-  async #save(settings: Settings): Promise<void> {
+  async #save(settings: ControllerState): Promise<void> {
     await this.#store.save(settings);
     this.#settings = settings;
   }

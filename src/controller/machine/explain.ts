@@ -1,36 +1,36 @@
 /** Answers `explain` on a machine, from the owner table and the router's sticky sessions. */
 import type { App } from '../../app/model.ts';
 import type { Observation } from '../../platform/observation.ts';
-import type { Platform, Prepared } from '../../platform/platform.ts';
+import type { Platform, ResolvedApp } from '../../platform/platform.ts';
 import {
   explainKey,
-  leavesIn,
+  remainingDrainTime,
   requireTable,
   statefulServiceOf,
   type Explanation,
-  type UserQuestion,
+  type ExplainRequest,
 } from '../../routing/explain.ts';
-import { isCopied } from '../../routing/hand-over/copied-table.ts';
+import { isReplicated } from '../../routing/hand-over/copied-table.ts';
 
-export interface ExplainInput<P extends Prepared> {
+export interface ExplainInput<P extends ResolvedApp> {
   readonly app: App;
   readonly platform: Platform<P>;
   readonly observed: Observation | undefined;
 }
 
 /** @throws UserError for a stateless service, or one that has no owner table yet */
-export async function explainOnMachine<P extends Prepared>(
-  { service, key, changes }: UserQuestion,
+export async function explainOnMachine<P extends ResolvedApp>(
+  { service, key, changes }: ExplainRequest,
   { app, platform, observed }: ExplainInput<P>,
 ): Promise<Explanation> {
   const name = statefulServiceOf(app, service);
   const table = requireTable(name, platform.tables()[name]);
   const pin = await platform.pinOf(name, key);
   const users = (): Promise<Readonly<Record<string, number>>> | Readonly<Record<string, number>> =>
-    isCopied(table) ? sessionsOf(name, observed) : platform.pinsOf(name);
+    isReplicated(table) ? sessionsOf(name, observed) : platform.pinsOf(name);
   return explainKey(table, key, {
     pin,
-    leavesIn: leavesIn(pin, observed?.instances ?? [], Date.now()),
+    leavesIn: remainingDrainTime(pin, observed?.instances ?? [], Date.now()),
     history: platform.history(name),
     changes,
     users: changes.length === 0 ? {} : await users(),

@@ -1,10 +1,10 @@
 import type { App } from '../../app/model.ts';
-import type { Settings } from '../../platform/platform.ts';
+import type { ControllerState } from '../../platform/platform.ts';
 
 /**
  * Returns the manual instance counts that still apply. An override lasts until the file changes that service's bounds.
  */
-export function keptScale({ inForce, scale }: Settings, app: App): Settings['scale'] {
+export function keptScale({ inForce, scale }: ControllerState, app: App): ControllerState['scale'] {
   const before = new Map(inForce?.services.map(({ name, instances }) => [name, instances]));
   const after = new Map(app.services.map(({ name, instances }) => [name, instances]));
   const kept = Object.entries(scale).filter(([name, count]) => {

@@ -1,4 +1,4 @@
-import type { DatabaseTrial } from '../../platform/observation.ts';
+import type { DatabasePreflight } from '../../platform/observation.ts';
 import type { ObjectStep } from '../../platform/step.ts';
 import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
 import { lacksSecrets, planObjects } from './objects.ts';
@@ -33,7 +33,7 @@ function hasOldLease({ observed }: PhaseInput): boolean {
   );
 }
 
-function planTrial({ name, state, problem = 'it is being tried' }: DatabaseTrial): PhasePlan<ObjectStep> {
+function planTrial({ name, state, problem = 'it is being tried' }: DatabasePreflight): PhasePlan<ObjectStep> {
   const reason = 'to know that the changed database can start';
   const step = { kind: 'apply-object', object: 'Job', name, part: 'database', reason } as const;
   const wait: Waiting = {

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { appFromData } from '../../app/parse.ts';
 import type { LedgerObservation, Observation } from '../../platform/observation.ts';
-import type { Prepared } from '../../platform/platform.ts';
+import type { ResolvedApp } from '../../platform/platform.ts';
 import { isSettled, MACHINE_PHASES, plan } from '../plan.ts';
 
 const file = { name: 'shop', services: { web: { run: 'web' } }, database: { topology: 'single' } };
 
-function preparedWith(more: object): Prepared {
+function preparedWith(more: object): ResolvedApp {
   return { app: appFromData({ ...file, ...more }), templates: { web: 'w' }, structure: 's' };
 }
 

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { appFromData } from '../../app/parse.ts';
 import type { DatabaseObservation, Observation } from '../../platform/observation.ts';
-import type { Prepared } from '../../platform/platform.ts';
+import type { ResolvedApp } from '../../platform/platform.ts';
 import { planMigrations } from './migrations.ts';
 
-function prepared(topology: string): Prepared {
+function prepared(topology: string): ResolvedApp {
   const app = appFromData({ name: 'shop', services: { web: { image: 'web:1' } }, database: { topology } });
   return { app, templates: { web: 'w1' }, structure: 's1' };
 }

@@ -2,7 +2,7 @@
 import { listed } from '../../base/format.ts';
 import type { InstanceObservation } from '../../platform/observation.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
-import type { Member } from '../../routing/tables/member.ts';
+import type { WeightedMember } from '../../routing/tables/member.ts';
 import { WARM } from '../../routing/warm-up.ts';
 
 /**
@@ -11,7 +11,7 @@ import { WARM } from '../../routing/warm-up.ts';
  */
 export function ownersReason(
   table: OwnerTable | undefined,
-  members: readonly Member[],
+  members: readonly WeightedMember[],
   instances: readonly InstanceObservation[],
 ): string {
   const before = table?.owners ?? [];
@@ -34,7 +34,7 @@ export function ownersReason(
   return words.length === 0 ? 'shares are evened out' : words.join(', ');
 }
 
-function idOf({ id }: Member): string {
+function idOf({ id }: WeightedMember): string {
   return id;
 }
 

@@ -9,7 +9,7 @@ import type { BackendObservation, InstanceObservation } from '../../platform/obs
 import type { SharedStep } from '../../platform/step.ts';
 import { movedSlots, slotCounts, type OwnerTable } from '../../routing/owner-table.ts';
 import { kindOf, makeTable } from '../../routing/tables/make-table.ts';
-import { alike, type Member } from '../../routing/tables/member.ts';
+import { equallyWeighted, type WeightedMember } from '../../routing/tables/member.ts';
 import { WARM, warmingMembers } from '../../routing/warm-up.ts';
 import type { PhaseInput } from '../phase.ts';
 import { ownersReason } from './owners-reason.ts';
@@ -40,7 +40,7 @@ export function membersOf(
   { stateful }: Service,
   instances: readonly InstanceObservation[],
   { table, now }: { readonly table: OwnerTable | undefined; readonly now: number },
-): Member[] {
+): WeightedMember[] {
   const candidates = instances.map(({ id, state, since, startedAt }) => ({
     id,
     readyFor: state === 'ready' ? now - since : undefined,
@@ -53,19 +53,19 @@ export function membersOf(
 function plannedTable(
   table: OwnerTable | undefined,
   { name, stateful }: Service,
-  members: readonly Member[],
+  members: readonly WeightedMember[],
 ): OwnerTable | undefined {
   const kind = stateful?.table ?? 'steady';
   if (members.length === 0 || isFor(table, kind, members)) return table;
   const areAlike = members.every(({ weight }) => weight === WARM);
-  return makeTable(kind, table, name, areAlike ? alike(members.map(({ id }) => id)) : members);
+  return makeTable(kind, table, name, areAlike ? equallyWeighted(members.map(({ id }) => id)) : members);
 }
 
 /** Whether the table already fits these members, so that no new one has to be computed. */
 function isFor(
   table: OwnerTable | undefined,
   kind: TableKind,
-  members: readonly Member[],
+  members: readonly WeightedMember[],
 ): table is OwnerTable {
   return (
     table !== undefined &&

@@ -7,7 +7,7 @@ import type { Service } from '../../app/model.ts';
 import type { InstanceObservation } from '../../platform/observation.ts';
 import type { MachineStep, ProcessStep } from '../../platform/step.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
-import { hasSameAddress, planServers, type WantedServer } from '../../routing/router/router-plan.ts';
+import { hasSameAddress, planServers, type DesiredBackendServer } from '../../routing/router/router-plan.ts';
 import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
 import { planOwners } from './owners.ts';
 import { HANDOFF_PACES, planSessions, unsettledSessions } from './sessions.ts';
@@ -92,7 +92,7 @@ function whyUnwanted(
 }
 
 /** An instance is added only when it is ready and responsive. */
-function wantedServer(instance: InstanceObservation, hasServer: boolean): WantedServer {
+function wantedServer(instance: InstanceObservation, hasServer: boolean): DesiredBackendServer {
   const { id: name, host, port, state, session } = instance;
   const isReady = state === 'ready' && (hasServer || session?.isSilent !== true);
   if (isReady) return { name, host, port, state: 'ready' };

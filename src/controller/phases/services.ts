@@ -1,12 +1,12 @@
 import type { Service } from '../../app/model.ts';
 import type { InstanceObservation } from '../../platform/observation.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
-import { END_MARGIN } from '../../scaling/end-margin.ts';
+import { KILL_MARGIN_MS } from '../../scaling/end-margin.ts';
 import {
-  endStopping,
+  finishStopping,
   planRollout,
   type InstanceStep,
-  type RolloutWanted,
+  type DesiredRollout,
   type Traffic,
 } from '../../scaling/rollout.ts';
 import { instanceCount } from '../../scaling/instance-count.ts';
@@ -43,7 +43,7 @@ function planService(service: Service, input: PhaseInput): PhasePlan<InstanceSte
     .filter((instance) => instance.service === service.name)
     .map((instance) => (isGivenUp(instance, table) ? { ...instance, hung: true } : instance));
   const count = instanceCount(service, desired.scale);
-  const wanted: RolloutWanted = {
+  const wanted: DesiredRollout = {
     service: service.name,
     count,
     template: desired.inForce?.templates[service.name] ?? '',
@@ -65,7 +65,7 @@ function planService(service: Service, input: PhaseInput): PhasePlan<InstanceSte
 
 /** An instance with handoff knows its grace period after SIGTERM and may use all of it, so it gets a margin. */
 function stopWithin({ stop, stateful }: Service): number {
-  return stateful?.handoff === true ? stop + END_MARGIN : stop;
+  return stateful?.handoff === true ? stop + KILL_MARGIN_MS : stop;
 }
 
 /** How long an unresponsive instance is tolerated when it owns no slots, and when it does, in ms. */
@@ -144,7 +144,7 @@ function endOrphan(instance: InstanceObservation, { observed }: PhaseInput): Ins
     case 'dead':
       return [{ kind: 'forget-instance', id: instance.id }];
     case 'stopping':
-      return endStopping(instance, ORPHAN_STOP_WITHIN, observed.now);
+      return finishStopping(instance, ORPHAN_STOP_WITHIN, observed.now);
     case 'starting':
     case 'ready':
     case 'unready':

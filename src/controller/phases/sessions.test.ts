@@ -5,8 +5,8 @@ import type { InstanceObservation, InstanceState, Observation } from '../../plat
 import type { SessionStep } from '../../platform/step.ts';
 import { SLOTS } from '../../protocol/slot.ts';
 import type { Member } from '../../protocol/told-table.ts';
-import { afterHandOver } from '../../routing/hand-over/after-hand-over.ts';
-import { isCopied, type CopiedTable } from '../../routing/hand-over/copied-table.ts';
+import { tableAfterHandoff } from '../../routing/hand-over/after-hand-over.ts';
+import { isReplicated, type ReplicatedTable } from '../../routing/hand-over/copied-table.ts';
 import { slotCounts } from '../../routing/owner-table.ts';
 import type { PhaseInput } from '../phase.ts';
 import { planRoutes } from './routes.ts';
@@ -23,7 +23,7 @@ assert.ok(login !== undefined);
 /** A place where every step works at once. */
 class Place {
   readonly instances = new Map<string, InstanceObservation>();
-  table: CopiedTable | undefined;
+  table: ReplicatedTable | undefined;
   routerEpoch = 0;
   now = 10;
   pace: HandoffPace = HANDOFF_PACES.cluster;
@@ -88,9 +88,9 @@ class Place {
   apply(step: SessionStep): void {
     if (step.kind === 'tell-table') return this.#tell(step.id);
     if (step.kind === 'publish-table') {
-      assert.ok(isCopied(step.table));
+      assert.ok(isReplicated(step.table));
       this.table = step.table;
-    } else if (this.table !== undefined) this.table = afterHandOver(this.table, step, step.slots);
+    } else if (this.table !== undefined) this.table = tableAfterHandoff(this.table, step, step.slots);
     this.routerEpoch = this.table?.epoch ?? 0;
     for (const id of this.instances.keys()) this.#tell(id);
   }
@@ -236,7 +236,7 @@ test('whoever has ended is replaced also while slots move and no router runs', (
   place.isRouterThere = false;
   const [step, ...others] = place.steps();
   assert.deepEqual(others, []);
-  assert.ok(step?.kind === 'publish-table' && isCopied(step.table));
+  assert.ok(step?.kind === 'publish-table' && isReplicated(step.table));
   assert.deepEqual(step.table.gone, ['login-1/1']);
   assert.deepEqual(step.table.owners, ['login-2']);
 });
@@ -247,7 +247,7 @@ test('an instance that has not said who it is yet is the one that the table mean
   assert.deepEqual(place.steps(), []);
   place.set(1, 'ready', 2);
   const [step] = place.steps();
-  assert.ok(step?.kind === 'publish-table' && isCopied(step.table));
+  assert.ok(step?.kind === 'publish-table' && isReplicated(step.table));
   assert.deepEqual(step.table.gone, ['login-1/1']);
 });
 
@@ -266,13 +266,13 @@ test('whoever is missing is replaced by the second owner, and not taken for ende
   place.missing = [member];
   place.instances.delete('login-1');
   const [step] = place.steps();
-  assert.ok(step?.kind === 'publish-table' && isCopied(step.table));
+  assert.ok(step?.kind === 'publish-table' && isReplicated(step.table));
   assert.deepEqual(step.table.owners, ['login-1', 'login-2']);
   assert.deepEqual(slotCounts(step.table), [0, SLOTS], 'it may still have copies');
   assert.deepEqual(step.table.gone, []);
   place.missing = [];
   const [later] = place.steps();
-  assert.ok(later?.kind === 'publish-table' && isCopied(later.table));
+  assert.ok(later?.kind === 'publish-table' && isReplicated(later.table));
   assert.deepEqual(later.table.gone, [member.incarnation]);
 });
 

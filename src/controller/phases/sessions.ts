@@ -4,27 +4,27 @@
  */
 import type { Service } from '../../app/model.ts';
 import { defined } from '../../base/defined.ts';
-import { isLeaving } from '../../platform/leaving-members.ts';
-import type { HandOverActivity, InstanceObservation } from '../../platform/observation.ts';
+import { isDrainingInstance } from '../../platform/leaving-members.ts';
+import type { HandoffActivity, InstanceObservation } from '../../platform/observation.ts';
 import type { SessionStep } from '../../platform/step.ts';
 import type { Member } from '../../protocol/told-table.ts';
-import { isCopied, type CopiedTable } from '../../routing/hand-over/copied-table.ts';
+import { isReplicated, type ReplicatedTable } from '../../routing/hand-over/copied-table.ts';
 import { nextChange } from '../../routing/hand-over/next-change.ts';
-import type { Participant, Situation } from '../../routing/hand-over/situation.ts';
-import { STEP_SIZES, type StepSizes } from '../../routing/hand-over/slots-at-a-time.ts';
+import type { Participant, HandoffState } from '../../routing/hand-over/situation.ts';
+import { BATCH_LIMITS, type BatchLimits } from '../../routing/hand-over/slots-at-a-time.ts';
 import { movedSlots, type OwnerTable } from '../../routing/owner-table.ts';
 import type { PhaseInput, Waiting } from '../phase.ts';
 
 export interface HandoffPace {
-  readonly stepSizes: StepSizes;
+  readonly stepSizes: BatchLimits;
   /** How long the first owner table waits for instances that are still starting, in ms. */
   readonly gatherFor: number;
 }
 
 /** On a cluster an instance gets its whole share in one step, so waiting for it would save little. */
 export const HANDOFF_PACES = {
-  machine: { stepSizes: STEP_SIZES.machine, gatherFor: 1_000 },
-  cluster: { stepSizes: STEP_SIZES.cluster, gatherFor: 0 },
+  machine: { stepSizes: BATCH_LIMITS.machine, gatherFor: 1_000 },
+  cluster: { stepSizes: BATCH_LIMITS.cluster, gatherFor: 0 },
 } as const satisfies Record<string, HandoffPace>;
 
 /** Returns the handoff steps that are due for one service. */
@@ -107,13 +107,13 @@ function followAgain({ inForce, backendEpoch, isTelling }: ServiceView): Session
 interface ServiceView {
   readonly stored: OwnerTable | undefined;
   /** The stored table, unless it was made before handoff was enabled. */
-  readonly inForce: CopiedTable | undefined;
+  readonly inForce: ReplicatedTable | undefined;
   readonly instances: readonly InstanceObservation[];
   /** The ids of the instances that the router knows. */
   readonly routed: ReadonlySet<string>;
   /** The epoch of the router's table, if the router reports it. */
   readonly backendEpoch: number | undefined;
-  readonly activity: HandOverActivity;
+  readonly activity: HandoffActivity;
   /** A table is being distributed right now. */
   readonly isTelling: boolean;
 }
@@ -126,7 +126,7 @@ function viewOf({ name }: Service, { observed, tables }: Seen): ServiceView {
   const activity = observed.handOvers?.[name] ?? { isBusy: false, isPublishing: false, postponed: [] };
   return {
     stored,
-    inForce: isCopied(stored) ? stored : undefined,
+    inForce: isReplicated(stored) ? stored : undefined,
     instances: observed.instances.filter((instance) => instance.service === name),
     routed: new Set(backend?.servers.map((server) => server.name)),
     backendEpoch: backend?.epoch,
@@ -135,7 +135,7 @@ function viewOf({ name }: Service, { observed, tables }: Seen): ServiceView {
   };
 }
 
-function situationOf({ name }: Service, view: ServiceView): Omit<Situation, 'stepSizes'> {
+function situationOf({ name }: Service, view: ServiceView): Omit<HandoffState, 'stepSizes'> {
   const { stored, inForce, instances, backendEpoch = 0, activity } = view;
   const answers = instances.flatMap(({ session }) => session?.answer ?? []);
   return {
@@ -184,7 +184,7 @@ function participant(instance: InstanceObservation, view: ServiceView): Particip
 /** Until an instance has reported its run id, it is assumed to be the one that the table names. */
 function memberOf(
   { id, state, session }: InstanceObservation,
-  inForce: CopiedTable | undefined,
+  inForce: ReplicatedTable | undefined,
 ): Member | undefined {
   if (state === 'dead' || session === undefined) return undefined;
   return session.member ?? inForce?.members.find((member) => member.id === id);
@@ -198,10 +198,10 @@ function newState(instance: InstanceObservation, view: ServiceView): 'member' | 
 }
 
 function isThere(instance: InstanceObservation): boolean {
-  return instance.state === 'ready' && instance.session?.isSilent === false && !isLeaving(instance);
+  return instance.state === 'ready' && instance.session?.isSilent === false && !isDrainingInstance(instance);
 }
 
 function namedState(instance: InstanceObservation): Participant['state'] {
   if (instance.session?.isSilent === true) return 'silent';
-  return isLeaving(instance) ? 'leaving' : 'member';
+  return isDrainingInstance(instance) ? 'leaving' : 'member';
 }

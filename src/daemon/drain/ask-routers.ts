@@ -6,25 +6,28 @@ import { lookup } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
 import { request, type RequestOptions } from 'node:http';
 import { errorCode } from '../../base/errors.ts';
-import { readAnswer, readSlots, type RouterAnswer } from './drain-verdict.ts';
+import { readDrainState, readSlots, type RouterDrainState } from './drain-verdict.ts';
 import type { DrainSettings } from '../../platform/kubernetes/objects/drain-settings.ts';
 
 /** These duplicate `PORTS.state` and `TOKEN_HEADER`, because importing them would load more modules. */
 const STATE_PORT = 8081;
 const TOKEN_HEADER = 'x-holdfast-token';
 /** The request timeout, in ms. */
-const ANSWER_WITHIN = 3_000;
+const REQUEST_TIMEOUT_MS = 3_000;
 
 /** Each router's response, by address. Undefined means that there was none for any reason, and the caller retries. */
-export type Answers<T> = ReadonlyMap<string, T | undefined>;
+export type RouterResponses<T> = ReadonlyMap<string, T | undefined>;
 
 /**
  * Asks each router whether the instance has users and can get new ones.
  * @throws on a DNS failure or an unreadable token file
  */
-export async function askState(settings: DrainSettings, signal: AbortSignal): Promise<Answers<RouterAnswer>> {
+export async function fetchRouterStates(
+  settings: DrainSettings,
+  signal: AbortSignal,
+): Promise<RouterResponses<RouterDrainState>> {
   const question = { method: 'GET', path: pathOf(settings), signal } as const;
-  return askEach(settings, question, (reply) => readAnswer(bodyOf(reply)));
+  return requestEach(settings, question, (reply) => readDrainState(bodyOf(reply)));
 }
 
 /**
@@ -32,9 +35,12 @@ export async function askState(settings: DrainSettings, signal: AbortSignal): Pr
  * running and will learn of the release from its peers.
  * @throws on a DNS failure or an unreadable token file
  */
-export async function askRelease(settings: DrainSettings, signal: AbortSignal): Promise<Answers<true>> {
+export async function requestRelease(
+  settings: DrainSettings,
+  signal: AbortSignal,
+): Promise<RouterResponses<true>> {
   const question = { method: 'POST', path: `${pathOf(settings)}/release`, signal } as const;
-  return askEach(settings, question, (reply) => (reply === undefined ? undefined : true));
+  return requestEach(settings, question, (reply) => (reply === undefined ? undefined : true));
 }
 
 /**
@@ -42,16 +48,16 @@ export async function askRelease(settings: DrainSettings, signal: AbortSignal): 
  * undefined without a valid response.
  * @throws on an unreadable token file
  */
-export async function askSlots(
+export async function fetchSlotCount(
   { sessions }: DrainSettings,
   signal: AbortSignal,
 ): Promise<number | undefined> {
   if (sessions === undefined) return 0;
   const token = (await readFile(sessions.tokenFile, 'utf8')).trim();
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(ANSWER_WITHIN)]);
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]);
   const headers = { authorization: `Bearer ${token}` };
   const place = { host: '127.0.0.1', port: sessions.port, path: '/state' };
-  const asked = await ask({ ...place, headers, agent: false, signal: limit });
+  const asked = await send({ ...place, headers, agent: false, signal: limit });
   return asked === 'refused' ? 0 : readSlots(bodyOf(asked));
 }
 
@@ -59,24 +65,24 @@ function pathOf({ service, instance }: DrainSettings): string {
   return `/instances/${encodeURIComponent(service)}/${encodeURIComponent(instance)}`;
 }
 
-interface Question {
+interface RouterRequest {
   readonly method: 'GET' | 'POST';
   readonly path: string;
   readonly signal: AbortSignal;
 }
 
 /** A failed DNS lookup throws, because it does not mean that there are no routers. */
-async function askEach<T>(
+async function requestEach<T>(
   { routers, tokenFile }: DrainSettings,
-  { signal, ...question }: Question,
+  { signal, ...question }: RouterRequest,
   read: (reply: Reply) => T | undefined,
-): Promise<Answers<T>> {
+): Promise<RouterResponses<T>> {
   const addresses = await resolve(routers);
   const token = (await readFile(tokenFile, 'utf8')).trim();
   const asked = addresses.map(async (host) => {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(ANSWER_WITHIN)]);
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]);
     const headers = { [TOKEN_HEADER]: token };
-    const reply = await ask({ ...question, host, port: STATE_PORT, headers, agent: false, signal: limit });
+    const reply = await send({ ...question, host, port: STATE_PORT, headers, agent: false, signal: limit });
     return [host, read(reply)] as const;
   });
   return new Map(await Promise.all(asked));
@@ -96,7 +102,7 @@ type Reply = { readonly body: string } | 'refused' | undefined;
 
 const bodyOf = (reply: Reply): string => (typeof reply === 'object' ? reply.body : '');
 
-function ask(options: RequestOptions): Promise<Reply> {
+function send(options: RequestOptions): Promise<Reply> {
   return new Promise((resolve) => {
     const asked = request(options, (response) => {
       let body = '';

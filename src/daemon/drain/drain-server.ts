@@ -11,13 +11,13 @@ import { rm } from 'node:fs/promises';
 import { createServer, type ServerResponse } from 'node:http';
 import { sleepOrThrow } from '../../base/sleep.ts';
 import type { Log } from '../../base/log.ts';
-import { askRelease, askSlots, askState } from './ask-routers.ts';
+import { requestRelease, fetchSlotCount, fetchRouterStates } from './ask-routers.ts';
 import {
-  heldBackFor,
-  RELEASED_WITHIN,
+  maxDrainTime,
+  RELEASE_TIMEOUT_MS,
   type DrainSettings,
 } from '../../platform/kubernetes/objects/drain-settings.ts';
-import { describeRound, isDrained, unanswered, type Found } from './drain-verdict.ts';
+import { describePoll, isDrained, unanswered, type DrainPoll } from './drain-verdict.ts';
 
 export const DRAIN_PORT = 9000;
 /** The polling interval, in ms. */
@@ -36,7 +36,7 @@ export async function serveDrain(settings: DrainSettings, log: Log, signal: Abor
   if (settings.termination !== undefined) await rm(settings.termination.file, { force: true });
   const server = createServer((request, response) => {
     if (request.url === '/live') response.end('live\n');
-    else if (request.url === '/drain') void answerWhenDrained({ settings, log }, response, signal);
+    else if (request.url === '/drain') void respondWhenDrained({ settings, log }, response, signal);
     else response.writeHead(404).end();
   });
   server.requestTimeout = 0;
@@ -48,7 +48,11 @@ export async function serveDrain(settings: DrainSettings, log: Log, signal: Abor
 }
 
 /** Also returns when the client disconnects. */
-async function answerWhenDrained(drain: Drain, response: ServerResponse, signal: AbortSignal): Promise<void> {
+async function respondWhenDrained(
+  drain: Drain,
+  response: ServerResponse,
+  signal: AbortSignal,
+): Promise<void> {
   const gone = new AbortController();
   response.once('close', () => gone.abort());
   const over = AbortSignal.any([signal, gone.signal]);
@@ -78,15 +82,15 @@ async function isTerminating({ termination }: DrainSettings, signal: AbortSignal
 
 /** @returns false when the drain time is over before the instance is drained */
 async function drainedInTime({ settings, log }: Drain, signal: AbortSignal): Promise<boolean> {
-  const limit = AbortSignal.timeout(heldBackFor(settings));
+  const limit = AbortSignal.timeout(maxDrainTime(settings));
   const either = AbortSignal.any([signal, limit]);
   let absent = 0;
   let said = '';
   while (!limit.aborted) {
-    const round = await look(settings, either).catch(String);
+    const round = await pollDrain(settings, either).catch(String);
     absent = typeof round !== 'string' && round.routers.size === 0 ? absent + 1 : 0;
     if (typeof round !== 'string' && isDrained(round, absent)) return true;
-    const about = typeof round === 'string' ? round : describeRound(round);
+    const about = typeof round === 'string' ? round : describePoll(round);
     if (about !== said && !limit.aborted) log(`waits: ${about}`);
     said = about;
     await sleepOrThrow(PAUSE, either).catch(() => signal.throwIfAborted());
@@ -94,8 +98,11 @@ async function drainedInTime({ settings, log }: Drain, signal: AbortSignal): Pro
   return false;
 }
 
-async function look(settings: DrainSettings, signal: AbortSignal): Promise<Found> {
-  const [routers, slots] = await Promise.all([askState(settings, signal), askSlots(settings, signal)]);
+async function pollDrain(settings: DrainSettings, signal: AbortSignal): Promise<DrainPoll> {
+  const [routers, slots] = await Promise.all([
+    fetchRouterStates(settings, signal),
+    fetchSlotCount(settings, signal),
+  ]);
   return { routers, slots };
 }
 
@@ -104,10 +111,10 @@ async function look(settings: DrainSettings, signal: AbortSignal): Promise<Found
  */
 async function release({ settings, log }: Drain, signal: AbortSignal): Promise<void> {
   log('the drain time is over: asking the routers to release the users', 'warn');
-  const limit = AbortSignal.timeout(RELEASED_WITHIN);
+  const limit = AbortSignal.timeout(RELEASE_TIMEOUT_MS);
   const either = AbortSignal.any([signal, limit]);
   for (;;) {
-    const round = await askRelease(settings, either).catch(String);
+    const round = await requestRelease(settings, either).catch(String);
     const open = typeof round === 'string' ? [round] : unanswered(round);
     if (open.length === 0) return log('all users have been released');
     if (limit.aborted)

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  describeRound,
+  describePoll,
   isDrained,
-  readAnswer,
+  readDrainState,
   readSlots,
-  ROUNDS_WITHOUT_ROUTERS,
+  POLLS_WITHOUT_ROUTERS,
   unanswered,
-  type RouterAnswer,
+  type RouterDrainState,
 } from './drain-verdict.ts';
 
-const round = (answers: Record<string, RouterAnswer | undefined>) => new Map(Object.entries(answers));
-const found = (answers: Record<string, RouterAnswer | undefined>, slots: number | undefined = 0) => ({
+const round = (answers: Record<string, RouterDrainState | undefined>) => new Map(Object.entries(answers));
+const found = (answers: Record<string, RouterDrainState | undefined>, slots: number | undefined = 0) => ({
   routers: round(answers),
   slots,
 });
@@ -26,14 +26,14 @@ test('an instance is drained when every router reports it closed and without use
 });
 
 test('a drain ends without routers only after several polls find none', () => {
-  assert.equal(isDrained(found({}), ROUNDS_WITHOUT_ROUTERS - 1), false);
-  assert.equal(isDrained(found({}), ROUNDS_WITHOUT_ROUTERS), true);
+  assert.equal(isDrained(found({}), POLLS_WITHOUT_ROUTERS - 1), false);
+  assert.equal(isDrained(found({}), POLLS_WITHOUT_ROUTERS), true);
 });
 
 test('an instance with handoff is drained only when it has no slots', () => {
   assert.equal(isDrained({ routers: round({ a: yes }), slots: 3 }, 0), false);
   assert.equal(isDrained({ routers: round({ a: yes }), slots: undefined }, 0), false);
-  assert.equal(isDrained({ routers: round({}), slots: 3 }, ROUNDS_WITHOUT_ROUTERS), true);
+  assert.equal(isDrained({ routers: round({}), slots: 3 }, POLLS_WITHOUT_ROUTERS), true);
 });
 
 test('an instance’s slot count is parsed, and anything else counts as no response', () => {
@@ -45,18 +45,18 @@ test('an instance’s slot count is parsed, and anything else counts as no respo
 test('the description says what the drain is waiting for', () => {
   const about = found({ '10.0.0.1': { closed: false, users: 2 }, '10.0.0.2': undefined, '10.0.0.3': yes });
   assert.equal(
-    describeRound(about),
+    describePoll(about),
     'router 10.0.0.1: 2 users, and new ones may come; router 10.0.0.2 does not answer; router 10.0.0.3: 0 users',
   );
   assert.equal(
-    describeRound(found({ '10.0.0.3': yes }, 5)),
+    describePoll(found({ '10.0.0.3': yes }, 5)),
     'router 10.0.0.3: 0 users; the instance has 5 slots',
   );
-  assert.equal(describeRound(found({})), 'no router was found');
+  assert.equal(describePoll(found({})), 'no router was found');
 });
 
 test('an invalid state counts as no response', () => {
-  assert.deepEqual(readAnswer('{"closed":true,"users":0}'), yes);
+  assert.deepEqual(readDrainState('{"closed":true,"users":0}'), yes);
   for (const text of [
     '',
     'null',
@@ -66,7 +66,7 @@ test('an invalid state counts as no response', () => {
     '{"closed":true}',
     '{"closed":true,"users":',
   ])
-    assert.equal(readAnswer(text), undefined, text);
+    assert.equal(readDrainState(text), undefined, text);
 });
 
 test('routers that have not responded are listed', () => {

@@ -1,33 +1,33 @@
 /** Decides from the routers' responses whether an instance is drained. Pure. */
 
 /** One router's view of the instance. */
-export interface RouterAnswer {
+export interface RouterDrainState {
   readonly closed: boolean;
   readonly users: number;
 }
 
 /** The response of every router that DNS lists, by address. It is undefined if there was no valid response. */
-export type DrainRound = ReadonlyMap<string, RouterAnswer | undefined>;
+export type RouterDrainStates = ReadonlyMap<string, RouterDrainState | undefined>;
 
 /** After this many consecutive polls without any router, the application is assumed to be deleted. */
-export const ROUNDS_WITHOUT_ROUTERS = 3;
+export const POLLS_WITHOUT_ROUTERS = 3;
 
 /** The result of one poll. */
-export interface Found {
-  readonly routers: DrainRound;
+export interface DrainPoll {
+  readonly routers: RouterDrainStates;
   /** The number of slots that the instance still owns or backs up, or undefined if it does not respond. */
   readonly slots: number | undefined;
 }
 
 /** `absent` is the number of consecutive polls, including this one, that found no router. */
-export function isDrained({ routers, slots }: Found, absent: number): boolean {
-  if (routers.size === 0) return absent >= ROUNDS_WITHOUT_ROUTERS;
+export function isDrained({ routers, slots }: DrainPoll, absent: number): boolean {
+  if (routers.size === 0) return absent >= POLLS_WITHOUT_ROUTERS;
   const haveLeft = [...routers.values()].every((answer) => answer?.closed === true && answer.users === 0);
   return haveLeft && slots === 0;
 }
 
 /** Describes what the drain is waiting for, in one sentence. */
-export function describeRound({ routers, slots }: Found): string {
+export function describePoll({ routers, slots }: DrainPoll): string {
   if (routers.size === 0) return 'no router was found';
   const parts = [...routers].map(([router, answer]) => {
     if (answer === undefined) return `router ${router} does not answer`;
@@ -53,7 +53,7 @@ export function readSlots(text: string): number | undefined {
 }
 
 /** Parses a router's JSON response. */
-export function readAnswer(text: string): RouterAnswer | undefined {
+export function readDrainState(text: string): RouterDrainState | undefined {
   const answer = json(text);
   if (typeof answer !== 'object' || answer === null) return undefined;
   if (!('closed' in answer) || typeof answer.closed !== 'boolean') return undefined;

@@ -12,7 +12,7 @@ import { Controller } from '../../controller/machine/controller.ts';
 import type { ControllerEvent } from '../../controller/machine/events.ts';
 import type { MachinePlatform } from '../../platform/machine/machine-platform.ts';
 import { refuseOrphans } from '../../platform/machine/orphans.ts';
-import { fileSettings } from '../../platform/machine/settings-file.ts';
+import { fileStateStore } from '../../platform/machine/settings-file.ts';
 import { controlSocket } from '../../platform/machine/state-folder.ts';
 import type { Status } from '../../platform/status.ts';
 import { watchFolder } from './watch-folder.ts';
@@ -41,7 +41,7 @@ export async function runApplication(setup: LocalSetup): Promise<RunningApplicat
   if (machine === undefined) return undefined;
   try {
     await machine.platform.takeControl();
-    const controller = new Controller(machine.platform, fileSettings(setup.state));
+    const controller = new Controller(machine.platform, fileStateStore(setup.state));
     await controller.wishes.open();
     // Every `up` retries earlier failures immediately, without their backoff.
     await machine.platform.tryAgain();

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { sleep } from '../../base/sleep.ts';
 import type { ControllerExit, LocalSetup } from '../../client/machine/local-setup.ts';
-import type { Lock } from '../../platform/machine/lock.ts';
+import type { ControllerLock } from '../../platform/machine/lock.ts';
 
 /** The polling interval, in ms. */
 const INTERVAL = 250;
@@ -14,7 +14,7 @@ const INTERVAL = 250;
 /** Resolves once the lock file is no longer where it was locked, or with undefined when the signal is aborted. */
 export async function watchFolder(
   { folder, state }: Pick<LocalSetup, 'folder' | 'state'>,
-  lock: Lock,
+  lock: ControllerLock,
   signal: AbortSignal,
 ): Promise<ControllerExit | undefined> {
   const taken = await lock.path();

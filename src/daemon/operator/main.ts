@@ -13,7 +13,7 @@ import { version } from '../../base/own-build.ts';
 import { inClusterConnection } from '../../kube/connection.ts';
 import { KubeClient } from '../../kube/kube-client.ts';
 import { kubeconfigConnection } from '../../kube/kubeconfig.ts';
-import { askAgent } from '../../platform/kubernetes/database/single-agents.ts';
+import { fetchAgentReport } from '../../platform/kubernetes/database/single-agents.ts';
 import type { Images } from '../../platform/kubernetes/objects/pod-parts.ts';
 import { routerStates } from '../../platform/kubernetes/router-states.ts';
 import { sendProbe } from '../../platform/kubernetes/unready-probes.ts';
@@ -47,7 +47,7 @@ export async function clusterController(context: DaemonContext): Promise<number>
     ipv6: isIPv6(env['KUBERNETES_SERVICE_HOST'] ?? ''),
     identity: env['POD_NAME'] ?? `holdfast-${process.pid}`,
     routers: routerStates,
-    askAgent,
+    askAgent: fetchAgentReport,
     sendProbe,
     log,
     now: Date.now,

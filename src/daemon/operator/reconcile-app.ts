@@ -6,7 +6,7 @@ import type { LoadScaling } from '../../controller/load-scaling.ts';
 import { reconcile, type ReconcileInput, type ReconcileResult } from '../../controller/reconcile.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { KubeApiError } from '../../kube/kube-error.ts';
-import type { RoundParts } from '../../platform/kubernetes/application-round.ts';
+import type { ReconcileInputs } from '../../platform/kubernetes/application-round.ts';
 import { isDenial } from '../../platform/kubernetes/cluster-platform.ts';
 import type { ClusterSessions } from '../../platform/kubernetes/cluster-sessions.ts';
 import type { ConfirmedRouters } from '../../platform/kubernetes/confirmed-routers.ts';
@@ -14,17 +14,17 @@ import { roleEvents } from '../../platform/kubernetes/database/role-events.ts';
 import type { SingleAgents } from '../../platform/kubernetes/database/single-agents.ts';
 import { eventOf } from '../../platform/kubernetes/event-of-step.ts';
 import { writeEvent, type AppEvent } from '../../platform/kubernetes/events.ts';
-import { takeRelease } from '../../platform/kubernetes/helm-release.ts';
+import { adoptRelease } from '../../platform/kubernetes/helm-release.ts';
 import { lossEvents } from '../../platform/kubernetes/loss-events.ts';
-import type { ClusterPrepared } from '../../platform/kubernetes/objects/prepared.ts';
+import type { ClusterResolvedApp } from '../../platform/kubernetes/objects/prepared.ts';
 import type { AppObject, Condition } from '../../platform/kubernetes/observe/kinds.ts';
 import type { PerApp } from '../../platform/kubernetes/per-app.ts';
 import { reportStatus } from '../../platform/kubernetes/report-status.ts';
-import type { RoundCache } from '../../platform/kubernetes/round-cache.ts';
+import type { ReconcileCache } from '../../platform/kubernetes/round-cache.ts';
 import type { UnreadyProbes } from '../../platform/kubernetes/unready-probes.ts';
 import type { ServiceStatus } from '../../platform/status.ts';
-import { describeStep, partOf, type ClusterStep, type ReleaseStep } from '../../platform/step.ts';
-import type { LoadLooks } from '../../scaling/load-looks.ts';
+import { describeStep, componentOfStep, type ClusterStep, type ReleaseStep } from '../../platform/step.ts';
+import type { LoadSampler } from '../../scaling/load-looks.ts';
 
 /** The requeue interval while an instance drains or warms up, in ms. */
 const LEAVING_INTERVAL = 2_000;
@@ -49,15 +49,15 @@ export interface ReconcileContext {
   readonly parts: (
     object: AppObject,
   ) => Promise<
-    Omit<ReconcileInput<ClusterPrepared>, 'scaling' | 'mayAct' | 'tell' | 'done'> &
-      Pick<RoundParts, 'keepRecord'>
+    Omit<ReconcileInput<ClusterResolvedApp>, 'scaling' | 'mayAct' | 'tell' | 'done'> &
+      Pick<ReconcileInputs, 'keepRecord'>
   >;
   readonly agents?: SingleAgents | undefined;
   readonly probes?: PerApp<UnreadyProbes> | undefined;
   readonly confirmed: ConfirmedRouters;
   readonly sessions: ClusterSessions;
-  readonly loadLooks: PerApp<LoadLooks>;
-  readonly computed: PerApp<RoundCache>;
+  readonly loadLooks: PerApp<LoadSampler>;
+  readonly computed: PerApp<ReconcileCache>;
   readonly scaling: PerApp<LoadScaling>;
   /** The reporting instance of Events. */
   readonly identity: string;
@@ -85,7 +85,7 @@ export async function reconcileApp(
     return undefined;
   }
   // Applying a Helm release changes the App, which triggers another reconciliation.
-  if (mayAct() && (await takeRelease(context.client, object))) return undefined;
+  if (mayAct() && (await adoptRelease(context.client, object))) return undefined;
   const { platform, store, wanted, keepRecord } = await context.parts(object);
   const paused = isPaused(object);
   const mayChange = (): boolean => !paused && mayAct();
@@ -99,7 +99,7 @@ export async function reconcileApp(
       wanted,
       scaling: scaling.of(key),
       mayAct: mayChange,
-      tell: (step) => log(key, `${partOf(step)}: ${describeStep(step)}`),
+      tell: (step) => log(key, `${componentOfStep(step)}: ${describeStep(step)}`),
       done: (step) => done.push(step),
     });
     if (!mayAct()) return undefined;

@@ -8,19 +8,19 @@ import { KeyedQueue } from '../../kube/keyed-queue.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { alreadyExists, isConflict, isNotFound } from '../../kube/kube-error.ts';
 import { lead } from '../../kube/leader-election.ts';
-import { roundParts, type PartsSurroundings } from '../../platform/kubernetes/application-round.ts';
+import { reconcileInputs, type ReconcileServices } from '../../platform/kubernetes/application-round.ts';
 import { ClusterCache } from '../../platform/kubernetes/cluster-cache.ts';
 import { ClusterSessions } from '../../platform/kubernetes/cluster-sessions.ts';
 import { ConfirmedRouters } from '../../platform/kubernetes/confirmed-routers.ts';
-import { DatabaseTurns } from '../../platform/kubernetes/database-turns.ts';
-import { SingleAgents, type AskAgent } from '../../platform/kubernetes/database/single-agents.ts';
-import { EndingNamespaces } from '../../platform/kubernetes/ending-namespaces.ts';
+import { DatabaseUpgradeQueue } from '../../platform/kubernetes/database-turns.ts';
+import { SingleAgents, type FetchAgentReport } from '../../platform/kubernetes/database/single-agents.ts';
+import { TerminatingNamespaces } from '../../platform/kubernetes/ending-namespaces.ts';
 import { CONTROLLER_LEASE } from '../../platform/kubernetes/objects/names.ts';
 import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
 import { PerApp } from '../../platform/kubernetes/per-app.ts';
-import { RoundCache } from '../../platform/kubernetes/round-cache.ts';
+import { ReconcileCache } from '../../platform/kubernetes/round-cache.ts';
 import { UnreadyProbes, type SendProbe } from '../../platform/kubernetes/unready-probes.ts';
-import { LoadLooks } from '../../scaling/load-looks.ts';
+import { LoadSampler } from '../../scaling/load-looks.ts';
 import { reconcileApp, type ReconcileContext } from './reconcile-app.ts';
 
 /** How many Apps are reconciled at the same time. */
@@ -28,13 +28,13 @@ const CONCURRENCY = 4;
 
 export interface OperatorDependencies
   extends
-    Pick<PartsSurroundings, 'images' | 'ipv6' | 'routers' | 'now' | 'random'>,
+    Pick<ReconcileServices, 'images' | 'ipv6' | 'routers' | 'now' | 'random'>,
     Pick<ReconcileContext, 'identity' | 'log'> {
   readonly client: KubeClient;
   /** The namespace to watch. The default is all namespaces. */
   readonly namespace?: string;
   /** Absent where the operator cannot reach pods. */
-  readonly askAgent?: AskAgent;
+  readonly askAgent?: FetchAgentReport;
   readonly sendProbe?: SendProbe;
   /** Returns a number from 0 to 1, so that replicas do not all retry at the same moment. */
   readonly jitter: () => number;
@@ -73,7 +73,7 @@ async function reconcileAll(
   const onError = (key: string, error: unknown): void => {
     if (!isStaleWrite(error)) log(key, messageOf(error), 'error');
   };
-  const ending = new EndingNamespaces({
+  const ending = new TerminatingNamespaces({
     now: () => performance.now(),
     tell: (app) => log(app, 'its namespace is being deleted, so nothing is created there any more'),
   });
@@ -92,14 +92,14 @@ async function reconcileAll(
     ...context,
     sessions,
     confirmed: new ConfirmedRouters(),
-    databaseTurns: new DatabaseTurns((key) => queue.add(key)),
+    databaseTurns: new DatabaseUpgradeQueue((key) => queue.add(key)),
     agents: ask && new SingleAgents({ ask, wake: (key) => queue.add(key), signal }),
     probes: sendProbe && new PerApp(() => new UnreadyProbes(sendProbe, () => performance.now())),
-    loadLooks: new PerApp(() => new LoadLooks(() => performance.now())),
-    computed: new PerApp(() => new RoundCache()),
+    loadLooks: new PerApp(() => new LoadSampler(() => performance.now())),
+    computed: new PerApp(() => new ReconcileCache()),
     scaling: new PerApp(() => new LoadScaling()),
   };
-  const shared = { ...kept, parts: (object: AppObject) => roundParts(kept, object) };
+  const shared = { ...kept, parts: (object: AppObject) => reconcileInputs(kept, object) };
   const forget = cache.onChange((key) => queue.add(key));
   try {
     await queue.run(signal);

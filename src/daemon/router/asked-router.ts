@@ -5,24 +5,28 @@ import type {
   ObservedBackend,
   ObservedRouter,
 } from '../../routing/router/runtime/haproxy-router.ts';
-import type { InstanceState, RoutedServerState, RouterState } from '../../routing/router/router-state.ts';
-import type { SharedPins } from '../../routing/router/runtime/shared-pins.ts';
+import type {
+  RoutedInstanceState,
+  RoutedServerState,
+  RouterState,
+} from '../../routing/router/router-state.ts';
+import type { SharedStickTables } from '../../routing/router/runtime/shared-pins.ts';
 import { structureOf } from './fleet-plan.ts';
 import type { Endpoint, RouterView } from './router-view.ts';
-import type { AskedRouter } from './state-api.ts';
+import type { RouterQueries } from './state-api.ts';
 
-export interface AskedParts {
+export interface RouterQueryDependencies {
   readonly haproxy: HaproxyRouter;
-  readonly pins: SharedPins;
+  readonly pins: SharedStickTables;
   readonly view: () => RouterView | undefined;
   readonly isReady: () => boolean;
   readonly token: () => Promise<string>;
   readonly release: (service: string, name: string) => Promise<void>;
 }
 
-type Asking = Pick<AskedParts, 'haproxy' | 'view'>;
+type QuerySources = Pick<RouterQueryDependencies, 'haproxy' | 'view'>;
 
-export function askedRouter(parts: AskedParts): AskedRouter {
+export function routerQueries(parts: RouterQueryDependencies): RouterQueries {
   const { haproxy, pins, token, release } = parts;
   return {
     get isReady() {
@@ -41,7 +45,7 @@ export function askedRouter(parts: AskedParts): AskedRouter {
         services: await services(parts, observed),
       };
     },
-    async instance(service, name): Promise<InstanceState> {
+    async instance(service, name): Promise<RoutedInstanceState> {
       if (!parts.isReady()) throw new OperationError('The router is not ready or is shutting down');
       return instanceState(parts, service, name);
     },
@@ -50,7 +54,7 @@ export function askedRouter(parts: AskedParts): AskedRouter {
   };
 }
 
-async function services(asking: Asking, observed: ObservedRouter): Promise<RouterState['services']> {
+async function services(asking: QuerySources, observed: ObservedRouter): Promise<RouterState['services']> {
   const entries = Object.entries(observed.backends).map(async ([service, { epoch, servers }]) => {
     const endpoints = asking.view()?.endpoints.get(service) ?? [];
     const about = servers.map((server) => routedServer(asking, { service, epoch, server, endpoints }));
@@ -62,7 +66,7 @@ async function services(asking: Asking, observed: ObservedRouter): Promise<Route
   return Object.fromEntries(await Promise.all(entries));
 }
 
-interface ServerPlace {
+interface ServerInBackend {
   readonly service: string;
   readonly epoch: number | undefined;
   readonly server: ObservedBackend['servers'][number];
@@ -70,7 +74,7 @@ interface ServerPlace {
 }
 
 /** Sticky sessions are only counted for terminating servers, because that scans the whole table. */
-async function routedServer({ haproxy }: Asking, place: ServerPlace): Promise<RoutedServerState> {
+async function routedServer({ haproxy }: QuerySources, place: ServerInBackend): Promise<RoutedServerState> {
   const { service, epoch, server, endpoints } = place;
   const { name, up, admin, currentSessions: requests, allSessions: served } = server;
   if (epoch === undefined) return { name, up, draining: admin !== 'ready', requests, served };
@@ -84,10 +88,10 @@ async function routedServer({ haproxy }: Asking, place: ServerPlace): Promise<Ro
  * include it, will get no more from this router.
  */
 async function instanceState(
-  { haproxy, view }: Asking,
+  { haproxy, view }: QuerySources,
   service: string,
   name: string,
-): Promise<InstanceState> {
+): Promise<RoutedInstanceState> {
   const backend = (await haproxy.observe()).backends[service];
   // A service that is no longer routed gets no users.
   if (backend === undefined) return { closed: true, users: 0 };

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { alike } from '../../routing/tables/member.ts';
+import { equallyWeighted } from '../../routing/tables/member.ts';
 import { steadyTable } from '../../routing/tables/steady.ts';
-import { EndpointMemory, VANISHED_KEPT, type ToldByHaproxy } from './endpoint-memory.ts';
+import { EndpointTracker, VANISHED_GRACE_MS, type HaproxyFacts } from './endpoint-memory.ts';
 import { serverId } from './fleet-plan.ts';
-import type { Endpoint, RecalledView, RouterView } from './router-view.ts';
+import type { Endpoint, TrackedView, RouterView } from './router-view.ts';
 
 const structure = {
   generation: 'g',
@@ -27,15 +27,15 @@ function pod(name: string, about: Partial<Endpoint> = {}): Endpoint {
 const ending = { ready: false, terminating: true };
 
 function seen(endpoints: readonly Endpoint[], owners: readonly string[] = []): RouterView {
-  const tables = new Map([['login', steadyTable(undefined, 'login', alike(owners))]]);
+  const tables = new Map([['login', steadyTable(undefined, 'login', equallyWeighted(owners))]]);
   return { structure, tables, endpoints: new Map([['login', endpoints]]), peers: [] };
 }
 
 /** An HAProxy without servers. */
-const untold: ToldByHaproxy = { backends: {}, released: new Set() };
+const untold: HaproxyFacts = { backends: {}, released: new Set() };
 
 /** Returns an HAProxy in which these pods' servers are all down. */
-function down(...pods: readonly Endpoint[]): ToldByHaproxy {
+function down(...pods: readonly Endpoint[]): HaproxyFacts {
   const about = { up: false, admin: 'ready', currentSessions: 0, allSessions: 0 } as const;
   const servers = pods.map(({ name, uid, host, port }) => {
     return { name, id: serverId(uid), address: host, port, ...about };
@@ -43,38 +43,38 @@ function down(...pods: readonly Endpoint[]): ToldByHaproxy {
   return { backends: { login: { epoch: 1, servers } }, released: new Set() };
 }
 
-const names = ({ endpoints }: RecalledView): string[] =>
+const names = ({ endpoints }: TrackedView): string[] =>
   (endpoints.get('login') ?? []).map(({ name }) => name).toSorted();
 
-const isFreed = ({ freed }: RecalledView, { uid }: Endpoint): boolean =>
+const isFreed = ({ freed }: TrackedView, { uid }: Endpoint): boolean =>
   freed.get('login')?.has(serverId(uid)) === true;
 
 test('an endpoint that disappears keeps its server for a while, unless it was terminating', () => {
-  const memory = new EndpointMemory();
+  const memory = new EndpointTracker();
   const [a, b] = [pod('a'), pod('b', ending)];
   memory.recall(seen([a, b]), untold, 0);
   const kept = memory.recall(seen([]), untold, 10);
   assert.deepEqual([names(kept), isFreed(kept, a), isFreed(kept, b)], [['a'], false, true]);
   assert.equal(kept.isUnsettled, true);
-  assert.deepEqual(names(memory.recall(seen([]), untold, 9 + VANISHED_KEPT)), ['a']);
-  const gone = memory.recall(seen([]), untold, 10 + VANISHED_KEPT);
+  assert.deepEqual(names(memory.recall(seen([]), untold, 9 + VANISHED_GRACE_MS)), ['a']);
+  const gone = memory.recall(seen([]), untold, 10 + VANISHED_GRACE_MS);
   assert.deepEqual([names(gone), isFreed(gone, a), gone.isUnsettled], [[], true, false]);
   assert.equal(isFreed(memory.recall(seen([]), untold, FOR_EVER), a), false, 'it is forgotten in the end');
 });
 
 test('an endpoint that comes back starts fresh', () => {
-  const memory = new EndpointMemory();
+  const memory = new EndpointTracker();
   const a = pod('a');
   memory.recall(seen([a]), untold, 0);
   memory.recall(seen([]), untold, 1);
   assert.equal(memory.recall(seen([a]), untold, 2).isUnsettled, false);
   memory.recall(seen([]), untold, FOR_EVER);
-  assert.deepEqual(names(memory.recall(seen([]), untold, FOR_EVER + VANISHED_KEPT - 1)), ['a']);
+  assert.deepEqual(names(memory.recall(seen([]), untold, FOR_EVER + VANISHED_GRACE_MS - 1)), ['a']);
 });
 
 test('another pod with the same name or address proves that a missing one is gone', () => {
   for (const next of [pod('a', { uid: 'another' }), pod('c', { host: 'host-of-a' })]) {
-    const memory = new EndpointMemory();
+    const memory = new EndpointTracker();
     memory.recall(seen([pod('a')]), untold, 0);
     const after = memory.recall(seen([next]), untold, 1);
     assert.deepEqual([names(after), isFreed(after, pod('a'))], [[next.name], true]);
@@ -84,7 +84,7 @@ test('another pod with the same name or address proves that a missing one is gon
 test('an endpoint that has disappeared and is down is given up, unless the table includes it', () => {
   const a = pod('a');
   const after = (owners: readonly string[]): string[] => {
-    const memory = new EndpointMemory();
+    const memory = new EndpointTracker();
     memory.recall(seen([a], owners), untold, 0);
     return names(memory.recall(seen([], owners), down(a), 1));
   };
@@ -92,7 +92,7 @@ test('an endpoint that has disappeared and is down is given up, unless the table
 });
 
 test('an endpoint that is terminating, unready and down is given up for good', () => {
-  const memory = new EndpointMemory();
+  const memory = new EndpointTracker();
   const a = pod('a', { ...ending, serving: false });
   assert.deepEqual(names(memory.recall(seen([pod('a', ending)]), down(a), 0)), ['a'], 'it drains');
   assert.deepEqual(names(memory.recall(seen([a]), untold, 1)), ['a'], 'it may answer');
@@ -104,7 +104,7 @@ test('an endpoint that is terminating, unready and down is given up for good', (
 });
 
 test('a released instance stays out while it is terminating', () => {
-  const memory = new EndpointMemory();
+  const memory = new EndpointTracker();
   const a = pod('a', ending);
   memory.recall(seen([a, pod('b')]), untold, 0);
   memory.release('login', 'a', 1);
@@ -119,7 +119,7 @@ test('an instance released before it is seen terminating stays out, but comes ba
     [pod('a', ending), []],
     [pod('a'), ['a']],
   ] as const) {
-    const memory = new EndpointMemory();
+    const memory = new EndpointTracker();
     memory.recall(seen([pod('a')]), untold, 0);
     memory.release('login', 'a', 1);
     assert.deepEqual(names(memory.recall(seen([later]), untold, 2)), []);
@@ -130,7 +130,7 @@ test('an instance released before it is seen terminating stays out, but comes ba
 test('a released instance keeps its users while the table includes it, whichever router released it', () => {
   for (const isEnding of [true, false])
     for (const told of [untold, letGo(pod('a'))]) {
-      const memory = new EndpointMemory();
+      const memory = new EndpointTracker();
       const endpoints = [pod('a', isEnding ? ending : {}), pod('b')];
       memory.recall(seen(endpoints, ['a', 'b']), untold, 0);
       if (told === untold) memory.release('login', 'a', 1);
@@ -145,7 +145,7 @@ test('a released instance keeps its users while the table includes it, whichever
 });
 
 test('a released instance that is down is given up even if the table includes it', () => {
-  const memory = new EndpointMemory();
+  const memory = new EndpointTracker();
   const a = pod('a', { ...ending, serving: false });
   memory.recall(seen([a], ['a']), untold, 0);
   memory.release('login', 'a', 1);
@@ -153,18 +153,18 @@ test('a released instance that is down is given up even if the table includes it
 });
 
 test('releasing an unknown instance has no effect', () => {
-  const memory = new EndpointMemory();
+  const memory = new EndpointTracker();
   memory.release('login', 'a', 0);
   assert.deepEqual(names(memory.recall(seen([pod('a')]), untold, 1)), ['a']);
 });
 
-const letGo = (...pods: readonly Endpoint[]): ToldByHaproxy => ({
+const letGo = (...pods: readonly Endpoint[]): HaproxyFacts => ({
   backends: {},
   released: new Set(pods.map(({ uid }) => serverId(uid))),
 });
 
 test('an instance that a peer has released is given up here too', () => {
-  const memory = new EndpointMemory();
+  const memory = new EndpointTracker();
   const [a, b] = [pod('a', ending), pod('b', ending)];
   assert.deepEqual(names(memory.recall(seen([a, b]), untold, 0)), ['a', 'b']);
   const after = memory.recall(seen([a, b]), letGo(a), 1);
@@ -173,7 +173,7 @@ test('an instance that a peer has released is given up here too', () => {
 });
 
 test('an instance that a peer released but that never terminates comes back after a while, even if the release is repeated', () => {
-  const memory = new EndpointMemory();
+  const memory = new EndpointTracker();
   const a = pod('a');
   assert.deepEqual(names(memory.recall(seen([a]), letGo(a), 0)), []);
   assert.deepEqual(names(memory.recall(seen([a]), letGo(a), 9_999)), []);
@@ -183,7 +183,7 @@ test('an instance that a peer released but that never terminates comes back afte
 });
 
 test('only local releases are announced to the peers', () => {
-  const memory = new EndpointMemory();
+  const memory = new EndpointTracker();
   const [a, b] = [pod('a', ending), pod('b', ending)];
   memory.recall(seen([a, b]), untold, 0);
   memory.release('login', 'a', 1);
@@ -191,7 +191,7 @@ test('only local releases are announced to the peers', () => {
 });
 
 test('a release is confirmed before HAProxy has started, for as long as it lasts', () => {
-  const memory = new EndpointMemory();
+  const memory = new EndpointTracker();
   memory.release('login', 'a', 0);
   assert.equal(memory.hasReleased('login', 'a', 0), false, 'it is not known yet');
   memory.recall(seen([pod('a'), pod('b')]), untold, 1);

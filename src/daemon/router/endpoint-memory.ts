@@ -10,17 +10,17 @@
  */
 import type { ObservedBackend } from '../../routing/router/runtime/haproxy-router.ts';
 import { serverId, type RunningRouter } from './fleet-plan.ts';
-import type { Endpoint, RecalledView, RouterView } from './router-view.ts';
-import { TableMemory } from './table-memory.ts';
+import type { Endpoint, TrackedView, RouterView } from './router-view.ts';
+import { TableTracker } from './table-memory.ts';
 
 /** How long an endpoint that disappeared without terminating keeps its server, in ms. */
-export const VANISHED_KEPT = 5_000;
+export const VANISHED_GRACE_MS = 5_000;
 /** How long stick-table entries for a removed instance are ignored, in ms. Peers may replicate them for that long. */
 const FREED_REMEMBERED = 30_000;
 /** How long a release lasts for an instance that is not yet seen terminating, in ms. */
 const RELEASE_HOLDS = 10_000;
 
-interface Known {
+interface TrackedEndpoint {
   readonly service: string;
   endpoint: Endpoint;
   /** Whether the table includes it, so that its users have nowhere else to go yet. */
@@ -35,7 +35,7 @@ interface Known {
 }
 
 /** The part of HAProxy's state that the tracker needs. */
-export type ToldByHaproxy = Pick<RunningRouter, 'backends' | 'released'>;
+export type HaproxyFacts = Pick<RunningRouter, 'backends' | 'released'>;
 
 interface Freed {
   readonly service: string;
@@ -44,10 +44,10 @@ interface Freed {
 }
 
 /** All times are in ms on a monotonic clock. */
-export class EndpointMemory {
-  readonly #known = new Map<string, Known>();
+export class EndpointTracker {
+  readonly #known = new Map<string, TrackedEndpoint>();
   #freed: readonly Freed[] = [];
-  readonly #tables = new TableMemory();
+  readonly #tables = new TableTracker();
 
   /** Records that an instance's drain time is over. Its users follow the table as soon as that names another owner. */
   release(service: string, name: string, now: number): void {
@@ -55,7 +55,7 @@ export class EndpointMemory {
       const isMeant = known.service === service && known.endpoint.name === name;
       if (!isMeant) continue;
       known.announced = true;
-      letGo(known, now);
+      markReleased(known, now);
     }
   }
 
@@ -65,7 +65,7 @@ export class EndpointMemory {
   }
 
   /** Records the current view, and returns it with the tracked state applied. */
-  recall(view: RouterView, { backends, released }: ToldByHaproxy, now: number): RecalledView {
+  recall(view: RouterView, { backends, released }: HaproxyFacts, now: number): TrackedView {
     this.#record(view, now);
     this.#recordOwners(view);
     this.#applyPeerReleases(released, now);
@@ -103,7 +103,7 @@ export class EndpointMemory {
       known.isOwner = tables.get(known.service)?.owners.includes(known.endpoint.name) === true;
   }
 
-  #forget(key: string, { service, endpoint }: Known, now: number): void {
+  #forget(key: string, { service, endpoint }: TrackedEndpoint, now: number): void {
     this.#known.delete(key);
     this.#freed = [...this.#freed, { service, id: serverId(endpoint.uid), until: now + FREED_REMEMBERED }];
   }
@@ -116,11 +116,11 @@ export class EndpointMemory {
     for (const known of this.#known.values()) {
       if (!released.has(serverId(known.endpoint.uid))) continue;
       const isNews = known.releasedUntil === NEVER_SEEN.releasedUntil;
-      if (isNews || known.endpoint.terminating) letGo(known, now);
+      if (isNews || known.endpoint.terminating) markReleased(known, now);
     }
   }
 
-  #giveUpDead(backends: ToldByHaproxy['backends'], now: number): void {
+  #giveUpDead(backends: HaproxyFacts['backends'], now: number): void {
     for (const known of this.#known.values()) {
       const { terminating, serving } = known.endpoint;
       const hasGone = terminating ? !serving : known.vanishedAt !== undefined && !known.isOwner;
@@ -134,7 +134,7 @@ export class EndpointMemory {
     return new Set(here.map(({ endpoint }) => serverId(endpoint.uid)));
   }
 
-  #of(service: string): Known[] {
+  #of(service: string): TrackedEndpoint[] {
     return [...this.#known.values()].filter((known) => known.service === service);
   }
 
@@ -160,31 +160,34 @@ const NEVER_SEEN = {
 
 const keyOf = (service: string, { uid }: Endpoint): string => `${service}/${uid}`;
 
-const isReleased = ({ isOwner, releasedUntil }: Known, now: number): boolean =>
+const isReleased = ({ isOwner, releasedUntil }: TrackedEndpoint, now: number): boolean =>
   !isOwner && releasedUntil > now;
 
-const isLost = (known: Known, now: number): boolean => known.givenUp || isReleased(known, now);
+const isLost = (known: TrackedEndpoint, now: number): boolean => known.givenUp || isReleased(known, now);
 
-function letGo(known: Known, now: number): void {
+function markReleased(known: TrackedEndpoint, now: number): void {
   known.releasedUntil = now + RELEASE_HOLDS;
   known.givenUp ||= known.endpoint.terminating && !known.isOwner;
 }
 
 /** An endpoint that was terminating is gone for good when it disappears. */
-function isOver(known: Known, now: number): boolean {
+function isOver(known: TrackedEndpoint, now: number): boolean {
   const { endpoint, vanishedAt = now } = known;
-  return endpoint.terminating || isLost(known, now) || now - vanishedAt >= VANISHED_KEPT;
+  return endpoint.terminating || isLost(known, now) || now - vanishedAt >= VANISHED_GRACE_MS;
 }
 
 /** Another pod with the same name or address proves that a pod that disappeared is gone. */
-function replaces(next: { service: string; endpoint: Endpoint }, { service, endpoint }: Known): boolean {
+function replaces(
+  next: { service: string; endpoint: Endpoint },
+  { service, endpoint }: TrackedEndpoint,
+): boolean {
   const { name, host, port } = next.endpoint;
   return (
     (next.service === service && name === endpoint.name) || (host === endpoint.host && port === endpoint.port)
   );
 }
 
-function isDown({ endpoint }: Known, backend: ObservedBackend | undefined): boolean {
+function isDown({ endpoint }: TrackedEndpoint, backend: ObservedBackend | undefined): boolean {
   const id = serverId(endpoint.uid);
   return (
     backend?.servers.some((server) => server.id === id && server.admin !== 'maint' && !server.up) === true

@@ -24,7 +24,7 @@ interface SliceEndpoint {
 }
 
 /** Selects the slices of one Service, in the address family of the router. */
-export interface SliceChoice {
+export interface SliceSelector {
   readonly service: string;
   /** The router pod's address. */
   readonly address: string;
@@ -34,7 +34,7 @@ export interface SliceChoice {
  * Returns the pods behind a Service's `http` port, sorted by name. A pod that is briefly in two slices is returned
  * once.
  */
-export function endpointsOf(slices: Iterable<EndpointSlice>, choice: SliceChoice): Endpoint[] {
+export function endpointsOf(slices: Iterable<EndpointSlice>, choice: SliceSelector): Endpoint[] {
   const found = new Map<string, Endpoint>();
   for (const slice of chosen(slices, choice)) {
     const port = slice.ports?.find(({ name }) => name === 'http')?.port;
@@ -48,7 +48,7 @@ export function endpointsOf(slices: Iterable<EndpointSlice>, choice: SliceChoice
 }
 
 /** Returns the routers behind their headless Service, except for `self`. */
-export function peersOf(slices: Iterable<EndpointSlice>, choice: SliceChoice, self: string): RouterPeer[] {
+export function peersOf(slices: Iterable<EndpointSlice>, choice: SliceSelector, self: string): RouterPeer[] {
   const found = new Map<string, RouterPeer>();
   for (const slice of chosen(slices, choice)) {
     for (const endpoint of slice.endpoints ?? []) {
@@ -62,7 +62,7 @@ export function peersOf(slices: Iterable<EndpointSlice>, choice: SliceChoice, se
 
 function* chosen(
   slices: Iterable<EndpointSlice>,
-  { service, address }: SliceChoice,
+  { service, address }: SliceSelector,
 ): Iterable<EndpointSlice> {
   const family = isIPv6(address) ? 'IPv6' : 'IPv4';
   for (const slice of slices) {

@@ -3,27 +3,27 @@ import type { Log } from '../../base/log.ts';
 import type { RouterChanges } from '../../routing/router/router-changes.ts';
 import type { HaproxyRouter } from '../../routing/router/runtime/haproxy-router.ts';
 import { CommandRefused } from '../../routing/router/runtime/runtime-socket.ts';
-import type { SharedPins } from '../../routing/router/runtime/shared-pins.ts';
+import type { SharedStickTables } from '../../routing/router/runtime/shared-pins.ts';
 import { serverKey, type RouterStep } from './fleet-plan.ts';
 import type { RouterView } from './router-view.ts';
 
-export interface FleetChangesParts {
+export interface RouterStepDependencies {
   readonly changes: RouterChanges;
   readonly haproxy: HaproxyRouter;
-  readonly pins: SharedPins;
+  readonly pins: SharedStickTables;
   readonly log: Log;
   /** Called when a server's removal has finished or failed. */
   readonly onRemoved: () => void;
   readonly onError: (error: unknown, signal: AbortSignal) => void;
 }
 
-export class FleetChanges {
-  readonly #deps: FleetChangesParts;
+export class RouterStepExecutor {
+  readonly #deps: RouterStepDependencies;
   readonly #leaving = new Set<string>();
   /** The certificate that HAProxy last rejected, which is not offered again. */
   #badCertificate: string | undefined;
 
-  constructor(deps: FleetChangesParts) {
+  constructor(deps: RouterStepDependencies) {
     this.#deps = deps;
   }
 

@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import type { ObservedServer } from '../../routing/router/runtime/runtime-replies.ts';
-import { alike } from '../../routing/tables/member.ts';
+import { equallyWeighted } from '../../routing/tables/member.ts';
 import { steadyTable } from '../../routing/tables/steady.ts';
 import {
   lacksOwners,
   planRouter,
   serverId,
-  wantedServers,
+  desiredServers,
   type RouterStep,
   type RunningRouter,
 } from './fleet-plan.ts';
-import type { Endpoint, RecalledView } from './router-view.ts';
+import type { Endpoint, TrackedView } from './router-view.ts';
 
 const structure = {
   generation: 'g',
@@ -62,7 +62,7 @@ interface Place {
   readonly servers?: Readonly<Record<string, readonly ObservedServer[]>>;
 }
 
-function view({ endpoints = {} }: Place, about: Partial<RecalledView> = {}): RecalledView {
+function view({ endpoints = {} }: Place, about: Partial<TrackedView> = {}): TrackedView {
   const remembered = {
     freed: new Map(),
     released: new Set<number>(),
@@ -165,7 +165,7 @@ test('an instance with a new address is added again', () => {
 
 test('a newer table waits a limited time until all its owners are up, and an older one is never published', () => {
   const place = { endpoints: { login: [endpoint('a')] } };
-  const tables = new Map([['login', steadyTable(undefined, 'login', alike(['a']))]]);
+  const tables = new Map([['login', steadyTable(undefined, 'login', equallyWeighted(['a']))]]);
   assert.deepEqual(planRouter(view(place, { tables }), running(place)).map(told), ['add a']);
   const overdue = new Set(['login']);
   assert.deepEqual(planRouter(view(place, { tables, overdue }), running(place)).map(told), [
@@ -182,8 +182,8 @@ test('a newer table waits a limited time until all its owners are up, and an old
 });
 
 test('a newer table waits for its owners only while the active one works', () => {
-  const first = steadyTable(undefined, 'login', alike(['a']));
-  const tables = new Map([['login', steadyTable(first, 'login', alike(['a', 'b']))]]);
+  const first = steadyTable(undefined, 'login', equallyWeighted(['a']));
+  const tables = new Map([['login', steadyTable(first, 'login', equallyWeighted(['a', 'b']))]]);
   const about = { tables, overdue: new Set(['login']), inForce: new Map([['login', first]]) };
   const place = { endpoints: { login: [endpoint('a')] } };
   const after = (a: Partial<ObservedServer>): [string[], boolean] => {
@@ -197,7 +197,7 @@ test('a newer table waits for its owners only while the active one works', () =>
 });
 
 test('a newer table does not wait for a member that only holds session replicas', () => {
-  const table = steadyTable(undefined, 'login', alike(['a']));
+  const table = steadyTable(undefined, 'login', equallyWeighted(['a']));
   const tables = new Map([['login', { ...table, owners: ['a', 'gone'] }]]);
   const place = { servers: { login: [server(endpoint('a'))] }, endpoints: { login: [endpoint('a')] } };
   assert.deepEqual(planRouter(view(place, { tables }), running(place)).map(told), ['publish']);
@@ -282,7 +282,7 @@ test('server ids are the same on every router and within HAProxy’s range', () 
 
 test('of two instances with the same id, the one that has a server keeps it', () => {
   const [first, second] = [endpoint('a', { uid: 'same' }), endpoint('b', { uid: 'same' })];
-  const wanted = wantedServers(
+  const wanted = desiredServers(
     view({ endpoints: { web: [first, second] } }),
     { service: 'web', readyPath: '/' },
     [server(second)],

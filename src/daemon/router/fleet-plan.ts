@@ -12,11 +12,11 @@ import { xxh32 } from '../../protocol/xxh32.ts';
 import type { ObservedRouter } from '../../routing/router/runtime/haproxy-router.ts';
 import { slotCounts, type OwnerTable } from '../../routing/owner-table.ts';
 import type { PublishedBackend } from '../../routing/router/published-structure.ts';
-import { hasPins, isPinning, type ServerSpec } from '../../routing/router/config/router-spec.ts';
+import { hasStickySessions, isSticky, type ServerSpec } from '../../routing/router/config/router-spec.ts';
 import type { ConfiguredPeer, ObservedServer } from '../../routing/router/runtime/runtime-replies.ts';
 import type { RouterChange } from '../../routing/router/router-changes.ts';
 import { planServers } from '../../routing/router/router-plan.ts';
-import type { Endpoint, RecalledView, RouterView } from './router-view.ts';
+import type { Endpoint, TrackedView, RouterView } from './router-view.ts';
 
 /** One change to the running HAProxy. */
 export type RouterStep =
@@ -46,7 +46,7 @@ export interface RunningRouter extends ObservedRouter {
 }
 
 /** A service's desired servers, and the endpoints that cannot be added for now. */
-export interface WantedServers {
+export interface DesiredServers {
   readonly servers: readonly ServerSpec[];
   /** Endpoints whose id collides with another's, which happens about once in a million. */
   readonly refused: readonly Endpoint[];
@@ -66,7 +66,7 @@ export function serverId(uid: string): number {
 export const serverKey = (service: string, name: string): string => `${service}/${name}`;
 
 /** A reload comes first. The other steps are for when HAProxy cannot reload yet, so that nothing has to wait for it. */
-export function planRouter(view: RecalledView, running: RunningRouter): RouterStep[] {
+export function planRouter(view: TrackedView, running: RunningRouter): RouterStep[] {
   const isOther = structureOf(running.generation) !== view.structure.generation;
   const reload: RouterStep[] = isOther || lacksPeer(view, running) ? [{ kind: 'reload' }] : [];
   // With an outdated structure, HAProxy may lack backends, so only its existing stick tables are updated.
@@ -75,28 +75,28 @@ export function planRouter(view: RecalledView, running: RunningRouter): RouterSt
   return [...reload, ...announcements(view, running), ...steps];
 }
 
-function backendSteps(view: RecalledView, running: RunningRouter, backend: PublishedBackend): RouterStep[] {
+function backendSteps(view: TrackedView, running: RunningRouter, backend: PublishedBackend): RouterStep[] {
   const { changes, removals } = serverSteps(view, running, backend);
   return [
-    ...pinSteps(view, running, backend, 'hold'),
+    ...stickTableSteps(view, running, backend, 'hold'),
     ...changes,
     ...tableSteps(view, running, backend),
-    ...pinSteps(view, running, backend, 'free'),
+    ...stickTableSteps(view, running, backend, 'free'),
     ...removals,
     ...cuts(running, backend),
   ];
 }
 
-function userSteps(view: RecalledView, running: RunningRouter, backend: PublishedBackend): RouterStep[] {
-  return running.freed.has(backend.service) ? pinSteps(view, running, backend, 'free') : [];
+function userSteps(view: TrackedView, running: RunningRouter, backend: PublishedBackend): RouterStep[] {
+  return running.freed.has(backend.service) ? stickTableSteps(view, running, backend, 'free') : [];
 }
 
 /**
  * Announcements come before the local release, because the sidecar may let the instance stop as soon as that is done.
  */
-function announcements(view: RecalledView, running: RunningRouter): RouterStep[] {
+function announcements(view: TrackedView, running: RunningRouter): RouterStep[] {
   const ids = [...view.released].filter((id) => !running.released.has(id));
-  return ids.length === 0 || !hasPins(view.structure) ? [] : [{ kind: 'announce', ids }];
+  return ids.length === 0 || !hasStickySessions(view.structure) ? [] : [{ kind: 'announce', ids }];
 }
 
 /** HAProxy's generation is the structure's generation, a space, and a hash of its peers. */
@@ -105,11 +105,11 @@ export function structureOf(generation: string | undefined): string | undefined 
 }
 
 /** Returns the endpoints of a service that belong in the router, given its `present` servers. */
-export function wantedServers(
+export function desiredServers(
   view: RouterView,
   { service, stateful }: PublishedBackend,
   present: readonly ObservedServer[],
-): WantedServers {
+): DesiredServers {
   const places = new Map(present.map(({ name, id }) => [name, id]));
   const holds = (endpoint: Endpoint): boolean => places.get(endpoint.name) === serverId(endpoint.uid);
   const taken = new Set<number>();
@@ -120,7 +120,7 @@ export function wantedServers(
     (a, b) => Number(holds(b)) - Number(holds(a)),
   );
   for (const endpoint of endpoints) {
-    if (!holds(endpoint) && !mayCome(endpoint, stateful !== undefined)) continue;
+    if (!holds(endpoint) && !mayBeAdded(endpoint, stateful !== undefined)) continue;
     const id = serverId(endpoint.uid);
     if (taken.has(id)) refused.push(endpoint);
     else servers.push(serverSpec(endpoint, id));
@@ -137,13 +137,13 @@ function serverSpec({ name, host, port, terminating }: Endpoint, id: number): Se
  * A terminating instance is only added for the sake of its sessions. HAProxy's checks find out whether it still
  * responds.
  */
-function mayCome({ ready, terminating }: Endpoint, isStateful: boolean): boolean {
+function mayBeAdded({ ready, terminating }: Endpoint, isStateful: boolean): boolean {
   return terminating ? isStateful : ready;
 }
 
 /** Peers that are gone stay in the configuration until the next reload, because they do no harm. */
 function lacksPeer({ structure, peers }: RouterView, running: RunningRouter): boolean {
-  if (!hasPins(structure)) return false;
+  if (!hasStickySessions(structure)) return false;
   return peers.some(
     ({ name, host }) => !running.peers.some((peer) => peer.name === name && hostOf(peer.address) === host),
   );
@@ -168,7 +168,7 @@ function serverSteps(
   const stays = ({ name }: { readonly name: string }): boolean =>
     !running.leaving.has(serverKey(service, name));
   const { changes, removals } = planServers({
-    wanted: wantedServers(view, backend, present).servers.filter(stays),
+    wanted: desiredServers(view, backend, present).servers.filter(stays),
     present: present.filter(stays).map((at) => ({ ...at, host: at.address, draining: at.admin !== 'ready' })),
     isStateful: backend.stateful !== undefined,
     isSame: (server, place) => server.id === place.id,
@@ -176,7 +176,7 @@ function serverSteps(
   return {
     changes: changes.map(({ kind, server }) =>
       kind === 'add'
-        ? { kind, service, server: { ...server, stateful: isPinning(backend) } }
+        ? { kind, service, server: { ...server, stateful: isSticky(backend) } }
         : { kind, service, name: server.name },
     ),
     removals: removals.map(({ name }) => ({ kind: 'remove', service, name })),
@@ -195,7 +195,7 @@ function newerTable(
 }
 
 /** Returns whether a newer table is waiting for its owners to become available. */
-export function awaitsOwners(view: RecalledView, running: RunningRouter): boolean {
+export function awaitsOwners(view: TrackedView, running: RunningRouter): boolean {
   return view.structure.backends.some((backend) => {
     const table = newerTable(view, running, backend);
     return table !== undefined && !mayBePublished(table, view, running);
@@ -207,7 +207,7 @@ export function awaitsOwners(view: RecalledView, running: RunningRouter): boolea
  * assigns it slots, and waiting does no harm while the active table works. If the active table does not work either,
  * the new one is better.
  */
-function mayBePublished(table: OwnerTable, view: RecalledView, running: RunningRouter): boolean {
+function mayBePublished(table: OwnerTable, view: TrackedView, running: RunningRouter): boolean {
   if (hasItsOwners(table, running)) return true;
   const inForce = view.inForce.get(table.service);
   return view.overdue.has(table.service) && (inForce === undefined || !hasItsOwners(inForce, running));
@@ -231,7 +231,7 @@ export function lacksOwners({ structure, tables }: RouterView, running: RunningR
   });
 }
 
-function tableSteps(view: RecalledView, running: RunningRouter, backend: PublishedBackend): RouterStep[] {
+function tableSteps(view: TrackedView, running: RunningRouter, backend: PublishedBackend): RouterStep[] {
   const table = newerTable(view, running, backend);
   return table !== undefined && mayBePublished(table, view, running) ? [{ kind: 'publish', table }] : [];
 }
@@ -241,23 +241,23 @@ function tableSteps(view: RecalledView, running: RunningRouter, backend: Publish
  * removed.
  */
 export function freedIds(
-  view: RecalledView,
+  view: TrackedView,
   backend: PublishedBackend,
   present: readonly ObservedServer[],
 ): Set<number> {
-  const wanted = new Set(wantedServers(view, backend, present).servers.map(({ id }) => id));
+  const wanted = new Set(desiredServers(view, backend, present).servers.map(({ id }) => id));
   const going = present.map(({ id }) => id).filter((id) => !wanted.has(id));
   const freed = [...going, ...(view.freed.get(backend.service) ?? [])];
   return new Set(freed.filter((id) => !wanted.has(id)));
 }
 
-function pinSteps(
-  view: RecalledView,
+function stickTableSteps(
+  view: TrackedView,
   running: RunningRouter,
   backend: PublishedBackend,
   kind: 'free' | 'hold',
 ): RouterStep[] {
-  if (!isPinning(backend)) return [];
+  if (!isSticky(backend)) return [];
   const { service } = backend;
   const wanted = freedIds(view, backend, serversOf(running, service));
   const freed = running.freed.get(service) ?? new Set<number>();
@@ -267,14 +267,14 @@ function pinSteps(
 }
 
 /** Returns the servers that are down but have requests in flight, which may never get a response. */
-export function doubtful({ backends }: ObservedRouter): ObservedServer[] {
+export function downWithRequests({ backends }: ObservedRouter): ObservedServer[] {
   const servers = Object.values(backends).flatMap((backend) => backend.servers);
   return servers.filter(({ up, currentSessions }) => !up && currentSessions > 0);
 }
 
 /** Requests are only aborted when HAProxy's checks and the kernel agree that the host is dead. */
 function cuts(running: RunningRouter, { service }: PublishedBackend): RouterStep[] {
-  const all = new Set(doubtful(running));
+  const all = new Set(downWithRequests(running));
   return serversOf(running, service)
     .filter((server) => all.has(server) && running.silent.has(server.address))
     .map(({ name }) => ({ kind: 'cut', service, name }));

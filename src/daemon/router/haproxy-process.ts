@@ -6,7 +6,7 @@ import { haproxyArguments } from '../../routing/router/config/haproxy-config.ts'
 import { requireProgram } from '../../base/programs.ts';
 import type { Log, LogLevel } from '../../base/log.ts';
 
-export interface ProcessPlace {
+export interface HaproxyProcessOptions {
   /** The folder with its maps. */
   readonly folder: string;
   readonly config: string;
@@ -16,15 +16,15 @@ export interface ProcessPlace {
 }
 
 /** How long HAProxy may take to exit after SIGTERM, in ms. */
-const END_TIMEOUT = 3_000;
+const STOP_TIMEOUT_MS = 3_000;
 
 export class HaproxyProcess {
-  readonly #place: ProcessPlace;
+  readonly #place: HaproxyProcessOptions;
   readonly #log: Log;
   #child: ChildProcess | undefined;
   #ended: Promise<void> = Promise.resolve();
 
-  constructor(place: ProcessPlace, log: Log) {
+  constructor(place: HaproxyProcessOptions, log: Log) {
     this.#place = place;
     this.#log = log;
   }
@@ -86,7 +86,7 @@ export class HaproxyProcess {
     this.signal('SIGUSR1');
     await this.#endedWithin(patience, hurry);
     this.signal('SIGTERM');
-    await this.#endedWithin(END_TIMEOUT);
+    await this.#endedWithin(STOP_TIMEOUT_MS);
     this.signal('SIGKILL');
     await this.#ended;
   }

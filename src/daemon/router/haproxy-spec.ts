@@ -2,22 +2,22 @@
 import { defined } from '../../base/defined.ts';
 import type { PublishedStructure } from '../../routing/router/published-structure.ts';
 import type { ObservedRouter } from '../../routing/router/runtime/haproxy-router.ts';
-import { isPinning, type RouterSpec } from '../../routing/router/config/router-spec.ts';
+import { isSticky, type RouterSpec } from '../../routing/router/config/router-spec.ts';
 import type { RouterStructure } from '../../routing/router/router-changes.ts';
 import { xxh32 } from '../../protocol/xxh32.ts';
 import { PORTS } from '../../platform/kubernetes/objects/names.ts';
-import { freedIds, serverId, wantedServers } from './fleet-plan.ts';
+import { freedIds, serverId, desiredServers } from './fleet-plan.ts';
 import {
   runtimeSocket,
   selfOf,
   type RouterSettings,
 } from '../../platform/kubernetes/objects/router-settings.ts';
-import type { RecalledView, RouterView } from './router-view.ts';
+import type { TrackedView, RouterView } from './router-view.ts';
 
 /** @param ends whether the router is shutting down, so that clients should reconnect elsewhere */
 export function routerStructure(
   settings: RouterSettings,
-  view: RecalledView,
+  view: TrackedView,
   { present, ends }: { readonly present: ObservedRouter['backends']; readonly ends: boolean },
 ): RouterStructure {
   return {
@@ -52,7 +52,7 @@ function routerSpec(
     routes: structure.routes,
     backends: structure.backends.map((backend) => {
       const { service, readyPath, checkMs, stateful } = backend;
-      const { servers } = wantedServers(view, backend, present[service]?.servers ?? []);
+      const { servers } = desiredServers(view, backend, present[service]?.servers ?? []);
       return { service, readyPath, servers, ...defined({ checkMs, stateful }) };
     }),
   };
@@ -65,7 +65,7 @@ function tlsSpec(tls: PublishedStructure['tls']): Pick<RouterSpec, 'tls'> {
 
 /** Returns the server ids of all endpoints of each service with sticky sessions. */
 export function knownIds({ structure, endpoints }: RouterView): Map<string, number[]> {
-  const pinning = structure.backends.filter(isPinning);
+  const pinning = structure.backends.filter(isSticky);
   return new Map(
     pinning.map(({ service }) => [service, (endpoints.get(service) ?? []).map(({ uid }) => serverId(uid))]),
   );
@@ -78,6 +78,6 @@ export function refusedInstances(
 ): string[] {
   return structure.backends.flatMap((backend) => {
     const servers = present[backend.service]?.servers ?? [];
-    return wantedServers({ structure, ...view }, backend, servers).refused.map(({ name }) => name);
+    return desiredServers({ structure, ...view }, backend, servers).refused.map(({ name }) => name);
   });
 }

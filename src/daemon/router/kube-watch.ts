@@ -5,7 +5,7 @@ import { inClusterConnection, type Environment } from '../../kube/connection.ts'
 import { Informer } from '../../kube/informer.ts';
 import { KubeClient } from '../../kube/kube-client.ts';
 import type { KubeObject } from '../../kube/kube-object.ts';
-import type { WatchChoice, Watched, WatchObjects } from './router-source.ts';
+import type { WatchSelector, Watched, WatchObjects } from './router-source.ts';
 
 /** The retry delays in ms. They are short because the router's RBAC role is created at the same time as its pod. */
 const DELAYS = { first: 100, most: 2_000 };
@@ -15,7 +15,7 @@ export async function kubeWatch(env: Environment, namespace: string, log: Log): 
   const connection = await inClusterConnection(env);
   const client = new KubeClient(connection, { userAgent: 'holdfast-router', manager: 'holdfast-router' });
   const onError = (error: unknown): void => log(messageOf(error), 'warn');
-  return <T extends KubeObject>(choice: WatchChoice, signal: AbortSignal): Watched<T> => {
+  return <T extends KubeObject>(choice: WatchSelector, signal: AbortSignal): Watched<T> => {
     const pace = { delays: DELAYS };
     const informer = new Informer<T>(client, { ...choice, namespace, random: Math.random, onError, pace });
     void informer.start(signal);

@@ -1,14 +1,14 @@
 /** Reads the state of the running HAProxy for the planner. */
 import type { HaproxyRouter, ObservedRouter } from '../../routing/router/runtime/haproxy-router.ts';
 import { RouterUnreachable } from '../../routing/router/runtime/runtime-socket.ts';
-import type { SharedPins } from '../../routing/router/runtime/shared-pins.ts';
-import { doubtful, type RunningRouter } from './fleet-plan.ts';
-import { silentPeers } from './silent-peers.ts';
+import type { SharedStickTables } from '../../routing/router/runtime/shared-pins.ts';
+import { downWithRequests, type RunningRouter } from './fleet-plan.ts';
+import { unreachableHosts } from './silent-peers.ts';
 
 /** Returns undefined while HAProxy does not respond, because it is starting or has just died. */
 export async function observeRunning(
   haproxy: HaproxyRouter,
-  pins: SharedPins,
+  pins: SharedStickTables,
   signal: AbortSignal,
 ): Promise<Omit<RunningRouter, 'leaving'> | undefined> {
   try {
@@ -19,7 +19,7 @@ export async function observeRunning(
     ]);
     const freed = await freedIn(observed, pins, signal);
     // The kernel's connection table may be long, so it is only read when a server is suspect.
-    const silent = doubtful(observed).length === 0 ? new Set<string>() : await silentPeers();
+    const silent = downWithRequests(observed).length === 0 ? new Set<string>() : await unreachableHosts();
     return { ...observed, peers, freed, released, silent };
   } catch (error) {
     if (error instanceof RouterUnreachable) return undefined;
@@ -29,7 +29,7 @@ export async function observeRunning(
 
 async function freedIn(
   { backends }: ObservedRouter,
-  pins: SharedPins,
+  pins: SharedStickTables,
   signal: AbortSignal,
 ): Promise<RunningRouter['freed']> {
   const stateful = Object.keys(backends).filter((service) => backends[service]?.epoch !== undefined);

@@ -9,10 +9,10 @@ import { PORTS } from '../../platform/kubernetes/objects/names.ts';
 import { routerState, TOKEN_HEADER, type RouterState } from '../../routing/router/router-state.ts';
 import type { RouterPeer } from './router-view.ts';
 
-const ANSWER_WITHIN = 1_000;
+const REQUEST_TIMEOUT_MS = 1_000;
 const POLL = 100;
 
-export interface Introduction {
+export interface PeerWaitOptions {
   /** The router's own name. */
   readonly self: string;
   readonly token: () => Promise<string>;
@@ -22,20 +22,23 @@ export interface Introduction {
   readonly within: number;
 }
 
-export interface Introduced {
+export interface PeerWaitResult {
   /** The peers that are serving but cannot sync to this router. */
   readonly strangers: readonly string[];
   /** Whether there may be entries to sync. A serving peer that does not respond may have some. */
   readonly havePins: boolean;
 }
 
-export async function untilPeersKnow(introduction: Introduction, signal: AbortSignal): Promise<Introduced> {
+export async function waitForPeers(
+  introduction: PeerWaitOptions,
+  signal: AbortSignal,
+): Promise<PeerWaitResult> {
   const { self, peers, within } = introduction;
   const limit = AbortSignal.timeout(within);
   for (;;) {
     const asked = peers().map(async (peer) => ({ peer, state: await stateOf(peer, introduction, signal) }));
     const answers = await Promise.all(asked);
-    const strangers = answers.filter(({ peer, state }) => peer.serving && !canTeach(state, self));
+    const strangers = answers.filter(({ peer, state }) => peer.serving && !canSyncTo(state, self));
     if (strangers.length === 0 || limit.aborted) {
       // A peer that no longer serves may still sync its entries.
       const havePins = answers.some(({ peer, state }) =>
@@ -48,19 +51,19 @@ export async function untilPeersKnow(introduction: Introduction, signal: AbortSi
 }
 
 /** A peer that has just reloaded to add a router is briefly not synced itself. */
-function canTeach(state: RouterState | undefined, self: string): boolean {
+function canSyncTo(state: RouterState | undefined, self: string): boolean {
   return state !== undefined && state.peers.includes(self) && state.pinsKnown !== false;
 }
 
 async function stateOf(
   { host }: RouterPeer,
-  { token }: Introduction,
+  { token }: PeerWaitOptions,
   signal: AbortSignal,
 ): Promise<RouterState | undefined> {
   try {
     const response = await fetch(`http://${inUrl(host)}:${PORTS.state}/state`, {
       headers: { [TOKEN_HEADER]: await token() },
-      signal: AbortSignal.any([signal, AbortSignal.timeout(ANSWER_WITHIN)]),
+      signal: AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]),
     });
     return response.ok ? routerState.parse(await response.json()) : undefined;
   } catch {

@@ -7,48 +7,48 @@ import { sleep, sleepOrThrow } from '../../base/sleep.ts';
 import { HaproxyRouter, type ObservedRouter } from '../../routing/router/runtime/haproxy-router.ts';
 import { RouterChanges, type RouterStructure } from '../../routing/router/router-changes.ts';
 import { RouterFiles } from '../../routing/router/router-files.ts';
-import { hasPins } from '../../routing/router/config/router-spec.ts';
+import { hasStickySessions } from '../../routing/router/config/router-spec.ts';
 import { RuntimeSocket } from '../../routing/router/runtime/runtime-socket.ts';
-import { SharedPins } from '../../routing/router/runtime/shared-pins.ts';
+import { SharedStickTables } from '../../routing/router/runtime/shared-pins.ts';
 import { failuresAfter, restartDelay } from '../../base/backoff.ts';
 import { requireProgram } from '../../base/programs.ts';
 import type { Log } from '../../base/log.ts';
 import { HaproxyProcess } from './haproxy-process.ts';
-import { EndpointMemory, type ToldByHaproxy } from './endpoint-memory.ts';
+import { EndpointTracker, type HaproxyFacts } from './endpoint-memory.ts';
 import { knownIds, refusedInstances, routerStructure } from './haproxy-spec.ts';
 import { observeRunning } from './observe-router.ts';
-import { untilPeersKnow } from './peer-introduction.ts';
-import { FleetChanges } from './fleet-changes.ts';
-import { awaitsOwners, doubtful, lacksOwners, planRouter, type RunningRouter } from './fleet-plan.ts';
+import { waitForPeers } from './peer-introduction.ts';
+import { RouterStepExecutor } from './fleet-changes.ts';
+import { awaitsOwners, downWithRequests, lacksOwners, planRouter, type RunningRouter } from './fleet-plan.ts';
 import { runtimeSocket, type RouterSettings } from '../../platform/kubernetes/objects/router-settings.ts';
-import type { RecalledView, RouterView } from './router-view.ts';
-import { untilDeserted } from './send-away.ts';
-import { StrayPins } from './stray-pins.ts';
+import type { TrackedView, RouterView } from './router-view.ts';
+import { drainClients } from './send-away.ts';
+import { StaleEntrySweeper } from './stray-pins.ts';
 
 /** The interval between iterations when nothing happens, in ms. */
-const REST = 1_000;
+const IDLE_INTERVAL_MS = 1_000;
 /** The interval while waiting for HAProxy, in ms. */
-const SOON = 50;
+const FAST_INTERVAL_MS = 50;
 /** The interval while missing endpoints may come back, or requests may be stuck on a dead node, in ms. */
-const SHORTLY = 200;
+const UNSETTLED_INTERVAL_MS = 200;
 /** The delay after a failed iteration, in ms. */
-const AGAIN = 1_000;
+const RETRY_DELAY_MS = 1_000;
 /** How long the peers may take to add a new router, in ms. */
-const KNOWN_WITHIN = 15_000;
+const PEER_WAIT_MS = 15_000;
 /** The same for a router that they already knew before its HAProxy died, in ms. */
-const KNOWN_AGAIN_WITHIN = 1_000;
+const PEER_WAIT_AFTER_RESTART_MS = 1_000;
 /** How long a starting router waits for missing owners before it serves without them, in ms. */
-export const OWNERS_WITHIN = 5_000;
+export const OWNER_WAIT_MS = 5_000;
 /**
  * The same while other routers are serving. This one is not needed yet, and Kubernetes may be slow to report an owner's
  * address.
  */
-const OWNERS_WITHIN_BESIDE = 20_000;
+const OWNER_WAIT_WITH_PEERS_MS = 20_000;
 /** The timeout for releasing an instance's users, in ms. */
-const RELEASED_WITHIN = 2_500;
+const RELEASE_TIMEOUT_MS = 2_500;
 const NOBODY: ReadonlySet<number> = new Set();
 
-export interface DriverParts {
+export interface RouterDriverDependencies {
   readonly settings: RouterSettings;
   readonly view: () => RouterView | undefined;
   readonly token: () => Promise<string>;
@@ -57,13 +57,13 @@ export interface DriverParts {
 
 export class RouterDriver {
   readonly haproxy: HaproxyRouter;
-  readonly pins: SharedPins;
-  readonly #deps: DriverParts;
+  readonly pins: SharedStickTables;
+  readonly #deps: RouterDriverDependencies;
   readonly #process: HaproxyProcess;
   readonly #changes: RouterChanges;
-  readonly #fleet: FleetChanges;
-  readonly #strays: StrayPins;
-  readonly #endpoints = new EndpointMemory();
+  readonly #fleet: RouterStepExecutor;
+  readonly #strays: StaleEntrySweeper;
+  readonly #endpoints = new EndpointTracker();
   #wakeUp = Promise.withResolvers<void>();
   /** The servers that HAProxy last had, which a restarted HAProxy starts with. */
   #lastBackends: ObservedRouter['backends'] = {};
@@ -79,12 +79,12 @@ export class RouterDriver {
   #complete = false;
   #ends = false;
 
-  constructor(deps: DriverParts) {
+  constructor(deps: RouterDriverDependencies) {
     const socket = new RuntimeSocket(runtimeSocket(deps.settings));
     const { folder, name, searchPath } = deps.settings;
     this.#deps = deps;
     this.haproxy = new HaproxyRouter(socket);
-    this.pins = new SharedPins(socket);
+    this.pins = new SharedStickTables(socket);
     const files = new RouterFiles(folder);
     const { haproxy, pins } = this;
     this.#changes = new RouterChanges({
@@ -94,7 +94,7 @@ export class RouterDriver {
       isRunning: () => this.#process.isRunning,
       signalReload: () => this.#process.signal('SIGUSR2'),
     });
-    this.#fleet = new FleetChanges({
+    this.#fleet = new RouterStepExecutor({
       changes: this.#changes,
       haproxy,
       pins,
@@ -103,7 +103,7 @@ export class RouterDriver {
       onError: (error, signal) => void this.#failed(error, signal),
     });
     this.#process = new HaproxyProcess({ folder, config: files.config, name, searchPath }, deps.log);
-    this.#strays = new StrayPins(this.pins);
+    this.#strays = new StaleEntrySweeper(this.pins);
   }
 
   get isComplete(): boolean {
@@ -133,12 +133,12 @@ export class RouterDriver {
    * @throws OperationError when that takes too long
    */
   async release(service: string, name: string): Promise<void> {
-    const limit = AbortSignal.timeout(RELEASED_WITHIN);
+    const limit = AbortSignal.timeout(RELEASE_TIMEOUT_MS);
     this.#endpoints.release(service, name, performance.now());
     this.wake();
     while (!(await this.#isReleased(service, name, limit))) {
       if (limit.aborted) throw new OperationError(`The router has not released the users of ${name} in time`);
-      await sleep(SOON);
+      await sleep(FAST_INTERVAL_MS);
     }
   }
 
@@ -160,7 +160,7 @@ export class RouterDriver {
    */
   async sendAway(patience: number, hurry: AbortSignal): Promise<void> {
     this.#ends = true;
-    await untilDeserted(this.haproxy, this.#process, AbortSignal.any([hurry, AbortSignal.timeout(patience)]));
+    await drainClients(this.haproxy, this.#process, AbortSignal.any([hurry, AbortSignal.timeout(patience)]));
   }
 
   /** Stops HAProxy when the requests in flight have finished, or after `patience` ms. */
@@ -171,43 +171,45 @@ export class RouterDriver {
   /** @returns the delay until the next iteration if nothing happens, in ms */
   async #reconcile(signal: AbortSignal): Promise<number> {
     const seen = this.#deps.view();
-    if (seen === undefined) return REST;
+    if (seen === undefined) return IDLE_INTERVAL_MS;
     if (!this.#process.isRunning) return this.#start(seen, signal);
     const running = await this.#observe(signal);
-    if (running === undefined) return SOON;
+    if (running === undefined) return FAST_INTERVAL_MS;
     return this.#applyPlan(this.#recall(seen, running), running, signal);
   }
 
-  async #applyPlan(view: RecalledView, running: RunningRouter, signal: AbortSignal): Promise<number> {
+  async #applyPlan(view: TrackedView, running: RunningRouter, signal: AbortSignal): Promise<number> {
     const steps = planRouter(view, running);
     const reloads = steps[0]?.kind === 'reload';
     if (reloads && (await this.#mayReload(signal))) return this.#reload(view, signal);
     if (!reloads) this.#reloadAwaited = undefined;
     if (!reloads) await this.#changes.writeServers(this.#structure(view).spec);
     for (const step of steps) await this.#fleet.apply(step, signal);
-    return reloads ? SOON : this.#afterPlan(view, running, signal);
+    return reloads ? FAST_INTERVAL_MS : this.#afterPlan(view, running, signal);
   }
 
   /**
    * Does the remaining work once HAProxy is configured.
    * @returns the delay until the next iteration, in ms
    */
-  async #afterPlan(view: RecalledView, running: RunningRouter, signal: AbortSignal): Promise<number> {
+  async #afterPlan(view: TrackedView, running: RunningRouter, signal: AbortSignal): Promise<number> {
     this.#logCollisions(refusedInstances(view, running.backends));
     await this.#fleet.renewCertificate(view, signal);
     this.#complete ||= (await this.#isSynced(signal)) && !this.#waitsForOwners(view, running);
-    if (!this.#complete || awaitsOwners(view, running)) return SOON;
+    if (!this.#complete || awaitsOwners(view, running)) return FAST_INTERVAL_MS;
     await this.#strays.sweep({ known: knownIds(view), freed: view.freed }, performance.now(), signal);
-    return view.isUnsettled || doubtful(running).length > 0 ? SHORTLY : REST;
+    return view.isUnsettled || downWithRequests(running).length > 0
+      ? UNSETTLED_INTERVAL_MS
+      : IDLE_INTERVAL_MS;
   }
 
   /** Another router may already know an owner that this one has not seen yet. */
   #waitsForOwners(view: RouterView, running: RunningRouter): boolean {
-    const within = view.peers.some(({ serving }) => serving) ? OWNERS_WITHIN_BESIDE : OWNERS_WITHIN;
+    const within = view.peers.some(({ serving }) => serving) ? OWNER_WAIT_WITH_PEERS_MS : OWNER_WAIT_MS;
     return performance.now() - this.#startedAt < within && lacksOwners(view, running);
   }
 
-  #recall(view: RouterView, told: ToldByHaproxy): RecalledView {
+  #recall(view: RouterView, told: HaproxyFacts): TrackedView {
     return this.#endpoints.recall(view, told, performance.now());
   }
 
@@ -224,7 +226,7 @@ export class RouterDriver {
     const had = { backends: this.#lastBackends, released: NOBODY };
     // The endpoints are recorded now, because a release request may arrive while the router waits for its peers.
     this.#recall(view, had);
-    if (hasPins(view.structure)) await this.#introduce(signal);
+    if (hasStickySessions(view.structure)) await this.#introduce(signal);
     else this.#peersHadEntries = false;
     const current = this.#recall(this.#deps.view() ?? view, had);
     await this.#changes.writeStructure(this.#structure(current));
@@ -232,7 +234,7 @@ export class RouterDriver {
     this.#startedAt = performance.now();
     this.#process.start();
     void this.#process.ended.then(() => this.#died());
-    return SOON;
+    return FAST_INTERVAL_MS;
   }
 
   #died(): void {
@@ -244,11 +246,8 @@ export class RouterDriver {
   async #introduce(signal: AbortSignal): Promise<void> {
     const { settings, token, log } = this.#deps;
     const peers = (): RouterView['peers'] => this.#deps.view()?.peers ?? [];
-    const within = this.#introduced ? KNOWN_AGAIN_WITHIN : KNOWN_WITHIN;
-    const { strangers, havePins } = await untilPeersKnow(
-      { self: settings.name, token, peers, within },
-      signal,
-    );
+    const within = this.#introduced ? PEER_WAIT_AFTER_RESTART_MS : PEER_WAIT_MS;
+    const { strangers, havePins } = await waitForPeers({ self: settings.name, token, peers, within }, signal);
     if (strangers.length > 0) log(`starting without ${strangers.join(', ')}, which did not respond`, 'warn');
     this.#introduced = true;
     this.#peersHadEntries = havePins;
@@ -260,7 +259,7 @@ export class RouterDriver {
     return (await this.pins.count(signal)) === 0 || this.#changes.mayReload(this.#reloadAwaited, signal);
   }
 
-  async #reload(view: RecalledView, signal: AbortSignal): Promise<number> {
+  async #reload(view: TrackedView, signal: AbortSignal): Promise<number> {
     this.#reloadAwaited = undefined;
     const { learned } = await this.pins.peers(signal);
     const isPinning = (await this.pins.count(signal)) > 0;
@@ -272,7 +271,7 @@ export class RouterDriver {
     return 0;
   }
 
-  #structure(view: RecalledView): RouterStructure {
+  #structure(view: TrackedView): RouterStructure {
     return routerStructure(this.#deps.settings, view, { present: this.#lastBackends, ends: this.#ends });
   }
 
@@ -292,6 +291,6 @@ export class RouterDriver {
 
   #failed(error: unknown, signal: AbortSignal): number {
     if (!signal.aborted) this.#deps.log(messageOf(error), 'error');
-    return AGAIN;
+    return RETRY_DELAY_MS;
   }
 }

@@ -31,14 +31,14 @@ export interface Watched<T> {
   onChange(listener: (key: string, object: T | undefined) => void): () => void;
 }
 
-export interface WatchChoice {
+export interface WatchSelector {
   readonly type: ResourceType;
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
 }
 
 /** Watches objects in the application's namespace until the signal is aborted. */
-export type WatchObjects = <T extends KubeObject>(choice: WatchChoice, signal: AbortSignal) => Watched<T>;
+export type WatchObjects = <T extends KubeObject>(choice: WatchSelector, signal: AbortSignal) => Watched<T>;
 
 interface ConfigMap extends KubeObject {
   readonly data?: Readonly<Record<string, string>>;
@@ -55,7 +55,7 @@ interface SecretWatch {
   certificate?: Certificate;
 }
 
-export interface SourceParts {
+export interface RouterSourceDependencies {
   readonly settings: RouterSettings;
   readonly watch: WatchObjects;
   /** Called after any change. */
@@ -64,7 +64,7 @@ export interface SourceParts {
 }
 
 export class RouterSource {
-  readonly #deps: SourceParts;
+  readonly #deps: RouterSourceDependencies;
   readonly #signal: AbortSignal;
   readonly #slices: Watched<EndpointSlice>;
   readonly #owners = new Map<string, OwnersWatch>();
@@ -74,7 +74,7 @@ export class RouterSource {
   /** The last structure whose table watches have all synced and whose certificate is available. */
   #active: PublishedStructure | undefined;
 
-  constructor(deps: SourceParts, signal: AbortSignal) {
+  constructor(deps: RouterSourceDependencies, signal: AbortSignal) {
     this.#deps = deps;
     this.#signal = signal;
     const labelSelector = `${APP_LABEL}=${deps.settings.app}`;
@@ -107,7 +107,7 @@ export class RouterSource {
   }
 
   #follow<T extends KubeObject>(
-    choice: WatchChoice,
+    choice: WatchSelector,
     signal: AbortSignal,
     read: (object: T | undefined) => void,
   ): Watched<T> {
@@ -206,6 +206,6 @@ export class RouterSource {
 }
 
 /** Selects one ConfigMap by name, because a router may not read any others. */
-function configMap(name: string): WatchChoice {
+function configMap(name: string): WatchSelector {
   return { type: RESOURCE_TYPES.ConfigMap, fieldSelector: `metadata.name=${name}` };
 }

@@ -18,7 +18,7 @@ export interface RouterView {
 }
 
 /** A view with the tracked state applied. Endpoints that were given up are left out. */
-export interface RecalledView extends RouterView {
+export interface TrackedView extends RouterView {
   /** The server ids whose stick-table entries are ignored, by service. */
   readonly freed: ReadonlyMap<string, ReadonlySet<number>>;
   /** The ids of the servers whose users this router has released, to announce to its peers. */

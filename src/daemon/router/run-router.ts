@@ -5,7 +5,7 @@ import { createAdaptorServer } from '@hono/node-server';
 import { sleep } from '../../base/sleep.ts';
 import type { Log } from '../../base/log.ts';
 import { PORTS } from '../../platform/kubernetes/objects/names.ts';
-import { askedRouter } from './asked-router.ts';
+import { routerQueries } from './asked-router.ts';
 import { RouterDriver } from './router-driver.ts';
 import type { RouterSettings } from '../../platform/kubernetes/objects/router-settings.ts';
 import { RouterSource, type WatchObjects } from './router-source.ts';
@@ -45,7 +45,7 @@ export async function runRouter({ settings, watch, log, interrupted, hurried }: 
   const { haproxy, pins } = driver;
   const isReady = (): boolean => driver.isComplete && !interrupted.aborted;
   const release = (service: string, name: string): Promise<void> => driver.release(service, name);
-  const asked = askedRouter({ haproxy, pins, view: () => source.view(), isReady, token, release });
+  const asked = routerQueries({ haproxy, pins, view: () => source.view(), isReady, token, release });
   const server = createAdaptorServer({ fetch: stateApi(asked).fetch }) as Server;
   await listen(server, settings.host);
   const driving = driver.run(rounds.signal);

@@ -9,14 +9,14 @@ const POLL = 200;
 const QUIET = 2_000;
 
 /** Resolves when no worker has a client and none has connected for a while, or when `limit` is aborted. */
-export async function untilDeserted(
+export async function drainClients(
   haproxy: HaproxyRouter,
   process: HaproxyProcess,
   limit: AbortSignal,
 ): Promise<void> {
   let quiet = { made: Number.NaN, since: 0 };
   while (!limit.aborted && process.isRunning) {
-    const { isEmpty, made } = await look(haproxy, process);
+    const { isEmpty, made } = await pollConnections(haproxy, process);
     if (made !== quiet.made) quiet = { made, since: performance.now() };
     if (isEmpty && performance.now() - quiet.since >= QUIET) return;
     await sleep(POLL, limit);
@@ -24,7 +24,7 @@ export async function untilDeserted(
 }
 
 /** The shutdown flag is set again each time, because a worker that has just started may not have it. */
-async function look(
+async function pollConnections(
   haproxy: HaproxyRouter,
   process: HaproxyProcess,
 ): Promise<{ isEmpty: boolean; made: number }> {

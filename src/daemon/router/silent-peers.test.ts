@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { silentIn } from './silent-peers.ts';
+import { unreachableHostsIn } from './silent-peers.ts';
 
 const HEAD =
   '  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode';
@@ -9,8 +9,8 @@ const line = (remote: string, rest: string): string =>
 
 test('a host is unreachable when data is unacknowledged after four timeouts', () => {
   const silent = line('0512C6C6:1F90', '01 0000003A:00000000 01:000000A0 00000004');
-  assert.deepEqual(silentIn(`${HEAD}\n${silent}\n`, 'LE'), ['198.198.18.5']);
-  assert.deepEqual(silentIn(silent, 'BE'), ['5.18.198.198']);
+  assert.deepEqual(unreachableHostsIn(`${HEAD}\n${silent}\n`, 'LE'), ['198.198.18.5']);
+  assert.deepEqual(unreachableHostsIn(silent, 'BE'), ['5.18.198.198']);
 });
 
 test('a host that acknowledges, has a zero window, or gets keepalive probes is not unreachable', () => {
@@ -21,11 +21,11 @@ test('a host that acknowledges, has a zero window, or gets keepalive probes is n
     line('0512C6C6:1F90', '02 00000001:00000000 01:00000010 00000005'),
     '',
   ];
-  assert.deepEqual(silentIn(table.join('\n'), 'LE'), []);
+  assert.deepEqual(unreachableHostsIn(table.join('\n'), 'LE'), []);
 });
 
 test('IPv6 addresses are formatted as HAProxy formats them', () => {
   const remote = '000000FD00000000000000000100A8C0';
   const silent = line(`${remote}:1F90`, '01 0000003A:00000000 01:00000010 0000000A');
-  assert.deepEqual(silentIn(silent, 'LE'), ['fd00::c0a8:1']);
+  assert.deepEqual(unreachableHostsIn(silent, 'LE'), ['fd00::c0a8:1']);
 });

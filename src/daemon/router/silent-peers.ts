@@ -14,13 +14,13 @@ const ESTABLISHED = '01';
 const RETRANSMITS = '01';
 
 /** Returns the hosts in the form that HAProxy prints. The IPv6 table is missing if the kernel has no IPv6. */
-export async function silentPeers(): Promise<ReadonlySet<string>> {
+export async function unreachableHosts(): Promise<ReadonlySet<string>> {
   const texts = TABLES.map(async (path) => readFile(path, 'latin1').catch(() => ''));
-  return new Set((await Promise.all(texts)).flatMap((text) => silentIn(text, endianness())));
+  return new Set((await Promise.all(texts)).flatMap((text) => unreachableHostsIn(text, endianness())));
 }
 
 /** Returns the remote addresses of connections that have gone unacknowledged for 3 s. */
-export function silentIn(table: string, byteOrder: 'BE' | 'LE'): string[] {
+export function unreachableHostsIn(table: string, byteOrder: 'BE' | 'LE'): string[] {
   return table.split('\n').flatMap((line) => {
     const [, , remote = '', state, , timer = '', timeouts = ''] = line.trim().split(/\s+/);
     const isSilent =

@@ -4,14 +4,18 @@
  */
 import { Hono } from 'hono';
 import { isSameSecret } from '../../base/digest.ts';
-import { TOKEN_HEADER, type InstanceState, type RouterState } from '../../routing/router/router-state.ts';
+import {
+  TOKEN_HEADER,
+  type RoutedInstanceState,
+  type RouterState,
+} from '../../routing/router/router-state.ts';
 
 /** The queries behind the API. Each rejects while HAProxy does not respond. */
-export interface AskedRouter {
+export interface RouterQueries {
   readonly isReady: boolean;
   readonly token: () => Promise<string>;
   state(): Promise<RouterState>;
-  instance(service: string, name: string): Promise<InstanceState>;
+  instance(service: string, name: string): Promise<RoutedInstanceState>;
   /** Releases an instance's users to other instances, and resolves when that is done. */
   release(service: string, name: string): Promise<void>;
   /** Returns the instance that a user's sticky session points to. */
@@ -19,7 +23,7 @@ export interface AskedRouter {
 }
 
 /** Returns the API as a Hono application, which can be tested without a port. */
-export function stateApi(router: AskedRouter): Hono {
+export function stateApi(router: RouterQueries): Hono {
   const api = new Hono();
   api.get('/live', (c) => c.text('live\n'));
   api.get('/ready', (c) => (router.isReady ? c.text('ready\n') : c.text('not ready\n', 503)));

@@ -4,36 +4,36 @@
  * therefore cleared repeatedly, and those without any endpoint periodically. An instance may be unknown only to this
  * router, so its entries are only cleared when two scans in a row find them.
  */
-import type { SharedPins } from '../../routing/router/runtime/shared-pins.ts';
+import type { SharedStickTables } from '../../routing/router/runtime/shared-pins.ts';
 
 /** The interval between scans for unknown ids, in ms. */
-const LOOK_EVERY = 30_000;
+const SCAN_INTERVAL_MS = 30_000;
 
 /** Server ids by stateful service. */
-export interface PinIds {
+export interface StickyServerIds {
   /** The ids of all endpoints. */
   readonly known: ReadonlyMap<string, readonly number[]>;
   /** The ids whose entries are ignored. */
   readonly freed: ReadonlyMap<string, ReadonlySet<number>>;
 }
 
-export class StrayPins {
-  readonly #pins: SharedPins;
+export class StaleEntrySweeper {
+  readonly #pins: SharedStickTables;
   #scannedAt = 0;
   /** The unknown ids from the last scan, by service. */
   #found: ReadonlyMap<string, ReadonlySet<number>> = new Map();
 
-  constructor(pins: SharedPins) {
+  constructor(pins: SharedStickTables) {
     this.#pins = pins;
   }
 
   /** @param now in ms on a monotonic clock */
-  async sweep(ids: PinIds, now: number, signal: AbortSignal): Promise<void> {
+  async sweep(ids: StickyServerIds, now: number, signal: AbortSignal): Promise<void> {
     const { known, freed } = ids;
     for (const service of known.keys()) {
       for (const id of freed.get(service) ?? []) await this.#pins.clear(service, id, signal);
     }
-    if (now - this.#scannedAt < LOOK_EVERY) return;
+    if (now - this.#scannedAt < SCAN_INTERVAL_MS) return;
     this.#scannedAt = now;
     const found = new Map<string, ReadonlySet<number>>();
     for (const [service, ids] of known) found.set(service, await this.#scan(service, ids, signal));

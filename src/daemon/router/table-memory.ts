@@ -4,17 +4,17 @@
  */
 import type { ObservedRouter } from '../../routing/router/runtime/haproxy-router.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
-import type { RecalledView } from './router-view.ts';
+import type { TrackedView } from './router-view.ts';
 
 /** How long a newer table waits for its owners while the active table also has unusable owners, in ms. */
-export const OWNERS_AWAITED = 2_000;
+export const TABLE_OWNER_WAIT_MS = 2_000;
 
 interface Seen {
   readonly table: OwnerTable;
   readonly since: number;
 }
 
-export class TableMemory {
+export class TableTracker {
   /** For each service, the active table (if it differs) followed by the newest. */
   #seen: ReadonlyMap<string, readonly Seen[]> = new Map();
 
@@ -26,14 +26,14 @@ export class TableMemory {
     tables: ReadonlyMap<string, OwnerTable>,
     backends: ObservedRouter['backends'],
     now: number,
-  ): Pick<RecalledView, 'overdue' | 'inForce'> {
+  ): Pick<TrackedView, 'overdue' | 'inForce'> {
     const epoch = (service: string): number => backends[service]?.epoch ?? 0;
     const seen = [...tables].map(([service, table]) => {
       const known = this.#seen.get(service) ?? [];
       return [service, next(known, { table, since: now }, epoch(service))] as const;
     });
     this.#seen = new Map(seen);
-    const waited = seen.filter(([, all]) => now - (all.at(-1)?.since ?? now) >= OWNERS_AWAITED);
+    const waited = seen.filter(([, all]) => now - (all.at(-1)?.since ?? now) >= TABLE_OWNER_WAIT_MS);
     const inForce = seen.flatMap(([service, [first]]) =>
       first?.table.epoch === epoch(service) ? [[service, first.table] as const] : [],
     );

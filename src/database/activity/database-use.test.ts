@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { databaseUse, type Connection, type ServerCounters } from './database-use.ts';
+import { databaseUse, type ProcessListEntry, type ServerCounters } from './database-use.ts';
 
 const BEFORE: ServerCounters = {
   at: 0,
@@ -12,7 +12,7 @@ const BEFORE: ServerCounters = {
 };
 const AFTER = { ...BEFORE, at: 2_000, statements: 500, commits: 30, lockWaits: 6_000 };
 
-function connection(statement: string, more: Partial<Connection> = {}): Connection {
+function connection(statement: string, more: Partial<ProcessListEntry> = {}): ProcessListEntry {
   return { command: 'Query', state: '', time: 0, statement, inTransaction: false, ...more };
 }
 

@@ -2,7 +2,7 @@
 import { statementShape } from './statement-shape.ts';
 
 /** One row of MariaDB's process list. */
-export interface Connection {
+export interface ProcessListEntry {
   readonly command: string;
   readonly state: string;
   /** How long it has been in that state, in ms. */
@@ -64,7 +64,7 @@ const ENDS_TRANSACTION = /^commit\b/i;
 const QUANTILE = 0.75;
 
 export function databaseUse(
-  samples: readonly (readonly Connection[])[],
+  samples: readonly (readonly ProcessListEntry[])[],
   before: ServerCounters,
   after: ServerCounters,
 ): DatabaseUse {
@@ -92,11 +92,11 @@ export function databaseUse(
   };
 }
 
-function isCommitting({ state, statement }: Connection): boolean {
+function isCommitting({ state, statement }: ProcessListEntry): boolean {
   return WAITS_FOR_DISK.test(state) || ENDS_TRANSACTION.test(statement);
 }
 
-function busiestOf(executing: readonly Connection[]): BusyStatement | undefined {
+function busiestOf(executing: readonly ProcessListEntry[]): BusyStatement | undefined {
   const byShape = Map.groupBy(executing, ({ statement }) => statementShape(statement));
   const [most] = [...byShape].toSorted(([, a], [, b]) => b.length - a.length);
   if (most === undefined) return undefined;

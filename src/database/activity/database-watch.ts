@@ -7,19 +7,19 @@ import {
 } from 'mysql2/promise';
 import { sleep } from '../../base/sleep.ts';
 import { migratorUser } from '../accounts.ts';
-import { leaveDatabase } from '../leave-database.ts';
-import { databaseUse, type Connection, type DatabaseUse, type ServerCounters } from './database-use.ts';
+import { closeConnection } from '../leave-database.ts';
+import { databaseUse, type ProcessListEntry, type DatabaseUse, type ServerCounters } from './database-use.ts';
 
 /**
  * The pauses between samples, in ms, used in rotation. InnoDB refreshes its transaction list only after 100 ms without
  * a read. A constant pause would always catch statements of that duration at the same age.
  */
-const LOOK_PAUSES = [100, 162, 124, 186, 147];
+const SAMPLE_INTERVALS = [100, 162, 124, 186, 147];
 /** A sample is skipped if connecting or querying takes longer than this, in ms. */
-const ANSWER_TIMEOUT = 3_000;
+const RESPONSE_TIMEOUT = 3_000;
 
 /** Selects client connections and leaves out the server's own threads. */
-const LOOK = `SELECT p.command, IFNULL(p.state, '') AS state, p.time_ms AS time, IFNULL(p.info, '') AS statement,
+const PROCESS_LIST = `SELECT p.command, IFNULL(p.state, '') AS state, p.time_ms AS time, IFNULL(p.info, '') AS statement,
     t.trx_id IS NOT NULL AS inTransaction
   FROM information_schema.PROCESSLIST p
   LEFT JOIN information_schema.INNODB_TRX t ON t.trx_mysql_thread_id = p.id
@@ -27,7 +27,7 @@ const LOOK = `SELECT p.command, IFNULL(p.state, '') AS state, p.time_ms AS time,
     AND p.user NOT IN ('system user', 'event_scheduler')`;
 
 /** A connection inside a trigger or routine shows the definer as its user, and the definer is the migrator. */
-const OF_ACCOUNTS = " AND (p.user IN (?) OR (p.user = ? AND p.command <> 'Sleep'))";
+const ACCOUNT_FILTER = " AND (p.user IN (?) OR (p.user = ? AND p.command <> 'Sleep'))";
 
 const COUNTERS = `SELECT variable_name AS name, variable_value AS value FROM information_schema.GLOBAL_STATUS
   WHERE variable_name IN
@@ -35,7 +35,7 @@ const COUNTERS = `SELECT variable_name AS name, variable_value AS value FROM inf
   UNION ALL SELECT 'max_connections', @@max_connections`;
 
 /** The driver returns a DECIMAL as a string. */
-type SeenConnection = Omit<Connection, 'time' | 'inTransaction'> & {
+type ProcessListRow = Omit<ProcessListEntry, 'time' | 'inTransaction'> & {
   readonly time: string;
   readonly inTransaction: number;
 };
@@ -67,20 +67,20 @@ export class DatabaseWatch {
   }
 
   async close(): Promise<void> {
-    await leaveDatabase(await this.#sql?.catch(() => undefined));
+    await closeConnection(await this.#sql?.catch(() => undefined));
   }
 
-  async #sample(end: AbortSignal): Promise<Connection[][]> {
-    const samples: Connection[][] = [];
+  async #sample(end: AbortSignal): Promise<ProcessListEntry[][]> {
+    const samples: ProcessListEntry[][] = [];
     const [only, values] =
-      this.#accounts === undefined ? ['', []] : [OF_ACCOUNTS, [this.#accounts, migratorUser]];
+      this.#accounts === undefined ? ['', []] : [ACCOUNT_FILTER, [this.#accounts, migratorUser]];
     while (!end.aborted) {
-      const rows = await this.#query<SeenConnection>(`${LOOK}${only}`, values);
+      const rows = await this.#query<ProcessListRow>(`${PROCESS_LIST}${only}`, values);
       if (rows !== undefined)
         samples.push(
           rows.map((row) => ({ ...row, time: Number(row.time), inTransaction: row.inTransaction === 1 })),
         );
-      await sleep(LOOK_PAUSES[samples.length % LOOK_PAUSES.length] ?? 0, end);
+      await sleep(SAMPLE_INTERVALS[samples.length % SAMPLE_INTERVALS.length] ?? 0, end);
     }
     return samples;
   }
@@ -106,7 +106,7 @@ export class DatabaseWatch {
     try {
       const [rows] = await (
         await connecting
-      ).query<(Row & RowDataPacket)[]>({ sql, timeout: ANSWER_TIMEOUT }, values);
+      ).query<(Row & RowDataPacket)[]>({ sql, timeout: RESPONSE_TIMEOUT }, values);
       return rows;
     } catch {
       if (this.#sql === connecting) this.#sql = undefined;
@@ -137,7 +137,7 @@ export async function watchFor(
 }
 
 async function connected(server: ConnectionOptions): Promise<SqlConnection> {
-  const sql = await createConnection({ ...server, connectTimeout: ANSWER_TIMEOUT });
+  const sql = await createConnection({ ...server, connectTimeout: RESPONSE_TIMEOUT });
   // The next query reports the error.
   sql.on('error', () => undefined);
   return sql;

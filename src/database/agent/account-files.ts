@@ -30,13 +30,13 @@ export type AccountFiles = Readonly<Record<string, string>>;
  * @throws UserError if an account is missing or has an empty password
  */
 export function parseAccounts(database: string, files: AccountFiles): DatabaseAccounts {
-  const users = accountNames(files);
+  const users = accountFileNames(files);
   const empty = users.find((user) => files[user] === '');
   if (empty !== undefined) throw new UserError(`the account ${empty} has an empty password: give it one`);
   const account = (user: string): Account => {
     const password = files[user];
     if (password === undefined) throw new UserError(`the account ${user} is missing: add its password`);
-    return { user, password, ...othersOf(user, files) };
+    return { user, password, ...rotatingPasswords(user, files) };
   };
   return {
     database,
@@ -54,18 +54,18 @@ export function parseAccounts(database: string, files: AccountFiles): DatabaseAc
   };
 }
 
-function othersOf(user: string, files: AccountFiles): Pick<Account, 'also'> {
+function rotatingPasswords(user: string, files: AccountFiles): Pick<Account, 'also'> {
   const others = [NEXT, BEFORE].flatMap((prefix) => files[prefix + user] ?? []);
   const also = others.filter((password) => password !== files[user]);
   return also.length === 0 ? {} : { also };
 }
 
 /** Returns the same accounts with their current passwords from the files. */
-export function renewed(accounts: DatabaseAccounts, files: AccountFiles): DatabaseAccounts {
+export function withCurrentPasswords(accounts: DatabaseAccounts, files: AccountFiles): DatabaseAccounts {
   const now = (account: Account): Account => ({
     user: account.user,
     password: files[account.user] ?? account.password,
-    ...othersOf(account.user, files),
+    ...rotatingPasswords(account.user, files),
   });
   const { admin, migrator, services } = accounts;
   return { ...accounts, admin: now(admin), migrator: now(migrator), services: services.map(now) };
@@ -84,7 +84,7 @@ export function filesOf({ admin, migrator, services, members }: DatabaseAccounts
 }
 
 /** Returns the sorted names of the files that are accounts. */
-export function accountNames(files: AccountFiles): string[] {
+export function accountFileNames(files: AccountFiles): string[] {
   const isAccount = (name: string): boolean =>
     [adminUser, migratorUser, heartbeatUser].includes(name) ||
     name.startsWith(serviceUser('')) ||
@@ -98,10 +98,10 @@ export function accountNames(files: AccountFiles): string[] {
  */
 export function accountsDigest(files: AccountFiles): string {
   const hmac = createHmac('sha256', files[adminUser] ?? '');
-  const accounts = accountNames(files).map((user) => [
+  const accounts = accountFileNames(files).map((user) => [
     user,
     files[user] ?? '',
-    ...(othersOf(user, files).also ?? []).toSorted(),
+    ...(rotatingPasswords(user, files).also ?? []).toSorted(),
   ]);
   return hmac.update(JSON.stringify(accounts)).digest('hex');
 }
@@ -117,7 +117,7 @@ export async function readAccountFiles(folder: string): Promise<AccountFiles> {
       cause,
     });
   });
-  const accounts = accountNames(Object.fromEntries(found.map((name) => [name, ''])));
+  const accounts = accountFileNames(Object.fromEntries(found.map((name) => [name, ''])));
   const others = accounts.flatMap((name) => [NEXT + name, BEFORE + name]);
   const names = [...accounts, ...others.filter((name) => found.includes(name))];
   const read = async (name: string): Promise<[string, string]> => [

@@ -12,7 +12,7 @@ import { stream } from 'hono/streaming';
 import { LONGEST_WATCH, PROOF_HEADER } from '../activity/watch-request.ts';
 import type { DatabaseAgent } from './database-agent.ts';
 import type { AgentState } from './agent-state.ts';
-import { listenForEither, type Listening } from './either-server.ts';
+import { listenHttpAndHttps, type AgentListener } from './either-server.ts';
 import { groupTls } from './group-tls.ts';
 import { MEMBER_HEADER } from './member-client.ts';
 
@@ -132,7 +132,7 @@ function remoteAddress({ env }: { readonly env?: Partial<HttpBindings> }): strin
   return env?.incoming?.socket.remoteAddress ?? '';
 }
 
-export interface ApiPlace {
+export interface AgentApiOptions {
   readonly port: number;
   /** The address to listen on. The default is every IPv4 and IPv6 address. */
   readonly host?: string | undefined;
@@ -146,10 +146,11 @@ export interface ApiPlace {
  */
 export async function serveAgentApi(
   { fetch }: AgentApi,
-  { port, host, certificate }: ApiPlace,
-): Promise<Listening> {
+  { port, host, certificate }: AgentApiOptions,
+): Promise<AgentListener> {
   const plain = createAdaptorServer({ fetch }) as Server;
-  if ((await certificate()) === undefined) return listenForEither({ plain, secure: undefined }, port, host);
+  if ((await certificate()) === undefined)
+    return listenHttpAndHttps({ plain, secure: undefined }, port, host);
   const secure = createAdaptorServer({
     fetch,
     createServer: createSecureServer,
@@ -159,5 +160,5 @@ export async function serveAgentApi(
     secure.setSecureContext(groupTls((await certificate()) ?? ''));
     return secure;
   };
-  return listenForEither({ plain, secure: renewed }, port, host);
+  return listenHttpAndHttps({ plain, secure: renewed }, port, host);
 }

@@ -9,34 +9,34 @@ import { messageOf } from '../../base/errors.ts';
 import { hostAndPort } from '../../base/host-and-port.ts';
 import type { Log } from '../../base/log.ts';
 import { sleep } from '../../base/sleep.ts';
-import { current, type DatabaseAccounts } from '../accounts.ts';
+import { liveAccount, type DatabaseAccounts } from '../accounts.ts';
 import { GaleraMember } from '../galera/galera-member.ts';
 import { GaleraServer } from '../galera/galera-server.ts';
-import type { GaleraMemberParts } from '../galera/member-parts.ts';
+import type { GaleraDependencies } from '../galera/member-parts.ts';
 import type { GaleraOptions } from '../galera/options.ts';
 import { requireGalera } from '../galera/provider.ts';
-import { endStuck } from '../galera/stuck-copy.ts';
-import { AgentServer, type Start } from '../replication/agent-server.ts';
-import { sendCopy, type CopyPlace } from '../replication/copy.ts';
+import { killHungDonor } from '../galera/stuck-copy.ts';
+import { AgentServer, type ServerStart } from '../replication/agent-server.ts';
+import { sendClone, type CloneTarget } from '../replication/copy.ts';
 import { LeaseKeeper } from '../replication/lease-keeper.ts';
-import type { Meeting } from '../replication/lease-store.ts';
-import type { MemberState, Tending } from '../replication/member-parts.ts';
-import { Member } from '../replication/member.ts';
+import type { Coordination } from '../replication/lease-store.ts';
+import type { MemberState, ClusterMember } from '../replication/member-parts.ts';
+import { ReplicationMember } from '../replication/member.ts';
 import { checkTimeout } from '../replication/proxy-config.ts';
 import { longWrite } from '../replication/refuse-writes.ts';
-import { UnsharedFiles } from '../replication/unshared-files.ts';
+import { ErrantFiles } from '../replication/unshared-files.ts';
 import type { ServerSupervisor } from '../server/server-supervisor.ts';
 import type { ReplicationOptions } from '../single-server.ts';
 import { DiskWatch } from '../storage/disk-watch.ts';
 import { TableWatch } from '../tables/table-watch.ts';
 import type { AgentSettings, Membership } from './agent-settings.ts';
 import type { ChildServer } from './child-server.ts';
-import { requestCopy } from './copy-request.ts';
-import { KnownMembers } from './known-members.ts';
-import { LedProxies } from './led-proxies.ts';
-import { MemberLogins } from './member-logins.ts';
-import { noteServer } from './noted-server.ts';
-import { areAgreed, passOn } from './topology-change.ts';
+import { requestClone } from './copy-request.ts';
+import { Peers } from './known-members.ts';
+import { ProxyRoutes } from './led-proxies.ts';
+import { MemberAuth } from './member-logins.ts';
+import { recordServer } from './noted-server.ts';
+import { allWantTopology, commitTopologyChange } from './topology-change.ts';
 
 const SESSION_TIMEOUT = 10_000;
 /** The interval between checks for a topology change, in ms. */
@@ -45,9 +45,9 @@ const CHANGE_POLL = 200;
 const OPEN_POLL = 10;
 const clock = (): number => performance.now();
 
-export interface AgentMemberParts {
+export interface AgentMemberDependencies {
   readonly membership: Membership;
-  readonly meeting: Meeting;
+  readonly meeting: Coordination;
   readonly accounts: DatabaseAccounts;
   readonly child: ChildServer;
   readonly supervisor: ServerSupervisor;
@@ -58,31 +58,31 @@ export interface AgentMemberParts {
 }
 
 export class AgentMember {
-  readonly proxies = new LedProxies(clock);
-  readonly logins: MemberLogins;
-  readonly #deps: AgentMemberParts;
-  readonly #members: KnownMembers;
+  readonly proxies = new ProxyRoutes(clock);
+  readonly logins: MemberAuth;
+  readonly #deps: AgentMemberDependencies;
+  readonly #members: Peers;
   readonly #server: AgentServer;
-  readonly #unshared: UnsharedFiles;
+  readonly #unshared: ErrantFiles;
   readonly #disk: DiskWatch;
   readonly #tables: TableWatch;
   /** The topology that this member currently runs. */
   #topology: SeveralServers;
-  #member: Tending;
+  #member: ClusterMember;
   #galera: GaleraServer | undefined;
   #keeper: LeaseKeeper;
-  #start: Start | undefined;
+  #start: ServerStart | undefined;
 
-  constructor(deps: AgentMemberParts) {
+  constructor(deps: AgentMemberDependencies) {
     const { membership, meeting, child, supervisor, settings, log, signal } = deps;
     this.#deps = deps;
-    this.#members = new KnownMembers(membership.members, {
+    this.#members = new Peers(membership.members, {
       meeting,
       stretch: (ms) => this.#keeper.stretch(ms),
       certificate: () => this.logins.certificate(),
       log,
     });
-    this.logins = new MemberLogins({
+    this.logins = new MemberAuth({
       self: membership.self,
       members: this.#members,
       accounts: () => this.#accounts,
@@ -90,7 +90,7 @@ export class AgentMember {
       isEncrypted: () => this.#start?.isEncrypted === true,
     });
     const place = this.#copyPlace();
-    this.#unshared = new UnsharedFiles({ ...place, serverId: this.#serverId, log, clock, signal });
+    this.#unshared = new ErrantFiles({ ...place, serverId: this.#serverId, log, clock, signal });
     this.#server = new AgentServer({
       child,
       supervisor,
@@ -133,7 +133,7 @@ export class AgentMember {
     return new LeaseKeeper({ self, store, clock, baseTimeout: membership.failoverTimeout, topology });
   }
 
-  #newMember(): Tending {
+  #newMember(): ClusterMember {
     this.#galera = undefined;
     if (this.#topology === 'replication') return this.#replicationMember();
     const [place, provider] = [this.#copyPlace(), requireGalera()];
@@ -141,13 +141,13 @@ export class AgentMember {
     return this.#galeraMember(this.#galera);
   }
 
-  #replicationMember(): Member {
+  #replicationMember(): ReplicationMember {
     const { membership } = this.#deps;
-    return new Member({
+    return new ReplicationMember({
       ...this.#sharedDeps(),
       node: membership.node,
       writesAlone: membership.writesAlone,
-      heartbeat: current(() => this.#accounts.members?.heartbeat ?? this.#accounts.admin),
+      heartbeat: liveAccount(() => this.#accounts.members?.heartbeat ?? this.#accounts.admin),
       replica: (id) => this.logins.replica(id),
       upstream: (member) => this.logins.upstream(member),
       server: this.#server,
@@ -168,13 +168,13 @@ export class AgentMember {
     });
   }
 
-  #sharedDeps(): Omit<GaleraMemberParts, 'server' | 'fetchState'> {
+  #sharedDeps(): Omit<GaleraDependencies, 'server' | 'fetchState'> {
     const { membership, log } = this.#deps;
     return {
       self: this.#members.of(membership.self),
       others: this.#members.all.filter(({ id }) => id !== membership.self),
       order: this.#members.all.map(({ id }) => id),
-      admin: current(() => this.#accounts.admin),
+      admin: liveAccount(() => this.#accounts.admin),
       keeper: this.#keeper,
       hasEnded: (member) => this.#members.hasEnded(member),
       withdrawn: () => this.proxies.withdrawn(),
@@ -183,13 +183,13 @@ export class AgentMember {
     };
   }
 
-  #copyPlace(): CopyPlace {
+  #copyPlace(): CloneTarget {
     const { settings, searchPath } = this.#deps;
     return {
       folder: settings.dataFolder,
       scratch: settings.scratchFolder,
       searchPath,
-      openCloneStream: async ({ id }, signal) => requestCopy(await this.logins.cloneRequest(id), signal),
+      openCloneStream: async ({ id }, signal) => requestClone(await this.logins.cloneRequest(id), signal),
     };
   }
 
@@ -246,7 +246,7 @@ export class AgentMember {
       const over = new AbortController();
       const running = this.#member.run(over.signal);
       const isLeading = await this.#untilChange();
-      if (signal.aborted && this.acceptsWrites) await handOverFirst(this.#keeper, membership.self);
+      if (signal.aborted && this.acceptsWrites) await switchOverBeforeStop(this.#keeper, membership.self);
       over.abort();
       if (signal.aborted) return this.#prepareStop(running);
       await this.#change(running, isLeading);
@@ -281,7 +281,7 @@ export class AgentMember {
     const others = this.#members.all
       .filter(({ id }) => id !== self)
       .map((member) => this.#members.fetchState(member));
-    if (!areAgreed(topology, await Promise.all(others))) return false;
+    if (!allWantTopology(topology, await Promise.all(others))) return false;
     return (await this.#tables.allows(topology)) && !(await this.#hasLongWrite().catch(() => true));
   }
 
@@ -296,7 +296,7 @@ export class AgentMember {
     const [server, keeper, { admin }] = [this.#server, this.#keeper, this.#accounts];
     if (isLeading) {
       await running;
-      await passOn(topology, { server, keeper, admin }).catch((error: unknown) => {
+      await commitTopologyChange(topology, { server, keeper, admin }).catch((error: unknown) => {
         log(`can't change to ${topology} yet: ${messageOf(error)}`, 'warn');
         // A server that hangs would not shut down cleanly either.
         server.kill();
@@ -361,11 +361,11 @@ export class AgentMember {
     const { admin } = this.#accounts;
     const session = await this.#server.connect(admin, SESSION_TIMEOUT);
     const over = new AbortController();
-    if (this.#galera !== undefined) void endStuck(this.#server, { admin, log }, over.signal);
+    if (this.#galera !== undefined) void killHungDonor(this.#server, { admin, log }, over.signal);
     try {
       const place = { searchPath, scratch: settings.scratchFolder };
       const socketPath = join(settings.scratchFolder, 'mariadb.sock');
-      await sendCopy(
+      await sendClone(
         session,
         { place, socketPath, admin, hasStandby: () => this.#keeper.hasStandby },
         send,
@@ -382,9 +382,9 @@ export class AgentMember {
     return this.#deps.supervisor.accounts ?? this.#deps.accounts;
   }
 
-  async #recordIdentity(pid: number, { isEncrypted }: Start): Promise<void> {
+  async #recordIdentity(pid: number, { isEncrypted }: ServerStart): Promise<void> {
     const { identity } = this.#members.of(this.#deps.membership.self);
-    if (identity !== undefined) await noteServer(identity, pid, isEncrypted);
+    if (identity !== undefined) await recordServer(identity, pid, isEncrypted);
   }
 }
 
@@ -393,7 +393,7 @@ const SWITCHOVER_TIMEOUT = 10_000;
 const SWITCHOVER_POLL = 10;
 
 /** Switches over before a primary stops, so that writes barely pause. Resolves when that is done or impossible. */
-async function handOverFirst(keeper: LeaseKeeper, self: string): Promise<void> {
+async function switchOverBeforeStop(keeper: LeaseKeeper, self: string): Promise<void> {
   const limit = AbortSignal.timeout(SWITCHOVER_TIMEOUT);
   const { lease } = keeper;
   if (lease === undefined || lease.standby === null) return;

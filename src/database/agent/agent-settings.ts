@@ -52,7 +52,7 @@ export interface Membership {
   readonly topology: SeveralServers;
   /** All members, in a stable order. The first one is the initial primary. */
   readonly members: readonly MemberSettings[];
-  readonly lease: LeasePlace;
+  readonly lease: LeaseLocation;
   /** Whether the primary keeps accepting writes when no replica can acknowledge them. */
   readonly writesAlone: boolean;
   /** How long the primary may be unresponsive before a failover, in ms. Overload can raise it (see timeouts.ts). */
@@ -67,7 +67,7 @@ export interface Membership {
  * Where the lease is stored: in a shared folder, or on Kubernetes in a ConfigMap, where the pod also publishes its
  * address.
  */
-export type LeasePlace =
+export type LeaseLocation =
   | { readonly folder: string }
   | { readonly configMap: string; readonly address: string };
 
@@ -106,7 +106,7 @@ function membershipIn(env: Environment): Membership | undefined {
     self,
     topology: topologyIn(env),
     members,
-    lease: leasePlaceIn(env),
+    lease: leaseLocationIn(env),
     writesAlone,
     failoverTimeout,
     ...optional,
@@ -119,7 +119,7 @@ function topologyIn(env: Environment): SeveralServers {
   throw new UserError(`HOLDFAST_TOPOLOGY must be replication or galera, not "${topology}"`);
 }
 
-function leasePlaceIn(env: Environment): LeasePlace {
+function leaseLocationIn(env: Environment): LeaseLocation {
   const configMap = env['HOLDFAST_LEASE_CONFIG_MAP'];
   if (configMap === undefined) return { folder: textIn(env, 'HOLDFAST_LEASE_FOLDER') };
   return { configMap, address: textIn(env, 'POD_IP') };

@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { OperationError } from '../../base/errors.ts';
 import { corruptionIn } from '../recovery/corruption.ts';
 import { diagnose } from '../server/diagnosis.ts';
-import type { ServerCommand, ServerLife, ServerProcess } from '../server/server-process.ts';
+import type { ServerCommand, ServerRun, ServerProcess } from '../server/server-process.ts';
 import { failuresAfter } from '../../base/backoff.ts';
 
-export interface ChildParts {
+export interface ChildServerDependencies {
   readonly searchPath: string;
   /** The file descriptor of the data lock, which the server keeps open for as long as it runs. */
   readonly lock: number;
@@ -20,9 +20,9 @@ export interface ChildParts {
 const keptOutput = 16_000;
 
 export class ChildServer implements ServerProcess {
-  readonly #deps: ChildParts;
+  readonly #deps: ChildServerDependencies;
   #child: ChildProcess | undefined;
-  #life: ServerLife | undefined;
+  #life: ServerRun | undefined;
   /** The server's log message about a corrupt page. It is kept until the data has been replaced. */
   corruption: string | undefined;
   /** How many times the server was started. */
@@ -30,7 +30,7 @@ export class ChildServer implements ServerProcess {
   /** Resolves when the most recently started server has exited. */
   exited: Promise<void> = Promise.resolve();
 
-  constructor(deps: ChildParts) {
+  constructor(deps: ChildServerDependencies) {
     this.#deps = deps;
   }
 
@@ -38,7 +38,7 @@ export class ChildServer implements ServerProcess {
     return this.#child?.pid;
   }
 
-  get life(): ServerLife | undefined {
+  get life(): ServerRun | undefined {
     return this.#life;
   }
 

@@ -7,7 +7,7 @@ import { OperationError } from '../../base/errors.ts';
 import { groupTls } from './group-tls.ts';
 import { MEMBER_HEADER } from './member-client.ts';
 
-export interface CopyRequest {
+export interface CloneRequest {
   readonly id: string;
   readonly host: string;
   readonly agentPort: number;
@@ -18,8 +18,8 @@ export interface CopyRequest {
 }
 
 /** @throws OperationError if the donor refuses or has a different certificate */
-export async function requestCopy(
-  { id, host, agentPort: port, secret, certificate }: CopyRequest,
+export async function requestClone(
+  { id, host, agentPort: port, secret, certificate }: CloneRequest,
   signal: AbortSignal,
 ): Promise<IncomingMessage> {
   const headers = { authorization: `Bearer ${secret}` };
@@ -31,7 +31,7 @@ export async function requestCopy(
   request.end();
   const [response] = (await once(request, 'response').catch((cause: unknown) => {
     signal.throwIfAborted();
-    throw new OperationError(`can't request a clone from ${id}: ${whyNot(cause)}`, { cause });
+    throw new OperationError(`can't request a clone from ${id}: ${failureReason(cause)}`, { cause });
   })) as [IncomingMessage];
   if ((response.headers[MEMBER_HEADER] ?? id) !== id) {
     response.destroy();
@@ -41,7 +41,7 @@ export async function requestCopy(
   throw new OperationError(`${id} refused to be the donor: ${await text(response)}`);
 }
 
-function whyNot(error: unknown): string {
+function failureReason(error: unknown): string {
   const { code = '', message = '' } = error as Partial<NodeJS.ErrnoException>;
   return /CERT|SSL/.test(code) ? `its certificate differs from this server's (${code})` : message;
 }

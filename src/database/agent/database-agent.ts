@@ -15,19 +15,25 @@ import type { DatabaseUse } from '../activity/database-use.ts';
 import { watchFor } from '../activity/database-watch.ts';
 import { provesWatch } from '../activity/watch-request.ts';
 import { storedData } from '../data-stamp.ts';
-import { pathWithTransfer } from '../galera/transfer.ts';
+import { pathWithSstScript } from '../galera/transfer.ts';
 import { metricsText } from '../metrics/mysqld-metrics.ts';
-import { showAll } from '../metrics/show-all.ts';
-import type { Meeting } from '../replication/lease-store.ts';
+import { readServerSnapshot } from '../metrics/show-all.ts';
+import type { Coordination } from '../replication/lease-store.ts';
 import { DataGuard, GUARD_INTERVAL_MS } from '../server/data-guard.ts';
 import { mismatchProblem } from '../server/data-record.ts';
 import { volumeProblem } from '../server/diagnosis.ts';
-import type { WantedServer } from '../server/prepare-server.ts';
+import type { DesiredServer } from '../server/prepare-server.ts';
 import { isRunning } from '../server/server-process.ts';
 import type { ServerState } from '../server/server-state.ts';
 import { ServerSupervisor } from '../server/server-supervisor.ts';
 import { volumeOf } from '../server/volume.ts';
-import { accountNames, accountsDigest, filesOf, parseAccounts, readAccountFiles } from './account-files.ts';
+import {
+  accountFileNames,
+  accountsDigest,
+  filesOf,
+  parseAccounts,
+  readAccountFiles,
+} from './account-files.ts';
 import { AgentMember } from './agent-member.ts';
 import type { AgentSettings, Membership } from './agent-settings.ts';
 import type { AgentState } from './agent-state.ts';
@@ -43,10 +49,10 @@ const METRICS_TIMEOUT = 2_000;
 const NO_RECORD =
   'its data directory is empty, and it is waiting for the controller to confirm whether the database is new';
 
-export interface AgentParts {
+export interface AgentDependencies {
   readonly settings: AgentSettings;
   /** Set only for a member of a database with several servers. */
-  readonly meeting?: Meeting | undefined;
+  readonly meeting?: Coordination | undefined;
   /** The directories to search for programs, in the format of PATH. */
   readonly searchPath: string;
   /** Receives the agent's own log messages. */
@@ -59,7 +65,7 @@ export interface AgentParts {
 }
 
 export class DatabaseAgent {
-  readonly #deps: AgentParts;
+  readonly #deps: AgentDependencies;
   /** Undefined until the agent has locked the data. */
   #child: ChildServer | undefined;
   #server: ServerSupervisor | undefined;
@@ -69,7 +75,7 @@ export class DatabaseAgent {
   #lacksRecord = false;
   #lastLogged = '';
 
-  constructor(deps: AgentParts) {
+  constructor(deps: AgentDependencies) {
     this.#deps = deps;
   }
 
@@ -95,7 +101,7 @@ export class DatabaseAgent {
   /** Returns the server's metrics in the Prometheus text format. */
   async metrics(): Promise<string> {
     const admin = this.#server?.accounts?.admin;
-    return metricsText(admin && (await showAll(this.#socketPath, admin, METRICS_TIMEOUT)));
+    return metricsText(admin && (await readServerSnapshot(this.#socketPath, admin, METRICS_TIMEOUT)));
   }
 
   /** Anyone who has the migrator's password may see the running statements. */
@@ -136,7 +142,7 @@ export class DatabaseAgent {
     const lock = await lockFolder(folder, { searchPath, waitSeconds: lockWaitSeconds, signal });
     const clock = (): number => performance.now();
     const child = new ChildServer({
-      searchPath: pathWithTransfer(searchPath, scratch),
+      searchPath: pathWithSstScript(searchPath, scratch),
       lock: lock.fd,
       output,
       clock,
@@ -243,7 +249,7 @@ export class DatabaseAgent {
     membership: Membership,
     child: ChildServer,
     supervisor: ServerSupervisor,
-    meeting: Meeting,
+    meeting: Coordination,
   ): Promise<void> {
     const { settings, searchPath, log, end: signal } = this.#deps;
     const accounts = (await this.#wanted()).accounts;
@@ -261,7 +267,7 @@ export class DatabaseAgent {
     await this.#member.run();
   }
 
-  async #wanted(): Promise<WantedServer> {
+  async #wanted(): Promise<DesiredServer> {
     const { accountsFolder, database, port, memory } = this.#deps.settings;
     const read = parseAccounts(database, await readAccountFiles(accountsFolder));
     const accounts = (await this.#member?.withCertificates(read)) ?? read;
@@ -271,7 +277,7 @@ export class DatabaseAgent {
   /** Describes the accounts of the running server. */
   #accounts(): AgentState['accounts'] {
     const files = this.#server?.accounts && filesOf(this.#server.accounts);
-    return files && { names: accountNames(files), digest: accountsDigest(files) };
+    return files && { names: accountFileNames(files), digest: accountsDigest(files) };
   }
 
   /** Logs the server's state if it has changed. */

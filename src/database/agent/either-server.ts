@@ -8,13 +8,13 @@ import { OperationError } from '../../base/errors.ts';
 /** The record type that starts a TLS connection (RFC 8446, 5.1). */
 const HANDSHAKE = 22;
 
-export interface EitherServers {
+export interface HttpAndHttpsServers {
   readonly plain: HttpServer;
   /** Called for each TLS connection. Without it only HTTP is served. */
   readonly secure: (() => Promise<HttpsServer>) | undefined;
 }
 
-export interface Listening {
+export interface AgentListener {
   /** Closes the listener and all connections. */
   close(): void;
 }
@@ -23,18 +23,18 @@ export interface Listening {
  * Listens on `host`, or by default on every IPv4 and IPv6 address.
  * @throws OperationError if the port is in use
  */
-export async function listenForEither(
-  { plain, secure }: EitherServers,
+export async function listenHttpAndHttps(
+  { plain, secure }: HttpAndHttpsServers,
   port: number,
   host?: string,
-): Promise<Listening> {
+): Promise<AgentListener> {
   // The inner servers do not listen themselves, so they do not track their connections.
   const sockets = new Set<Socket>();
   const front = createServer((socket) => {
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));
     socket.on('error', () => socket.destroy());
-    socket.once('readable', () => passOn(socket, { plain, secure }));
+    socket.once('readable', () => dispatch(socket, { plain, secure }));
   });
   front.listen(port, host);
   await once(front, 'listening').catch((cause: unknown) => {
@@ -48,7 +48,7 @@ export async function listenForEither(
   };
 }
 
-function passOn(socket: Socket, { plain, secure }: EitherServers): void {
+function dispatch(socket: Socket, { plain, secure }: HttpAndHttpsServers): void {
   const begun = socket.read() as Buffer | null;
   if (begun === null) {
     // The client closed the connection without sending anything.

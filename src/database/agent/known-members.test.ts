@@ -6,8 +6,8 @@ import { makeGroupCertificate } from '../galera/group-certificate.ts';
 import type { MemberState } from '../replication/member-parts.ts';
 import { agentApi, serveAgentApi } from './agent-api.ts';
 import type { AgentMember } from './agent-member.ts';
-import { KnownMembers } from './known-members.ts';
-import { LedProxies } from './led-proxies.ts';
+import { Peers } from './known-members.ts';
+import { ProxyRoutes } from './led-proxies.ts';
 
 const GROUP = makeGroupCertificate();
 const HOST = '127.0.0.1';
@@ -18,7 +18,7 @@ interface AgentFacts {
   /** An agent of an older release sends no member header. */
   readonly self?: string;
   readonly certificate?: string;
-  readonly others?: KnownMembers;
+  readonly others?: Peers;
   readonly problem?: string;
 }
 
@@ -29,7 +29,7 @@ async function agent(
 ): Promise<number> {
   const member: Partial<AgentMember> = {
     acceptsWrites: true,
-    proxies: new LedProxies(() => 0),
+    proxies: new ProxyRoutes(() => 0),
     state: () => Promise.resolve({ role: 'replica', applies: true, behind: 0, problem }),
     logged: () => Promise.resolve('0-1-7'),
     hasPlainMember: async () => others?.hasPlainMember() ?? true,
@@ -55,8 +55,8 @@ async function agent(
 function knowing(
   agentPort: number,
   { lacksCertificate = false, certificate = (): string => GROUP } = {},
-): KnownMembers {
-  return new KnownMembers([{ ...DB_2, agentPort }], {
+): Peers {
+  return new Peers([{ ...DB_2, agentPort }], {
     meeting: { lacksCertificate: () => lacksCertificate },
     stretch: () => 60_000,
     certificate: async () => certificate(),

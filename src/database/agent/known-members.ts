@@ -2,19 +2,19 @@
 import { connect } from 'node:net';
 import { OperationError } from '../../base/errors.ts';
 import type { Log } from '../../base/log.ts';
-import type { Meeting } from '../replication/lease-store.ts';
+import type { Coordination } from '../replication/lease-store.ts';
 import type { MemberAddress, MemberState } from '../replication/member-parts.ts';
 import type { MemberSettings } from './agent-settings.ts';
 import { MemberClient, WrongPeer, type MemberResponse } from './member-client.ts';
-import { hasEnded, hasStartedPlainly } from './noted-server.ts';
+import { hasServerExited, startedWithoutTls } from './noted-server.ts';
 
 /** How long another agent may take to respond, in ms. */
-const ANSWER_TIMEOUT = 300;
+const RESPONSE_TIMEOUT = 300;
 /** The timeout for requests that no write is waiting on, in ms. */
 const LOGGED_TIMEOUT = 10_000;
 
-export interface KnownMembersParts {
-  readonly meeting: Omit<Meeting, 'store'>;
+export interface PeersDependencies {
+  readonly meeting: Omit<Coordination, 'store'>;
   /** Scales a timeout to the load of the host. */
   readonly stretch: (ms: number) => number;
   /** Returns the members' shared certificate, which can be rotated at any time. */
@@ -22,14 +22,14 @@ export interface KnownMembersParts {
   readonly log: Log;
 }
 
-export class KnownMembers {
+export class Peers {
   /** All members, in a stable order. The first one is the initial primary. */
   readonly all: readonly MemberSettings[];
-  readonly #deps: KnownMembersParts;
+  readonly #deps: PeersDependencies;
   readonly #client = new MemberClient();
   readonly #wrongPeers = new Map<string, string>();
 
-  constructor(members: readonly MemberSettings[], deps: KnownMembersParts) {
+  constructor(members: readonly MemberSettings[], deps: PeersDependencies) {
     this.all = members.map((member) => located(member, deps.meeting));
     this.#deps = deps;
   }
@@ -48,7 +48,7 @@ export class KnownMembers {
   /** Returns a member's state, or undefined if its agent does not respond in time or fails authentication. */
   async fetchState({ id }: MemberAddress): Promise<MemberState | undefined> {
     try {
-      const { body } = await this.#get(id, '/member', this.#deps.stretch(ANSWER_TIMEOUT));
+      const { body } = await this.#get(id, '/member', this.#deps.stretch(RESPONSE_TIMEOUT));
       return JSON.parse(body) as MemberState;
     } catch {
       return undefined;
@@ -99,7 +99,7 @@ export class KnownMembers {
    */
   async hasEnded({ id }: MemberAddress): Promise<boolean> {
     const { identity, host, agentPort } = this.of(id);
-    return identity === undefined ? isRefused(host, agentPort) : hasEnded(identity);
+    return identity === undefined ? isRefused(host, agentPort) : hasServerExited(identity);
   }
 
   /**
@@ -110,12 +110,12 @@ export class KnownMembers {
     const { identity } = this.of(id);
     return identity === undefined
       ? this.#deps.meeting.lacksCertificate?.(id) === true
-      : hasStartedPlainly(identity);
+      : startedWithoutTls(identity);
   }
 }
 
 /** Resolves the member's host on every access, because its address may change at each restart. */
-function located(member: MemberSettings, { addressOf }: KnownMembersParts['meeting']): MemberSettings {
+function located(member: MemberSettings, { addressOf }: PeersDependencies['meeting']): MemberSettings {
   if (addressOf === undefined) return member;
   return {
     ...member,
@@ -127,7 +127,7 @@ function located(member: MemberSettings, { addressOf }: KnownMembersParts['meeti
 
 /** Returns whether a connection to the port is refused. */
 async function isRefused(host: string, port: number): Promise<boolean> {
-  const socket = connect({ host, port, timeout: ANSWER_TIMEOUT });
+  const socket = connect({ host, port, timeout: RESPONSE_TIMEOUT });
   try {
     const { promise, resolve } = Promise.withResolvers<boolean>();
     socket.once('connect', () => resolve(false)).once('timeout', () => resolve(false));

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { LedProxies } from './led-proxies.ts';
+import { ProxyRoutes } from './led-proxies.ts';
 
 test('a proxy routes to a member until its checks fail or it stops', () => {
   let now = 0;
-  const proxies = new LedProxies(() => now);
+  const proxies = new ProxyRoutes(() => now);
   proxies.recordCheck('10.0.0.1', true);
   proxies.recordCheck('10.0.0.2', true);
   proxies.recordCheck('10.0.0.3', false);
@@ -22,7 +22,7 @@ test('a proxy routes to a member until its checks fail or it stops', () => {
 
 test('an agent that has just started waits for proxies that may still route to its previous run', async () => {
   let now = 300;
-  const withdrawn = new LedProxies(() => now).withdrawn();
+  const withdrawn = new ProxyRoutes(() => now).withdrawn();
   assert.equal(await Promise.race([withdrawn, turn('waits')]), 'waits');
   now = 1_600;
   await withdrawn;

@@ -7,10 +7,10 @@ import { sleep } from '../../base/sleep.ts';
 import { FALL } from '../replication/proxy-config.ts';
 
 /** Each proxy polls five times a second, so one that has not polled for this many ms has stopped. */
-const GONE = 1_500;
+const PROXY_TIMEOUT = 1_500;
 const POLL = 5;
 
-export class LedProxies {
+export class ProxyRoutes {
   readonly #clock: () => number;
   /** For each proxy address: when it last polled, and how many checks have failed since it last routed here. */
   readonly #routing = new Map<string, { readonly at: number; readonly refusals: number }>();
@@ -29,11 +29,11 @@ export class LedProxies {
   /** The number of running proxies that still route writes here, including those that have not polled again yet. */
   get count(): number {
     const now = this.#clock();
-    return [...this.#routing.values()].filter(({ at }) => now - at < GONE).length;
+    return [...this.#routing.values()].filter(({ at }) => now - at < PROXY_TIMEOUT).length;
   }
 
   /** Resolves when no proxy routes writes here, not even because of a response from this agent's previous run. */
   async withdrawn(): Promise<void> {
-    while (this.count > 0 || this.#clock() < GONE) await sleep(POLL);
+    while (this.count > 0 || this.#clock() < PROXY_TIMEOUT) await sleep(POLL);
   }
 }

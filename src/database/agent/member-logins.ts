@@ -3,12 +3,12 @@ import { OperationError } from '../../base/errors.ts';
 import { replicaUser, type Account, type DatabaseAccounts } from '../accounts.ts';
 import type { MemberAddress, Upstream } from '../replication/member-parts.ts';
 import { groupCertificate } from './account-files.ts';
-import type { CopyRequest } from './copy-request.ts';
-import type { KnownMembers } from './known-members.ts';
+import type { CloneRequest } from './copy-request.ts';
+import type { Peers } from './known-members.ts';
 
-export interface LoginParts {
+export interface MemberAuthDependencies {
   readonly self: string;
-  readonly members: KnownMembers;
+  readonly members: Peers;
   /** Returns the accounts that the server currently has. */
   readonly accounts: () => DatabaseAccounts;
   readonly accountsFolder: string;
@@ -16,16 +16,16 @@ export interface LoginParts {
   readonly isEncrypted: () => boolean;
 }
 
-export interface Asker {
+export interface CloneRequester {
   readonly secret: string;
   /** The request came over TLS, so the requester has presented the certificate. */
   readonly isEncrypted: boolean;
 }
 
-export class MemberLogins {
-  readonly #deps: LoginParts;
+export class MemberAuth {
+  readonly #deps: MemberAuthDependencies;
 
-  constructor(deps: LoginParts) {
+  constructor(deps: MemberAuthDependencies) {
     this.#deps = deps;
   }
 
@@ -50,7 +50,7 @@ export class MemberLogins {
   }
 
   /** Builds the request for a clone from a donor. */
-  async cloneRequest(id: string): Promise<CopyRequest> {
+  async cloneRequest(id: string): Promise<CloneRequest> {
     const { self, members } = this.#deps;
     const certificate = (await members.lacksCertificate(id)) ? undefined : await this.certificate();
     const { host, agentPort } = members.of(id);
@@ -61,7 +61,7 @@ export class MemberLogins {
    * Authorizes a clone request. The requester needs a member's password, and also the certificate if that member has
    * it.
    */
-  async mayClone({ secret, isEncrypted }: Asker): Promise<boolean> {
+  async mayClone({ secret, isEncrypted }: CloneRequester): Promise<boolean> {
     const { members } = this.#deps;
     const proves = ({ password, also = [] }: Account): boolean => [password, ...also].includes(secret);
     const member = members.all.find(({ id }) => proves(this.replica(id)));

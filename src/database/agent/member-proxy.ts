@@ -13,10 +13,10 @@ import { writeProxyFiles } from '../replication/proxy-files.ts';
 import { startTool } from '../replication/tool.ts';
 
 /** The interval between checks for changed member addresses, and the delay before HAProxy is restarted, in ms. */
-const LOOK_INTERVAL = 100;
-const AGAIN = 500;
+const POLL_INTERVAL = 100;
+const RESTART_DELAY = 500;
 
-export interface MemberProxyParts extends Pick<
+export interface MemberProxyOptions extends Pick<
   ProxySpec,
   'host' | 'writePort' | 'readPort' | 'members' | 'failoverTimeout'
 > {
@@ -29,26 +29,26 @@ export interface MemberProxyParts extends Pick<
 }
 
 /** Runs until the signal is aborted. */
-export async function runMemberProxy(deps: MemberProxyParts, signal: AbortSignal): Promise<void> {
+export async function runMemberProxy(deps: MemberProxyOptions, signal: AbortSignal): Promise<void> {
   const { folder, searchPath, log } = deps;
   const file = join(folder, 'proxy.cfg');
   const socket = join(folder, 'proxy.sock');
   await writeProxyFiles(file, { ...deps, socket });
   while (!signal.aborted) {
     const over = new AbortController();
-    const updating = tellAddresses(deps, new RuntimeSocket(socket), AbortSignal.any([signal, over.signal]));
+    const updating = syncAddresses(deps, new RuntimeSocket(socket), AbortSignal.any([signal, over.signal]));
     const haproxy = startTool(['haproxy', '-db', '-f', file], { searchPath, scratch: folder }, signal);
     await haproxy.done.catch((error: unknown) => {
       if (!signal.aborted) log(`the proxy has exited: ${messageOf(error)}`, 'warn');
     });
     over.abort();
     await updating;
-    await sleep(AGAIN, signal);
+    await sleep(RESTART_DELAY, signal);
   }
 }
 
-async function tellAddresses(
-  { members, addressOf }: MemberProxyParts,
+async function syncAddresses(
+  { members, addressOf }: MemberProxyOptions,
   socket: RuntimeSocket,
   signal: AbortSignal,
 ): Promise<void> {
@@ -65,6 +65,6 @@ async function tellAddresses(
       );
       if (isUpdated) known.set(id, host);
     }
-    await sleep(LOOK_INTERVAL, signal);
+    await sleep(POLL_INTERVAL, signal);
   }
 }

@@ -6,24 +6,24 @@ import { readFile } from 'node:fs/promises';
 import { readIfThere, writeFileSafely } from '../../base/files.ts';
 import { identify, isAlive, type ProcessIdentity } from '../../base/process-identity.ts';
 
-interface NotedServer extends ProcessIdentity {
+interface RecordedServer extends ProcessIdentity {
   /** The server was started with the members' shared certificate. */
   readonly isEncrypted?: boolean;
 }
 
-export async function noteServer(file: string, pid: number, isEncrypted: boolean): Promise<void> {
+export async function recordServer(file: string, pid: number, isEncrypted: boolean): Promise<void> {
   const identity = identify(pid);
   if (identity !== undefined) await writeFileSafely(file, JSON.stringify({ ...identity, isEncrypted }));
 }
 
 /** Returns false if no server is recorded yet. */
-export async function hasEnded(file: string): Promise<boolean> {
+export async function hasServerExited(file: string): Promise<boolean> {
   const text = await readFile(file, 'utf8').catch(() => '');
-  return text !== '' && !isAlive(JSON.parse(text) as NotedServer);
+  return text !== '' && !isAlive(JSON.parse(text) as RecordedServer);
 }
 
 /** Returns whether the server was started without the certificate, and false if none is recorded yet. */
-export async function hasStartedPlainly(file: string): Promise<boolean> {
+export async function startedWithoutTls(file: string): Promise<boolean> {
   const text = await readIfThere(file);
-  return text !== undefined && (JSON.parse(text) as NotedServer).isEncrypted !== true;
+  return text !== undefined && (JSON.parse(text) as RecordedServer).isEncrypted !== true;
 }

@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseAccounts, type AccountFiles } from './account-files.ts';
-import { endBefore, makeNext, useNext, type FileChanges } from './password-change.ts';
+import {
+  revokeOldValues,
+  generateNextValues,
+  activateNextValues,
+  type FileChanges,
+} from './password-change.ts';
 
 const OLD: AccountFiles = { holdfast: 'a', 'holdfast-migrator': 'b', 'group.pem': 'c' };
 
@@ -21,15 +26,15 @@ function valid(files: AccountFiles): string[] {
 }
 
 test('a rotation can be interrupted anywhere and resumed, and every value in use stays valid', () => {
-  const begun = steps(OLD, makeNext(OLD)).at(-1) ?? {};
+  const begun = steps(OLD, generateNextValues(OLD)).at(-1) ?? {};
   const [, next = ''] = valid(begun);
   assert.notEqual(next, 'a');
-  for (const brokenOff of steps(begun, useNext(begun))) {
+  for (const brokenOff of steps(begun, activateNextValues(begun))) {
     assert.deepEqual(valid(brokenOff).toSorted(), ['a', next].toSorted());
-    assert.deepEqual(makeNext(brokenOff), {}, 'it is not begun anew');
-    const used = steps(brokenOff, useNext(brokenOff)).at(-1) ?? {};
+    assert.deepEqual(generateNextValues(brokenOff), {}, 'it is not begun anew');
+    const used = steps(brokenOff, activateNextValues(brokenOff)).at(-1) ?? {};
     assert.deepEqual(valid(used), [next, 'a']);
-    const ended = steps(used, endBefore(used)).at(-1) ?? {};
+    const ended = steps(used, revokeOldValues(used)).at(-1) ?? {};
     assert.deepEqual(Object.keys(ended).toSorted(), Object.keys(OLD).toSorted());
     assert.deepEqual(valid(ended), [next]);
     for (const [name, value] of Object.entries(ended)) assert.notEqual(value, OLD[name], name);

@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { PASSWORD_BYTES } from '../accounts.ts';
 import { GROUP_CERTIFICATE, makeGroupCertificate } from '../galera/group-certificate.ts';
-import { accountNames, BEFORE, NEXT, type AccountFiles } from './account-files.ts';
+import { accountFileNames, BEFORE, NEXT, type AccountFiles } from './account-files.ts';
 
 /** File contents to write in this order. Null removes the file. */
 export type FileChanges = Readonly<Record<string, string | null>>;
@@ -17,14 +17,14 @@ export function keepsCertificate(topology: string | undefined): boolean {
 }
 
 /** Step 1: generates the new values, unless a rotation is already in progress. */
-export function makeNext(files: AccountFiles): FileChanges {
+export function generateNextValues(files: AccountFiles): FileChanges {
   const isUnderWay = Object.keys(files).some((name) => name.startsWith(NEXT) || name.startsWith(BEFORE));
   const names = isUnderWay ? [] : changing(files);
   return Object.fromEntries(names.map((name) => [NEXT + name, newValue(name)]));
 }
 
 /** Step 2: makes the new values the ones that clients are given. */
-export function useNext(files: AccountFiles): FileChanges {
+export function activateNextValues(files: AccountFiles): FileChanges {
   const changes = changing(files).flatMap((name): [string, string | null][] => {
     const [now, next] = [files[name], files[NEXT + name]];
     if (now === undefined || next === undefined) return [];
@@ -36,13 +36,13 @@ export function useNext(files: AccountFiles): FileChanges {
 }
 
 /** Step 3: revokes the old values. */
-export function endBefore(files: AccountFiles): FileChanges {
+export function revokeOldValues(files: AccountFiles): FileChanges {
   const names = Object.keys(files).filter((name) => name.startsWith(BEFORE));
   return Object.fromEntries(names.map((name) => [name, null]));
 }
 
 function changing(files: AccountFiles): string[] {
-  return [...accountNames(files), ...(GROUP_CERTIFICATE in files ? [GROUP_CERTIFICATE] : [])];
+  return [...accountFileNames(files), ...(GROUP_CERTIFICATE in files ? [GROUP_CERTIFICATE] : [])];
 }
 
 function newValue(name: string): string {

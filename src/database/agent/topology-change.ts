@@ -6,19 +6,22 @@
 import { randomUUID } from 'node:crypto';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import type { Account } from '../accounts.ts';
-import { end, othersThan } from '../replication/connections.ts';
+import { killConnections, connectionsExcept } from '../replication/connections.ts';
 import type { LeaseKeeper } from '../replication/lease-keeper.ts';
 import { claimOf } from '../replication/lease.ts';
 import type { MemberServer, MemberState } from '../replication/member-parts.ts';
 
 /** The timeout of each statement, in ms. It includes waiting for writes in progress. */
-const ANSWER_TIMEOUT = 10_000;
+const STATEMENT_TIMEOUT = 10_000;
 
 /**
  * Returns whether all other members want this topology too. An undefined state is a member that did not respond. Galera
  * members must also be synced, because a server that becomes read-only while another one joins can hang forever.
  */
-export function areAgreed(topology: SeveralServers, others: readonly (MemberState | undefined)[]): boolean {
+export function allWantTopology(
+  topology: SeveralServers,
+  others: readonly (MemberState | undefined)[],
+): boolean {
   return others.every((state) => state?.wanted === topology && state.galera?.isSynced !== false);
 }
 
@@ -26,17 +29,17 @@ export function areAgreed(topology: SeveralServers, others: readonly (MemberStat
  * Writes the new topology to the lease, which the caller reads to see whether it worked. Call it only after the member
  * has stopped managing the server.
  */
-export async function passOn(
+export async function commitTopologyChange(
   topology: SeveralServers,
   { server, keeper, admin }: { server: MemberServer; keeper: LeaseKeeper; admin: Account },
 ): Promise<void> {
   const { lease } = keeper;
   if (lease === undefined || lease.primary === null) return;
-  const session = await server.connect(admin, ANSWER_TIMEOUT);
+  const session = await server.connect(admin, STATEMENT_TIMEOUT);
   try {
     // This waits for writes in progress, and rejects new ones with a definite error.
     await session.run('SET GLOBAL read_only = 1');
-    await end(session, await othersThan(session, [admin.user]));
+    await killConnections(session, await connectionsExcept(session, [admin.user]));
     await session.run('FLUSH NO_WRITE_TO_BINLOG ENGINE LOGS');
   } finally {
     session.close();

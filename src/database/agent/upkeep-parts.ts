@@ -3,7 +3,7 @@ import type { Log } from '../../base/log.ts';
 import type { ServerSession } from '../replication/server-session.ts';
 
 /** The dependencies of the background tasks that maintain a member's server. */
-export interface UpkeepParts {
+export interface MaintenanceDependencies {
   /** The server's own folder. */
   readonly folder: string;
   /** Connects as the administrator. Rejects while no server runs. */

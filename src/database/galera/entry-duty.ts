@@ -6,14 +6,14 @@ import { randomUUID } from 'node:crypto';
 import { restartDelay } from '../../base/backoff.ts';
 import { sleep } from '../../base/sleep.ts';
 import { BlockedNotice } from '../recovery/blocked-notice.ts';
-import type { DataReport, Reported, Undecided } from '../recovery/data-report.ts';
+import type { DataReport, MemberReport, Undecided } from '../recovery/data-report.ts';
 import { nextEpoch } from '../recovery/first-start.ts';
-import { claimOf, type Lease } from '../replication/lease.ts';
-import type { MemberState, Running } from '../replication/member-parts.ts';
-import type { GroupStatus } from './group-status.ts';
-import type { GaleraMemberParts } from './member-parts.ts';
-import { nextStart, reportsOf, type NextStart, type Standing } from './next-start.ts';
-import { parsePosition, positionText, type Position } from './position.ts';
+import { claimOf, type DatabaseLease } from '../replication/lease.ts';
+import type { MemberState, RunningServer } from '../replication/member-parts.ts';
+import type { WsrepStatus } from './group-status.ts';
+import type { GaleraDependencies } from './member-parts.ts';
+import { nextStart, reportsOf, type NextStart, type GaleraPeer } from './next-start.ts';
+import { parsePosition, positionText, type GaleraPosition } from './position.ts';
 
 /** All values are in ms. */
 const TIMING = {
@@ -26,7 +26,7 @@ const TIMING = {
 } as const;
 
 /** After this many clones without joining, the member reports a problem and backs off before each further clone. */
-const CLONES_IN_VAIN = 2;
+const MAX_FAILED_CLONES = 2;
 const CLONE_BACKOFF = { first: 60_000, most: 3_600_000 };
 
 /** A server that has started and responds. */
@@ -36,14 +36,14 @@ interface Started {
   readonly begins: boolean;
 }
 
-export class EntryDuty {
-  readonly #deps: GaleraMemberParts;
+export class JoinerRole {
+  readonly #deps: GaleraDependencies;
   readonly #report: (problem: string) => void;
-  #position: Position | null | undefined;
+  #position: GaleraPosition | null | undefined;
   #aloneSince: number | undefined;
   readonly #notice: BlockedNotice;
   /** The members' data reports at the time of the last decision. */
-  #reports: readonly Reported[] = [];
+  #reports: readonly MemberReport[] = [];
   /** The number of clones since the server was last in the cluster. */
   #clones = 0;
   #clonedAt = 0;
@@ -55,14 +55,14 @@ export class EntryDuty {
   #nextReadAt = 0;
 
   /** @param report receives problems that only an operator can fix */
-  constructor(deps: GaleraMemberParts, report: (problem: string) => void) {
+  constructor(deps: GaleraDependencies, report: (problem: string) => void) {
     this.#deps = deps;
     this.#report = report;
     this.#notice = new BlockedNotice(deps.keeper, deps.clock);
   }
 
   /** The position of the data while no server runs. Null means that it belongs to no cluster. */
-  get position(): Position | null | undefined {
+  get position(): GaleraPosition | null | undefined {
     return this.#position;
   }
 
@@ -71,7 +71,7 @@ export class EntryDuty {
   }
 
   get needsOperator(): boolean {
-    return this.#notice.text !== undefined || this.#clones >= CLONES_IN_VAIN;
+    return this.#notice.text !== undefined || this.#clones >= MAX_FAILED_CLONES;
   }
 
   /** Called when the server is connected to the primary component. */
@@ -91,7 +91,7 @@ export class EntryDuty {
   }
 
   /** Takes the next step while this member has no running server. */
-  async begin(lease: Lease): Promise<Started | undefined> {
+  async begin(lease: DatabaseLease): Promise<Started | undefined> {
     const { clock } = this.#deps;
     // The other members need this position even while this one is backing off.
     await this.#readPosition();
@@ -131,7 +131,7 @@ export class EntryDuty {
    * Handles a running server that has lost quorum. If the other servers have exited and this one has every write, it
    * bootstraps a new primary component. Otherwise it stops, so that the member with every write can bootstrap.
    */
-  async restoreQuorum(lease: Lease, running: Running, status: GroupStatus): Promise<void> {
+  async restoreQuorum(lease: DatabaseLease, running: RunningServer, status: WsrepStatus): Promise<void> {
     const { clock, others, fetchState, hasEnded, log, server, keeper } = this.#deps;
     this.#aloneSince ??= clock();
     const mayReunite = clock() - this.#aloneSince < keeper.stretch(TIMING.reunion);
@@ -150,17 +150,17 @@ export class EntryDuty {
     server.process.kill();
   }
 
-  async #bootstrap(lease: Lease, { session }: Running): Promise<void> {
+  async #bootstrap(lease: DatabaseLease, { session }: RunningServer): Promise<void> {
     if (!(await this.#claim(lease, 'begin'))) return;
     await session.run("SET GLOBAL wsrep_provider_options = 'pc.bootstrap=YES'");
     this.#bootstrappedAt = this.#deps.clock();
     this.#deps.log('bootstraps a primary component without the servers that have stopped', 'warn');
   }
 
-  async #next(lease: Lease, position: Position | null): Promise<NextStart> {
+  async #next(lease: DatabaseLease, position: GaleraPosition | null): Promise<NextStart> {
     const { self, others, order, server, fetchState, clock } = this.#deps;
     const waitedFor = clock() - (this.#waitsSince ?? clock());
-    const peers = others.map(async (other) => standingOf(other.id, await fetchState(other)));
+    const peers = others.map(async (other) => galeraPeerOf(other.id, await fetchState(other)));
     const data: DataReport = {
       ...(await server.process.describe()),
       position: position && positionText(position),
@@ -177,7 +177,7 @@ export class EntryDuty {
   }
 
   /** Takes the lease, which ensures that only one member bootstraps. */
-  async #claim(lease: Lease, how: 'begin' | 'begin-anew'): Promise<boolean> {
+  async #claim(lease: DatabaseLease, how: 'begin' | 'begin-anew'): Promise<boolean> {
     const { keeper, self } = this.#deps;
     const epoch = nextEpoch(lease, this.#reports);
     const isNew = how === 'begin-anew';
@@ -195,7 +195,7 @@ export class EntryDuty {
     const { others, server, log, clock } = this.#deps;
     const member = others.find(({ id }) => id === from);
     if (member === undefined) return;
-    if (clock() - this.#clonedAt < restartDelay(this.#clones + 1 - CLONES_IN_VAIN, CLONE_BACKOFF))
+    if (clock() - this.#clonedAt < restartDelay(this.#clones + 1 - MAX_FAILED_CLONES, CLONE_BACKOFF))
       return this.#report(
         `it could not join after ${this.#clones} clones, and waits before the next one. Its log says why; under heavy writes, pause them`,
       );
@@ -216,7 +216,7 @@ export class EntryDuty {
     const life = randomUUID().slice(0, 8);
     this.#backOff();
     const started = server.run({ begins, position: this.#position ?? undefined }, life);
-    const isThere = begins || !(await endedInVain(this.#deps, started));
+    const isThere = begins || !(await killIfClusterGone(this.#deps, started));
     try {
       if (isThere) await started;
     } finally {
@@ -235,7 +235,7 @@ export class EntryDuty {
   }
 
   /** Publishes that the members are blocked, which lets the operator choose a server. */
-  async #askOperator(undecided: Undecided, lease: Lease): Promise<void> {
+  async #askOperator(undecided: Undecided, lease: DatabaseLease): Promise<void> {
     // As long as a member may still respond, the lease has to keep saying who the writer was.
     const more =
       undecided.awaited === undefined ? ({ primary: null, state: 'released', standby: null } as const) : {};
@@ -244,7 +244,7 @@ export class EntryDuty {
   }
 }
 
-function standingOf(id: string, state: MemberState | undefined): Standing {
+function galeraPeerOf(id: string, state: MemberState | undefined): GaleraPeer {
   const { galera, data } = state ?? {};
   if (galera === undefined) return { id, isPart: false, runs: false, position: undefined };
   const { position, ...about } = galera;
@@ -268,8 +268,8 @@ const JOIN_TIMING = {
  * @param started settles when the server has joined or failed
  * @returns whether the server was killed
  */
-async function endedInVain(
-  { others, fetchState, clock, server, log }: GaleraMemberParts,
+async function killIfClusterGone(
+  { others, fetchState, clock, server, log }: GaleraDependencies,
   started: Promise<void>,
 ): Promise<boolean> {
   const over = new AbortController();

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NO_LEASE, type Lease } from '../replication/lease.ts';
+import { NO_LEASE, type DatabaseLease } from '../replication/lease.ts';
 import { GaleraMember } from './galera-member.ts';
-import type { GaleraMemberParts } from './member-parts.ts';
+import type { GaleraDependencies } from './member-parts.ts';
 
 const UUID = '5f495ae7-fdd8-11f1-a93f-2602c6204174';
 const SYNCED = {
@@ -15,10 +15,10 @@ const SYNCED = {
 const ROWS = Object.entries(SYNCED).map(([name, Value]) => ({ Variable_name: `wsrep_${name}`, Value }));
 
 const done = async (): Promise<boolean> => true;
-const PROMOTING: Lease = { ...NO_LEASE, primary: 'a', state: 'promoting', position: `${UUID}:17` };
+const PROMOTING: DatabaseLease = { ...NO_LEASE, primary: 'a', state: 'promoting', position: `${UUID}:17` };
 
 interface Surroundings {
-  readonly lease: () => Lease;
+  readonly lease: () => DatabaseLease;
   readonly run: (...statements: string[]) => Promise<void>;
   readonly clock: () => number;
   readonly kill?: () => void;
@@ -53,7 +53,7 @@ function memberWith({ lease, run, clock, kill }: Surroundings): GaleraMember {
     },
     clock,
     log: () => undefined,
-  } as unknown as GaleraMemberParts);
+  } as unknown as GaleraDependencies);
 }
 
 test("a writer that waited for the previous writer's eviction keeps the clients that it has accepted", async () => {

@@ -5,16 +5,16 @@
  */
 import { errorCode } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
-import type { Lease } from '../replication/lease.ts';
-import type { GaleraState, MemberState, Running, Tending } from '../replication/member-parts.ts';
+import type { DatabaseLease } from '../replication/lease.ts';
+import type { GaleraState, MemberState, RunningServer, ClusterMember } from '../replication/member-parts.ts';
 import { DEFAULT_TIMEOUT } from '../replication/timeouts.ts';
-import { EntryDuty } from './entry-duty.ts';
-import { groupStatus, type GroupStatus } from './group-status.ts';
-import type { GaleraMemberParts } from './member-parts.ts';
+import { JoinerRole } from './entry-duty.ts';
+import { wsrepStatus, type WsrepStatus } from './group-status.ts';
+import type { GaleraDependencies } from './member-parts.ts';
 import { evsTimeouts } from './options.ts';
 import { positionText } from './position.ts';
-import { ToldTrouble } from './told-trouble.ts';
-import { WriterDuty } from './writer-duty.ts';
+import { RecentProblems } from './told-trouble.ts';
+import { WriterRole } from './writer-duty.ts';
 
 /** All values are in ms. */
 const TIMING = {
@@ -24,28 +24,28 @@ const TIMING = {
   fresh: 1_000,
 } as const;
 
-interface Seen {
-  readonly status: GroupStatus;
+interface TimedStatus {
+  readonly status: WsrepStatus;
   readonly at: number;
 }
 
-export class GaleraMember implements Tending {
-  readonly #deps: GaleraMemberParts;
-  readonly #entry: EntryDuty;
-  readonly #writer: WriterDuty;
-  readonly #problems = new ToldTrouble();
-  #running: Running | undefined;
-  #lastStatus: Seen | undefined;
+export class GaleraMember implements ClusterMember {
+  readonly #deps: GaleraDependencies;
+  readonly #entry: JoinerRole;
+  readonly #writer: WriterRole;
+  readonly #problems = new RecentProblems();
+  #running: RunningServer | undefined;
+  #lastStatus: TimedStatus | undefined;
   /** The last stamp that was written and the last timeout that was set, each with the server's run id. */
   #stamped: string | undefined;
   #timeout: string | undefined;
   #isConnecting = false;
   #problem: string | undefined;
 
-  constructor(deps: GaleraMemberParts) {
+  constructor(deps: GaleraDependencies) {
     this.#deps = deps;
-    this.#entry = new EntryDuty(deps, (problem) => this.#report(problem));
-    this.#writer = new WriterDuty(deps);
+    this.#entry = new JoinerRole(deps, (problem) => this.#report(problem));
+    this.#writer = new WriterRole(deps);
   }
 
   /**
@@ -102,7 +102,7 @@ export class GaleraMember implements Tending {
   }
 
   /** The server's status, or undefined if it is stale or the server is down. */
-  get #status(): GroupStatus | undefined {
+  get #status(): WsrepStatus | undefined {
     const { clock, server, keeper } = this.#deps;
     if (this.#lastStatus === undefined || !server.process.isRunning) return undefined;
     return clock() - this.#lastStatus.at < keeper.stretch(TIMING.fresh) ? this.#lastStatus.status : undefined;
@@ -119,7 +119,7 @@ export class GaleraMember implements Tending {
   }
 
   /** Runs while this member has no server. */
-  async #begin(lease: Lease): Promise<void> {
+  async #begin(lease: DatabaseLease): Promise<void> {
     const { server, admin, log } = this.#deps;
     const started = await this.#entry.begin(lease);
     if (started === undefined) return;
@@ -131,7 +131,7 @@ export class GaleraMember implements Tending {
     log(started.begins ? 'its server has bootstrapped the cluster' : 'its server has joined the cluster');
   }
 
-  async #reconcileServer(lease: Lease, running: Running): Promise<void> {
+  async #reconcileServer(lease: DatabaseLease, running: RunningServer): Promise<void> {
     await this.#followTimeout(lease, running);
     const status = await this.#pollStatus(lease, running);
     if (!status.isPart) await this.#writer.release(lease);
@@ -143,7 +143,7 @@ export class GaleraMember implements Tending {
   }
 
   /** Galera evicts a slow server by timeouts of its own, which have to grow under overload as the agents' do. */
-  async #followTimeout({ state }: Lease, { session, life }: Running): Promise<void> {
+  async #followTimeout({ state }: DatabaseLease, { session, life }: RunningServer): Promise<void> {
     const { keeper, others, hasEnded } = this.#deps;
     // The next writer waits until the previous one is evicted, so eviction must be quick when that server has certainly
     // stopped.
@@ -171,7 +171,7 @@ export class GaleraMember implements Tending {
     return true;
   }
 
-  async #stamp({ history, epoch }: Lease): Promise<void> {
+  async #stamp({ history, epoch }: DatabaseLease): Promise<void> {
     const stamp = `${history} ${epoch} ${this.#running?.life}`;
     if (history === null || stamp === this.#stamped) return;
     this.#stamped = stamp;
@@ -181,10 +181,10 @@ export class GaleraMember implements Tending {
       .catch((error: unknown) => this.#report(String(error)));
   }
 
-  async #pollStatus(lease: Lease, running: Running, hasCaughtUp = false): Promise<GroupStatus> {
+  async #pollStatus(lease: DatabaseLease, running: RunningServer, hasCaughtUp = false): Promise<WsrepStatus> {
     const at = this.#deps.clock();
     const rows = await running.session.rows("SHOW GLOBAL STATUS LIKE 'wsrep%'");
-    const status = groupStatus(
+    const status = wsrepStatus(
       new Map(rows.map((row) => [String(row['Variable_name']), String(row['Value'])])),
     );
     // A server that was frozen reports itself as synced until it notices that the others have moved on.
@@ -197,7 +197,7 @@ export class GaleraMember implements Tending {
     return status;
   }
 
-  async #onExited(lease: Lease): Promise<void> {
+  async #onExited(lease: DatabaseLease): Promise<void> {
     this.#deps.log('its server has exited', 'warn');
     this.#running?.session.close();
     this.#running = undefined;

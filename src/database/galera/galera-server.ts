@@ -4,18 +4,18 @@ import { join } from 'node:path';
 import { writeFileSafely } from '../../base/files.ts';
 import { GALERA } from '../recovery/data-report.ts';
 import type { AgentServer } from '../replication/agent-server.ts';
-import { receiveCopy, type CopyPlace } from '../replication/copy.ts';
+import { receiveClone, type CloneTarget } from '../replication/copy.ts';
 import type { MemberAddress } from '../replication/member-parts.ts';
 import { startTool, ToolFailure } from '../replication/tool.ts';
 import { diagnose } from '../server/diagnosis.ts';
 import { offlineServer } from '../server/offline-server.ts';
 import { serverPaths } from '../single-server.ts';
-import { recoveredPosition, savedState, type Position } from './position.ts';
-import { writeTransfer } from './transfer.ts';
+import { recoveredPosition, savedState, type GaleraPosition } from './position.ts';
+import { writeSstScript } from './transfer.ts';
 
-export interface GaleraServerParts {
+export interface GaleraServerDependencies {
   readonly server: AgentServer;
-  readonly place: CopyPlace;
+  readonly place: CloneTarget;
   /** The path of the Galera library. */
   readonly provider: string;
   readonly signal: AbortSignal;
@@ -24,15 +24,15 @@ export interface GaleraServerParts {
 /** Whether a start bootstraps the cluster, and from which position. */
 export interface GaleraStart {
   readonly begins: boolean;
-  readonly position: Position | undefined;
+  readonly position: GaleraPosition | undefined;
 }
 
 export class GaleraServer {
-  readonly #deps: GaleraServerParts;
+  readonly #deps: GaleraServerDependencies;
   /** The settings of the most recent start. */
   start: GaleraStart = { begins: false, position: undefined };
 
-  constructor(deps: GaleraServerParts) {
+  constructor(deps: GaleraServerDependencies) {
     this.#deps = deps;
   }
 
@@ -48,7 +48,7 @@ export class GaleraServer {
    * Recovers the data's position, or returns undefined if the data belongs to no cluster. The server must not be
    * running.
    */
-  async position(): Promise<Position | undefined> {
+  async position(): Promise<GaleraPosition | undefined> {
     const { place, provider, signal } = this.#deps;
     const { data } = serverPaths(place.folder);
     const { history, damage } = await this.process.describe();
@@ -79,7 +79,7 @@ export class GaleraServer {
     if (start.position === undefined) await rm(state, { force: true });
     else await writeFileSafely(state, savedState(start.position, start.begins));
     await this.process.noteGalera();
-    await writeTransfer(scratch, start.position);
+    await writeSstScript(scratch, start.position);
     this.start = start;
     await this.process.start(start.begins ? 'primary' : 'replica', life);
   }
@@ -87,7 +87,7 @@ export class GaleraServer {
   /** Replaces the data with a clone of another member's. */
   async cloneFrom(member: MemberAddress, { isRedundant }: { readonly isRedundant: boolean }): Promise<void> {
     const { place, signal } = this.#deps;
-    await receiveCopy(member, place, { inspect: async () => undefined, isRedundant }, signal);
+    await receiveClone(member, place, { inspect: async () => undefined, isRedundant }, signal);
     this.process.acceptDamage();
     await this.process.noteGalera();
   }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { groupStatus, trouble, type GroupStatus } from './group-status.ts';
+import { wsrepStatus, wsrepProblem, type WsrepStatus } from './group-status.ts';
 
 const WELL = {
   wsrep_cluster_status: 'Primary',
@@ -15,8 +15,8 @@ const WELL = {
   wsrep_local_bf_aborts: '0',
 };
 
-const status = (values: Readonly<Record<string, string>> = {}): GroupStatus =>
-  groupStatus(new Map(Object.entries({ ...WELL, ...values })));
+const status = (values: Readonly<Record<string, string>> = {}): WsrepStatus =>
+  wsrepStatus(new Map(Object.entries({ ...WELL, ...values })));
 
 test('only a server that has caught up with the primary component is synced', () => {
   assert.equal(status().isSynced, true);
@@ -27,27 +27,31 @@ test('only a server that has caught up with the primary component is synced', ()
 });
 
 test('lost quorum, conflicts and flow control are reported separately', () => {
-  assert.equal(trouble(status(), status(), 1_000), undefined);
-  assert.match(trouble(status(), status({ wsrep_cluster_status: 'non-Primary' }), 50) ?? '', /majority/);
-  assert.match(trouble(status(), status({ wsrep_local_bf_aborts: '1' }), 1_000) ?? '', /1213/);
-  const slow = (pausedMs: number): GroupStatus =>
+  assert.equal(wsrepProblem(status(), status(), 1_000), undefined);
+  assert.match(wsrepProblem(status(), status({ wsrep_cluster_status: 'non-Primary' }), 50) ?? '', /majority/);
+  assert.match(wsrepProblem(status(), status({ wsrep_local_bf_aborts: '1' }), 1_000) ?? '', /1213/);
+  const slow = (pausedMs: number): WsrepStatus =>
     status({ wsrep_flow_control_sent: '2', wsrep_flow_control_paused_ns: `${pausedMs}000000` });
-  assert.match(trouble(status(), slow(300), 1_000) ?? '', /flow control/);
-  assert.equal(trouble(status(), slow(3), 1_000), undefined, 'short pauses are usual');
+  assert.match(wsrepProblem(status(), slow(300), 1_000) ?? '', /flow control/);
+  assert.equal(wsrepProblem(status(), slow(3), 1_000), undefined, 'short pauses are usual');
   const later = status({ wsrep_local_cert_failures: '4' });
-  assert.equal(trouble(later, later, 1_000), undefined, 'what was is over');
+  assert.equal(wsrepProblem(later, later, 1_000), undefined, 'what was is over');
 });
 
 test('one long pause is reported by the server that requested it, even if it began just before a poll', () => {
-  const paused = (ms: number, requested: string): GroupStatus =>
+  const paused = (ms: number, requested: string): WsrepStatus =>
     status({
       wsrep_flow_control_sent: '1',
       wsrep_flow_control_paused_ns: `${ms}000000`,
       wsrep_flow_control_requested: requested,
     });
-  assert.equal(trouble(status(), paused(50, 'true'), 2_000), undefined);
-  assert.match(trouble(paused(50, 'true'), paused(1_500, 'false'), 2_000) ?? '', /flow control/);
-  assert.equal(trouble(paused(50, 'false'), paused(1_500, 'false'), 2_000), undefined, 'another one asked');
+  assert.equal(wsrepProblem(status(), paused(50, 'true'), 2_000), undefined);
+  assert.match(wsrepProblem(paused(50, 'true'), paused(1_500, 'false'), 2_000) ?? '', /flow control/);
+  assert.equal(
+    wsrepProblem(paused(50, 'false'), paused(1_500, 'false'), 2_000),
+    undefined,
+    'another one asked',
+  );
 });
 
 test('a server that reports no checkpoint uses the position of its last commit', () => {

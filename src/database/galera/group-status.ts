@@ -1,7 +1,7 @@
 /** Interprets a server's wsrep status variables. Pure. */
-import { parsePosition, type Position } from './position.ts';
+import { parsePosition, type GaleraPosition } from './position.ts';
 
-export interface GroupStatus {
+export interface WsrepStatus {
   /** The server is in the primary component, but may still lack writes. */
   readonly isConnected: boolean;
   /** The server is in the primary component and accepts queries (`wsrep_ready`). */
@@ -9,9 +9,9 @@ export interface GroupStatus {
   /** The server is Synced. A donor is not. */
   readonly isSynced: boolean;
   readonly isDonor: boolean;
-  readonly position: Position | undefined;
+  readonly position: GaleraPosition | undefined;
   /** The position that the storage engine has recorded. It is durable once the engine's log is flushed. */
-  readonly kept: Position | undefined;
+  readonly kept: GaleraPosition | undefined;
   /** How many transactions the server has sent to the cluster since it started. */
   readonly replicated: number;
   /** The oldest write-set in its gcache, from which it can serve IST. */
@@ -28,7 +28,7 @@ export interface GroupStatus {
 }
 
 /** @param values the result of `SHOW GLOBAL STATUS LIKE 'wsrep%'`, by variable name */
-export function groupStatus(values: ReadonlyMap<string, string>): GroupStatus {
+export function wsrepStatus(values: ReadonlyMap<string, string>): WsrepStatus {
   const text = (name: string): string => values.get(`wsrep_${name}`) ?? '';
   const isConnected = text('cluster_status') === 'Primary';
   const isPart = isConnected && text('ready') === 'ON';
@@ -53,13 +53,13 @@ export function groupStatus(values: ReadonlyMap<string, string>): GroupStatus {
 }
 
 /** Short flow control pauses are normal. Users notice them above this fraction of the time. */
-const MUCH = 0.1;
+const NOTICEABLE_PAUSE = 0.1;
 
 /**
  * Describes a user-visible problem from the status change over the last `during` ms. Returns undefined if the member is
  * healthy.
  */
-export function trouble(before: GroupStatus, now: GroupStatus, during: number): string | undefined {
+export function wsrepProblem(before: WsrepStatus, now: WsrepStatus, during: number): string | undefined {
   if (!now.isConnected)
     return 'it has lost quorum, and rejects all queries until it reconnects to a majority of the servers';
   if (now.conflicts > before.conflicts)
@@ -68,7 +68,7 @@ export function trouble(before: GroupStatus, now: GroupStatus, during: number): 
       'write only through DATABASE_URL, and retry them'
     );
   const hasPaused = before.isPausing || now.pauses > before.pauses;
-  if (hasPaused && now.pausedFor - before.pausedFor > MUCH * during)
+  if (hasPaused && now.pausedFor - before.pausedFor > NOTICEABLE_PAUSE * during)
     return 'it applies writes more slowly than they arrive, and all writes wait for it (flow control)';
   return undefined;
 }

@@ -5,7 +5,7 @@ import type { LeaseKeeper } from '../replication/lease-keeper.ts';
 import type { MemberAddress, MemberState } from '../replication/member-parts.ts';
 import type { GaleraServer } from './galera-server.ts';
 
-export interface GaleraMemberParts {
+export interface GaleraDependencies {
   readonly self: MemberAddress;
   readonly others: readonly MemberAddress[];
   /** The ids of all members, in a stable order. */

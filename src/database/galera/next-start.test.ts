@@ -2,28 +2,28 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { GALERA } from '../recovery/data-report.ts';
-import { NO_LEASE, type Lease } from '../replication/lease.ts';
-import { nextStart, type NextStart, type Standing } from './next-start.ts';
+import { NO_LEASE, type DatabaseLease } from '../replication/lease.ts';
+import { nextStart, type NextStart, type GaleraPeer } from './next-start.ts';
 import { positionText } from './position.ts';
 
 const CLUSTER = '5f495ae7-fdd8-11f1-a93f-2602c6204174';
 const ANOTHER = 'b64d4f00-fdd8-11f1-836d-d2fe31ce0204';
 const ORDER = ['a', 'b', 'c'];
 
-function standing(id: string, seqno: number | null | undefined, more: Partial<Standing> = {}): Standing {
+function standing(id: string, seqno: number | null | undefined, more: Partial<GaleraPeer> = {}): GaleraPeer {
   const position = typeof seqno === 'number' ? { uuid: CLUSTER, seqno } : seqno;
   const text = position && positionText(position);
   const data = { hasData: position !== null, history: position ? GALERA : undefined, position: text };
   return { id, isPart: false, runs: false, position, data: seqno === undefined ? undefined : data, ...more };
 }
 
-const part = (id: string, seqno: number, keptFrom = 1): Standing =>
+const part = (id: string, seqno: number, keptFrom = 1): GaleraPeer =>
   standing(id, seqno, { isPart: true, runs: true, keptFrom });
 
 /** Returns the first member's decision. */
 function next(
-  [self = standing('a', null), ...others]: readonly Standing[],
-  lease: Partial<Lease> = {},
+  [self = standing('a', null), ...others]: readonly GaleraPeer[],
+  lease: Partial<DatabaseLease> = {},
   { isInTurn = true } = {},
 ): NextStart {
   const known = { ...NO_LEASE, primary: 'a', position: `${CLUSTER}:5`, ...lease };
@@ -85,7 +85,7 @@ test('without the lease the cluster is bootstrapped only if every volume is inta
 });
 
 test("without the writer's volume the others continue only if they must have applied its last write", () => {
-  const kindOf = (seqno: number, lease: Partial<Lease>, runs = false): string =>
+  const kindOf = (seqno: number, lease: Partial<DatabaseLease>, runs = false): string =>
     next([standing('b', seqno, { runs }), standing('a', null), standing('c', seqno)], lease).kind;
   assert.equal(kindOf(7, { activity: 'busy' }), 'ask');
   assert.equal(kindOf(7, { activity: 'busy' }, true), 'begin');

@@ -3,13 +3,13 @@
  * with the latest writes bootstraps, and only after all members have reported their positions, so no acknowledged write
  * is lost. Pure.
  */
-import type { DataReport, Reported, Undecided } from '../recovery/data-report.ts';
-import { chosenByOperator, firstStart, isRolledBack, type Beginning } from '../recovery/first-start.ts';
-import type { Lease } from '../replication/lease.ts';
-import { parsePosition, type Position } from './position.ts';
+import type { DataReport, MemberReport, Undecided } from '../recovery/data-report.ts';
+import { chosenByOperator, firstStart, isRolledBack, type NewHistory } from '../recovery/first-start.ts';
+import type { DatabaseLease } from '../replication/lease.ts';
+import { parsePosition, type GaleraPosition } from './position.ts';
 
 /** What is known about a member. */
-export interface Standing {
+export interface GaleraPeer {
   readonly id: string;
   /** Its server is ready and in the primary component. */
   readonly isPart: boolean;
@@ -19,7 +19,7 @@ export interface Standing {
    * The position of its data. Null means that the data belongs to no cluster, and undefined that it has not reported
    * yet.
    */
-  readonly position: Position | null | undefined;
+  readonly position: GaleraPosition | null | undefined;
   /** The oldest write-set that it can serve by IST. */
   readonly keptFrom?: number | undefined;
   /** It is currently cloning another member. */
@@ -38,12 +38,12 @@ export type NextStart =
   | { readonly kind: 'wait'; readonly for?: string }
   | Undecided;
 
-export interface Situation {
-  readonly self: Standing;
-  readonly others: readonly Standing[];
+export interface GaleraView {
+  readonly self: GaleraPeer;
+  readonly others: readonly GaleraPeer[];
   /** The ids of all members, in a stable order. */
   readonly order: readonly string[];
-  readonly lease: Lease;
+  readonly lease: DatabaseLease;
   /**
    * Whether it still waits for members that join before it. Each join stalls the cluster briefly, and concurrent joins
    * stall it for longer.
@@ -51,37 +51,40 @@ export interface Situation {
   readonly isInTurn: boolean;
 }
 
-export function nextStart(view: Situation): NextStart {
+export function nextStart(view: GaleraView): NextStart {
   const { self, others, lease } = view;
   const parts = others.filter(({ isPart }) => isPart);
   if (parts.length > 0) return joining(view, parts);
   const first = newCluster(lease, reportsOf(view));
-  if (first?.kind !== 'begin') return first ?? again(view);
+  if (first?.kind !== 'begin') return first ?? restartCluster(view);
   return first.id === self.id ? { kind: 'begin-anew' } : { kind: 'wait', for: first.id };
 }
 
 /** Decides who bootstraps a new cluster. Returns undefined if the members have already formed one. */
-function newCluster(lease: Lease, members: readonly Reported[]): Beginning | Undecided | undefined {
+function newCluster(
+  lease: DatabaseLease,
+  members: readonly MemberReport[],
+): NewHistory | Undecided | undefined {
   const chosen = chosenByOperator(lease);
   if (chosen !== undefined) return { kind: 'begin', id: chosen };
   return lease.position === null && !isRolledBack(lease, members) ? firstStart(lease, members) : undefined;
 }
 
 /** Returns the data reports of all members, in member order. */
-export function reportsOf({ self, others, order }: Situation): Reported[] {
+export function reportsOf({ self, others, order }: GaleraView): MemberReport[] {
   return order.map((id) => ({ id, data: [self, ...others].find((member) => member.id === id)?.data }));
 }
 
 /** A member joins by IST if another member still has the write-sets that it lacks. Otherwise it needs a clone. */
-function joining(view: Situation, parts: readonly Standing[]): NextStart {
+function joining(view: GaleraView, parts: readonly GaleraPeer[]): NextStart {
   const { position } = view.self;
   if (position === undefined) return { kind: 'wait' };
   const alike = parts.filter((part) => part.position?.uuid === position?.uuid);
-  if (position === null || alike.length === 0) return copying(view, parts);
+  if (position === null || alike.length === 0) return chooseDonor(view, parts);
   const { seqno } = position;
   // A member that is ahead of all others has only applied faster, so it waits for them.
   if (alike.every((part) => (part.position?.seqno ?? 0) < seqno)) return { kind: 'wait' };
-  if (!alike.some(({ keptFrom = Infinity }) => keptFrom <= seqno + 1)) return copying(view, parts);
+  if (!alike.some(({ keptFrom = Infinity }) => keptFrom <= seqno + 1)) return chooseDonor(view, parts);
   const first = view.isInTurn ? joinsBefore(view) : undefined;
   return first === undefined ? { kind: 'join' } : { kind: 'wait', for: first.id };
 }
@@ -90,7 +93,7 @@ function joining(view: Situation, parts: readonly Standing[]): NextStart {
  * Chooses a donor, preferably not the writer. Members clone one at a time, because a donor can hang forever if another
  * server joins during the clone (see stuck-copy.ts).
  */
-function copying(view: Situation, parts: readonly Standing[]): NextStart {
+function chooseDonor(view: GaleraView, parts: readonly GaleraPeer[]): NextStart {
   const { self, others, lease, isInTurn } = view;
   const busy = others.find(
     (other) => !other.isPart && (other.copies === true || (isInTurn && isReady(other, view))),
@@ -103,23 +106,23 @@ function copying(view: Situation, parts: readonly Standing[]): NextStart {
 }
 
 /** Returns whether the other member is joining, is about to join, or is ahead in the queue for a clone. */
-function isReady({ id, runs, position }: Standing, { self, order }: Situation): boolean {
+function isReady({ id, runs, position }: GaleraPeer, { self, order }: GaleraView): boolean {
   return runs || Boolean(position) || (position === null && order.indexOf(id) < order.indexOf(self.id));
 }
 
-function joinsBefore({ self, others, order }: Situation): Standing | undefined {
-  const isBefore = ({ id }: Standing): boolean => order.indexOf(id) < order.indexOf(self.id);
+function joinsBefore({ self, others, order }: GaleraView): GaleraPeer | undefined {
+  const isBefore = ({ id }: GaleraPeer): boolean => order.indexOf(id) < order.indexOf(self.id);
   return others.find(
     (other) => !other.isPart && (other.runs || (isBefore(other) && Boolean(other.position))),
   );
 }
 
-function hasReached({ position }: Standing, least: Position | null | undefined): boolean {
+function hasReached({ position }: GaleraPeer, least: GaleraPosition | null | undefined): boolean {
   return Boolean(least) && position?.uuid === least?.uuid && (position?.seqno ?? -1) >= (least?.seqno ?? 0);
 }
 
 /** Decides who bootstraps when all servers have stopped or lost quorum. */
-function again({ self, others, order, lease }: Situation): NextStart {
+function restartCluster({ self, others, order, lease }: GaleraView): NextStart {
   const all = [self, ...others];
   const silent = all.filter(({ position }) => position === undefined);
   if (silent.length > 0) return awaited(silent);
@@ -138,9 +141,9 @@ function again({ self, others, order, lease }: Situation): NextStart {
  * after a crash of all servers only the writer's is certain to have it. A server that still runs has applied all that it received.
  */
 function isComplete(
-  all: readonly Standing[],
-  { primary, position, activity }: Lease,
-  least: Position,
+  all: readonly GaleraPeer[],
+  { primary, position, activity }: DatabaseLease,
+  least: GaleraPosition,
 ): boolean {
   const current = all.filter((member) => hasReached(member, least));
   const writers = all.filter(({ id }) => primary === null || position === null || id === primary);
@@ -151,12 +154,12 @@ function isComplete(
   return isUnchanged || activity === 'final' || current.some(({ runs }) => runs);
 }
 
-function awaited(silent: readonly Standing[]): Undecided {
+function awaited(silent: readonly GaleraPeer[]): Undecided {
   const why = `${silent.map(({ id }) => id).join(', ')} may have later writes`;
   return { kind: 'ask', why, awaited: silent.every(({ runs }) => runs) ? 'starting' : 'unresponsive' };
 }
 
-function whyNot({ position }: Lease, isBehind: boolean): string {
+function whyNot({ position }: DatabaseLease, isBehind: boolean): string {
   if (position === null) return 'the lease is lost or outdated, and the servers disagree';
   return isBehind
     ? `writes are missing: the cluster had reached ${position}, and no server has that`
@@ -168,9 +171,9 @@ function whyNot({ position }: Lease, isBehind: boolean): string {
  * `order`.
  */
 function latest(
-  all: readonly Standing[],
+  all: readonly GaleraPeer[],
   order: readonly (string | null)[],
-  reached: Position | undefined,
+  reached: GaleraPosition | undefined,
 ): { readonly id: string; readonly seqno: number } | undefined {
   const [best] = all
     .flatMap(({ id, runs, position }) =>

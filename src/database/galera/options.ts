@@ -3,10 +3,10 @@ import { hostAndPort } from '../../base/host-and-port.ts';
 import { quotedOption } from '../option-file.ts';
 import { DEFAULT_TIMEOUT } from '../replication/timeouts.ts';
 import { GROUP_CERTIFICATE } from './group-certificate.ts';
-import { positionText, type Position } from './position.ts';
-import { TRANSFER_METHOD } from './transfer.ts';
+import { positionText, type GaleraPosition } from './position.ts';
+import { SST_METHOD } from './transfer.ts';
 
-export interface GroupPlace {
+export interface GaleraAddress {
   readonly id: string;
   readonly host: string;
   /** The ports for group communication and for IST. */
@@ -21,12 +21,12 @@ export interface GaleraOptions {
   /** The address at which clients reach the server. */
   readonly address: string;
   /** The addresses of all members. */
-  readonly places: readonly GroupPlace[];
+  readonly places: readonly GaleraAddress[];
   /**
    * Whether the server bootstraps the cluster instead of joining it. Without a position it bootstraps a new cluster.
    */
   readonly begins: boolean;
-  readonly position: Position | undefined;
+  readonly position: GaleraPosition | undefined;
   /** How long a member may be unresponsive before a failover, in ms. The default is 2000. */
   readonly failoverTimeout?: number;
 }
@@ -119,7 +119,7 @@ wsrep-slave-threads = 4
 wsrep-auto-increment-control = OFF
 # Refuses new tables whose rows Galera would not replicate. REPLICATE_MYISAM is no alternative: it loses prepared statements.
 wsrep-mode = BF_ABORT_MARIABACKUP,STRICT_REPLICATION
-wsrep-sst-method = ${TRANSFER_METHOD}
+wsrep-sst-method = ${SST_METHOD}
 wsrep-sst-receive-address = ${hostAndPort(host, transferPort)}
 ${begins ? 'wsrep-new-cluster\n' : ''}${position === undefined ? '' : `wsrep-start-position = ${positionText(position)}\n`}`;
 }

@@ -3,24 +3,24 @@
  * Pure.
  */
 
-export interface Position {
+export interface GaleraPosition {
   readonly uuid: string;
   readonly seqno: number;
 }
 
 /** Parses `UUID:SEQNO`. Returns undefined for data that belongs to no cluster. */
-export function parsePosition(text: string | null | undefined): Position | undefined {
+export function parsePosition(text: string | null | undefined): GaleraPosition | undefined {
   const found = /([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}):(\d+)/.exec(text ?? '');
   const [, uuid = '', seqno = ''] = found ?? [];
   return found === null || /^[0-]+$/.test(uuid) ? undefined : { uuid, seqno: Number(seqno) };
 }
 
-export function positionText({ uuid, seqno }: Position): string {
+export function positionText({ uuid, seqno }: GaleraPosition): string {
   return `${uuid}:${seqno}`;
 }
 
 /** Extracts the position from the output of `mariadbd --wsrep-recover`. */
-export function recoveredPosition(said: string): Position | undefined {
+export function recoveredPosition(said: string): GaleraPosition | undefined {
   return parsePosition(/Recovered position:(.*)/.exec(said)?.[1]);
 }
 
@@ -29,7 +29,7 @@ export function recoveredPosition(said: string): Position | undefined {
  * UUIDs match.
  * @param mayBegin sets `safe_to_bootstrap`, without which the server refuses to bootstrap after a crash
  */
-export function savedState({ uuid }: Position, mayBegin: boolean): string {
+export function savedState({ uuid }: GaleraPosition, mayBegin: boolean): string {
   return `# GALERA saved state
 version: 2.1
 uuid:    ${uuid}

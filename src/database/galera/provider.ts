@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { UserError } from '../../base/errors.ts';
 
 /** Where the Debian, Red Hat and MariaDB packages install the library. */
-const PLACES = [
+const LIBRARY_PATHS = [
   '/usr/lib/galera/libgalera_smm.so',
   '/usr/lib64/galera-4/libgalera_smm.so',
   '/usr/lib64/galera/libgalera_smm.so',
@@ -14,7 +14,7 @@ const PLACES = [
  * @throws UserError that says how to install it
  */
 export function requireGalera(): string {
-  const found = PLACES.find((path) => existsSync(path));
+  const found = LIBRARY_PATHS.find((path) => existsSync(path));
   if (found !== undefined) return found;
   throw new UserError('the Galera library is not installed. Install it: apt-get install galera-4');
 }

@@ -5,27 +5,27 @@
  */
 import { sleep } from '../../base/sleep.ts';
 import type { MemberServer } from '../replication/member-parts.ts';
-import type { GaleraMemberParts } from './member-parts.ts';
+import type { GaleraDependencies } from './member-parts.ts';
 
 /** Both values are in ms. */
-const LOOK_INTERVAL = 1_000;
-const ANSWER_TIMEOUT = 5_000;
+const POLL_INTERVAL = 1_000;
+const RESPONSE_TIMEOUT = 5_000;
 /** How long a clone may block commits, in seconds. */
-const MOST = 15;
+const MAX_BLOCKED_SECONDS = 15;
 
 const STUCK = `SELECT ID FROM information_schema.PROCESSLIST
-  WHERE INFO LIKE 'BACKUP STAGE BLOCK_COMMIT%' AND TIME > ${MOST}`;
+  WHERE INFO LIKE 'BACKUP STAGE BLOCK_COMMIT%' AND TIME > ${MAX_BLOCKED_SECONDS}`;
 
 /** Kills the server if a clone hangs it. Runs until the signal is aborted. */
-export async function endStuck(
+export async function killHungDonor(
   server: MemberServer,
-  { admin, log }: Pick<GaleraMemberParts, 'admin' | 'log'>,
+  { admin, log }: Pick<GaleraDependencies, 'admin' | 'log'>,
   signal: AbortSignal,
 ): Promise<void> {
-  const session = await server.connect(admin, ANSWER_TIMEOUT).catch(() => undefined);
+  const session = await server.connect(admin, RESPONSE_TIMEOUT).catch(() => undefined);
   if (session === undefined) return;
   while (!signal.aborted) {
-    await sleep(LOOK_INTERVAL, signal);
+    await sleep(POLL_INTERVAL, signal);
     const rows = await session.rows(STUCK).catch(() => []);
     if (rows.length === 0) continue;
     log('kills its server: a clone of its data has blocked all writes', 'error');

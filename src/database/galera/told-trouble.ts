@@ -1,5 +1,5 @@
 /** Tracks a Galera server's recent user-visible problems by comparing its status over time. */
-import { trouble, type GroupStatus } from './group-status.ts';
+import { wsrepProblem, type WsrepStatus } from './group-status.ts';
 
 /** All values are in ms. */
 const TIMING = {
@@ -9,8 +9,8 @@ const TIMING = {
   report: 30_000,
 } as const;
 
-export class ToldTrouble {
-  #before: { readonly status: GroupStatus; readonly at: number } | undefined;
+export class RecentProblems {
+  #before: { readonly status: WsrepStatus; readonly at: number } | undefined;
   #reported: { readonly text: string; readonly at: number } | undefined;
 
   get text(): string | undefined {
@@ -18,11 +18,11 @@ export class ToldTrouble {
   }
 
   /** @param at a monotonic time, in ms */
-  note(status: GroupStatus, at: number): void {
+  note(status: WsrepStatus, at: number): void {
     this.#before ??= { status, at };
     const since = at - this.#before.at;
     if (since < TIMING.compare && status.isConnected) return;
-    const text = trouble(this.#before.status, status, since);
+    const text = wsrepProblem(this.#before.status, status, since);
     // Lost quorum is backdated, so that it stops being reported as soon as quorum returns.
     if (text !== undefined) this.#reported = { text, at: status.isConnected ? at : at - TIMING.report };
     else if (at - (this.#reported?.at ?? 0) > TIMING.report) this.#reported = undefined;

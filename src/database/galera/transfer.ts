@@ -5,9 +5,9 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import { positionText, type Position } from './position.ts';
+import { positionText, type GaleraPosition } from './position.ts';
 
-export const TRANSFER_METHOD = 'holdfast';
+export const SST_METHOD = 'holdfast';
 
 /** The joiner prints its address and position. The donor confirms that IST is enough, or fails. */
 const SCRIPT = (position: string): string => `#!/bin/sh
@@ -32,12 +32,12 @@ else
 fi
 `;
 
-export async function writeTransfer(folder: string, position: Position | undefined): Promise<void> {
+export async function writeSstScript(folder: string, position: GaleraPosition | undefined): Promise<void> {
   const text = SCRIPT(position === undefined ? '' : positionText(position));
-  await writeFile(join(folder, `wsrep_sst_${TRANSFER_METHOD}`), text, { mode: 0o700 });
+  await writeFile(join(folder, `wsrep_sst_${SST_METHOD}`), text, { mode: 0o700 });
 }
 
 /** Adds the script's folder to the server's PATH. */
-export function pathWithTransfer(searchPath: string, folder: string): string {
+export function pathWithSstScript(searchPath: string, folder: string): string {
   return `${searchPath}${delimiter}${folder}`;
 }

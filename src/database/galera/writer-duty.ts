@@ -6,14 +6,14 @@
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../base/errors.ts';
-import { end, othersThan } from '../replication/connections.ts';
+import { killConnections, connectionsExcept } from '../replication/connections.ts';
 import { timeoutsChange } from '../replication/lease-keeper.ts';
-import { claimOf, type Lease } from '../replication/lease.ts';
-import type { MemberState, Running } from '../replication/member-parts.ts';
+import { claimOf, type DatabaseLease } from '../replication/lease.ts';
+import type { MemberState, RunningServer } from '../replication/member-parts.ts';
 import { SwitchoverGate } from '../replication/refuse-writes.ts';
 import { isFatal } from '../server-error.ts';
-import type { GroupStatus } from './group-status.ts';
-import type { GaleraMemberParts } from './member-parts.ts';
+import type { WsrepStatus } from './group-status.ts';
+import type { GaleraDependencies } from './member-parts.ts';
 import { positionText } from './position.ts';
 
 /** All values are in ms. */
@@ -38,8 +38,8 @@ const TIMING = {
  */
 const CATCH_UP = 'SET STATEMENT wsrep_sync_wait = 1 FOR SELECT 1';
 
-export class WriterDuty {
-  readonly #deps: GaleraMemberParts;
+export class WriterRole {
+  readonly #deps: GaleraDependencies;
   readonly #gate: SwitchoverGate;
   #recordedAt = 0;
   #openedAt = 0;
@@ -61,13 +61,13 @@ export class WriterDuty {
    */
   isReachable = false;
 
-  constructor(deps: GaleraMemberParts) {
+  constructor(deps: GaleraDependencies) {
     this.#deps = deps;
     this.#gate = new SwitchoverGate(deps.keeper, deps.clock);
   }
 
   /** Called when the server has exited. */
-  async onExited(lease: Lease): Promise<void> {
+  async onExited(lease: DatabaseLease): Promise<void> {
     this.isReachable = false;
     await this.release(lease);
   }
@@ -76,7 +76,7 @@ export class WriterDuty {
    * Releases the lease when the server is outside the cluster. It rejects all queries then, so another member may take
    * over at once.
    */
-  async release(lease: Lease): Promise<void> {
+  async release(lease: DatabaseLease): Promise<void> {
     const { keeper, self } = this.#deps;
     const { primary, state } = lease;
     this.isOpen = false;
@@ -88,7 +88,11 @@ export class WriterDuty {
    * Records the last write before a clean shutdown. Any member that has that write may then bootstrap without this
    * member's volume.
    */
-  async stop(lease: Lease, running: Running, pollStatus: () => Promise<GroupStatus>): Promise<void> {
+  async stop(
+    lease: DatabaseLease,
+    running: RunningServer,
+    pollStatus: () => Promise<WsrepStatus>,
+  ): Promise<void> {
     if (await this.#isAnotherJoining()) return;
     if (!(await this.#gate.close(running.session, lease))) return;
     this.isOpen = false;
@@ -99,7 +103,7 @@ export class WriterDuty {
     );
   }
 
-  #followWrites({ replicated: count, kept }: GroupStatus): void {
+  #followWrites({ replicated: count, kept }: WsrepStatus): void {
     const now = this.#deps.clock();
     const at = count === this.#lastWrite.count ? this.#lastWrite.at : now;
     if (now - at < TIMING.commit)
@@ -110,7 +114,7 @@ export class WriterDuty {
    * Revalidates the writer after it was frozen. Its server may rejoin the cluster before the agent learns of a
    * failover.
    */
-  async revalidate(lease: Lease, { session }: Running): Promise<void> {
+  async revalidate(lease: DatabaseLease, { session }: RunningServer): Promise<void> {
     const { self, server, log } = this.#deps;
     // It catches up even if it was replaced, because making it read-only while it is still joining could block all
     // writes.
@@ -126,9 +130,9 @@ export class WriterDuty {
 
   /** @param pollStatus refreshes the server's status */
   async reconcile(
-    lease: Lease,
-    running: Running,
-    status: GroupStatus,
+    lease: DatabaseLease,
+    running: RunningServer,
+    status: WsrepStatus,
     pollStatus: () => Promise<unknown>,
   ): Promise<void> {
     const { self, log } = this.#deps;
@@ -148,7 +152,7 @@ export class WriterDuty {
   }
 
   /** Returns whether the writer is gone and this member may claim the lease. */
-  async #isFree({ primary, state, standby }: Lease): Promise<boolean> {
+  async #isFree({ primary, state, standby }: DatabaseLease): Promise<boolean> {
     const { others, self, fetchState, hasEnded, clock } = this.#deps;
     const writer = others.find(({ id }) => id === primary);
     const now = clock();
@@ -171,7 +175,7 @@ export class WriterDuty {
     return behindFor > this.#deps.keeper.stretch(isPart ? TIMING.behind : TIMING.silent);
   }
 
-  async #takeOver(lease: Lease): Promise<void> {
+  async #takeOver(lease: DatabaseLease): Promise<void> {
     const { epoch, primary, history } = lease;
     const { keeper, self, log } = this.#deps;
     const backoff = this.#hasTimedOut ? keeper.backoff() : {};
@@ -187,7 +191,7 @@ export class WriterDuty {
    * Returns whether no other member can still be reached as the writer, where clients would miss the writes made here.
    * A member in an unknown state may have taken over, unless this one can still update the lease.
    */
-  async #isOnlyWriter(lease: Lease): Promise<boolean> {
+  async #isOnlyWriter(lease: DatabaseLease): Promise<boolean> {
     const { others, fetchState, hasEnded, keeper } = this.#deps;
     const roles = await Promise.all(
       others.map(async (other) => {
@@ -201,7 +205,7 @@ export class WriterDuty {
   }
 
   /** Makes the server writable. It must already have applied all of the cluster's writes. */
-  async #open(lease: Lease, { session }: Running, status: GroupStatus): Promise<void> {
+  async #open(lease: DatabaseLease, { session }: RunningServer, status: WsrepStatus): Promise<void> {
     const { keeper } = this.#deps;
     await session.run('SET GLOBAL read_only = 0');
     this.isOpen = true;
@@ -210,17 +214,17 @@ export class WriterDuty {
     this.#openedAt = this.#deps.clock();
     this.#lastWrite = { count: -1, at: 0, position: null };
     this.#gate.reset();
-    const position = await keptPosition(session, status);
+    const position = await durablePosition(session, status);
     await keeper.insist({ state: 'active', position, activity: 'busy', blocked: null }, lease);
   }
 
   /** Rejects writes before killing connections, so that every client has been told whether its write committed. */
-  async #close({ session }: Running): Promise<void> {
+  async #close({ session }: RunningServer): Promise<void> {
     const { admin, withdrawn } = this.#deps;
     await session.run('SET GLOBAL read_only = 1');
     this.isOpen = false;
     await withdrawn();
-    await end(session, await othersThan(session, [admin.user]));
+    await killConnections(session, await connectionsExcept(session, [admin.user]));
     this.isReachable = false;
   }
 
@@ -228,7 +232,7 @@ export class WriterDuty {
    * Steps down after another member has taken over. A server that hangs while becoming read-only stops applying writes,
    * so it is killed and rejoins.
    */
-  async #stepDown(running: Running): Promise<void> {
+  async #stepDown(running: RunningServer): Promise<void> {
     const { server, log } = this.#deps;
     await this.#close(running).catch((error: unknown) => {
       log(`kills its server: it does not become read-only (${messageOf(error)})`, 'error');
@@ -236,7 +240,7 @@ export class WriterDuty {
     });
   }
 
-  async #switchOver(lease: Lease, running: Running): Promise<boolean> {
+  async #switchOver(lease: DatabaseLease, running: RunningServer): Promise<boolean> {
     const { wanted, epoch, blocked } = lease;
     const { self, others, fetchState, keeper, log } = this.#deps;
     // The request is fulfilled. If it stayed, it would move the writer back here after the next failover.
@@ -254,7 +258,7 @@ export class WriterDuty {
     return true;
   }
 
-  async #closeForSwitchover(lease: Lease, running: Running): Promise<boolean> {
+  async #closeForSwitchover(lease: DatabaseLease, running: RunningServer): Promise<boolean> {
     const { session } = running;
     const mayClose = !(await this.#isAnotherJoining()) && (await this.#gate.isClear(session, lease));
     if (!mayClose || !(await this.#gate.close(session, lease))) return false;
@@ -271,7 +275,11 @@ export class WriterDuty {
   }
 
   /** Records the position and the standby in the lease. */
-  async #recordProgress(lease: Lease, { session }: Running, status: GroupStatus): Promise<void> {
+  async #recordProgress(
+    lease: DatabaseLease,
+    { session }: RunningServer,
+    status: WsrepStatus,
+  ): Promise<void> {
     const { keeper, others, fetchState, clock } = this.#deps;
     this.#followWrites(status);
     const activity = clock() - this.#lastWrite.at > TIMING.idle ? 'idle' : 'busy';
@@ -285,7 +293,7 @@ export class WriterDuty {
       return galera?.isSynced === true ? [{ id, life }] : [];
     });
     const standby = synced.find(({ id }) => id === lease.standby?.id) ?? synced[0] ?? null;
-    const position = await keptPosition(session, status);
+    const position = await durablePosition(session, status);
     const cleared = lease.blocked === null ? {} : { blocked: null, wanted: null };
     const next = {
       standby,
@@ -302,7 +310,10 @@ export class WriterDuty {
  * Flushes the engine's log and returns a position that survives a crash, because a later bootstrap refuses data that is
  * behind it.
  */
-async function keptPosition(session: Running['session'], { kept }: GroupStatus): Promise<string | null> {
+async function durablePosition(
+  session: RunningServer['session'],
+  { kept }: WsrepStatus,
+): Promise<string | null> {
   await session.run('FLUSH NO_WRITE_TO_BINLOG ENGINE LOGS');
   return kept === undefined ? null : positionText(kept);
 }

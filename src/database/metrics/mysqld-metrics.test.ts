@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { metricsText, type Shown } from './mysqld-metrics.ts';
+import { metricsText, type ServerSnapshot } from './mysqld-metrics.ts';
 
-const named = (values: Record<string, string>): Shown['status'] =>
+const named = (values: Record<string, string>): ServerSnapshot['status'] =>
   Object.entries(values).map(([Variable_name, Value]) => ({ Variable_name, Value }));
 
 test("a server's metrics have the names and labels of mysqld_exporter", () => {

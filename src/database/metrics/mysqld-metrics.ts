@@ -2,14 +2,14 @@
  * Formats a server's status as Prometheus metrics. The names match mysqld_exporter, so existing dashboards and alerts
  * work. Pure.
  */
-export type ShownRow = Readonly<Record<string, string | number | null>>;
+export type SnapshotRow = Readonly<Record<string, string | number | null>>;
 
-export interface Shown {
+export interface ServerSnapshot {
   /** The rows of SHOW GLOBAL STATUS and SHOW GLOBAL VARIABLES. */
-  readonly status: readonly ShownRow[];
-  readonly variables: readonly ShownRow[];
+  readonly status: readonly SnapshotRow[];
+  readonly variables: readonly SnapshotRow[];
   /** The rows of SHOW ALL SLAVES STATUS, one per upstream. */
-  readonly replicas: readonly ShownRow[];
+  readonly replicas: readonly SnapshotRow[];
 }
 
 type Labels = Readonly<Record<string, string>>;
@@ -48,7 +48,7 @@ const WORDS: Readonly<Record<string, number>> = {
  * Returns the Prometheus text format.
  * @param shown undefined if the server does not respond
  */
-export function metricsText(shown: Shown | undefined): string {
+export function metricsText(shown: ServerSnapshot | undefined): string {
   const up: Sample = { name: 'mysql_up', type: 'gauge', value: shown === undefined ? 0 : 1 };
   const samples = shown === undefined ? [up] : [up, ...samplesOf(shown)];
   // Samples of the same metric must be adjacent.
@@ -58,7 +58,7 @@ export function metricsText(shown: Shown | undefined): string {
     .join('');
 }
 
-function samplesOf({ status, variables, replicas }: Shown): Sample[] {
+function samplesOf({ status, variables, replicas }: ServerSnapshot): Sample[] {
   const texts = new Map(variables.map((row) => [nameIn(row), String(row['Value'])]));
   const version = ['innodb_version', 'version', 'version_comment'];
   const labels = Object.fromEntries(version.map((name) => [name, texts.get(name) ?? '']));
@@ -95,7 +95,7 @@ function statusSample(name: string, value: number): Sample {
   return { name: about(short), type: 'counter', value, labels: { [label]: name.slice(prefix.length) } };
 }
 
-function replicaSamples(row: ShownRow): Sample[] {
+function replicaSamples(row: SnapshotRow): Sample[] {
   const labels = {
     master_host: String(row['Master_Host'] ?? ''),
     master_uuid: '',
@@ -119,7 +119,7 @@ function numbered(shown: string | number | null | undefined, sample: (value: num
   return value === undefined ? [] : [sample(value)];
 }
 
-function nameIn(row: ShownRow): string {
+function nameIn(row: SnapshotRow): string {
   return String(row['Variable_name']).toLowerCase();
 }
 

@@ -1,14 +1,14 @@
 /** Queries a local server for the data behind its metrics. */
 import type { Account } from '../accounts.ts';
 import { ServerSession } from '../replication/server-session.ts';
-import type { Shown } from './mysqld-metrics.ts';
+import type { ServerSnapshot } from './mysqld-metrics.ts';
 
 /** Returns undefined if a query fails or takes longer than `timeout` ms. */
-export async function showAll(
+export async function readServerSnapshot(
   socketPath: string,
   account: Account,
   timeout: number,
-): Promise<Shown | undefined> {
+): Promise<ServerSnapshot | undefined> {
   const session = await ServerSession.open(socketPath, account, timeout).catch(() => undefined);
   if (session === undefined) return undefined;
   try {

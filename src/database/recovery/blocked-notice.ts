@@ -3,8 +3,8 @@
  * then choose one.
  */
 import type { LeaseKeeper } from '../replication/lease-keeper.ts';
-import type { Lease, LeaseChange } from '../replication/lease.ts';
-import { blockedText, type Reported, type Undecided } from './data-report.ts';
+import type { DatabaseLease, LeaseChange } from '../replication/lease.ts';
+import { blockedText, type MemberReport, type Undecided } from './data-report.ts';
 
 /**
  * How long a state must last before it is published, in ms. A member may just be restarting, and crash recovery takes
@@ -32,8 +32,8 @@ export class BlockedNotice {
   /** @param more other lease fields to change in the same write */
   async raise(
     undecided: Undecided,
-    members: readonly Reported[],
-    lease: Lease,
+    members: readonly MemberReport[],
+    lease: DatabaseLease,
     more: LeaseChange = {},
   ): Promise<void> {
     const [keeper, kind] = [this.#keeper, undecided.awaited ?? ('final' as const)];

@@ -1,7 +1,7 @@
 /** Detects corrupt data, so that the member is re-cloned and never promoted. */
 import { quotedName } from '../accounts.ts';
 import type { ServerSession } from '../replication/server-session.ts';
-import { NOT_SHARED } from '../server/prepare-server.ts';
+import { WSREP_OFF } from '../server/prepare-server.ts';
 import { errorNumber } from '../server-error.ts';
 
 /** These phrases from `diagnose` blame the environment and not the data. */
@@ -35,7 +35,7 @@ const LEAST_SCAN = 10;
  */
 export async function brokenTable(session: ServerSession, clock: () => number): Promise<string | undefined> {
   // A Galera server that is still joining refuses queries otherwise.
-  await session.run(NOT_SHARED);
+  await session.run(WSREP_OFF);
   const tables = await session.rows(
     `SELECT TABLE_SCHEMA AS db, TABLE_NAME AS name FROM information_schema.TABLES
      WHERE TABLE_TYPE <> 'VIEW' AND IFNULL(ENGINE, 'InnoDB') = 'InnoDB'

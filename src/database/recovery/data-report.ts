@@ -22,7 +22,7 @@ export interface DataReport {
 }
 
 /** A member and its report, which is undefined if its agent does not respond. */
-export interface Reported {
+export interface MemberReport {
   readonly id: string;
   readonly data: DataReport | undefined;
 }
@@ -38,7 +38,7 @@ export interface Undecided {
 }
 
 /** Returns what to wait for, or undefined if all of these members have reported their positions. */
-export function awaiting(needed: readonly Reported[]): Undecided | undefined {
+export function awaiting(needed: readonly MemberReport[]): Undecided | undefined {
   const missing = needed.filter(({ data }) => data?.position === undefined);
   if (missing.length === 0) return undefined;
   const awaited = missing.some(({ data }) => data === undefined) ? 'unresponsive' : 'starting';
@@ -56,7 +56,7 @@ export function needsOperator(problem: string | null | undefined): boolean {
 /** Builds the message with the reason, every member's position and the command to continue. */
 export function blockedText(
   { why, awaited }: Undecided,
-  members: readonly Reported[],
+  members: readonly MemberReport[],
   history: string | null,
 ): string {
   const positions = members.map(({ id, data }) => `${id}: ${describe(data, history)}`).join('; ');

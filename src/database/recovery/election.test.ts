@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { NO_LEASE, type Lease } from '../replication/lease.ts';
+import { NO_LEASE, type DatabaseLease } from '../replication/lease.ts';
 import { blockedText, type DataReport } from './data-report.ts';
 import { elect } from './election.ts';
 
 const IDS = ['a', 'b', 'c'];
-const LEASE: Lease = {
+const LEASE: DatabaseLease = {
   ...NO_LEASE,
   primary: 'a',
   standby: { id: 'b', life: 'x' },
@@ -27,7 +27,7 @@ const membersOf = (reports: readonly (DataReport | undefined)[]) =>
   IDS.map((id, index) => ({ id, data: reports[index] }));
 
 /** The id of the winner, `new ID` for a new history, or `ask`. */
-function winner(reports: readonly (DataReport | undefined)[], lease: Partial<Lease> = {}): string {
+function winner(reports: readonly (DataReport | undefined)[], lease: Partial<DatabaseLease> = {}): string {
   const verdict = elect({ ...LEASE, ...lease }, membersOf(reports));
   if (verdict.kind === 'ask') return 'ask';
   return verdict.kind === 'begin' ? `new ${verdict.id}` : verdict.id;

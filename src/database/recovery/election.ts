@@ -4,21 +4,21 @@
  * With at most one bad volume, it is therefore on the most advanced of the members that could have it. Pure.
  */
 import { sequenceOf, writerOf } from '../replication/gtid.ts';
-import { isOpening, type Lease } from '../replication/lease.ts';
-import { awaiting, type DataReport, type Reported, type Undecided } from './data-report.ts';
-import { chosenByOperator, firstStart, isRolledBack, type Beginning } from './first-start.ts';
+import { isOpening, type DatabaseLease } from '../replication/lease.ts';
+import { awaiting, type DataReport, type MemberReport, type Undecided } from './data-report.ts';
+import { chosenByOperator, firstStart, isRolledBack, type NewHistory } from './first-start.ts';
 
-export type Verdict = { readonly kind: 'promote'; readonly id: string } | Beginning | Undecided;
+export type ElectionResult = { readonly kind: 'promote'; readonly id: string } | NewHistory | Undecided;
 
 /** A member whose data is readable and belongs to the database. */
-interface Sound {
+interface IntactMember {
   readonly id: string;
   readonly data: DataReport;
   readonly sequence: number;
 }
 
 /** @param reports the reports of all members, in `server_id` order */
-export function elect(lease: Lease, reports: readonly Reported[]): Verdict {
+export function elect(lease: DatabaseLease, reports: readonly MemberReport[]): ElectionResult {
   const chosen = chosenByOperator(lease);
   if (chosen !== undefined) return { kind: 'begin', id: chosen };
   if (lease.disputed) return { kind: 'ask', why: 'a replica has acknowledged writes that the primary lacks' };
@@ -29,7 +29,7 @@ export function elect(lease: Lease, reports: readonly Reported[]): Verdict {
 }
 
 /** A table that is broken in the same way everywhere is not the fault of one volume, and no member is better than another. */
-function withoutCommonDamage(members: readonly Reported[]): readonly Reported[] {
+function withoutCommonDamage(members: readonly MemberReport[]): readonly MemberReport[] {
   const isCommon = members.every(
     ({ data }) => typeof data?.position === 'string' && data.damage === members[0]?.data?.damage,
   );
@@ -39,18 +39,21 @@ function withoutCommonDamage(members: readonly Reported[]): readonly Reported[] 
 }
 
 /** The members that may have the last acknowledged write. Without a standby any replica may have acknowledged it. */
-function holders({ primary, standby, alone }: Lease, members: readonly Reported[]): readonly Reported[] {
+function holders(
+  { primary, standby, alone }: DatabaseLease,
+  members: readonly MemberReport[],
+): readonly MemberReport[] {
   const former = members.filter(({ id }) => id === primary);
   if (alone || former[0]?.data?.hasAll === true) return former;
   return standby === null ? members : members.filter(({ id }) => id === primary || id === standby.id);
 }
 
-function byLease(lease: Lease, members: readonly Reported[]): Verdict {
+function byLease(lease: DatabaseLease, members: readonly MemberReport[]): ElectionResult {
   const { primary, history, alone, standby } = lease;
   const foreign = members.filter(({ data }) => history !== null && (data?.history ?? history) !== history);
   if (!alone && foreign.length > members.length / 2)
     return { kind: 'ask', why: 'the lease belongs to another database than most servers' };
-  const sound = soundOf(members, history);
+  const sound = intactMembers(members, history);
   const preferred = (id: string): number => [standby?.id, primary].indexOf(id);
   const candidates = sound
     .map((member) => ({ ...member, sequence: progressOf(member, lease, members) }))
@@ -64,11 +67,15 @@ function byLease(lease: Lease, members: readonly Reported[]): Verdict {
 }
 
 /** The former primary's volume is the bad one, so all other members that may have acknowledged a write have to be intact. */
-function hasWitnesses(lease: Lease, members: readonly Reported[], sound: readonly Sound[]): boolean {
-  const isIntact = ({ id }: Reported): boolean =>
+function hasWitnesses(
+  lease: DatabaseLease,
+  members: readonly MemberReport[],
+  sound: readonly IntactMember[],
+): boolean {
+  const isIntact = ({ id }: MemberReport): boolean =>
     sound.some((member) => member.id === id && member.data.lacksRelayLog !== true);
   const witnesses = holders(lease, members).filter(({ id }) => id !== lease.primary);
-  const isBehind = ({ id, sequence }: Sound): boolean =>
+  const isBehind = ({ id, sequence }: IntactMember): boolean =>
     id === lease.standby?.id && sequence < sequenceOf(lease.position);
   return witnesses.length > 0 && witnesses.every(isIntact) && !sound.some(isBehind);
 }
@@ -78,7 +85,11 @@ function hasWitnesses(lease: Lease, members: readonly Reported[], sound: readonl
  * written beyond the lease's position, so anything else there is the unacknowledged tail of an earlier primary's binary
  * log.
  */
-function progressOf({ id, data, sequence }: Sound, lease: Lease, members: readonly Reported[]): number {
+function progressOf(
+  { id, data, sequence }: IntactMember,
+  lease: DatabaseLease,
+  members: readonly MemberReport[],
+): number {
   const { position, primary, epoch } = lease;
   if (position === null || data.position === position) return sequence;
   // The primary stamps its data before its first write, so this is a snapshot from an earlier epoch.
@@ -92,8 +103,8 @@ function progressOf({ id, data, sequence }: Sound, lease: Lease, members: readon
  * Without a lease it is unknown who had the last writes, so all members must be intact and one must lead in both
  * position and epoch.
  */
-function withoutLease(members: readonly Reported[]): Verdict {
-  const sound = soundOf(members, members[0]?.data?.history ?? '');
+function withoutLease(members: readonly MemberReport[]): ElectionResult {
+  const sound = intactMembers(members, members[0]?.data?.history ?? '');
   const best = sound.find((one) =>
     sound.every(
       (other) => one.sequence >= other.sequence && (one.data.epoch ?? 0) >= (other.data.epoch ?? 0),
@@ -103,7 +114,7 @@ function withoutLease(members: readonly Reported[]): Verdict {
   return awaiting(members) ?? { kind: 'ask', why: 'the lease is lost or outdated, and the servers disagree' };
 }
 
-function soundOf(members: readonly Reported[], history: string | null): Sound[] {
+function intactMembers(members: readonly MemberReport[], history: string | null): IntactMember[] {
   return members.flatMap(({ id, data }) =>
     typeof data?.position === 'string' &&
     data.damage === undefined &&

@@ -2,22 +2,22 @@
  * Decides whose data a database starts from when no member has accepted writes under this lease yet. Replication and
  * Galera both use it. Pure.
  */
-import type { Lease } from '../replication/lease.ts';
-import { awaiting, type Reported, type Undecided } from './data-report.ts';
+import type { DatabaseLease } from '../replication/lease.ts';
+import { awaiting, type MemberReport, type Undecided } from './data-report.ts';
 
 /** This member's data begins a new history, and all others clone it. */
-export interface Beginning {
+export interface NewHistory {
   readonly kind: 'begin';
   readonly id: string;
 }
 
 /** Returns the member that the operator chose. The choice counts only while Holdfast cannot decide by itself. */
-export function chosenByOperator({ primary, blocked, wanted }: Lease): string | undefined {
+export function chosenByOperator({ primary, blocked, wanted }: DatabaseLease): string | undefined {
   return primary === null || blocked !== null ? (wanted ?? undefined) : undefined;
 }
 
 /** Returns the next primary's epoch. A lease that was lost or rolled back has a lower epoch than the members' data. */
-export function nextEpoch({ epoch }: Lease, members: readonly Reported[]): number {
+export function nextEpoch({ epoch }: DatabaseLease, members: readonly MemberReport[]): number {
   return Math.max(epoch, ...members.map(({ data }) => data?.epoch ?? 0)) + 1;
 }
 
@@ -27,8 +27,8 @@ export function nextEpoch({ epoch }: Lease, members: readonly Reported[]): numbe
  * about to start a new history.
  */
 export function isRolledBack(
-  { history, epoch, position, primary }: Lease,
-  members: readonly Reported[],
+  { history, epoch, position, primary }: DatabaseLease,
+  members: readonly MemberReport[],
 ): boolean {
   const opener = position === null ? primary : null;
   return members.some(
@@ -42,7 +42,10 @@ export function isRolledBack(
  * the database has existed.
  * @returns undefined if the lease is blank although there were members before, which means that it was lost
  */
-export function firstStart(lease: Lease, members: readonly Reported[]): Beginning | Undecided | undefined {
+export function firstStart(
+  lease: DatabaseLease,
+  members: readonly MemberReport[],
+): NewHistory | Undecided | undefined {
   const first = members.find(({ id }) => id === lease.primary) ?? members[0];
   if (first?.data === undefined)
     return { kind: 'ask', why: 'the server whose data comes first does not respond', awaited: 'starting' };
@@ -53,7 +56,7 @@ export function firstStart(lease: Lease, members: readonly Reported[]): Beginnin
   return why === undefined ? { kind: 'begin', id } : { kind: 'ask', why: `${id}: ${why}` };
 }
 
-function initialising(id: string, members: readonly Reported[]): Beginning | Undecided {
+function initialising(id: string, members: readonly MemberReport[]): NewHistory | Undecided {
   const hasExisted = members.some(({ data }) => data?.hasData === true || data?.recordMismatch !== undefined);
   if (hasExisted) return { kind: 'ask', why: `${id} is empty, but this database has existed before` };
   const why = 'a new database is initialised only when every server has reported that it is empty';

@@ -12,12 +12,12 @@ import { GALERA, type DataReport } from '../recovery/data-report.ts';
 import { volumeOf } from '../server/volume.ts';
 import { readIfThere, writeFileSafely } from '../../base/files.ts';
 import { bootId } from '../../base/process-identity.ts';
-import { CANNOT_TAKE_BACK } from '../server/diagnosis.ts';
+import { CANNOT_ROLL_BACK } from '../server/diagnosis.ts';
 import { isRunning } from '../server/server-process.ts';
 import type { ServerSupervisor } from '../server/server-supervisor.ts';
 import { GROUP_CERTIFICATE } from '../galera/group-certificate.ts';
 import { serverPaths } from '../single-server.ts';
-import { copiedPosition, receiveCopy, type CopyPlace } from './copy.ts';
+import { clonedPosition, receiveClone, type CloneTarget } from './copy.ts';
 import type { MemberAddress, MemberServer } from './member-parts.ts';
 import { relayLogs, replayRelayLog } from './relay-replay.ts';
 import { ServerSession } from './server-session.ts';
@@ -25,7 +25,7 @@ import { ServerSession } from './server-session.ts';
 /** How long a server may take to respond after it starts, including crash recovery, in ms. */
 const START_TIMEOUT = 600_000;
 /** A disk with fewer free bytes than this counts as full. */
-const LEAST_ROOM = 1_048_576;
+const MIN_FREE_BYTES = 1_048_576;
 const POLL = 20;
 const CONNECT_TIMEOUT = 2_000;
 const SWAP_POLL = 500;
@@ -35,17 +35,17 @@ const SHUTDOWN_TIMEOUT = 30_000;
 const FAILED_STARTS = 2;
 
 /** The settings of one start, from which the server's options are generated. */
-export interface Start {
+export interface ServerStart {
   readonly as: 'primary' | 'replica';
   readonly life: string;
   /** The members have a shared certificate, so replication uses TLS. */
   readonly isEncrypted: boolean;
 }
 
-export interface AgentServerParts {
+export interface AgentServerDependencies {
   readonly child: ChildServer;
   readonly supervisor: ServerSupervisor;
-  readonly place: CopyPlace;
+  readonly place: CloneTarget;
   readonly socketPath: string;
   /** The file with the platform's record of the database, if it keeps one. */
   readonly recordFile: string | undefined;
@@ -54,9 +54,9 @@ export interface AgentServerParts {
   /** Returns the members' shared certificate, if there is one. */
   readonly certificate: () => Promise<string | undefined>;
   /** Called before each start. */
-  readonly onStart: (start: Start) => void;
+  readonly onStart: (start: ServerStart) => void;
   /** Called once the process has been spawned. */
-  readonly onStarted: (pid: number, start: Start) => Promise<void>;
+  readonly onStarted: (pid: number, start: ServerStart) => Promise<void>;
   /** Called when a clone is complete, before it replaces the data of a former replica or primary. */
   readonly onReplace: (from: MemberAddress) => Promise<void>;
   readonly signal: AbortSignal;
@@ -68,7 +68,7 @@ export function historyFile(folder: string): string {
 }
 
 export class AgentServer implements MemberServer {
-  readonly #deps: AgentServerParts;
+  readonly #deps: AgentServerDependencies;
   /** The certificate that the server has loaded. */
   #certificate: string | undefined;
   /** The cached report from the files, as of the server's start or their last write. */
@@ -79,7 +79,7 @@ export class AgentServer implements MemberServer {
   #damage: string | undefined;
   obstacle: string | undefined;
 
-  constructor(deps: AgentServerParts) {
+  constructor(deps: AgentServerDependencies) {
     this.#deps = deps;
   }
 
@@ -140,7 +140,7 @@ export class AgentServer implements MemberServer {
    * @param exit the reason, from `diagnose`
    */
   noteFailure(exit: string): void {
-    this.obstacle = exit.includes(CANNOT_TAKE_BACK) ? exit : undefined;
+    this.obstacle = exit.includes(CANNOT_ROLL_BACK) ? exit : undefined;
     if (this.obstacle !== undefined || !blamesData(exit)) return;
     this.#failedStarts += 1;
     if (this.#failedStarts >= FAILED_STARTS) this.#damage = exit;
@@ -148,7 +148,7 @@ export class AgentServer implements MemberServer {
 
   async hasRoom(): Promise<boolean> {
     const { free = Infinity } = (await volumeOf(this.#deps.place.folder)) ?? {};
-    return free > LEAST_ROOM;
+    return free > MIN_FREE_BYTES;
   }
 
   async noteHistory(history: string | null, epoch: number): Promise<void> {
@@ -172,7 +172,7 @@ export class AgentServer implements MemberServer {
     this.#stored = await this.#read();
   }
 
-  async start(as: Start['as'], life: string): Promise<void> {
+  async start(as: ServerStart['as'], life: string): Promise<void> {
     const { supervisor, child, onStart, onStarted } = this.#deps;
     const { folder } = this.#deps.place;
     // A replica has only what a primary sent it, so truncating its binary log could drop acknowledged writes.
@@ -275,11 +275,11 @@ export class AgentServer implements MemberServer {
   async cloneFrom(member: MemberAddress, { isRedundant }: { readonly isRedundant: boolean }): Promise<void> {
     const { place, onReplace, signal } = this.#deps;
     const inspect = async (copy: string): Promise<string> => {
-      const position = await copiedPosition(copy);
+      const position = await clonedPosition(copy);
       if (![undefined, GALERA].includes(await readIfThere(this.#history))) await onReplace(member);
       return position;
     };
-    const position = await receiveCopy(member, place, { inspect, isRedundant }, signal);
+    const position = await receiveClone(member, place, { inspect, isRedundant }, signal);
     this.acceptDamage();
     await writeFile(this.#copied, position, { mode: 0o600 });
   }

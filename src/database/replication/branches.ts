@@ -5,7 +5,7 @@
  */
 import { HEARTBEAT_TABLE } from '../accounts.ts';
 import { sequenceOf } from './gtid.ts';
-import type { Branch } from './lease.ts';
+import type { HistoryBranch } from './lease.ts';
 import { appliedPosition } from './member-server.ts';
 import type { ServerSession } from './server-session.ts';
 
@@ -20,7 +20,7 @@ const IDS_PER_MS = 1_000;
  * Appends a branch. Its marker comes from the wall clock, since after a rollback no stored value shows which ids were
  * used. A wrong clock can hide a fork, but never reports a false one. Pure.
  */
-export function withBranch(before: readonly Branch[], position: string, now: number): Branch[] {
+export function withBranch(before: readonly HistoryBranch[], position: string, now: number): HistoryBranch[] {
   const marker = Math.max(now * IDS_PER_MS, (before.at(-1)?.marker ?? 0) + 1);
   return [...before, { after: sequenceOf(position), marker }].slice(-KEPT);
 }
@@ -29,7 +29,7 @@ export function withBranch(before: readonly Branch[], position: string, now: num
  * Writes the branch marker. A new primary must call this before any other write. It does nothing unless the server is
  * exactly at the branch point.
  */
-export async function beginBranch(session: ServerSession, branches: readonly Branch[]): Promise<void> {
+export async function beginBranch(session: ServerSession, branches: readonly HistoryBranch[]): Promise<void> {
   const branch = branches.at(-1);
   if (branch?.after === sequenceOf(await appliedPosition(session)))
     await session.rows(`INSERT IGNORE INTO ${HEARTBEAT_TABLE} VALUES (?)`, [branch.marker]);
@@ -39,7 +39,10 @@ export async function beginBranch(session: ServerSession, branches: readonly Bra
  * Returns whether the server has different transactions after a branch point. It must not be applying anything at the
  * time.
  */
-export async function hasForked(session: ServerSession, branches: readonly Branch[]): Promise<boolean> {
+export async function hasForked(
+  session: ServerSession,
+  branches: readonly HistoryBranch[],
+): Promise<boolean> {
   const sequence = sequenceOf(await appliedPosition(session));
   const lastBeat = Number(await session.text(`(SELECT MAX(id) FROM ${HEARTBEAT_TABLE})`));
   return branches.some(({ after, marker }) => sequence > after && lastBeat < marker);

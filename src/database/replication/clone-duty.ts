@@ -3,12 +3,12 @@
  * that the primary lacks.
  */
 import { FORKED } from './branches.ts';
-import type { MemberParts } from './dependencies.ts';
+import type { ReplicationDependencies } from './dependencies.ts';
 import { sequenceOf, writerOf } from './gtid.ts';
-import type { Lease } from './lease.ts';
-import type { MemberAddress, MemberState, Running } from './member-parts.ts';
+import type { DatabaseLease } from './lease.ts';
+import type { MemberAddress, MemberState, RunningServer } from './member-parts.ts';
 import { appliedPosition } from './member-server.ts';
-import { isUnshared } from './unshared.ts';
+import { isErrant } from './unshared.ts';
 
 /** A failure within this many ms of a clone shows that cloning does not fix it. */
 const FRESH = 600_000;
@@ -19,7 +19,7 @@ const RETRY = 3_600_000;
 const PURGED = 'error 1236';
 
 /** Whether the primary has a replica's last transaction, and who wrote it if not: the replica itself, or a primary. */
-type Standing = 'behind' | 'errant' | 'acknowledged';
+type ReplicaComparison = 'behind' | 'errant' | 'acknowledged';
 
 /** The last clone, and the failure that it was meant to fix. */
 interface Cloned {
@@ -28,8 +28,8 @@ interface Cloned {
   readonly at: number;
 }
 
-export class CloneDuty {
-  readonly #deps: MemberParts;
+export class CloneRole {
+  readonly #deps: ReplicationDependencies;
   #due: { readonly failure: string | undefined; readonly isRedundant: boolean } = {
     failure: undefined,
     isRedundant: false,
@@ -39,7 +39,7 @@ export class CloneDuty {
   /** The last clone from the standby has failed. */
   #prefersPrimary = false;
 
-  constructor(deps: MemberParts) {
+  constructor(deps: ReplicationDependencies) {
     this.#deps = deps;
   }
 
@@ -54,7 +54,7 @@ export class CloneDuty {
    * @param cause why the data cannot be used
    * @param running the member's server, if it is running
    */
-  async isDue(cause: string, lease: Lease, running?: Running): Promise<boolean> {
+  async isDue(cause: string, lease: DatabaseLease, running?: RunningServer): Promise<boolean> {
     const { others, fetchState, server } = this.#deps;
     const primary = others.find(({ id }) => id === lease.primary);
     if (lease.state !== 'active' || primary === undefined || this.problem !== undefined) return false;
@@ -71,7 +71,11 @@ export class CloneDuty {
   }
 
   /** Decides for data that belongs to this database. */
-  async #mayReplace(cause: string, lease: Lease, comparison: Standing | undefined): Promise<boolean> {
+  async #mayReplace(
+    cause: string,
+    lease: DatabaseLease,
+    comparison: ReplicaComparison | undefined,
+  ): Promise<boolean> {
     if (comparison === 'acknowledged') return this.#dispute(lease);
     // Errant transactions are different each time, so they never count as a repeated failure.
     const failure = comparison === 'errant' ? undefined : cause.replaceAll(/\d+/g, '');
@@ -86,22 +90,22 @@ export class CloneDuty {
    * must have everything except the replica's own errant writes.
    */
   async #compare(
-    { session }: Running,
+    { session }: RunningServer,
     primary: MemberAddress,
     reached: string | undefined,
     cause: string,
-  ): Promise<Standing> {
+  ): Promise<ReplicaComparison> {
     const { order, self, logged } = this.#deps;
     const own = await appliedPosition(session);
     const serverId = order.indexOf(self.id) + 1;
     const logState = { serverId, logged: await logged(primary) };
-    const isAhead = own !== '' && (sequenceOf(own) > sequenceOf(reached) || isUnshared(own, logState));
+    const isAhead = own !== '' && (sequenceOf(own) > sequenceOf(reached) || isErrant(own, logState));
     if (!isAhead && cause !== FORKED) return 'behind';
     return writerOf(own) === serverId ? 'errant' : 'acknowledged';
   }
 
   /** Revokes the primary's lease, so that all members stop and wait for the operator. */
-  async #dispute(lease: Lease): Promise<false> {
+  async #dispute(lease: DatabaseLease): Promise<false> {
     const { keeper, log } = this.#deps;
     const stop = { primary: null, state: 'released', standby: null, wanted: null, disputed: true } as const;
     if (await keeper.change(stop, lease))
@@ -109,7 +113,7 @@ export class CloneDuty {
     return false;
   }
 
-  #isRepeatedFailure(failure: string | undefined, { epoch }: Lease): boolean {
+  #isRepeatedFailure(failure: string | undefined, { epoch }: DatabaseLease): boolean {
     const last = this.#last;
     return (
       last !== undefined &&
@@ -119,7 +123,7 @@ export class CloneDuty {
     );
   }
 
-  #refuse(cause: string, { epoch }: Lease): false {
+  #refuse(cause: string, { epoch }: DatabaseLease): false {
     const { log, clock } = this.#deps;
     const text =
       `a fresh clone has failed in the same way, so it is not cloned again: ${cause}. ` +

@@ -10,12 +10,12 @@ import { OperationError } from '../../base/errors.ts';
 import type { Account } from '../accounts.ts';
 import { unfinishedFolder } from '../data-folder.ts';
 import { serverPaths } from '../single-server.ts';
-import { freeCopy, type CopyGiver } from './free-copy.ts';
+import { unblockClone, type DonorOptions } from './free-copy.ts';
 import type { MemberAddress } from './member-parts.ts';
 import type { ServerSession } from './server-session.ts';
-import { startTool, withLogin, type ToolPlace } from './tool.ts';
+import { startTool, withLogin, type ToolEnvironment } from './tool.ts';
 
-export interface CopyPlace extends ToolPlace {
+export interface CloneTarget extends ToolEnvironment {
   /** The server's own folder. */
   readonly folder: string;
   /** Requests the stream from the donor's agent. */
@@ -25,16 +25,16 @@ export interface CopyPlace extends ToolPlace {
 /** The file in which mariadb-backup records the clone's position. Its name depends on the release. */
 const INFO_FILES = ['mariadb_backup_binlog_info', 'xtrabackup_binlog_info'];
 
-interface CopySource extends Pick<CopyGiver, 'hasStandby'> {
-  readonly place: ToolPlace;
+interface CloneSource extends Pick<DonorOptions, 'hasStandby'> {
+  readonly place: ToolEnvironment;
   readonly socketPath: string;
   readonly admin: Account;
 }
 
 /** Streams a backup of the running server to `send`. */
-export async function sendCopy(
+export async function sendClone(
   server: ServerSession,
-  { place, socketPath, admin, hasStandby }: CopySource,
+  { place, socketPath, admin, hasStandby }: CloneSource,
   send: (stream: Readable) => Promise<void>,
   signal: AbortSignal,
 ): Promise<void> {
@@ -52,7 +52,9 @@ export async function sendCopy(
       const { child, done } = startTool(args, place, signal);
       if (child.stdout === null) throw new OperationError('mariadb-backup has no output');
       // If the connection is lost, the backup fails too and reports the error.
-      const freeing = freeCopy(server, { admin: admin.user, hasStandby }, over.signal).catch(() => undefined);
+      const freeing = unblockClone(server, { admin: admin.user, hasStandby }, over.signal).catch(
+        () => undefined,
+      );
       await Promise.all([send(child.stdout), done]);
       over.abort();
       await freeing;
@@ -63,7 +65,7 @@ export async function sendCopy(
   });
 }
 
-export interface Cloning<T> {
+export interface CloneOptions<T> {
   /** Inspects the clone before it replaces the data. */
   readonly inspect: (folder: string) => Promise<T>;
   /** The donor is known to have every transaction of the former data. */
@@ -71,10 +73,10 @@ export interface Cloning<T> {
 }
 
 /** Receives a clone and installs it as this member's data. */
-export async function receiveCopy<T>(
+export async function receiveClone<T>(
   member: MemberAddress,
-  place: CopyPlace,
-  { inspect, isRedundant }: Cloning<T>,
+  place: CloneTarget,
+  { inspect, isRedundant }: CloneOptions<T>,
   signal: AbortSignal,
 ): Promise<T> {
   const { folder, openCloneStream } = place;
@@ -114,7 +116,7 @@ async function keepReplaced(data: string, isRedundant: boolean): Promise<void> {
 }
 
 /** Returns the GTID position of a clone. */
-export async function copiedPosition(folder: string): Promise<string> {
+export async function clonedPosition(folder: string): Promise<string> {
   for (const name of INFO_FILES) {
     const text = await readFile(join(folder, name), 'utf8').catch(() => undefined);
     if (text !== undefined) return text.trim().split('\t')[2] ?? '';

@@ -4,7 +4,7 @@ import type { Account } from '../accounts.ts';
 import type { LeaseKeeper } from './lease-keeper.ts';
 import type { MemberAddress, Upstream, MemberState, MemberServer } from './member-parts.ts';
 
-export interface MemberParts {
+export interface ReplicationDependencies {
   readonly self: MemberAddress;
   readonly node?: string | undefined;
   /** Whether the primary keeps accepting writes when no replica can acknowledge them. */

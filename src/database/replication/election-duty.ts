@@ -4,11 +4,11 @@
  */
 import { randomUUID } from 'node:crypto';
 import { BlockedNotice } from '../recovery/blocked-notice.ts';
-import type { Reported } from '../recovery/data-report.ts';
-import { elect, type Verdict } from '../recovery/election.ts';
+import type { MemberReport } from '../recovery/data-report.ts';
+import { elect, type ElectionResult } from '../recovery/election.ts';
 import { nextEpoch } from '../recovery/first-start.ts';
-import type { MemberParts } from './dependencies.ts';
-import { claimOf, type Lease, type LeaseChange } from './lease.ts';
+import type { ReplicationDependencies } from './dependencies.ts';
+import { claimOf, type DatabaseLease, type LeaseChange } from './lease.ts';
 import type { MemberState } from './member-parts.ts';
 
 /** All values are in ms. */
@@ -22,20 +22,20 @@ const TIMING = {
 } as const;
 
 /** The result for a member that has won the election. */
-export interface Won {
+export interface ElectionWin {
   /** Its data begins a new history. */
   readonly isNew: boolean;
   readonly epoch: number;
   readonly claim: LeaseChange;
 }
 
-export class ElectionDuty {
-  readonly #deps: MemberParts;
+export class CandidateRole {
+  readonly #deps: ReplicationDependencies;
   readonly #own: () => Promise<MemberState>;
   readonly #notice: BlockedNotice;
   #heldAt = -Infinity;
 
-  constructor(deps: MemberParts, own: () => Promise<MemberState>) {
+  constructor(deps: ReplicationDependencies, own: () => Promise<MemberState>) {
     this.#deps = deps;
     this.#own = own;
     this.#notice = new BlockedNotice(deps.keeper, deps.clock);
@@ -51,7 +51,7 @@ export class ElectionDuty {
   }
 
   /** Returns whether the lease names another member, and that member confirms that it is the primary. */
-  async isLed({ state, primary }: Lease): Promise<boolean> {
+  async isLed({ state, primary }: DatabaseLease): Promise<boolean> {
     const { others, fetchState } = this.#deps;
     const leader = others.find(({ id }) => id === primary);
     const isLed =
@@ -64,7 +64,7 @@ export class ElectionDuty {
    * Runs one election.
    * @param hasSwitchedOver this member was the primary and released the lease with its server still running
    */
-  async hold(lease: Lease, hasSwitchedOver: boolean): Promise<Won | undefined> {
+  async hold(lease: DatabaseLease, hasSwitchedOver: boolean): Promise<ElectionWin | undefined> {
     const { order, self, keeper, clock } = this.#deps;
     if (clock() - this.#heldAt < keeper.relax(TIMING.poll)) return undefined;
     const states = await Promise.all(order.map((id) => this.#stateOf(id)));
@@ -82,7 +82,7 @@ export class ElectionDuty {
       : undefined;
   }
 
-  #won(isNew: boolean, lease: Lease, members: readonly Reported[]): Won {
+  #won(isNew: boolean, lease: DatabaseLease, members: readonly MemberReport[]): ElectionWin {
     const { id } = this.#deps.self;
     const epoch = nextEpoch(lease, members);
     const history = members.find((member) => member.id === id)?.data?.history ?? lease.history;
@@ -94,7 +94,7 @@ export class ElectionDuty {
   }
 
   /** Tests override this to show that their checks catch a member that trusts its own volume. */
-  verdictOn(lease: Lease, members: readonly Reported[]): Verdict {
+  verdictOn(lease: DatabaseLease, members: readonly MemberReport[]): ElectionResult {
     return elect(lease, members);
   }
 
@@ -109,7 +109,11 @@ export class ElectionDuty {
    * A running standby goes first. Members that are not required still get a moment to respond, since they would reveal
    * a rolled-back lease.
    */
-  #isTime(lease: Lease, states: readonly (MemberState | undefined)[], hasSwitchedOver: boolean): boolean {
+  #isTime(
+    lease: DatabaseLease,
+    states: readonly (MemberState | undefined)[],
+    hasSwitchedOver: boolean,
+  ): boolean {
     const { keeper } = this.#deps;
     const grace = keeper.stretch(hasSwitchedOver ? TIMING.switchover : TIMING.grace);
     if (keeper.unresponsiveFor > grace) return true;

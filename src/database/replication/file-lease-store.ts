@@ -6,13 +6,13 @@ import { watch } from 'node:fs';
 import { link, mkdir, open, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorCode } from '../../base/errors.ts';
-import { NO_LEASE, parseLease, type Lease, type LeaseChange } from './lease.ts';
+import { NO_LEASE, parseLease, type DatabaseLease, type LeaseChange } from './lease.ts';
 import type { LeaseStore } from './lease-store.ts';
 
 /** The number of old versions that are kept, so that a concurrent reader still finds its file. */
 const KEPT = 8;
 /** The polling interval when the file system sends no event, in ms. */
-const LOOK_INTERVAL = 200;
+const POLL_INTERVAL = 200;
 
 export class FileLeaseStore implements LeaseStore {
   readonly #folder: string;
@@ -23,7 +23,7 @@ export class FileLeaseStore implements LeaseStore {
     this.#folder = folder;
   }
 
-  async read(_signal?: AbortSignal): Promise<Lease> {
+  async read(_signal?: AbortSignal): Promise<DatabaseLease> {
     for (;;) {
       const last = (await this.#versions()).at(-1);
       if (last === undefined) return NO_LEASE;
@@ -33,8 +33,11 @@ export class FileLeaseStore implements LeaseStore {
     }
   }
 
-  async change(before: Lease, change: LeaseChange): Promise<{ isDone: boolean; lease: Lease }> {
-    const next: Lease = { ...before, version: before.version + 1, ...change };
+  async change(
+    before: DatabaseLease,
+    change: LeaseChange,
+  ): Promise<{ isDone: boolean; lease: DatabaseLease }> {
+    const next: DatabaseLease = { ...before, version: before.version + 1, ...change };
     // A renewal need not be synced, because it means nothing after the machine has crashed.
     const lasts = Object.keys(change).some((key) => key !== 'renewals');
     const isWritten = await this.#write(next, lasts);
@@ -49,7 +52,7 @@ export class FileLeaseStore implements LeaseStore {
   async news(signal: AbortSignal): Promise<void> {
     await new Promise<void>((resolve) => {
       const watcher = watch(this.#folder, () => end());
-      const timer = setTimeout(() => end(), LOOK_INTERVAL);
+      const timer = setTimeout(() => end(), POLL_INTERVAL);
       const end = (): void => {
         clearTimeout(timer);
         watcher.close();
@@ -71,7 +74,7 @@ export class FileLeaseStore implements LeaseStore {
   }
 
   /** Returns false if the version already exists. A durable version is synced before any reader can see it. */
-  async #write(lease: Lease, lasts: boolean): Promise<boolean> {
+  async #write(lease: DatabaseLease, lasts: boolean): Promise<boolean> {
     const own = join(this.#folder, `new-${process.pid}-${(this.#names += 1)}`);
     const file = await open(own, 'wx', 0o600);
     try {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { inTheWay } from './free-copy.ts';
+import { blockingConnections } from './free-copy.ts';
 
 const LEADER = { id: 1, user: 'shop', state: 'Waiting for semi-sync ACK from slave' };
 const FOLLOWER = { id: 2, user: 'shop', state: 'Commit' };
@@ -8,10 +8,10 @@ const COPY = { id: 3, user: 'admin', state: 'Waiting for backup lock' };
 const AGENT = { id: 4, user: 'admin', state: 'Filling schema table' };
 
 test('the leader of a commit group is killed after its followers', () => {
-  assert.deepEqual(inTheWay([LEADER, FOLLOWER, COPY, AGENT], 'admin'), [2, 1]);
+  assert.deepEqual(blockingConnections([LEADER, FOLLOWER, COPY, AGENT], 'admin'), [2, 1]);
 });
 
 test('no connection is killed unless both a clone and a write are waiting', () => {
-  assert.deepEqual(inTheWay([LEADER, FOLLOWER], 'admin'), []);
-  assert.deepEqual(inTheWay([FOLLOWER, COPY], 'admin'), []);
+  assert.deepEqual(blockingConnections([LEADER, FOLLOWER], 'admin'), []);
+  assert.deepEqual(blockingConnections([FOLLOWER, COPY], 'admin'), []);
 });

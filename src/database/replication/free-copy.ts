@@ -6,14 +6,14 @@
  * that they committed although no replica has their writes. So the followers are killed before the leader.
  */
 import { sleep } from '../../base/sleep.ts';
-import { end } from './connections.ts';
-import type { Row, ServerSession } from './server-session.ts';
+import { killConnections } from './connections.ts';
+import type { ServerRow, ServerSession } from './server-session.ts';
 
-const LOOK_INTERVAL = 100;
+const POLL_INTERVAL = 100;
 /** The number of polls that a standby gets to acknowledge the blocking writes. */
-const PATIENCE = 10;
+const STANDBY_POLLS = 10;
 
-export interface CopyGiver {
+export interface DonorOptions {
   /** The account that runs the backup. */
   readonly admin: string;
   /**
@@ -27,9 +27,9 @@ export interface CopyGiver {
  * Runs until the signal is aborted.
  * @throws if the connection is lost
  */
-export async function freeCopy(
+export async function unblockClone(
   server: ServerSession,
-  { admin, hasStandby }: CopyGiver,
+  { admin, hasStandby }: DonorOptions,
   signal: AbortSignal,
 ): Promise<void> {
   for (let heldUp = 0; !signal.aborted;) {
@@ -37,14 +37,14 @@ export async function freeCopy(
       `SELECT ID AS id, USER AS user, STATE AS state, INFO LIKE 'BACKUP STAGE BLOCK%' AS copies
        FROM information_schema.PROCESSLIST WHERE INFO IS NOT NULL AND COMMAND <> 'Killed'`,
     );
-    const writes = inTheWay(statements, admin);
+    const writes = blockingConnections(statements, admin);
     heldUp = writes.length === 0 ? 0 : heldUp + 1;
     const copy = statements.filter(({ copies }) => copies === 1).map(({ id }) => Number(id));
-    if (!hasStandby()) await end(server, writes);
+    if (!hasStandby()) await killConnections(server, writes);
     // The backup lock also prevents a dead standby from being dismissed, so the backup is killed. The recipient
     // retries.
-    else if (heldUp > PATIENCE) await end(server, copy);
-    await sleep(LOOK_INTERVAL, signal);
+    else if (heldUp > STANDBY_POLLS) await killConnections(server, copy);
+    await sleep(POLL_INTERVAL, signal);
   }
 }
 
@@ -52,8 +52,8 @@ export async function freeCopy(
  * Returns the connections to kill, in order. A statement in any state may be about to join a commit group, unless it is
  * waiting for the backup lock. Pure.
  */
-export function inTheWay(statements: readonly Row[], admin: string): number[] {
-  const waitingFor = (what: string): Row[] =>
+export function blockingConnections(statements: readonly ServerRow[], admin: string): number[] {
+  const waitingFor = (what: string): ServerRow[] =>
     statements.filter(({ state }) => String(state).startsWith(`Waiting for ${what}`));
   const [leaders, keptOut] = [waitingFor('semi-sync ACK'), waitingFor('backup lock')];
   if (leaders.length === 0 || keptOut.length === 0) return [];

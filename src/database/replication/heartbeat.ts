@@ -4,7 +4,7 @@
  */
 import { sleep } from '../../base/sleep.ts';
 import { HEARTBEAT_TABLE } from '../accounts.ts';
-import type { MemberParts } from './dependencies.ts';
+import type { ReplicationDependencies } from './dependencies.ts';
 import type { ServerSession } from './server-session.ts';
 
 const INTERVAL = 200;
@@ -22,9 +22,13 @@ const SWEEP = `DELETE FROM ${HEARTBEAT_TABLE} WHERE id < (SELECT MAX(id) - ${KEP
  * Writes heartbeats while `isOpen` and this member holds the lease. It pauses without a standby, since they would only
  * block.
  */
-export async function beat(deps: MemberParts, isOpen: () => boolean, signal: AbortSignal): Promise<void> {
+export async function runHeartbeat(
+  deps: ReplicationDependencies,
+  isOpen: () => boolean,
+  signal: AbortSignal,
+): Promise<void> {
   const { keeper } = deps;
-  const heart = new Heart(deps);
+  const heart = new HeartbeatWriter(deps);
   while (!signal.aborted) {
     await sleep(Math.min(keeper.relax(INTERVAL), keeper.term / 6), signal);
     const epoch = keeper.held;
@@ -34,12 +38,12 @@ export async function beat(deps: MemberParts, isOpen: () => boolean, signal: Abo
   heart.rest();
 }
 
-class Heart {
-  readonly #deps: MemberParts;
+class HeartbeatWriter {
+  readonly #deps: ReplicationDependencies;
   #session: ServerSession | undefined;
   #beats = 0;
 
-  constructor(deps: MemberParts) {
+  constructor(deps: ReplicationDependencies) {
     this.#deps = deps;
   }
 
@@ -67,7 +71,7 @@ class Heart {
  * Writes one extra heartbeat. Its acknowledgement releases writes that have been waiting since before the replica began
  * to acknowledge.
  */
-export async function nudge({ server, heartbeat, keeper }: MemberParts): Promise<void> {
+export async function nudge({ server, heartbeat, keeper }: ReplicationDependencies): Promise<void> {
   const session = await server.connect(heartbeat, keeper.stretch(TIMEOUT / 2)).catch(() => undefined);
   await session?.run(BEAT).catch(() => undefined);
   session?.close();

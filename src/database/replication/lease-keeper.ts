@@ -7,14 +7,14 @@ import { isDeepStrictEqual } from 'node:util';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import { sleep } from '../../base/sleep.ts';
 import type { LeaseStore } from './lease-store.ts';
-import { showsLife, topologyOf, type Lease, type LeaseChange } from './lease.ts';
+import { showsLife, topologyOf, type DatabaseLease, type LeaseChange } from './lease.ts';
 import {
   DEFAULT_TIMEOUT,
   factorFor,
   SchedulingDelay,
   timeoutsFor,
   STABLE_PRIMARY,
-  type Timeouts,
+  type FailoverTimeouts,
 } from './timeouts.ts';
 
 /**
@@ -23,11 +23,11 @@ import {
 const FENCE = 0.7;
 
 /** How long the store may take to respond, in ms. */
-const ANSWER_TIMEOUT = 500;
+const STORE_TIMEOUT = 500;
 /** The delay after a failed request, in ms. */
-const AGAIN = 50;
+const RETRY_DELAY = 50;
 /** The delay between attempts to change the lease, in ms. */
-const INSIST = 5;
+const CHANGE_RETRY_DELAY = 5;
 /** How long the primary has to restore a lost lease before the others release it, in ms. */
 const RESTORE_TIMEOUT = 5_000;
 /** The period of the timer that measures the scheduling delay, in ms. */
@@ -37,13 +37,13 @@ const TICK = 100;
  * The lease fields that a decision was based on. Each primary has its own epoch. If `standby` is omitted, it may change
  * freely.
  */
-export type LeaseBasis = Pick<Lease, 'epoch'> & Partial<Pick<Lease, 'standby'>>;
+export type LeaseBasis = Pick<DatabaseLease, 'epoch'> & Partial<Pick<DatabaseLease, 'standby'>>;
 
-function isBasis({ epoch, standby }: LeaseBasis, lease: Lease): boolean {
+function isBasis({ epoch, standby }: LeaseBasis, lease: DatabaseLease): boolean {
   return epoch === lease.epoch && (standby === undefined || isDeepStrictEqual(standby, lease.standby));
 }
 
-export interface KeeperParts {
+export interface LeaseKeeperDependencies {
   readonly self: string;
   readonly store: LeaseStore;
   /** A monotonic clock, in ms. */
@@ -55,9 +55,9 @@ export interface KeeperParts {
 }
 
 export class LeaseKeeper {
-  readonly #deps: KeeperParts;
+  readonly #deps: LeaseKeeperDependencies;
   readonly #delay = new SchedulingDelay();
-  #lease: Lease | undefined;
+  #lease: DatabaseLease | undefined;
   #aliveAt = 0;
   #held: number | undefined;
   #validUntil = 0;
@@ -67,7 +67,7 @@ export class LeaseKeeper {
   #lostSince: number | undefined;
   readonly #waiting = new Set<() => void>();
 
-  constructor(deps: KeeperParts) {
+  constructor(deps: LeaseKeeperDependencies) {
     this.#deps = deps;
     this.#aliveAt = deps.clock();
   }
@@ -76,7 +76,7 @@ export class LeaseKeeper {
    * The last known lease. It is undefined before the store's first response, and while the lease names another
    * topology.
    */
-  get lease(): Lease | undefined {
+  get lease(): DatabaseLease | undefined {
     const { topology = this.#deps.topology } = this;
     return topology === this.#deps.topology ? this.#lease : undefined;
   }
@@ -135,7 +135,7 @@ export class LeaseKeeper {
   }
 
   /** Returns the timeouts for this host's current load and this many consecutive failovers. */
-  timeoutsAfter(failovers: number): Timeouts {
+  timeoutsAfter(failovers: number): FailoverTimeouts {
     return timeoutsFor(this.#deps.baseTimeout, failovers, this.#delay.recent);
   }
 
@@ -167,7 +167,7 @@ export class LeaseKeeper {
         await store.news(signal);
       } catch {
         // The store is unreachable, so the last known lease stays and ages.
-        await sleep(AGAIN);
+        await sleep(RETRY_DELAY);
       }
     }
     await measuring;
@@ -183,7 +183,7 @@ export class LeaseKeeper {
   }
 
   /** A lease that was lost or rolled back is restored by its holder, which alone knows the latest one for certain. */
-  async #compare(found: Lease, signal: AbortSignal): Promise<void> {
+  async #compare(found: DatabaseLease, signal: AbortSignal): Promise<void> {
     const { store, self, clock } = this.#deps;
     const known = this.#lease;
     if (known === undefined || !isOlder(found, known)) {
@@ -232,11 +232,11 @@ export class LeaseKeeper {
    * Retries a change until it succeeds.
    * @returns false if a new epoch has begun or the server has exited
    */
-  async insist(change: LeaseChange, { epoch }: Pick<Lease, 'epoch'>): Promise<boolean> {
+  async insist(change: LeaseChange, { epoch }: Pick<DatabaseLease, 'epoch'>): Promise<boolean> {
     const held = this.#held;
     while (this.#held === held && this.#lease?.epoch === epoch) {
       if (await this.change(change, { epoch })) return true;
-      await sleep(INSIST);
+      await sleep(CHANGE_RETRY_DELAY);
     }
     return false;
   }
@@ -257,14 +257,14 @@ export class LeaseKeeper {
     this.#held = undefined;
   }
 
-  #take(lease: Lease, asked: number): void {
+  #take(lease: DatabaseLease, asked: number): void {
     const isMine = lease.primary === this.#deps.self && lease.state !== 'released';
     this.#held = isMine ? lease.epoch : undefined;
     // Only a write that the standby counts as a sign of life is a renewal.
     if (this.#aliveAt >= asked) this.#validUntil = asked + this.term;
   }
 
-  #see(lease: Lease): void {
+  #see(lease: DatabaseLease): void {
     const before = this.#lease;
     if (before !== undefined && (lease.version === before.version || isOlder(lease, before))) return;
     if (before === undefined || showsLife(before, lease)) this.#aliveAt = this.#deps.clock();
@@ -274,11 +274,11 @@ export class LeaseKeeper {
   }
 
   #limit(signal: AbortSignal): AbortSignal {
-    return AbortSignal.any([signal, AbortSignal.timeout(this.stretch(ANSWER_TIMEOUT))]);
+    return AbortSignal.any([signal, AbortSignal.timeout(this.stretch(STORE_TIMEOUT))]);
   }
 }
 
-function isOlder(lease: Lease, known: Lease): boolean {
+function isOlder(lease: DatabaseLease, known: DatabaseLease): boolean {
   return lease.version < known.version || lease.epoch < known.epoch;
 }
 
@@ -288,7 +288,7 @@ function isOlder(lease: Lease, known: Lease): boolean {
  */
 export function timeoutsChange(
   keeper: LeaseKeeper,
-  { timeouts: before }: Lease,
+  { timeouts: before }: DatabaseLease,
   servedFor: number,
 ): LeaseChange {
   const timeouts = keeper.timeoutsAfter(servedFor > STABLE_PRIMARY ? 0 : (before?.failovers ?? 0));

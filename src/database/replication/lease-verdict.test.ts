@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NO_LEASE, type Lease } from './lease.ts';
-import { leaseVerdict, type LeaseFacts, type LeaseVerdict } from './lease-verdict.ts';
+import { NO_LEASE, type DatabaseLease } from './lease.ts';
+import { checkResize, type ResizeFacts, type ResizeDecision } from './lease-verdict.ts';
 
 const FINE = { isOutdated: false };
 const OUTDATED = { isOutdated: true };
 
 const pods = (count: number): string[] => Array.from({ length: count }, (_, n) => `db-${n}`);
-const by = (primary: string | null): Lease => ({ ...NO_LEASE, epoch: 3, primary, state: 'active' });
+const by = (primary: string | null): DatabaseLease => ({ ...NO_LEASE, epoch: 3, primary, state: 'active' });
 
 /** Returns the decision for a database that currently has three servers. */
-function verdict(wanted: number, facts: Partial<LeaseFacts>): LeaseVerdict {
+function verdict(wanted: number, facts: Partial<ResizeFacts>): ResizeDecision {
   const there = { running: 'members', present: pods(3), replicas: 3, lease: undefined } as const;
-  return leaseVerdict({ wanted: pods(wanted), ...there, ...facts });
+  return checkResize({ wanted: pods(wanted), ...there, ...facts });
 }
 
 test('servers without a lease may change to any topology', () => {

@@ -2,9 +2,9 @@
  * Decides whether a database's servers may be changed to the desired set. The lease says which server has every
  * acknowledged write, and like the data it outlives the App. Pure.
  */
-import type { Lease } from './lease.ts';
+import type { DatabaseLease } from './lease.ts';
 
-export interface LeaseFacts {
+export interface ResizeFacts {
   /** The desired servers, in order. A single server has one entry. */
   readonly wanted: readonly string[];
   /** What is running now: members of a multi-server database, a single server, or nothing. */
@@ -12,10 +12,10 @@ export interface LeaseFacts {
   /** The servers that exist, including terminating ones, and the current replica count of the workload. */
   readonly present: readonly string[];
   readonly replicas: number;
-  readonly lease: Lease | undefined;
+  readonly lease: DatabaseLease | undefined;
 }
 
-export interface LeaseVerdict {
+export interface ResizeDecision {
   /** The lease is stale and must be deleted first, because a single server has writes that it does not cover. */
   readonly isOutdated: boolean;
   /** Why the servers cannot be changed yet, and what to do. */
@@ -24,9 +24,9 @@ export interface LeaseVerdict {
   readonly successor?: string;
 }
 
-const FINE: LeaseVerdict = { isOutdated: false };
+const FINE: ResizeDecision = { isOutdated: false };
 
-export function leaseVerdict(facts: LeaseFacts): LeaseVerdict {
+export function checkResize(facts: ResizeFacts): ResizeDecision {
   const { wanted, running, lease } = facts;
   if (lease === undefined || lease.epoch === 0) return FINE;
   if (running === 'alone') return { isOutdated: true };
@@ -43,18 +43,25 @@ export function leaseVerdict(facts: LeaseFacts): LeaseVerdict {
  * Handles a primary that is being removed or becomes a single server. While the members are blocked, a switchover
  * request would count as the operator's choice.
  */
-function fewerServers(first: string, primary: string, facts: LeaseFacts, lease: Lease): LeaseVerdict {
+function fewerServers(
+  first: string,
+  primary: string,
+  facts: ResizeFacts,
+  lease: DatabaseLease,
+): ResizeDecision {
   if (lease.blocked !== null) return held(lease.blocked);
-  return primary === first ? goesAlone(first, facts, lease) : followed(first, primary, facts, lease);
+  return primary === first
+    ? becomesSingle(first, facts, lease)
+    : primaryRemoved(first, primary, facts, lease);
 }
 
 /** Handles a primary that is being removed. */
-function followed(
+function primaryRemoved(
   first: string,
   primary: string,
-  { running }: LeaseFacts,
-  { topology, wanted }: Lease,
-): LeaseVerdict {
+  { running }: ResizeFacts,
+  { topology, wanted }: DatabaseLease,
+): ResizeDecision {
   if (running === 'none')
     return held(
       `${primary} has the latest data of the previous servers. ` +
@@ -67,11 +74,11 @@ function followed(
 /**
  * Handles a primary that becomes a single server. All other members stop first, so that none of them can be promoted.
  */
-function goesAlone(
+function becomesSingle(
   first: string,
-  { running, present, replicas }: LeaseFacts,
-  { state }: Lease,
-): LeaseVerdict {
+  { running, present, replicas }: ResizeFacts,
+  { state }: DatabaseLease,
+): ResizeDecision {
   if (running === 'none') return { isOutdated: true };
   if (state !== 'active') return held(`${first} does not accept writes yet`);
   if (replicas > 1) return FINE;
@@ -79,6 +86,6 @@ function goesAlone(
   return others.length === 0 ? { isOutdated: true } : held(`waiting for ${others.join(', ')} to stop`);
 }
 
-function held(problem: string): LeaseVerdict {
+function held(problem: string): ResizeDecision {
   return { isOutdated: false, problem: `database: ${problem}` };
 }

@@ -5,16 +5,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import type { SeveralServers } from '../../app/several-servers.ts';
-import type { Timeouts } from './timeouts.ts';
+import type { FailoverTimeouts } from './timeouts.ts';
 
 /** The point at which an elected primary's writes begin. See branches.ts. */
-export interface Branch {
+export interface HistoryBranch {
   /** The sequence number of the last transaction before the branch. */
   readonly after: number;
   readonly marker: number;
 }
 
-export interface Lease {
+export interface DatabaseLease {
   /** Incremented by the store at each write. */
   readonly version: number;
   /** Increases with each new primary. */
@@ -58,8 +58,8 @@ export interface Lease {
   /** A replica has acknowledged writes that the primary lacks, so only the operator may choose the next primary. */
   readonly disputed: boolean;
   /** On replication, the branches of the most recent elections in this history. */
-  readonly branches: readonly Branch[];
-  readonly timeouts: Timeouts | null;
+  readonly branches: readonly HistoryBranch[];
+  readonly timeouts: FailoverTimeouts | null;
   /** The standby's apply lag, in seconds. */
   readonly lag: number;
   /** What the last requested switchover is waiting for, or why it was abandoned. */
@@ -69,7 +69,7 @@ export interface Lease {
 }
 
 /** The stored form of the lease. */
-const leaseSchema: z.ZodType<Lease> = z.object({
+const leaseSchema: z.ZodType<DatabaseLease> = z.object({
   version: z.int(),
   epoch: z.int(),
   primary: z.string().nullable(),
@@ -91,10 +91,10 @@ const leaseSchema: z.ZodType<Lease> = z.object({
 });
 
 /** Only the restore of a lost lease sets `version`. Otherwise the store increments it. */
-export type LeaseChange = Partial<Lease>;
+export type LeaseChange = Partial<DatabaseLease>;
 
 /** A corrupt lease proves nothing, so it counts as a lost one. */
-export function parseLease(text: string): Lease {
+export function parseLease(text: string): DatabaseLease {
   try {
     return leaseSchema.parse(JSON.parse(text));
   } catch {
@@ -103,7 +103,7 @@ export function parseLease(text: string): Lease {
 }
 
 /** The blank lease, before any was written. */
-export const NO_LEASE: Lease = {
+export const NO_LEASE: DatabaseLease = {
   version: 0,
   epoch: 0,
   primary: null,
@@ -139,7 +139,7 @@ export function claimOf(primary: string, epoch: number): LeaseChange {
 }
 
 /** Returns whether the primary is about to begin a new history and has not accepted a write in it yet. */
-export function isOpening({ state, position, alone }: Lease): boolean {
+export function isOpening({ state, position, alone }: DatabaseLease): boolean {
   return state === 'promoting' && position === null && alone;
 }
 
@@ -147,23 +147,31 @@ export function isOpening({ state, position, alone }: Lease): boolean {
  * Returns the active topology, or null before the first primary. Older releases did not record it, and wrote a position
  * only on Galera.
  */
-export function topologyOf({ topology, primary, position }: Lease): SeveralServers | null {
+export function topologyOf({ topology, primary, position }: DatabaseLease): SeveralServers | null {
   if (topology !== null) return topology;
   if (position !== null) return 'galera';
   return primary === null ? null : 'replication';
 }
 
 /** Returns whether the difference between two leases is a sign of life from the primary. */
-export function showsLife(before: Lease, after: Lease): boolean {
+export function showsLife(before: DatabaseLease, after: DatabaseLease): boolean {
   return !isDeepStrictEqual(signsOfLife(before), signsOfLife(after));
 }
 
-function signsOfLife({ primary, epoch, renewals, state, standby, position, timeouts }: Lease): unknown[] {
+function signsOfLife({
+  primary,
+  epoch,
+  renewals,
+  state,
+  standby,
+  position,
+  timeouts,
+}: DatabaseLease): unknown[] {
   return [primary, epoch, renewals, state, standby, position, timeouts];
 }
 
 /** Returns whether the server with this run id is the standby. */
-export function isStandby({ standby }: Lease, life: string): boolean {
+export function isStandby({ standby }: DatabaseLease, life: string): boolean {
   return standby?.life === life;
 }
 
@@ -171,6 +179,6 @@ export function isStandby({ standby }: Lease, life: string): boolean {
  * Returns the member that `id` replicates from. The standby follows the primary and all others follow the standby, so
  * only the standby acknowledges writes.
  */
-export function upstreamOf({ primary, standby }: Lease, id: string): string | null {
+export function upstreamOf({ primary, standby }: DatabaseLease, id: string): string | null {
   return standby === null || standby.id === id ? primary : standby.id;
 }

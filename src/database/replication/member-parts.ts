@@ -15,7 +15,7 @@ export interface MemberAddress {
 }
 
 /** Returns a key for a server's address, for comparing replication sources. */
-export function placeOf({ host, port }: Pick<MemberAddress, 'host' | 'port'>): string {
+export function addressKey({ host, port }: Pick<MemberAddress, 'host' | 'port'>): string {
   return `${host} ${port}`;
 }
 
@@ -82,7 +82,7 @@ export interface GaleraState {
 }
 
 /** Manages a member's server, and decides with the other members which one accepts writes. */
-export interface Tending {
+export interface ClusterMember {
   /** Whether the proxies should route writes here. */
   readonly acceptsWrites: boolean;
   /** Whether its data is verified, so that other members may clone it. */
@@ -131,7 +131,7 @@ export interface MemberServer {
 }
 
 /** A running server: its admin session and its run id. */
-export interface Running {
+export interface RunningServer {
   readonly session: ServerSession;
   readonly life: string;
 }

@@ -1,10 +1,10 @@
 /** The SQL that a replication member runs on its own server, as a primary and as a replica. */
 import { keepingStatements } from '../erasure.ts';
 import { GROUP_CERTIFICATE } from '../galera/group-certificate.ts';
-import { processes } from './connections.ts';
-import type { MemberParts } from './dependencies.ts';
+import { processList } from './connections.ts';
+import type { ReplicationDependencies } from './dependencies.ts';
 import { sequenceOf } from './gtid.ts';
-import { placeOf, type Upstream } from './member-parts.ts';
+import { addressKey, type Upstream } from './member-parts.ts';
 import type { ServerSession } from './server-session.ts';
 
 export interface ReplicaStatus {
@@ -26,7 +26,7 @@ export async function replicaStatus(server: ServerSession): Promise<ReplicaStatu
   if (row === undefined) return undefined;
   const behind = row['Seconds_Behind_Master'];
   return {
-    follows: placeOf({ host: String(row['Master_Host']), port: Number(row['Master_Port']) }),
+    follows: addressKey({ host: String(row['Master_Host']), port: Number(row['Master_Port']) }),
     receives: row['Slave_IO_Running'] === 'Yes',
     applies: row['Slave_SQL_Running'] === 'Yes',
     receiveError: { code: Number(row['Last_IO_Errno']), text: String(row['Last_IO_Error']) },
@@ -40,7 +40,7 @@ export async function replicaStatus(server: ServerSession): Promise<ReplicaStatu
  * Points the server at a new upstream, starting from its last applied transaction. A former primary counts its own
  * writes as applied. The host name is not verified, since having the certificate proves membership.
  */
-export async function turnTo(server: ServerSession, upstream: Upstream): Promise<void> {
+export async function changeUpstream(server: ServerSession, upstream: Upstream): Promise<void> {
   const { host, port, user, password, isEncrypted } = upstream;
   const certificate = ['CA', 'CERT', 'KEY'].map((part) => `MASTER_SSL_${part} = '../${GROUP_CERTIFICATE}'`);
   const encryption = isEncrypted
@@ -56,7 +56,7 @@ export async function turnTo(server: ServerSession, upstream: Upstream): Promise
 }
 
 /** A replica's position and its count of replication heartbeats when it began to probe an upstream. */
-export interface Asking {
+export interface UpstreamProbe {
   readonly received: string;
   readonly silences: number;
 }
@@ -66,20 +66,23 @@ export interface Asking {
  * requested position, it never reports that to its only semi-synchronous replica, and stops responding to it (MariaDB
  * 10.11).
  */
-export async function ask(server: ServerSession): Promise<Asking> {
-  const asking = { received: await server.text('@@gtid_slave_pos'), silences: await silences(server) };
+export async function probeUpstream(server: ServerSession): Promise<UpstreamProbe> {
+  const asking = {
+    received: await server.text('@@gtid_slave_pos'),
+    silences: await receivedHeartbeats(server),
+  };
   await server.run('SET GLOBAL rpl_semi_sync_slave_enabled = 0', 'START SLAVE IO_THREAD');
   return asking;
 }
 
 /** Returns whether the upstream has accepted the position, by sending a transaction or a heartbeat. */
-export async function hasAnswered(server: ServerSession, asking: Asking): Promise<boolean> {
+export async function hasUpstreamAccepted(server: ServerSession, asking: UpstreamProbe): Promise<boolean> {
   const { received = '' } = (await replicaStatus(server)) ?? {};
-  return !['', asking.received].includes(received) || (await silences(server)) > asking.silences;
+  return !['', asking.received].includes(received) || (await receivedHeartbeats(server)) > asking.silences;
 }
 
 /** Starts semi-synchronous replication. Transactions that were received during the probe are fetched again. */
-export async function follow(server: ServerSession): Promise<void> {
+export async function startReplicating(server: ServerSession): Promise<void> {
   await server.run(
     'STOP SLAVE',
     'SET GLOBAL rpl_semi_sync_slave_enabled = 1',
@@ -91,7 +94,7 @@ export async function startApplying(server: ServerSession): Promise<void> {
   await server.run(keepingStatements('START SLAVE SQL_THREAD'));
 }
 
-async function silences(server: ServerSession): Promise<number> {
+async function receivedHeartbeats(server: ServerSession): Promise<number> {
   const [row] = await server.rows("SHOW GLOBAL STATUS LIKE 'Slave_received_heartbeats'");
   return Number(row?.['Value'] ?? 0);
 }
@@ -100,7 +103,10 @@ async function silences(server: ServerSession): Promise<number> {
  * Makes the server a writable primary. Unless `alone` is set, each commit waits without a timeout until a replica has
  * it. `read_only` is cleared last.
  */
-export async function open(server: ServerSession, { alone }: { readonly alone: boolean }): Promise<void> {
+export async function openForWrites(
+  server: ServerSession,
+  { alone }: { readonly alone: boolean },
+): Promise<void> {
   await server.run(
     'STOP SLAVE',
     'RESET SLAVE ALL',
@@ -112,7 +118,7 @@ export async function open(server: ServerSession, { alone }: { readonly alone: b
 }
 
 /** Returns the replication accounts of all members. */
-export function replicaAccounts({ order, replica }: MemberParts): string[] {
+export function replicaAccounts({ order, replica }: ReplicationDependencies): string[] {
   return order.map((id) => replica(id).user);
 }
 
@@ -156,18 +162,18 @@ export async function acknowledgements(server: ServerSession): Promise<Acknowled
 }
 
 /** Returns the run ids of the connected replicas. */
-export async function connectedLives(server: ServerSession): Promise<ReadonlySet<string>> {
+export async function connectedRunIds(server: ServerSession): Promise<ReadonlySet<string>> {
   return new Set((await server.rows('SHOW SLAVE HOSTS')).map((row) => String(row['Host'])));
 }
 
 /** Returns the ids of the replication connections, by account. */
-export async function readers(server: ServerSession): Promise<ReadonlyMap<string, number>> {
-  const rows = await processes(server, "COMMAND LIKE 'Binlog Dump%'");
+export async function replicationConnections(server: ServerSession): Promise<ReadonlyMap<string, number>> {
+  const rows = await processList(server, "COMMAND LIKE 'Binlog Dump%'");
   return new Map(rows.map((row) => [String(row['user']), Number(row['id'])]));
 }
 
 /** Returns the sequence number of the last transaction in the binary log. */
-export async function written(server: ServerSession): Promise<number> {
+export async function binlogSequence(server: ServerSession): Promise<number> {
   return sequenceOf(await server.text('@@gtid_binlog_pos'));
 }
 

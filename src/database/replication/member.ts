@@ -11,17 +11,17 @@ import { messageOf } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import { GALERA, type DataReport } from '../recovery/data-report.ts';
 import { beginBranch, withBranch } from './branches.ts';
-import { CloneDuty } from './clone-duty.ts';
-import type { MemberParts } from './dependencies.ts';
-import { ElectionDuty } from './election-duty.ts';
-import { beat } from './heartbeat.ts';
-import { isOpening, isStandby, type Lease } from './lease.ts';
-import type { MemberState, Running, Tending } from './member-parts.ts';
-import { allowOnly, appliedPosition, open, replicaAccounts } from './member-server.ts';
-import { PrimaryDuty } from './primary-duty.ts';
+import { CloneRole } from './clone-duty.ts';
+import type { ReplicationDependencies } from './dependencies.ts';
+import { CandidateRole } from './election-duty.ts';
+import { runHeartbeat } from './heartbeat.ts';
+import { isOpening, isStandby, type DatabaseLease } from './lease.ts';
+import type { MemberState, RunningServer, ClusterMember } from './member-parts.ts';
+import { allowOnly, appliedPosition, openForWrites, replicaAccounts } from './member-server.ts';
+import { PrimaryRole } from './primary-duty.ts';
 import { PrimaryReport } from './primary-report.ts';
-import { ReplicaDuty } from './replica-duty.ts';
-import { StandbyDuty } from './standby-duty.ts';
+import { ReplicaRole } from './replica-duty.ts';
+import { StandbyRole } from './standby-duty.ts';
 
 /** All values are in ms. */
 const TIMING = {
@@ -36,15 +36,15 @@ const TIMING = {
   answer: 30_000,
 } as const;
 
-export class Member implements Tending {
-  readonly #deps: MemberParts;
-  readonly #primary: PrimaryDuty;
-  readonly #replica: ReplicaDuty;
-  readonly #standby: StandbyDuty;
-  readonly #election: ElectionDuty;
-  readonly #clone: CloneDuty;
-  #running: Running | undefined;
-  #killed: Running | undefined;
+export class ReplicationMember implements ClusterMember {
+  readonly #deps: ReplicationDependencies;
+  readonly #primary: PrimaryRole;
+  readonly #replica: ReplicaRole;
+  readonly #standby: StandbyRole;
+  readonly #election: CandidateRole;
+  readonly #clone: CloneRole;
+  #running: RunningServer | undefined;
+  #killed: RunningServer | undefined;
   /** The server is writable. */
   #isOpen = false;
   /** The epoch that this member has claimed, or tried to, with the data that it has now. */
@@ -57,13 +57,13 @@ export class Member implements Tending {
   #startsAt = 0;
   #problem: string | undefined;
 
-  constructor(deps: MemberParts) {
+  constructor(deps: ReplicationDependencies) {
     this.#deps = deps;
-    this.#primary = new PrimaryDuty(deps);
-    this.#replica = new ReplicaDuty(deps);
-    this.#standby = new StandbyDuty(deps, this.#replica);
-    this.#election = new ElectionDuty(deps, () => this.state());
-    this.#clone = new CloneDuty(deps);
+    this.#primary = new PrimaryRole(deps);
+    this.#replica = new ReplicaRole(deps);
+    this.#standby = new StandbyRole(deps, this.#replica);
+    this.#election = new CandidateRole(deps, () => this.state());
+    this.#clone = new CloneRole(deps);
   }
 
   /**
@@ -121,11 +121,11 @@ export class Member implements Tending {
   async run(signal: AbortSignal): Promise<void> {
     const { keeper, clock } = this.#deps;
     this.#downSince = clock();
-    const serving = (): Running | undefined => (this.#isPrimary ? this.#running : undefined);
+    const serving = (): RunningServer | undefined => (this.#isPrimary ? this.#running : undefined);
     const others = [
       keeper.follow(signal),
       this.#renew(signal),
-      beat(this.#deps, () => this.#isOpen, signal),
+      runHeartbeat(this.#deps, () => this.#isOpen, signal),
       new PrimaryReport(this.#deps).run(serving, signal),
     ];
     while (!signal.aborted) {
@@ -147,7 +147,7 @@ export class Member implements Tending {
   }
 
   /** Reconciles a member that is not writable. */
-  async #asOther(lease: Lease): Promise<void> {
+  async #asOther(lease: DatabaseLease): Promise<void> {
     const isNamed = lease.primary === this.#deps.self.id && lease.state !== 'released';
     if (isNamed && lease.epoch === this.#claimed) await this.#open(lease);
     else if (isNamed && !isOpening(lease)) await this.#release(lease);
@@ -155,7 +155,7 @@ export class Member implements Tending {
     else await this.#asReplica(lease, this.#running);
   }
 
-  async #asPrimary(lease: Lease, running: Running): Promise<void> {
+  async #asPrimary(lease: DatabaseLease, running: RunningServer): Promise<void> {
     const { keeper, self, server } = this.#deps;
     if (!this.#isPrimary) return this.#kill('kills its server: it no longer holds the lease');
     const { damage } = await server.describe();
@@ -174,17 +174,17 @@ export class Member implements Tending {
   /**
    * Releases the lease because the server that held it has stopped, so that a running standby can take over at once.
    */
-  async #release(lease: Lease): Promise<void> {
+  async #release(lease: DatabaseLease): Promise<void> {
     const { keeper } = this.#deps;
     const hung = this.#hasHung ? keeper.backoff() : {};
     if (await keeper.change({ state: 'released', ...hung }, lease)) this.#hasHung = false;
   }
 
-  async #asReplica(lease: Lease, running: Running): Promise<void> {
+  async #asReplica(lease: DatabaseLease, running: RunningServer): Promise<void> {
     const stored = await this.#deps.server.describe();
     if (await this.#standby.watch(lease, running, stored.damage)) return this.#takeOver(lease, running);
     const isActive = lease.state === 'active';
-    if (isActive && isOf(lease, stored) && this.#standby.mayReceive)
+    if (isActive && belongsTo(lease, stored) && this.#standby.mayReceive)
       await this.#replica.reconcile(lease, running, stored);
     const cause = faultOf(lease, stored) ?? this.#replica.divergence;
     if (cause !== undefined && (await this.#clone.isDue(cause, lease, running))) await this.#replaceData();
@@ -193,12 +193,12 @@ export class Member implements Tending {
   }
 
   /** Promotes this member, which is the standby, because the primary is gone. */
-  async #takeOver(lease: Lease, running: Running): Promise<void> {
+  async #takeOver(lease: DatabaseLease, running: RunningServer): Promise<void> {
     this.#claimed = lease.epoch + 1;
     if (await this.#standby.claim(lease, running)) await this.#openNow();
   }
 
-  async #elect(lease: Lease, running: Running | undefined): Promise<void> {
+  async #elect(lease: DatabaseLease, running: RunningServer | undefined): Promise<void> {
     const { keeper, log } = this.#deps;
     const won = await this.#election.hold(lease, this.#replica.hasAll);
     if (won === undefined) return;
@@ -219,7 +219,7 @@ export class Member implements Tending {
   }
 
   /** Reconciles a member that has no running server. */
-  async #begin(lease: Lease): Promise<void> {
+  async #begin(lease: DatabaseLease): Promise<void> {
     const { server, clock } = this.#deps;
     const stored = await server.describe();
     const isLed = await this.#election.isLed(lease);
@@ -233,10 +233,10 @@ export class Member implements Tending {
   /**
    * Joins as a replica. The primary has every acknowledged write, so this server may discard its unacknowledged ones.
    */
-  async #join(lease: Lease, stored: DataReport): Promise<void> {
+  async #join(lease: DatabaseLease, stored: DataReport): Promise<void> {
     const cause = faultOf(lease, stored) ?? this.#deps.server.obstacle;
     if (cause !== undefined && (await this.#clone.isDue(cause, lease))) await this.#replaceData();
-    else if (cause === undefined || (isOf(lease, stored) && this.#clone.problem !== undefined))
+    else if (cause === undefined || (belongsTo(lease, stored) && this.#clone.problem !== undefined))
       await this.#start('replica');
   }
 
@@ -244,7 +244,7 @@ export class Member implements Tending {
    * For an election the server keeps every transaction of its binary log, since it may have the only copy. A former primary then needs a
    * clone if another member wins, so it lets a failover that is under way finish first.
    */
-  async #isElectionDue({ state, primary, standby }: Lease): Promise<boolean> {
+  async #isElectionDue({ state, primary, standby }: DatabaseLease): Promise<boolean> {
     const { keeper, self, others, inspect, clock } = this.#deps;
     const waited = Math.min(keeper.unresponsiveFor, clock() - this.#downSince);
     if (waited > keeper.stretch(TIMING.failover)) return true;
@@ -265,7 +265,7 @@ export class Member implements Tending {
     [this.#failures, this.#startsAt] = [0, 0];
   }
 
-  async #start(as: 'primary' | 'replica'): Promise<Running> {
+  async #start(as: 'primary' | 'replica'): Promise<RunningServer> {
     const { server, admin, withdrawn, log, clock } = this.#deps;
     const life = randomUUID().slice(0, 8);
     // No proxy can be routing to a database that has never existed.
@@ -291,7 +291,7 @@ export class Member implements Tending {
    * Makes this member the writable primary. Every step is idempotent. The data is stamped and the lease has a position
    * before the first write.
    */
-  async #open(lease: Lease): Promise<void> {
+  async #open(lease: DatabaseLease): Promise<void> {
     const { keeper, server, log } = this.#deps;
     const { epoch, history, alone, branches } = lease;
     // The response to its claim may have been lost.
@@ -304,7 +304,7 @@ export class Member implements Tending {
       (await keeper.insist({ position: await appliedPosition(session) }, { epoch }));
     if (!hasPosition) return;
     await beginBranch(session, branches);
-    await open(session, { alone });
+    await openForWrites(session, { alone });
     await allowOnly(session, replicaAccounts(this.#deps), replicaAccounts(this.#deps));
     this.#primary.begin();
     this.#replica.begin();
@@ -337,7 +337,7 @@ export class Member implements Tending {
     }
   }
 
-  async #keepLease(held: number, lease: Lease): Promise<void> {
+  async #keepLease(held: number, lease: DatabaseLease): Promise<void> {
     const { keeper, self } = this.#deps;
     if (lease.epoch !== held || lease.primary !== self.id)
       this.#kill('kills its server: another member is the primary');
@@ -348,13 +348,13 @@ export class Member implements Tending {
       await keeper.change({ renewals: lease.renewals + 1 }, lease);
   }
 
-  async #isToBeReplaced(lease: Lease): Promise<boolean> {
+  async #isToBeReplaced(lease: DatabaseLease): Promise<boolean> {
     const hangs = (): boolean => this.#isOpen && this.#stuckFor > this.#deps.keeper.stretch(TIMING.hang);
     return hangs() && (await this.#hasSuccessor(lease)) && hangs();
   }
 
   /** A primary is killed only when the standby is there to replace it. */
-  async #hasSuccessor({ standby }: Lease): Promise<boolean> {
+  async #hasSuccessor({ standby }: DatabaseLease): Promise<boolean> {
     const { others, fetchState } = this.#deps;
     const successor = others.find(({ id }) => id === standby?.id);
     const state = successor && (await fetchState(successor));
@@ -383,7 +383,7 @@ export class Member implements Tending {
   }
 
   /** Reopens the admin connection, which does not reconnect by itself. */
-  async #reconnect(running: Running): Promise<void> {
+  async #reconnect(running: RunningServer): Promise<void> {
     const { server, admin } = this.#deps;
     if (!server.isRunning) return;
     running.session.close();
@@ -395,13 +395,13 @@ export class Member implements Tending {
 }
 
 /** Returns whether the data belongs to the lease's database. */
-function isOf({ history }: Lease, stored: DataReport): boolean {
+function belongsTo({ history }: DatabaseLease, stored: DataReport): boolean {
   return stored.hasData && (history === null || stored.history === history);
 }
 
 /** Returns why the data must be re-cloned, or undefined if it is usable. */
-function faultOf(lease: Lease, stored: DataReport): string | undefined {
-  return isOf(lease, stored) ? stored.damage : 'it has no data of this database';
+function faultOf(lease: DatabaseLease, stored: DataReport): string | undefined {
+  return belongsTo(lease, stored) ? stored.damage : 'it has no data of this database';
 }
 
 /**

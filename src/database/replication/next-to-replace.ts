@@ -1,7 +1,7 @@
 /** The order of a rolling restart of the database's servers, on a machine and on Kubernetes. Pure. */
-import type { Lease } from './lease.ts';
+import type { DatabaseLease } from './lease.ts';
 
-export interface ReplaceableMember {
+export interface RestartCandidate {
   readonly id: string;
   readonly isReady: boolean;
   readonly isOutdated: boolean;
@@ -20,9 +20,9 @@ export interface ReplaceableMember {
  * a former single server, whose data the others are waiting for.
  * @param isComplete no member is missing
  */
-export function nextToReplace(
-  members: readonly ReplaceableMember[],
-  { primary, standby, state }: Lease,
+export function nextToRestart(
+  members: readonly RestartCandidate[],
+  { primary, standby, state }: DatabaseLease,
   isComplete = true,
 ): string | undefined {
   const outdated = members.filter(({ isOutdated }) => isOutdated);

@@ -1,8 +1,8 @@
 /** Failover readiness: describes what would happen if the primary failed now. Pure. */
-import type { Lease } from './lease.ts';
+import type { DatabaseLease } from './lease.ts';
 import { backoffNote, DEFAULT_TIMEOUT } from './timeouts.ts';
 
-export interface Outlook {
+export interface FailoverReadiness {
   readonly sentence: string;
   /** Another server would take over within seconds, with every acknowledged write. */
   readonly isSafe: boolean;
@@ -14,7 +14,11 @@ export interface Outlook {
 const MOST_EXTRA = 10;
 
 /** @param lag the standby's lag in seconds, if the caller has a more recent value than the lease */
-export function outlook(topology: string, lease: Lease | undefined, lag?: number): Outlook {
+export function failoverReadiness(
+  topology: string,
+  lease: DatabaseLease | undefined,
+  lag?: number,
+): FailoverReadiness {
   if (topology === 'external')
     return { sentence: 'The database is external: Holdfast does not manage its failover.', isSafe: true };
   if (lease === undefined)
@@ -25,7 +29,7 @@ export function outlook(topology: string, lease: Lease | undefined, lag?: number
   return ofMembers(topology, lease, lag ?? lease.lag);
 }
 
-function ofMembers(topology: string, lease: Lease, lag: number): Outlook {
+function ofMembers(topology: string, lease: DatabaseLease, lag: number): FailoverReadiness {
   const { primary, standby, state, alone, blocked } = lease;
   if (blocked !== null) return { sentence: `No server accepts writes. ${blocked}`, isSafe: false };
   if (primary === null)
@@ -55,7 +59,7 @@ function ofMembers(topology: string, lease: Lease, lag: number): Outlook {
   return withFailoverTime(takesOver, lease, lag);
 }
 
-function withFailoverTime(takesOver: string, { timeouts }: Lease, lag: number): Outlook {
+function withFailoverTime(takesOver: string, { timeouts }: DatabaseLease, lag: number): FailoverReadiness {
   const { base = DEFAULT_TIMEOUT, current = base } = timeouts ?? {};
   const failoverSeconds = Math.ceil(current / 1_000) + lag;
   const isSafe = failoverSeconds <= base / 1_000 + MOST_EXTRA;

@@ -3,19 +3,19 @@
  * switchovers.
  */
 import { sleep } from '../../base/sleep.ts';
-import { connectionsOf, end, othersThan } from './connections.ts';
-import type { MemberParts } from './dependencies.ts';
+import { connectionsOf, killConnections, connectionsExcept } from './connections.ts';
+import type { ReplicationDependencies } from './dependencies.ts';
 import { sequenceOf } from './gtid.ts';
 import { nudge } from './heartbeat.ts';
-import type { Lease } from './lease.ts';
-import { placeOf, type MemberAddress, type MemberState, type Running } from './member-parts.ts';
+import type { DatabaseLease } from './lease.ts';
+import { addressKey, type MemberAddress, type MemberState, type RunningServer } from './member-parts.ts';
 import {
   acknowledgements,
   allowOnly,
-  connectedLives,
-  readers,
+  connectedRunIds,
+  replicationConnections,
   replicaAccounts,
-  written,
+  binlogSequence,
   type Acknowledgements,
 } from './member-server.ts';
 import { SwitchoverGate } from './refuse-writes.ts';
@@ -41,17 +41,17 @@ const PRIMARY_TIMING = {
 } as const;
 const POLL = 5;
 /** A replica that is more than this many transactions behind must catch up before it can become the standby. */
-const MOST_BEHIND = 1_000;
+const MAX_STANDBY_LAG = 1_000;
 /** A switchover waits until the target is at most this many transactions behind, which it applies in a moment. */
-const FEW = 20;
+const MAX_SWITCHOVER_LAG = 20;
 
 interface Candidate {
   readonly member: MemberAddress;
   readonly state: MemberState;
 }
 
-export class PrimaryDuty {
-  readonly #deps: MemberParts;
+export class PrimaryRole {
+  readonly #deps: ReplicationDependencies;
   readonly #gate: SwitchoverGate;
   #given = -1;
   #givenAt = 0;
@@ -69,7 +69,7 @@ export class PrimaryDuty {
   /** When the standby was dismissed to make room for the switchover target. */
   #expectedSince: number | undefined;
 
-  constructor(deps: MemberParts) {
+  constructor(deps: ReplicationDependencies) {
     this.#deps = deps;
     this.#gate = new SwitchoverGate(deps.keeper, deps.clock);
   }
@@ -85,7 +85,7 @@ export class PrimaryDuty {
     this.#expectedSince = undefined;
   }
 
-  async reconcile(lease: Lease, running: Running): Promise<void> {
+  async reconcile(lease: DatabaseLease, running: RunningServer): Promise<void> {
     const now = this.#deps.clock();
     if (lease.wanted === null) {
       this.#requestedSince = undefined;
@@ -119,7 +119,7 @@ export class PrimaryDuty {
    * the lease, with every write acknowledged.
    * @returns whether this member is no longer the primary
    */
-  async switchOver(lease: Lease, running: Running): Promise<boolean> {
+  async switchOver(lease: DatabaseLease, running: RunningServer): Promise<boolean> {
     const { wanted, standby } = lease;
     const { keeper, log, others, withdrawn } = this.#deps;
     const { session } = running;
@@ -135,7 +135,7 @@ export class PrimaryDuty {
     await withdrawn();
     if (!(await keeper.insist({ state: 'released' }, lease))) return true;
     // Kill client connections last, so that every client has already been told whether its write committed.
-    await end(session, await othersThan(session, this.#ownAccounts()));
+    await killConnections(session, await connectionsExcept(session, this.#ownAccounts()));
     await session.run('SET GLOBAL rpl_semi_sync_master_enabled = 0');
     await allowOnly(session, this.#accounts(), this.#accounts());
     log(`switches over to ${member.id}`);
@@ -146,15 +146,19 @@ export class PrimaryDuty {
    * Returns whether the switchover target is ready. A lagging target gets a limited time to catch up, since writes will
    * wait for it afterwards. The request is withdrawn if the target does not respond.
    */
-  async #isTargetReady(member: MemberAddress, lease: Lease, { session }: Running): Promise<boolean> {
+  async #isTargetReady(
+    member: MemberAddress,
+    lease: DatabaseLease,
+    { session }: RunningServer,
+  ): Promise<boolean> {
     const { fetchState, keeper, log, clock } = this.#deps;
     this.#requestedSince ??= clock();
     const waitedFor = clock() - this.#requestedSince;
     const [patience, catchUpFirst] = [this.#limit('patience'), this.#limit('catchUpFirst')];
     const state = await fetchState(member);
     if (state !== undefined) {
-      const lacks = (await written(session)) - sequenceOf(state.gtid);
-      return lacks <= FEW || waitedFor > catchUpFirst;
+      const lacks = (await binlogSequence(session)) - sequenceOf(state.gtid);
+      return lacks <= MAX_SWITCHOVER_LAG || waitedFor > catchUpFirst;
     }
     if (waitedFor > patience && (await keeper.change({ wanted: null }, lease)))
       log(`can't switch over to ${member.id}: it does not respond`, 'warn');
@@ -180,13 +184,13 @@ export class PrimaryDuty {
    * take its place.
    */
   async #isStandbyFailing(
-    { life }: NonNullable<Lease['standby']>,
-    { session }: Running,
+    { life }: NonNullable<DatabaseLease['standby']>,
+    { session }: RunningServer,
     now: number,
   ): Promise<boolean> {
     const { others, fetchState } = this.#deps;
     const stalledFor = now - this.#progressedAt;
-    if ((await connectedLives(session)).has(life) && stalledFor < this.#limit('stall')) {
+    if ((await connectedRunIds(session)).has(life) && stalledFor < this.#limit('stall')) {
       this.#lackingSince = undefined;
       return false;
     }
@@ -202,7 +206,7 @@ export class PrimaryDuty {
    * Removes the standby from the lease before other replicas may acknowledge, so that a named standby always has every
    * write.
    */
-  async #dismiss(lease: Lease, { session }: Running, why: string): Promise<void> {
+  async #dismiss(lease: DatabaseLease, { session }: RunningServer, why: string): Promise<void> {
     const { keeper, log, clock, replica } = this.#deps;
     const { id = '' } = lease.standby ?? {};
     // A primary that cannot write is killed while the standby is still named, so that the standby takes over. That
@@ -215,18 +219,19 @@ export class PrimaryDuty {
     log(`${id} is no longer the standby: ${why}`);
   }
 
-  async #chooseStandby(lease: Lease, running: Running): Promise<void> {
+  async #chooseStandby(lease: DatabaseLease, running: RunningServer): Promise<void> {
     const { session } = running;
     const best = await this.#bestReplica(session);
     if (best === undefined) return;
-    if (sequenceOf(best.state.received) < (await written(session)) - MOST_BEHIND) return;
+    if (sequenceOf(best.state.received) < (await binlogSequence(session)) - MAX_STANDBY_LAG) return;
     if (lease.alone) {
       await session.run('SET GLOBAL rpl_semi_sync_master_enabled = 1');
       // A renewal may have changed the lease first. The next reconciliation then retries, before any standby is named.
       if (!(await this.#deps.keeper.change({ alone: false }, lease))) return;
     }
     await this.#lockOutOthers(best.member, session);
-    if (await this.#hasEverything(best, await written(session))) await this.#appoint(best, lease.epoch);
+    if (await this.#hasEverything(best, await binlogSequence(session)))
+      await this.#appoint(best, lease.epoch);
     else await allowOnly(session, this.#accounts(), this.#accounts());
   }
 
@@ -234,7 +239,11 @@ export class PrimaryDuty {
    * Turns semi-synchronous replication off if writes are stuck and the settings allow it. No standby is named, so no
    * failover can lose these writes.
    */
-  async #writeAlone(lease: Lease, { waiting }: Acknowledgements, { session }: Running): Promise<void> {
+  async #writeAlone(
+    lease: DatabaseLease,
+    { waiting }: Acknowledgements,
+    { session }: RunningServer,
+  ): Promise<void> {
     const { keeper, writesAlone, clock, log } = this.#deps;
     const isStuck = waiting > 0 && clock() - this.#progressedAt > this.#limit('alone');
     if (!writesAlone || !isStuck || keeper.hasStandby || lease.alone) return;
@@ -244,14 +253,14 @@ export class PrimaryDuty {
   }
 
   /** Disconnects and locks out all other replicas, so that only this one acknowledges writes. */
-  async #lockOutOthers({ id }: MemberAddress, session: Running['session']): Promise<void> {
+  async #lockOutOthers({ id }: MemberAddress, session: RunningServer['session']): Promise<void> {
     const chosen = this.#deps.replica(id).user;
     await allowOnly(session, this.#accounts(), [chosen]);
     const others = this.#accounts().filter((user) => user !== chosen);
     for (;;) {
       const connections = await connectionsOf(session, others);
       if (connections.length === 0) return;
-      await end(session, connections);
+      await killConnections(session, connections);
       await sleep(this.#deps.keeper.relax(POLL));
     }
   }
@@ -279,14 +288,14 @@ export class PrimaryDuty {
    * Chooses the standby from the healthy replicas that follow this server. It prefers the switchover target, then a
    * replica on another node, which does not fail together with this one, and then the most advanced.
    */
-  async #bestReplica(session: Running['session']): Promise<Candidate | undefined> {
+  async #bestReplica(session: RunningServer['session']): Promise<Candidate | undefined> {
     const { others, fetchState, replica, self, node } = this.#deps;
-    const connected = await readers(session);
+    const connected = await replicationConnections(session);
     const asked = others
       .filter(({ id }) => connected.has(replica(id).user))
       .map(async (member) => ({ member, state: await fetchState(member) }));
     const candidates = (await Promise.all(asked)).flatMap(({ member, state }): Candidate[] =>
-      isFit(state) && state.follows === placeOf(self) ? [{ member, state }] : [],
+      isFit(state) && state.follows === addressKey(self) ? [{ member, state }] : [],
     );
     const wanted = this.#deps.keeper.lease?.wanted;
     const isBeside = ({ state }: Candidate): number =>

@@ -1,10 +1,10 @@
 /** Keeps the primary's position, the standby's lag and the timeouts up to date in the lease. */
 import { sleep } from '../../base/sleep.ts';
-import type { MemberParts } from './dependencies.ts';
+import type { ReplicationDependencies } from './dependencies.ts';
 import { sequenceOf } from './gtid.ts';
 import { timeoutsChange } from './lease-keeper.ts';
-import { isStandby, type Lease, type LeaseChange } from './lease.ts';
-import type { Running } from './member-parts.ts';
+import { isStandby, type DatabaseLease, type LeaseChange } from './lease.ts';
+import type { RunningServer } from './member-parts.ts';
 import { appliedPosition } from './member-server.ts';
 
 /** All values are in ms. */
@@ -23,17 +23,17 @@ const TIMING = {
 const LEAST_LAG = 3;
 
 export class PrimaryReport {
-  readonly #deps: MemberParts;
+  readonly #deps: ReplicationDependencies;
   #since = 0;
   #polledAt = 0;
   #recordedAt = 0;
 
-  constructor(deps: MemberParts) {
+  constructor(deps: ReplicationDependencies) {
     this.#deps = deps;
   }
 
   /** @param serving returns the server while this member is the primary */
-  async run(serving: () => Running | undefined, signal: AbortSignal): Promise<void> {
+  async run(serving: () => RunningServer | undefined, signal: AbortSignal): Promise<void> {
     const { keeper, clock } = this.#deps;
     while (!signal.aborted) {
       await sleep(TIMING.poll, signal);
@@ -50,19 +50,19 @@ export class PrimaryReport {
     }
   }
 
-  async #publish(change: LeaseChange, lease: Lease): Promise<void> {
+  async #publish(change: LeaseChange, lease: DatabaseLease): Promise<void> {
     if (Object.keys(change).length > 0) await this.#deps.keeper.change(change, lease);
   }
 
   /** Reports the standby's position, since the primary's own may include unacknowledged writes. */
-  async #progress(lease: Lease, { session }: Running): Promise<LeaseChange> {
+  async #progress(lease: DatabaseLease, { session }: RunningServer): Promise<LeaseChange> {
     const { clock } = this.#deps;
     if (clock() - this.#polledAt < TIMING.progress) return {};
     this.#polledAt = clock();
     return lease.alone ? advanced(lease, await appliedPosition(session)) : this.#standbyProgress(lease);
   }
 
-  async #standbyProgress(lease: Lease): Promise<LeaseChange> {
+  async #standbyProgress(lease: DatabaseLease): Promise<LeaseChange> {
     const { others, fetchState, clock } = this.#deps;
     const standby = others.find(({ id }) => id === lease.standby?.id);
     const state = standby && (await fetchState(standby));
@@ -75,6 +75,6 @@ export class PrimaryReport {
   }
 }
 
-function advanced({ position }: Lease, gtid: string): LeaseChange {
+function advanced({ position }: DatabaseLease, gtid: string): LeaseChange {
   return sequenceOf(gtid) > sequenceOf(position) ? { position: gtid } : {};
 }

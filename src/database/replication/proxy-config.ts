@@ -20,7 +20,7 @@ export interface ProxySpec {
 }
 
 /** The maximum lag of a replica that serves reads, in seconds. */
-const MOST_BEHIND = 10;
+const MAX_READ_LAG = 10;
 
 /** Each backend lists all servers. */
 const BACKENDS = ['primary', 'replicas'] as const;
@@ -37,7 +37,7 @@ export function checkTimeout(failoverTimeout: number): number {
  * Returns the configuration. A proxy that was frozen can see a new primary before its checks of the old one time out.
  * It refuses connections until then, so that no client writes to the new primary while others still read from the old
  * one. Reads go to the primary while no replica is available.
- * @param statesFile the file with the content of `firstStates`
+ * @param statesFile the file with the content of `initialServerStates`
  */
 export function proxyConfig(spec: ProxySpec, statesFile: string): string {
   const { host, writePort, readPort, members, socket, failoverTimeout = DEFAULT_TIMEOUT } = spec;
@@ -75,7 +75,7 @@ export function proxyConfig(spec: ProxySpec, statesFile: string): string {
     '  use_backend replicas if { nbsrv(replicas) gt 0 }',
     '  default_backend primary',
     'backend primary',
-    ...asked('/primary'),
+    ...healthCheck('/primary'),
     // An agent of an older release returns 404 while it is a donor, and must keep its connections.
     '  http-check disable-on-404',
     ...servers,
@@ -84,7 +84,7 @@ export function proxyConfig(spec: ProxySpec, statesFile: string): string {
     // A replica may be behind anyway, so a slow agent is no reason to cut its queries.
     `  timeout check ${failoverTimeout}ms`,
     '  default-server inter 500ms fastinter 200ms downinter 500ms',
-    ...asked(`/replica?behind=${MOST_BEHIND}`),
+    ...healthCheck(`/replica?behind=${MAX_READ_LAG}`),
     '  http-check disable-on-404',
     ...servers,
     '',
@@ -95,7 +95,7 @@ export function proxyConfig(spec: ProxySpec, statesFile: string): string {
  * Returns a server state file that marks all servers down (management guide, 9.3, `show servers state`). HAProxy
  * considers a server healthy until its first check, so it would otherwise treat each one as the primary.
  */
-export function firstStates({ members, socket }: ProxySpec): string {
+export function initialServerStates({ members, socket }: ProxySpec): string {
   const lines = BACKENDS.flatMap((backend) =>
     members.map(({ id, port }) => `0 ${backend} 0 ${id} - 0 0 1 1 0 8 2 0 6 0 0 0 - ${port} -`),
   );
@@ -115,7 +115,7 @@ export function addressCommands({ id, host, port }: MemberAddress): string[] {
 }
 
 /** Returns the health check lines. Agents reject a request without a Host header. */
-function asked(uri: string): string[] {
+function healthCheck(uri: string): string[] {
   return [
     '  option httpchk',
     `  http-check send meth GET uri ${quoted(uri)} ver HTTP/1.1 hdr Host agent hdr Connection close`,

@@ -3,7 +3,7 @@
  * meanwhile. So the switchover first waits for long writes to finish, while other writes continue.
  */
 import { errorNumber } from '../server-error.ts';
-import type { Lease } from './lease.ts';
+import type { DatabaseLease } from './lease.ts';
 import type { LeaseKeeper } from './lease-keeper.ts';
 import type { ServerSession } from './server-session.ts';
 
@@ -44,7 +44,7 @@ export class SwitchoverGate {
    * Returns whether no long write is in the way. Otherwise it records the blocker in the lease, and eventually
    * withdraws the request.
    */
-  async isClear(session: ServerSession, lease: Lease): Promise<boolean> {
+  async isClear(session: ServerSession, lease: DatabaseLease): Promise<boolean> {
     const obstacle = await longWrite(session);
     if (obstacle !== undefined) await this.#wait(obstacle, lease);
     return obstacle === undefined && this.#clock() >= this.#nextTry;
@@ -54,7 +54,7 @@ export class SwitchoverGate {
    * Tries to set `read_only`.
    * @returns whether the server now rejects writes
    */
-  async close(session: ServerSession, lease: Lease): Promise<boolean> {
+  async close(session: ServerSession, lease: DatabaseLease): Promise<boolean> {
     const seconds = Math.ceil(this.#keeper.stretch(1_000) / 1_000);
     try {
       await session.run(`SET STATEMENT lock_wait_timeout = ${seconds} FOR SET GLOBAL read_only = 1`);
@@ -67,7 +67,7 @@ export class SwitchoverGate {
     }
   }
 
-  async #wait(obstacle: string, lease: Lease): Promise<void> {
+  async #wait(obstacle: string, lease: DatabaseLease): Promise<void> {
     this.#since ??= this.#clock();
     const givesUp = this.#clock() - this.#since > LONG_WRITE_PATIENCE;
     if (givesUp || obstacle !== lease.obstacle)

@@ -9,7 +9,7 @@ import { messageOf, OperationError } from '../../base/errors.ts';
 import type { Account } from '../accounts.ts';
 import { serverPaths } from '../single-server.ts';
 import type { ServerSession } from './server-session.ts';
-import { startTool, withLogin, type ToolPlace } from './tool.ts';
+import { startTool, withLogin, type ToolEnvironment } from './tool.ts';
 
 /** This warning only means that the relay log ends early, and there is nothing more to apply. */
 const HARMLESS = /never reached expected/;
@@ -20,7 +20,7 @@ const TIMEOUT = 300_000;
  */
 const LARGEST_PACKET = 1_073_741_824;
 
-export interface ReplayPlace extends ToolPlace {
+export interface RelayReplayOptions extends ToolEnvironment {
   /** The server's own folder. */
   readonly folder: string;
   readonly socketPath: string;
@@ -60,7 +60,7 @@ async function headOf(path: string): Promise<Buffer> {
 }
 
 /** @throws OperationError if the relay log could not be applied completely */
-export async function replayRelayLog(server: ServerSession, place: ReplayPlace): Promise<void> {
+export async function replayRelayLog(server: ServerSession, place: RelayReplayOptions): Promise<void> {
   const files = await relayLogs(place.folder);
   if (files.length === 0) return;
   for (const file of files.slice(1))

@@ -5,46 +5,46 @@ import type { DataReport } from '../recovery/data-report.ts';
 import { tolerateMemoryTable } from '../tables/memory-tables.ts';
 import { ApplyLag } from './apply-lag.ts';
 import { FORKED, hasForked } from './branches.ts';
-import type { MemberParts } from './dependencies.ts';
+import type { ReplicationDependencies } from './dependencies.ts';
 import { sequenceOf } from './gtid.ts';
-import { isStandby, upstreamOf, type Lease } from './lease.ts';
+import { isStandby, upstreamOf, type DatabaseLease } from './lease.ts';
 import {
-  placeOf,
+  addressKey,
   type MemberAddress,
   type MemberState,
-  type Running,
+  type RunningServer,
   type Upstream,
 } from './member-parts.ts';
 import {
   allowOnly,
   appliedPosition,
-  ask,
-  follow,
-  hasAnswered,
+  probeUpstream,
+  startReplicating,
+  hasUpstreamAccepted,
   replicaAccounts,
   replicaStatus,
-  turnTo,
-  written,
+  changeUpstream,
+  binlogSequence,
   startApplying,
-  type Asking,
+  type UpstreamProbe,
   type ReplicaStatus,
 } from './member-server.ts';
 
 /** The TLS error for an upstream with a missing or different certificate. */
 const NOT_TRUSTED = 2026;
 /** Transient connection errors: connection refused, too many connections, a locked account, or a broken connection. */
-const PASSING = new Set([0, 1040, 1045, 1158, 1159, 1160, 1161, 2003, 2013, 4151, NOT_TRUSTED]);
+const TRANSIENT_ERRORS = new Set([0, 1040, 1045, 1158, 1159, 1160, 1161, 2003, 2013, 4151, NOT_TRUSTED]);
 /** The delay before reconnecting, in ms. MariaDB's own retry would take a second. */
-const AGAIN = 100;
+const RECONNECT_DELAY = 100;
 /** The timeout of one MASTER_GTID_WAIT call, in seconds. The call is repeated. */
 const APPLY_STEP = 1;
 /** How many times a failing transaction is retried, and the delay between attempts in ms. */
 const TRIES = 3;
-const TRY_AGAIN = 500;
+const RETRY_DELAY = 500;
 /** The retry count is reset after this many ms without an error. */
-const CALM = 10_000;
+const RETRY_RESET = 10_000;
 /** The replica status is read only once in this many reconciliations. */
-const LOOK_EVERY = 4;
+const STATUS_EVERY = 4;
 /** The interval between polls of the standby's lag, in ms. The other replicas add it to their own. */
 const LAG_INTERVAL = 1_000;
 export const STOPPED = 'its SQL thread has stopped';
@@ -53,15 +53,15 @@ type ReplicaState = Pick<MemberState, 'follows' | 'receives' | 'applies' | 'rece
   readonly data: Pick<DataReport, 'position' | 'hasAll' | 'lacksRelayLog'>;
 };
 
-export class ReplicaDuty {
-  readonly #deps: MemberParts;
+export class ReplicaRole {
+  readonly #deps: ReplicationDependencies;
   #follows: string | undefined;
   /** The settings of the last CHANGE MASTER. */
   #upstream: Upstream | undefined;
   /** It is not confirmed yet that the upstream can continue from this server's position. */
   #mayLack = true;
   /** The probe that confirms it, while it is in progress. */
-  #probe: Asking | undefined;
+  #probe: UpstreamProbe | undefined;
   #connectedAt = 0;
   #rounds = 0;
   /** The number of retries of the current apply error. */
@@ -84,7 +84,7 @@ export class ReplicaDuty {
   divergence: string | undefined;
   problem: string | undefined;
 
-  constructor(deps: MemberParts) {
+  constructor(deps: ReplicationDependencies) {
     this.#deps = deps;
   }
 
@@ -108,7 +108,7 @@ export class ReplicaDuty {
   }
 
   /** Applies the relay log of a server that has just started. It may hold acknowledged writes, and replication would delete it. */
-  async recover({ session }: Running): Promise<void> {
+  async recover({ session }: RunningServer): Promise<void> {
     const { server, log } = this.#deps;
     this.begin();
     await server.replay(session).catch((error: unknown) => {
@@ -118,7 +118,7 @@ export class ReplicaDuty {
   }
 
   /** @param applied the GTID of its last transaction; undefined when the server does not respond */
-  async state(session: Running['session'], applied: string | undefined): Promise<ReplicaState> {
+  async state(session: RunningServer['session'], applied: string | undefined): Promise<ReplicaState> {
     const status = await replicaStatus(session).catch(() => null);
     if (applied === undefined || status === null) return { data: {} };
     const data = { position: applied, hasAll: this.hasAll, lacksRelayLog: this.#lacksRelayLog };
@@ -137,7 +137,7 @@ export class ReplicaDuty {
   }
 
   /** Reconciles the replica. Call it only while the lease has an active primary. */
-  async reconcile(lease: Lease, running: Running, stored: DataReport): Promise<void> {
+  async reconcile(lease: DatabaseLease, running: RunningServer, stored: DataReport): Promise<void> {
     this.hasAll = false;
     const isAtRest = this.#mayLack && this.#follows === undefined;
     if (isAtRest && (await hasForked(running.session, lease.branches))) {
@@ -152,7 +152,7 @@ export class ReplicaDuty {
   }
 
   /** Stops the I/O thread until the next `reconcile`. */
-  async stopReceiving({ session }: Running): Promise<void> {
+  async stopReceiving({ session }: RunningServer): Promise<void> {
     this.#follows = undefined;
     this.isReceiving = false;
     await session.run('STOP SLAVE IO_THREAD');
@@ -162,7 +162,7 @@ export class ReplicaDuty {
    * Stops receiving and applies the relay log.
    * @returns the resulting position, or undefined if the relay log cannot be applied
    */
-  async drain(running: Running): Promise<string | undefined> {
+  async drain(running: RunningServer): Promise<string | undefined> {
     const { session } = running;
     await this.stopReceiving(running);
     // Transactions received during the probe were not acknowledged.
@@ -174,7 +174,7 @@ export class ReplicaDuty {
    * Waits until `received` is applied.
    * @returns false if the SQL thread has stopped
    */
-  async #apply(received: string, session: Running['session']): Promise<boolean> {
+  async #apply(received: string, session: RunningServer['session']): Promise<boolean> {
     if (received === '') return true;
     for (;;) {
       if (await hasApplied(received, session)) return true;
@@ -183,28 +183,28 @@ export class ReplicaDuty {
     }
   }
 
-  async #follow(lease: Lease, running: Running): Promise<void> {
+  async #follow(lease: DatabaseLease, running: RunningServer): Promise<void> {
     const { self, others, clock, log } = this.#deps;
     const upstream = others.find(({ id }) => id === upstreamOf(lease, self.id));
     if (upstream === undefined) return;
     const { session } = running;
-    if (this.#follows !== placeOf(upstream)) {
+    if (this.#follows !== addressKey(upstream)) {
       if (!(await this.#connect(await this.#deps.upstream(upstream), running))) return;
-      this.#follows = placeOf(upstream);
+      this.#follows = addressKey(upstream);
       this.#connectedAt = clock();
       this.#refusal = undefined;
       this.divergence = undefined;
       log(`replicates from ${upstream.id}`);
     }
-    if (this.#probe !== undefined && (await hasAnswered(session, this.#probe))) {
+    if (this.#probe !== undefined && (await hasUpstreamAccepted(session, this.#probe))) {
       // Its upstream has its last transaction, so other members may read from it from now on.
       await allowOnly(session, replicaAccounts(this.#deps), replicaAccounts(this.#deps));
-      await follow(session);
+      await startReplicating(session);
       this.#probe = undefined;
       this.#mayLack = false;
     }
     this.#rounds += 1;
-    if (this.#rounds % LOOK_EVERY !== 0) return;
+    if (this.#rounds % STATUS_EVERY !== 0) return;
     const status = await replicaStatus(session);
     if (status !== undefined) await this.#repair(status, lease, running);
     await this.#measureLag(upstream, lease, running, status);
@@ -214,8 +214,8 @@ export class ReplicaDuty {
   /** Lag is measured continuously, since it counts from when a transaction was first seen. */
   async #measureLag(
     upstream: MemberAddress,
-    lease: Lease,
-    { session }: Running,
+    lease: DatabaseLease,
+    { session }: RunningServer,
     status: ReplicaStatus | undefined,
   ): Promise<void> {
     const { fetchState, clock, keeper } = this.#deps;
@@ -233,9 +233,9 @@ export class ReplicaDuty {
    * applied first.
    * @returns false if they are not applied yet
    */
-  async #connect(upstream: Upstream, { session }: Running): Promise<boolean> {
+  async #connect(upstream: Upstream, { session }: RunningServer): Promise<boolean> {
     const status = await replicaStatus(session);
-    if (status?.applies === true && status.follows === placeOf(upstream)) {
+    if (status?.applies === true && status.follows === addressKey(upstream)) {
       if (isDeepStrictEqual(upstream, this.#upstream)) {
         await session.run('START SLAVE IO_THREAD');
         return true;
@@ -247,14 +247,14 @@ export class ReplicaDuty {
         return false;
       }
     }
-    await turnTo(session, upstream);
-    if (this.#mayLack) this.#probe = await ask(session);
-    else await follow(session);
+    await changeUpstream(session, upstream);
+    if (this.#mayLack) this.#probe = await probeUpstream(session);
+    else await startReplicating(session);
     this.#upstream = upstream;
     return true;
   }
 
-  async #repair(status: ReplicaStatus, lease: Lease, running: Running): Promise<void> {
+  async #repair(status: ReplicaStatus, lease: DatabaseLease, running: RunningServer): Promise<void> {
     const { clock } = this.#deps;
     const { receives, applies, receiveError, applyError } = status;
     this.problem = problemOf(status);
@@ -264,7 +264,7 @@ export class ReplicaDuty {
     else if (receives && !isAtWork && (await this.resign(STOPPED, lease, running)))
       await startApplying(running.session);
     const isBroken = !receives && isAtWork && receiveError.code !== 0;
-    if (isBroken && clock() - this.#connectedAt >= this.#deps.keeper.relax(AGAIN))
+    if (isBroken && clock() - this.#connectedAt >= this.#deps.keeper.relax(RECONNECT_DELAY))
       await this.#receiveAgain(receiveError, lease, running);
   }
 
@@ -272,7 +272,7 @@ export class ReplicaDuty {
    * Gives up the standby role, because a standby that cannot apply would acknowledge writes that it does not have.
    * @returns whether it is no longer the standby
    */
-  async resign(why: string, lease: Lease, running: Running): Promise<boolean> {
+  async resign(why: string, lease: DatabaseLease, running: RunningServer): Promise<boolean> {
     if (!isStandby(lease, running.life)) return true;
     if (!(await this.#deps.keeper.change({ standby: null }, lease))) return false;
     this.#deps.log(`can't be the standby: ${why}`, 'warn');
@@ -280,22 +280,26 @@ export class ReplicaDuty {
   }
 
   /** Retries a transaction that failed to apply. If it keeps failing, the replica has diverged from the primary. */
-  async #applyAgain(why: string, lease: Lease, running: Running): Promise<void> {
+  async #applyAgain(why: string, lease: DatabaseLease, running: RunningServer): Promise<void> {
     const { clock } = this.#deps;
     if (!(await this.resign(why, lease, running))) return;
     await tolerateMemoryTable(running.session, why);
     const since = clock() - this.#triedAt;
-    if (since < TRY_AGAIN || this.divergence !== undefined) return;
-    if (since > CALM) this.#tries = 0;
+    if (since < RETRY_DELAY || this.divergence !== undefined) return;
+    if (since > RETRY_RESET) this.#tries = 0;
     this.#triedAt = clock();
     this.#tries += 1;
     if (this.#tries > TRIES) this.divergence = why;
     else await startApplying(running.session);
   }
 
-  async #receiveAgain(error: ReplicaStatus['receiveError'], lease: Lease, running: Running): Promise<void> {
+  async #receiveAgain(
+    error: ReplicaStatus['receiveError'],
+    lease: DatabaseLease,
+    running: RunningServer,
+  ): Promise<void> {
     const { code } = error;
-    const mayPass = PASSING.has(code) || (await this.#isAhead(lease, running));
+    const mayPass = TRANSIENT_ERRORS.has(code) || (await this.#isAhead(lease, running));
     // The error may predate the upstream's current data, so it counts only if a retry repeats it.
     const refusal = `${code} in epoch ${lease.epoch}`;
     if (!mayPass && this.#refusal === refusal) this.divergence = errorText(error);
@@ -310,16 +314,16 @@ export class ReplicaDuty {
    * Returns whether this replica is ahead of its upstream. A slow standby may still lack writes that this replica got
    * from the primary, and is then waited for.
    */
-  async #isAhead(lease: Lease, { session }: Running): Promise<boolean> {
+  async #isAhead(lease: DatabaseLease, { session }: RunningServer): Promise<boolean> {
     const { self, others, fetchState } = this.#deps;
     const upstream = others.find(({ id }) => id === upstreamOf(lease, self.id));
     if (upstream === undefined || upstream.id === lease.primary) return false;
     const state = await fetchState(upstream);
-    return state === undefined || sequenceOf(state.gtid) < (await written(session));
+    return state === undefined || sequenceOf(state.gtid) < (await binlogSequence(session));
   }
 }
 
-async function hasApplied(received: string, session: Running['session']): Promise<boolean> {
+async function hasApplied(received: string, session: RunningServer['session']): Promise<boolean> {
   return (await session.text(`MASTER_GTID_WAIT('${received}', ${APPLY_STEP})`)) === '0';
 }
 

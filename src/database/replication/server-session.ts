@@ -4,7 +4,7 @@ import type { Account } from '../accounts.ts';
 import { isFatal } from '../server-error.ts';
 import { timedQuery } from '../timed-query.ts';
 
-export type Row = Readonly<Record<string, string | number | null>>;
+export type ServerRow = Readonly<Record<string, string | number | null>>;
 
 export class ServerSession {
   readonly #connection: Connection;
@@ -24,7 +24,7 @@ export class ServerSession {
     return new ServerSession(connection, timeout);
   }
 
-  async rows(sql: string, values: readonly (string | number)[] = []): Promise<readonly Row[]> {
+  async rows(sql: string, values: readonly (string | number)[] = []): Promise<readonly ServerRow[]> {
     try {
       const closed = this.#closing.signal;
       return await timedQuery(this.#connection, { sql, values, timeout: this.#timeout, closed });

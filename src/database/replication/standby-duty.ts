@@ -2,18 +2,18 @@
  * The standby's role, in addition to replicating: it watches the primary, and takes the lease when the primary has
  * stopped or timed out.
  */
-import type { MemberParts } from './dependencies.ts';
-import { claimOf, isStandby, type Lease } from './lease.ts';
-import type { Running } from './member-parts.ts';
+import type { ReplicationDependencies } from './dependencies.ts';
+import { claimOf, isStandby, type DatabaseLease } from './lease.ts';
+import type { RunningServer } from './member-parts.ts';
 import { replicaStatus } from './member-server.ts';
-import { STOPPED, type ReplicaDuty } from './replica-duty.ts';
+import { STOPPED, type ReplicaRole } from './replica-duty.ts';
 
 /** Stopping the I/O thread takes a second when the primary hangs, so it begins this many ms before the timeout. */
 const HEAD_START = 1_100;
 
-export class StandbyDuty {
-  readonly #deps: MemberParts;
-  readonly #replica: ReplicaDuty;
+export class StandbyRole {
+  readonly #deps: ReplicationDependencies;
+  readonly #replica: ReplicaRole;
   /** The position received at the last poll. Any progress is a sign of life from the primary. */
   #received = '';
   /**
@@ -22,7 +22,7 @@ export class StandbyDuty {
    */
   #hasStopped = false;
 
-  constructor(deps: MemberParts, replica: ReplicaDuty) {
+  constructor(deps: ReplicationDependencies, replica: ReplicaRole) {
     this.#deps = deps;
     this.#replica = replica;
   }
@@ -36,7 +36,7 @@ export class StandbyDuty {
   }
 
   /** @returns whether this member is the standby and has to take over */
-  async watch(lease: Lease, running: Running, damage: string | undefined): Promise<boolean> {
+  async watch(lease: DatabaseLease, running: RunningServer, damage: string | undefined): Promise<boolean> {
     if (damage !== undefined) await this.#replica.resign(damage, lease, running);
     if (damage !== undefined || !isStandby(lease, running.life)) {
       this.#hasStopped = false;
@@ -46,7 +46,7 @@ export class StandbyDuty {
     return (await this.#whyGone(lease)) !== undefined;
   }
 
-  async #listen(lease: Lease, running: Running): Promise<void> {
+  async #listen(lease: DatabaseLease, running: RunningServer): Promise<void> {
     const { clock, keeper } = this.#deps;
     const since = clock();
     const status = await replicaStatus(running.session);
@@ -64,7 +64,7 @@ export class StandbyDuty {
   }
 
   /** Returns why the primary is gone, or undefined while it may still be serving. */
-  async #whyGone({ state, primary }: Lease): Promise<'stopped' | 'timeout' | undefined> {
+  async #whyGone({ state, primary }: DatabaseLease): Promise<'stopped' | 'timeout' | undefined> {
     const { keeper, others, hasEnded } = this.#deps;
     const before = others.find(({ id }) => id === primary);
     if (state === 'released' || (before !== undefined && (await hasEnded(before)))) return 'stopped';
@@ -76,7 +76,7 @@ export class StandbyDuty {
    * it is interrupted.
    * @returns whether this member now holds the lease
    */
-  async claim(lease: Lease, running: Running): Promise<boolean> {
+  async claim(lease: DatabaseLease, running: RunningServer): Promise<boolean> {
     const { keeper, self, log } = this.#deps;
     const position = await this.#replica.drain(running);
     if (position === undefined) {

@@ -12,7 +12,7 @@ const LONGEST = 32_000;
 export const STABLE_PRIMARY = 300_000;
 
 /** The primary publishes these in the lease, so that it and its standby use the same timeout. */
-export interface Timeouts {
+export interface FailoverTimeouts {
   /** The configured timeout, in ms. */
   readonly base: number;
   /** The effective timeout, in ms. */
@@ -22,13 +22,13 @@ export interface Timeouts {
 }
 
 /** @param delay how late this host runs its timers, in ms */
-export function timeoutsFor(base: number, failovers: number, delay: number): Timeouts {
+export function timeoutsFor(base: number, failovers: number, delay: number): FailoverTimeouts {
   const factor = Math.max(2 ** Math.max(0, failovers - 1), factorFor(delay, base));
   return { base, failovers, current: Math.max(base, Math.min(LONGEST, base * factor)) };
 }
 
 /** Explains why the timeout has grown. Returns undefined if it has not. */
-export function backoffNote(timeouts: Timeouts | null): string | undefined {
+export function backoffNote(timeouts: FailoverTimeouts | null): string | undefined {
   if (timeouts === null || timeouts.current <= timeouts.base) return undefined;
   const { base, current, failovers } = timeouts;
   const why = failovers > 1 ? `${failovers} failovers in a row have not helped` : 'the host is overloaded';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { OperationError } from '../../base/errors.ts';
 import type { Account } from '../accounts.ts';
 
-export interface ToolPlace {
+export interface ToolEnvironment {
   /** The directories to search for programs, in the format of PATH. */
   readonly searchPath: string;
   /** A folder for temporary files. */
@@ -18,7 +18,7 @@ const KEPT = 4_000;
 
 /** Runs `work` with a temporary option file that logs a client in to the server at this socket. */
 export async function withLogin<T>(
-  { scratch }: ToolPlace,
+  { scratch }: ToolEnvironment,
   { user, password }: Account,
   socketPath: string,
   work: (optionsFile: string) => Promise<T>,
@@ -63,7 +63,7 @@ export interface Tool {
 /** Starts a tool, which is killed when the signal is aborted. */
 export function startTool(
   [program = '', ...args]: readonly string[],
-  { searchPath }: ToolPlace,
+  { searchPath }: ToolEnvironment,
   signal: AbortSignal,
 ): Tool {
   const child = spawn(program, args, {

@@ -11,11 +11,11 @@ import { pipeline } from 'node:stream/promises';
 import { messageOf, OperationError } from '../../base/errors.ts';
 import type { Log } from '../../base/log.ts';
 import { serverPaths } from '../single-server.ts';
-import { startTool, type ToolPlace } from './tool.ts';
-import { transactionsIn, unsharedEnd, type Comparison } from './unshared.ts';
+import { startTool, type ToolEnvironment } from './tool.ts';
+import { transactionsIn, errantTail, type GtidComparison } from './unshared.ts';
 
 /** The interval between scans of the folder, in ms. */
-const LOOK_INTERVAL = 1_000;
+const SCAN_INTERVAL = 1_000;
 /** A binary log with errant transactions may be out of GTID order, and that of a killed server may be truncated. */
 const READER = [
   'mariadb-binlog',
@@ -25,7 +25,7 @@ const READER = [
   '--base64-output=decode-rows',
 ];
 
-export interface UnsharedParts extends ToolPlace {
+export interface ErrantFilesDependencies extends ToolEnvironment {
   /** The server's own folder. */
   readonly folder: string;
   readonly serverId: number;
@@ -43,20 +43,20 @@ interface Found {
   readonly count: number;
 }
 
-export class UnsharedFiles {
-  readonly #deps: UnsharedParts;
+export class ErrantFiles {
+  readonly #deps: ErrantFilesDependencies;
   readonly #folder: string;
   #names: readonly string[] = [];
   #scannedAt = -Infinity;
 
-  constructor(deps: UnsharedParts) {
+  constructor(deps: ErrantFilesDependencies) {
     this.#deps = deps;
     this.#folder = join(deps.folder, 'unshared');
   }
 
   /** This uses the result of the last scan, so that the caller does not wait for a busy disk. */
   get problem(): string | undefined {
-    if (this.#deps.clock() - this.#scannedAt > LOOK_INTERVAL) void this.#scan();
+    if (this.#deps.clock() - this.#scannedAt > SCAN_INTERVAL) void this.#scan();
     if (this.#names.length === 0) return undefined;
     const files = this.#names.map((name) => join(this.#folder, name)).join(', ');
     return `it had errant transactions, which are not in the database: see ${files}. Reapply those that you need, then remove the file`;
@@ -101,11 +101,11 @@ export class UnsharedFiles {
   }
 
   /** Searches backwards from the last file. Returns undefined if the only errant transactions are heartbeats. */
-  async #find(logs: readonly string[], comparison: Comparison): Promise<Found | undefined> {
+  async #find(logs: readonly string[], comparison: GtidComparison): Promise<Found | undefined> {
     let found: Found | undefined;
     for (const [index, file] of [...logs.entries()].toReversed()) {
       const { first, count, isWhole } = await this.#read([file], (input) =>
-        unsharedEnd(transactionsIn(createInterface({ input })), comparison),
+        errantTail(transactionsIn(createInterface({ input })), comparison),
       );
       if (first !== undefined)
         found = { ...first, logs: logs.slice(index), count: count + (found?.count ?? 0) };

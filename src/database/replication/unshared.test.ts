@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { transactionsIn, unsharedEnd } from './unshared.ts';
+import { transactionsIn, errantTail } from './unshared.ts';
 
 const event = (at: number, what: string): string[] => [
   `# at ${at}`,
@@ -23,7 +23,7 @@ function printed(log: string): string[] {
 
 /** Returns the errant tail of server 1's log. */
 async function endOf(log: string, logged: string): Promise<unknown[]> {
-  const { first, count, isWhole } = await unsharedEnd(transactionsIn(printed(log)), { serverId: 1, logged });
+  const { first, count, isWhole } = await errantTail(transactionsIn(printed(log)), { serverId: 1, logged });
   return [first?.gtid, first?.offset, count, isWhole];
 }
 

@@ -12,7 +12,7 @@ export interface LoggedTransaction {
   readonly isHeartbeat: boolean;
 }
 
-export interface Comparison {
+export interface GtidComparison {
   /** The `server_id` of the server whose log is examined. */
   readonly serverId: number;
   /** The other server's GTID state: the last GTID of each writer, separated by commas. */
@@ -52,7 +52,7 @@ function partsOf(line: string): { at: string | undefined; gtid: string | undefin
  * Returns whether the other server lacks this transaction. A clone knows no writers from before it was taken, so a
  * transaction from an unknown writer counts as shared, unless this server wrote it.
  */
-export function isUnshared(gtid: string, { serverId, logged }: Comparison): boolean {
+export function isErrant(gtid: string, { serverId, logged }: GtidComparison): boolean {
   const [domain, writer, sequence] = gtid.split('-');
   const known = logged.split(',').filter((one) => one.startsWith(`${domain ?? ''}-${writer ?? ''}-`));
   if (known.length === 0) return Number(writer) === serverId;
@@ -60,7 +60,7 @@ export function isUnshared(gtid: string, { serverId, logged }: Comparison): bool
 }
 
 /** The errant tail of one binary log file. */
-export interface UnsharedEnd {
+export interface ErrantTail {
   readonly first: LoggedTransaction | undefined;
   /** The number of errant transactions, not counting heartbeats. */
   readonly count: number;
@@ -68,13 +68,13 @@ export interface UnsharedEnd {
   readonly isWhole: boolean;
 }
 
-export async function unsharedEnd(
+export async function errantTail(
   transactions: AsyncIterable<LoggedTransaction>,
-  comparison: Comparison,
-): Promise<UnsharedEnd> {
-  let end: UnsharedEnd = { first: undefined, count: 0, isWhole: true };
+  comparison: GtidComparison,
+): Promise<ErrantTail> {
+  let end: ErrantTail = { first: undefined, count: 0, isWhole: true };
   for await (const one of transactions)
-    end = isUnshared(one.gtid, comparison)
+    end = isErrant(one.gtid, comparison)
       ? { ...end, first: end.first ?? one, count: end.count + Number(!one.isHeartbeat) }
       : { first: undefined, count: 0, isWhole: false };
   return end;

@@ -21,7 +21,7 @@ export interface RecordStore {
   write(record: DataStamp): Promise<void>;
 }
 
-export interface GuardParts {
+export interface DataGuardDependencies {
   /** The server's own folder. */
   readonly folder: string;
   readonly records: RecordStore;
@@ -30,7 +30,7 @@ export interface GuardParts {
   readonly query: (sql: string) => Promise<unknown>;
 }
 
-interface Seen {
+interface StampAndRecord {
   readonly record: DataStamp | undefined;
   readonly stamp: DataStamp | undefined;
 }
@@ -48,7 +48,7 @@ const GALERA_HISTORY = 'galera';
 const LSN = "SHOW GLOBAL STATUS LIKE 'Innodb_lsn_current'";
 
 export class DataGuard {
-  readonly #deps: GuardParts;
+  readonly #deps: DataGuardDependencies;
   #run: Run = {};
   #last: Promise<unknown> = Promise.resolve();
   /** Why the server must not use the data, as of the last check. */
@@ -56,7 +56,7 @@ export class DataGuard {
   /** The last record that this guard wrote. */
   record: DataStamp | undefined;
 
-  constructor(deps: GuardParts) {
+  constructor(deps: DataGuardDependencies) {
     this.#deps = deps;
   }
 
@@ -125,7 +125,7 @@ export class DataGuard {
     run.lsn = lsn;
   }
 
-  async #read(): Promise<Seen> {
+  async #read(): Promise<StampAndRecord> {
     const { folder, records } = this.#deps;
     const record = await records.read();
     const data = await storedData(folder);
@@ -135,7 +135,7 @@ export class DataGuard {
     return { record, stamp: data.stamp };
   }
 
-  async #advance({ record, stamp }: Seen): Promise<void> {
+  async #advance({ record, stamp }: StampAndRecord): Promise<void> {
     const next = nextStamp(record, stamp, randomUUID());
     try {
       await writeStamp(this.#deps.folder, next);
@@ -160,6 +160,6 @@ export class DataGuard {
 }
 
 /** Returns whether the operator has accepted the data and no server has started on it since. */
-function isPending({ record, stamp }: Seen): boolean {
+function isPending({ record, stamp }: StampAndRecord): boolean {
   return record?.isAccepted === true && record.history !== stamp?.history;
 }

@@ -1,6 +1,6 @@
 /** Decides how a database's record (see data-stamp.ts) advances, and whether a single server may use its data. Pure. */
 import { ANY_HISTORY, recordMismatch, type DataStamp, type StoredData } from '../data-stamp.ts';
-import type { Lease } from '../replication/lease.ts';
+import type { DatabaseLease } from '../replication/lease.ts';
 
 /** The record of a database that has existed, and whose stamp is not known. */
 export const EXISTED: DataStamp = { history: ANY_HISTORY, epoch: 0, isSingle: false };
@@ -23,7 +23,7 @@ export function advanced(record: DataStamp | undefined, stamp: DataStamp | undef
 /**
  * Returns the stamp that members write under this lease. A primary that is being promoted may not have written it yet.
  */
-export function stampOfLease({ history, epoch, state }: Lease): DataStamp | undefined {
+export function stampOfLease({ history, epoch, state }: DatabaseLease): DataStamp | undefined {
   return history === null || state === 'promoting' ? undefined : { history, epoch, isSingle: false };
 }
 

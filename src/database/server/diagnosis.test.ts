@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CANNOT_TAKE_BACK, diagnose, volumeProblem } from './diagnosis.ts';
+import { CANNOT_ROLL_BACK, diagnose, volumeProblem } from './diagnosis.ts';
 
 /** What MariaDB 10.11 wrote in each case. */
 const cases: readonly (readonly [cause: RegExp, words: string, log: string])[] = [
@@ -82,5 +82,5 @@ test('a volume is nearly full when little is left, both in bytes and as a share'
 test('a binary log that cannot be truncated is not mistaken for a lack of memory', () => {
   const log = `0 [ERROR] Cannot truncate the binary log to file:./binlog.000001 pos:337810 as unsafe statement is found
 0 [ERROR] Crash recovery failed. Either correct the problem (if it's, for example, out of memory error) and restart`;
-  assert.ok(diagnose({ code: 1, signal: null, log }).includes(CANNOT_TAKE_BACK));
+  assert.ok(diagnose({ code: 1, signal: null, log }).includes(CANNOT_ROLL_BACK));
 });

@@ -8,7 +8,7 @@ export interface ServerExit {
 }
 
 /** This happens to a former primary that crashed in the middle of a migration. */
-export const CANNOT_TAKE_BACK = "it can't roll back a schema change that no replica has acknowledged";
+export const CANNOT_ROLL_BACK = "it can't roll back a schema change that no replica has acknowledged";
 
 /** The patterns are tried in order, so a cause comes before its consequences. */
 const causes: readonly (readonly [pattern: RegExp, sentence: string])[] = [
@@ -24,7 +24,7 @@ const causes: readonly (readonly [pattern: RegExp, sentence: string])[] = [
     /Unsupported redo log format|Upgrade after a crash is not supported|redo log was created with/i,
     'the data is from another MariaDB version, which did not shut down cleanly: use the image that it was last used with',
   ],
-  [/Cannot truncate the binary log/i, CANNOT_TAKE_BACK],
+  [/Cannot truncate the binary log/i, CANNOT_ROLL_BACK],
   [
     /Cannot allocate memory|Out of memory|\berrno: 12\b/i,
     'there is not enough memory: give the database more, or a smaller buffer pool',
@@ -70,7 +70,7 @@ const fullShare = 0.05;
 const fullBytes = 512 * 1_048_576;
 
 /** The sizes of a file system, in bytes. */
-export interface Volume {
+export interface VolumeUsage {
   readonly size: number;
   readonly free: number;
   /** Used and free add up to less than the size where the file system reserves blocks. */
@@ -78,7 +78,7 @@ export interface Volume {
 }
 
 /** Returns a message if the volume is full or nearly full. MariaDB then keeps running but cannot write. */
-export function volumeProblem({ size, free }: Pick<Volume, 'size' | 'free'>): string | undefined {
+export function volumeProblem({ size, free }: Pick<VolumeUsage, 'size' | 'free'>): string | undefined {
   if (free >= fullBytes || free >= size * fullShare) return undefined;
   const megabytes = (bytes: number): number => Math.round(bytes / 1_048_576);
   return `the volume of the database is nearly full (${megabytes(free)} of ${megabytes(size)} MiB are free): make it larger`;

@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import { open, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startTool, type ToolPlace } from '../replication/tool.ts';
+import { startTool, type ToolEnvironment } from '../replication/tool.ts';
 import { offlineServer } from './offline-server.ts';
 
 /** The base name of the binary log. See `replicationLines`. */
@@ -15,8 +15,12 @@ const FLAGS_AT = 21;
 const IN_USE = 1;
 
 /** @param data the data directory of a server that is not running */
-export async function finishWrites(data: string, place: ToolPlace, signal: AbortSignal): Promise<void> {
-  if (!(await isHalfDone(data))) return;
+export async function recoverWithBinlog(
+  data: string,
+  place: ToolEnvironment,
+  signal: AbortSignal,
+): Promise<void> {
+  if (!(await wasNotClosed(data))) return;
   const ending = join(place.scratch, 'end.sql');
   await writeFile(ending, 'SHUTDOWN;\n');
   const args = [
@@ -28,7 +32,7 @@ export async function finishWrites(data: string, place: ToolPlace, signal: Abort
   await startTool(args, place, signal).done;
 }
 
-async function isHalfDone(data: string): Promise<boolean> {
+async function wasNotClosed(data: string): Promise<boolean> {
   const index = join(data, `${LOG}.index`);
   if (!existsSync(index)) return false;
   const last = (await readFile(index, 'utf8')).trim().split('\n').at(-1) ?? '';

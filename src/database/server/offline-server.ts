@@ -1,9 +1,9 @@
 /** A short-lived server for maintenance work, which accepts no connections. */
 import { requireProgram } from '../../base/programs.ts';
-import type { ToolPlace } from '../replication/tool.ts';
+import type { ToolEnvironment } from '../replication/tool.ts';
 
 /** Returns the program and its arguments. */
-export function offlineServer(data: string, { searchPath, scratch }: ToolPlace): string[] {
+export function offlineServer(data: string, { searchPath, scratch }: ToolEnvironment): string[] {
   return [
     requireProgram('mariadbd', searchPath),
     '--no-defaults',

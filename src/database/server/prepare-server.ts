@@ -2,34 +2,37 @@
 import { writeFile } from 'node:fs/promises';
 import { relative } from 'node:path';
 import { requireProgram } from '../../base/programs.ts';
-import { accountsSql, anywhere, ownMachine, type AccountHosts, type DatabaseAccounts } from '../accounts.ts';
+import { accountsSql, anyHost, localHosts, type AccountHosts, type DatabaseAccounts } from '../accounts.ts';
 import { emptyTemporaryFolder, initialiseDataFolder } from '../data-folder.ts';
 import { erasureSql } from '../erasure.ts';
-import { serverPaths, singleServer, type SingleServerOptions } from '../single-server.ts';
+import { serverPaths, serverConfig, type ServerConfigOptions } from '../single-server.ts';
 import { createSparseGcache } from '../storage/gcache.ts';
-import { FOLLOW_TABLES, tableRightsSql } from '../table-rights.ts';
-import { finishWrites } from './finish-writes.ts';
+import { SYNC_TABLE_PRIVILEGES, tablePrivilegesSql } from '../table-rights.ts';
+import { recoverWithBinlog } from './finish-writes.ts';
 import type { ServerCommand } from './server-process.ts';
-import { claimData, programVersion, type Version } from './server-version.ts';
+import { claimData, programVersion, type ServerVersion } from './server-version.ts';
 import { volumeOf } from './volume.ts';
 
 /** The settings that never change. With a `bindAddress`, accounts may log in from other hosts. */
-export type ServerPlace = Pick<SingleServerOptions, 'folder' | 'scratch' | 'socketPath' | 'bindAddress'> & {
+export type ServerLocation = Pick<
+  ServerConfigOptions,
+  'folder' | 'scratch' | 'socketPath' | 'bindAddress'
+> & {
   /** The directories to search for programs, in the format of PATH. */
   readonly searchPath: string;
 };
 
 /** The settings that may change between starts. The accounts may also change while the server runs. */
-export type WantedServer = Pick<SingleServerOptions, 'port' | 'memory' | 'replication' | 'galera'> & {
+export type DesiredServer = Pick<ServerConfigOptions, 'port' | 'memory' | 'replication' | 'galera'> & {
   readonly accounts: DatabaseAccounts;
 };
 
 /** @throws UserError if MariaDB is not installed, or is older than the version that last used the data */
 export async function prepareServer(
-  place: ServerPlace,
-  wanted: WantedServer,
+  place: ServerLocation,
+  wanted: DesiredServer,
   signal: AbortSignal,
-): Promise<{ readonly command: ServerCommand; readonly version: Version }> {
+): Promise<{ readonly command: ServerCommand; readonly version: ServerVersion }> {
   const { folder, searchPath } = place;
   const program = requireProgram('mariadbd', searchPath);
   const version = await programVersion(program);
@@ -37,10 +40,11 @@ export async function prepareServer(
   const { data } = serverPaths(folder);
   await initialiseDataFolder({ folder: data, searchPath, signal });
   const temporary = await emptyTemporaryFolder(folder);
-  if (wanted.replication === undefined) await finishWrites(data, { searchPath, scratch: temporary }, signal);
+  if (wanted.replication === undefined)
+    await recoverWithBinlog(data, { searchPath, scratch: temporary }, signal);
   const volumeSize = (await volumeOf(folder))?.size ?? 0;
   if (wanted.galera !== undefined) await createSparseGcache(data, volumeSize);
-  const { paths, defaultsFile, args } = singleServer({
+  const { paths, defaultsFile, args } = serverConfig({
     ...place,
     ...wanted,
     volumeSize,
@@ -51,22 +55,22 @@ export async function prepareServer(
   await writeFile(paths.defaults, defaultsFile, { mode: 0o600 });
   const accounts = accountsSql(wanted.accounts, hostsOf(place));
   // Each Galera server has its own accounts, so these statements are not replicated.
-  const own = wanted.galera === undefined ? '' : `${NOT_SHARED};\n`;
+  const own = wanted.galera === undefined ? '' : `${WSREP_OFF};\n`;
   // A connection keeps the privileges on the database that it started with, so they are narrowed before the first one is accepted.
-  const routines = [...routinesSql(wanted.accounts.database, hostsOf(place)), FOLLOW_TABLES];
+  const routines = [...routinesSql(wanted.accounts.database, hostsOf(place)), SYNC_TABLE_PRIVILEGES];
   await writeFile(paths.accounts, `${own}${accounts}${routines.join(';\n')};\n`, { mode: 0o600 });
   return { command: { program, args, port: wanted.port }, version };
 }
 
 /** On Galera, this keeps the session's later statements local to this server. */
-export const NOT_SHARED = 'SET SESSION wsrep_on = OFF';
+export const WSREP_OFF = 'SET SESSION wsrep_on = OFF';
 
 /** Returns the hosts from which accounts may log in. */
-export function hostsOf({ bindAddress }: ServerPlace): AccountHosts {
-  return bindAddress === undefined ? ownMachine : anywhere;
+export function hostsOf({ bindAddress }: ServerLocation): AccountHosts {
+  return bindAddress === undefined ? localHosts : anyHost;
 }
 
 /** Returns the single-line statements, for the administrator, that create Holdfast's stored procedures. */
 export function routinesSql(database: string, hosts: AccountHosts): string[] {
-  return [...tableRightsSql(database, hosts), ...erasureSql(hosts)];
+  return [...tablePrivilegesSql(database, hosts), ...erasureSql(hosts)];
 }

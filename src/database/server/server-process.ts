@@ -1,7 +1,7 @@
 /** The interface through which a supervisor controls the MariaDB process, on a machine or in a pod. */
 
 /** The server's most recent run. Times are in ms on the supervisor's clock. */
-export interface ServerLife {
+export interface ServerRun {
   /** When it first responded. */
   readonly readyAt?: number | undefined;
   readonly exitedAt?: number | undefined;
@@ -23,13 +23,13 @@ export interface ServerCommand {
  * with its agent, so `life` starts out undefined.
  */
 export interface ServerProcess {
-  readonly life: ServerLife | undefined;
+  readonly life: ServerRun | undefined;
   /** @throws if the process could not be started */
   start(command: ServerCommand): Promise<void>;
   signal(signal: 'SIGTERM' | 'SIGKILL'): void;
   noteReady(at: number): Promise<void>;
 }
 
-export function isRunning(life: ServerLife | undefined): boolean {
+export function isRunning(life: ServerRun | undefined): boolean {
   return life !== undefined && life.exitedAt === undefined;
 }

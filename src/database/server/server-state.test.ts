@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { failuresAfter, RESTART_BACKOFF, STABLE_AFTER } from '../../base/backoff.ts';
-import type { ServerLife } from './server-process.ts';
+import type { ServerRun } from './server-process.ts';
 import { serverState, type ServerState } from './server-state.ts';
 
 test('a running server has the state of its last probe, and is never due for a start', () => {
@@ -13,7 +13,7 @@ test('a running server has the state of its last probe, and is never due for a s
 
 test('a server that never ran is due for a start, and one that has died again is failed', () => {
   assert.deepEqual(serverState(undefined, undefined, 0), { state: 'absent' });
-  const life: ServerLife = { failures: 2, exitedAt: 0, exit: 'the volume is full' };
+  const life: ServerRun = { failures: 2, exitedAt: 0, exit: 'the volume is full' };
   const failed = { state: 'failed', problem: 'the volume is full', startsIn: 900 };
   assert.deepEqual(serverState(life, { state: 'ready' }, 100), failed);
   assert.equal(serverState(life, { state: 'ready' }, 1_000).state, 'absent');

@@ -1,6 +1,6 @@
 /** Derives a server's state, and whether it should be started, from its most recent run. Pure. */
 import { restartsIn, stateAfterEnd } from '../../base/backoff.ts';
-import type { ServerLife } from './server-process.ts';
+import type { ServerRun } from './server-process.ts';
 
 /**
  * The states other than `ready` are:
@@ -18,7 +18,7 @@ export interface ServerState {
 
 /** @param answer the result of the last probe, if there has been one */
 export function serverState(
-  life: ServerLife | undefined,
+  life: ServerRun | undefined,
   answer: ServerState | undefined,
   now: number,
 ): ServerState {

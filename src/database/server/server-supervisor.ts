@@ -8,28 +8,28 @@ import { messageOf } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import { accountsChangeSql, adoptAccountsSql, type DatabaseAccounts } from '../accounts.ts';
 import { connectionOptions, connectionUrl } from '../connection-url.ts';
-import { probeDatabase, type DatabaseAnswer } from '../probe.ts';
+import { probeDatabase, type DatabaseProbeResult } from '../probe.ts';
 import { serverPaths } from '../single-server.ts';
-import { FOLLOW_TABLES } from '../table-rights.ts';
+import { SYNC_TABLE_PRIVILEGES } from '../table-rights.ts';
 import { timedQuery } from '../timed-query.ts';
 import {
   hostsOf,
-  NOT_SHARED,
+  WSREP_OFF,
   prepareServer,
   routinesSql,
-  type ServerPlace,
-  type WantedServer,
+  type ServerLocation,
+  type DesiredServer,
 } from './prepare-server.ts';
-import { isRunning, type ServerLife, type ServerProcess } from './server-process.ts';
+import { isRunning, type ServerRun, type ServerProcess } from './server-process.ts';
 import { serverState, type ServerState } from './server-state.ts';
-import type { Version } from './server-version.ts';
+import type { ServerVersion } from './server-version.ts';
 import { ServerWatch } from './server-watch.ts';
-import { tablesMark } from './tables-mark.ts';
+import { tablesFingerprint } from './tables-mark.ts';
 
-export interface SupervisorParts {
+export interface ServerSupervisorDependencies {
   readonly process: ServerProcess;
-  readonly place: ServerPlace;
-  readonly wanted: () => Promise<WantedServer>;
+  readonly place: ServerLocation;
+  readonly wanted: () => Promise<DesiredServer>;
   /** Called when the data directory exists, just before the process is started. */
   readonly beforeStart?: () => Promise<void>;
   /** A clock in ms whose origin does not change while the server runs. */
@@ -40,25 +40,25 @@ export interface SupervisorParts {
 }
 
 /** The timeouts of a probe and of one account statement, in ms. */
-const ANSWER_TIMEOUT = 2_000;
+const PROBE_TIMEOUT = 2_000;
 const CHANGE_TIMEOUT = 10_000;
 const POLL = 20;
 
 export class ServerSupervisor {
-  readonly #deps: SupervisorParts;
+  readonly #deps: ServerSupervisorDependencies;
   #watch: ServerWatch | undefined;
   #starting: Promise<void> | undefined;
-  #failedStart: ServerLife | undefined;
+  #failedStart: ServerRun | undefined;
   /** The server's active settings. They are unknown if another supervisor started it. */
-  #given: WantedServer | undefined;
+  #given: DesiredServer | undefined;
   /**
    * The fingerprint of the tables for which services have been granted privileges. It is unknown right after a start.
    */
   #tables: string | undefined;
   /** The MariaDB version at the most recent start attempt. */
-  version: Version | undefined;
+  version: ServerVersion | undefined;
 
-  constructor(deps: SupervisorParts) {
+  constructor(deps: ServerSupervisorDependencies) {
     this.#deps = deps;
   }
 
@@ -121,7 +121,7 @@ export class ServerSupervisor {
    */
   async query(sql: string): Promise<unknown> {
     const { accounts, port } = this.#given ?? (await this.#deps.wanted());
-    return carryOut(connectionUrl({ ...accounts.admin, host: '127.0.0.1', port }), [sql]);
+    return execute(connectionUrl({ ...accounts.admin, host: '127.0.0.1', port }), [sql]);
   }
 
   async #start(): Promise<void> {
@@ -153,9 +153,9 @@ export class ServerSupervisor {
     if (!isRunning(process.life)) return undefined;
     const { accounts, port } = this.#given ?? (await wanted());
     const url = connectionUrl({ ...accounts.admin, host: '127.0.0.1', port });
-    const answer = await probeDatabase(url, ANSWER_TIMEOUT, signal);
+    const answer = await probeDatabase(url, PROBE_TIMEOUT, signal);
     const isFirst = process.life?.readyAt === undefined;
-    if (!answer.answers) return withoutAnswer(answer, isFirst);
+    if (!answer.answers) return stateOfFailedProbe(answer, isFirst);
     if (isFirst) await process.noteReady(clock());
     return { state: 'ready', ...(await this.#followAccounts(url)) };
   }
@@ -171,14 +171,14 @@ export class ServerSupervisor {
         before === undefined
           ? adoptAccountsSql(next.accounts, hosts)
           : accountsChangeSql(before.accounts, next.accounts, hosts);
-      const tables = await tablesMark(serverPaths(place.folder).data);
+      const tables = await tablesFingerprint(serverPaths(place.folder).data);
       if (changes.length === 0 && tables === this.#tables) return {};
       const routines = this.#tables === undefined ? routinesSql(next.accounts.database, hosts) : [];
-      await carryOut(url, [
-        ...(next.galera === undefined ? [] : [NOT_SHARED]),
+      await execute(url, [
+        ...(next.galera === undefined ? [] : [WSREP_OFF]),
         ...changes,
         ...routines,
-        FOLLOW_TABLES,
+        SYNC_TABLE_PRIVILEGES,
       ]);
       this.#tables = tables;
       this.#given = { ...(before ?? next), accounts: next.accounts };
@@ -193,7 +193,7 @@ export class ServerSupervisor {
 }
 
 /** @param isFirst the server has not responded since it started */
-function withoutAnswer(answer: DatabaseAnswer & { answers: false }, isFirst: boolean): ServerState {
+function stateOfFailedProbe(answer: DatabaseProbeResult & { answers: false }, isFirst: boolean): ServerState {
   // A starting server is expected not to listen yet.
   if (isFirst && !answer.refused) return { state: 'unready' };
   // The server still serves its existing connections.
@@ -206,7 +206,7 @@ function withoutAnswer(answer: DatabaseAnswer & { answers: false }, isFirst: boo
 }
 
 /** @returns the rows of the last statement */
-async function carryOut(url: string, statements: readonly string[]): Promise<unknown> {
+async function execute(url: string, statements: readonly string[]): Promise<unknown> {
   const connection = await createConnection(connectionOptions(url));
   connection.on('error', () => undefined);
   try {

@@ -10,31 +10,33 @@ import { promisify } from 'node:util';
 import { OperationError, UserError } from '../../base/errors.ts';
 
 /** The version of a server, such as `10.11.19`. */
-export type Version = string;
+export type ServerVersion = string;
 
 /** How long `--version` may take, in ms. */
-const askMs = 20_000;
+const versionTimeoutMs = 20_000;
 
-const markFile = 'mariadb-version';
+const versionFile = 'mariadb-version';
 
 /** The version files that MariaDB's own tools leave in a data directory, under their old and new names. */
 const toolFiles = ['mysql_upgrade_info', 'mariadb_upgrade_info'];
 
 /** Extracts the version from `mariadbd --version` or from a version file. Returns undefined if there is none. */
-export function parseVersion(text: string): Version | undefined {
+export function parseVersion(text: string): ServerVersion | undefined {
   return /\d+\.\d+\.\d+/.exec(text)?.[0];
 }
 
 /** Returns a negative number if the series of `a` (major and minor version) is older than that of `b`. */
-export function compareSeries(a: Version, b: Version): number {
+export function compareSeries(a: ServerVersion, b: ServerVersion): number {
   const [major = 0, minor = 0] = a.split('.').map(Number);
   const [otherMajor = 0, otherMinor = 0] = b.split('.').map(Number);
   return major - otherMajor || minor - otherMinor;
 }
 
 /** Runs the program to get its version. */
-export async function programVersion(program: string): Promise<Version> {
-  const { stdout } = await promisify(execFile)(program, ['--no-defaults', '--version'], { timeout: askMs });
+export async function programVersion(program: string): Promise<ServerVersion> {
+  const { stdout } = await promisify(execFile)(program, ['--no-defaults', '--version'], {
+    timeout: versionTimeoutMs,
+  });
   const version = parseVersion(stdout.replace(/^.*\bVer\b/, ''));
   if (version === undefined) throw new OperationError(`${program} did not report its version: ${stdout}`);
   return version;
@@ -44,8 +46,8 @@ export async function programVersion(program: string): Promise<Version> {
  * Records in `folder` that `version` now uses the data in its `data` subfolder.
  * @throws UserError if a newer series has used it
  */
-export async function claimData(folder: string, version: Version): Promise<void> {
-  const files = [join(folder, markFile), ...toolFiles.map((name) => join(folder, 'data', name))];
+export async function claimData(folder: string, version: ServerVersion): Promise<void> {
+  const files = [join(folder, versionFile), ...toolFiles.map((name) => join(folder, 'data', name))];
   const seen = files.filter(existsSync).map((file) => parseVersion(readFileSync(file, 'utf8')));
   const newer = seen.find((other) => other !== undefined && compareSeries(other, version) > 0);
   if (newer !== undefined) {
@@ -54,5 +56,5 @@ export async function claimData(folder: string, version: Version): Promise<void>
         `an older server can damage it. Use MariaDB ${newer.replace(/\.\d+$/, '')} or newer`,
     );
   }
-  await writeFile(join(folder, markFile), `${version}\n`, { mode: 0o600 });
+  await writeFile(join(folder, versionFile), `${version}\n`, { mode: 0o600 });
 }

@@ -6,20 +6,20 @@ import type { ServerState } from './server-state.ts';
 /** The intervals between probes, in ms. The last is the longest delay that a timer supports. */
 const STARTING_INTERVAL = 30;
 const INTERVAL = 1_000;
-const FOR_EVER = 2 ** 31 - 1;
+const FOREVER = 2 ** 31 - 1;
 
 /** Probes once. Undefined means that no server is running, and pauses probing until the watch is reset. */
-export type Ask = (signal: AbortSignal) => Promise<ServerState | undefined>;
+export type ServerProbe = (signal: AbortSignal) => Promise<ServerState | undefined>;
 
 export class ServerWatch {
-  readonly #probe: Ask;
+  readonly #probe: ServerProbe;
   readonly #onChange: () => void;
   #state: ServerState = { state: 'starting' };
   #hasResponded = false;
   #currentProbe = new AbortController();
 
   /** @param signal stops the probing */
-  constructor(probe: Ask, onChange: () => void, signal: AbortSignal) {
+  constructor(probe: ServerProbe, onChange: () => void, signal: AbortSignal) {
     this.#probe = probe;
     this.#onChange = onChange;
     signal.addEventListener('abort', () => this.#currentProbe.abort(), { once: true });
@@ -46,7 +46,7 @@ export class ServerWatch {
       if (attempt.signal.aborted) continue;
       if (answer !== undefined) this.#note(answer);
       const pause = this.#hasResponded ? INTERVAL : STARTING_INTERVAL;
-      await sleep(answer === undefined ? FOR_EVER : pause, attempt.signal, { ref: false });
+      await sleep(answer === undefined ? FOREVER : pause, attempt.signal, { ref: false });
     }
   }
 

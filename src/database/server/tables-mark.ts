@@ -3,7 +3,7 @@ import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
 /** Returns a fingerprint that changes when any database in `data` gains or loses a table, view or sequence. */
-export async function tablesMark(data: string): Promise<string> {
+export async function tablesFingerprint(data: string): Promise<string> {
   const entries = await readdir(data, { withFileTypes: true });
   const folders = entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
   const marks = folders.toSorted().map(async (name) => {

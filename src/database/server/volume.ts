@@ -1,8 +1,8 @@
 import { statfs } from 'node:fs/promises';
-import type { Volume } from './diagnosis.ts';
+import type { VolumeUsage } from './diagnosis.ts';
 
 /** Returns the sizes of the folder's file system, or undefined on an error, which the server will report by itself. */
-export async function volumeOf(folder: string): Promise<Volume | undefined> {
+export async function volumeOf(folder: string): Promise<VolumeUsage | undefined> {
   try {
     const { bsize, blocks, bfree, bavail } = await statfs(folder);
     return { size: bsize * blocks, free: bsize * bavail, used: bsize * (blocks - bfree) };

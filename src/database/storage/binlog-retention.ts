@@ -1,5 +1,5 @@
 /** How much of a volume a member's binary logs may take, and which of them to purge. Sizes are in bytes. Pure. */
-import type { Volume } from '../server/diagnosis.ts';
+import type { VolumeUsage } from '../server/diagnosis.ts';
 
 const MIB = 1_048_576;
 /** The logs take at most these shares of the volume, and of the space that everything else leaves. */
@@ -29,7 +29,7 @@ export function binlogFileSize(volumeSize: number): number {
  */
 export function oldestBinlogToKeep(
   logs: readonly Binlog[],
-  { size, free }: Pick<Volume, 'size' | 'free'>,
+  { size, free }: Pick<VolumeUsage, 'size' | 'free'>,
 ): string | undefined {
   let total = logs.reduce((sum, log) => sum + log.size, 0);
   const share = Math.min(size * VOLUME_SHARE, (free + total) * ROOM_SHARE);

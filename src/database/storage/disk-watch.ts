@@ -3,7 +3,7 @@ import { readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { messageOf } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
-import type { UpkeepParts } from '../agent/upkeep-parts.ts';
+import type { MaintenanceDependencies } from '../agent/upkeep-parts.ts';
 import { volumeOf } from '../server/volume.ts';
 import { serverPaths } from '../single-server.ts';
 import { oldestBinlogToKeep, type Binlog } from './binlog-retention.ts';
@@ -12,11 +12,11 @@ import { volumeWarnings } from './volume-warning.ts';
 const POLL_INTERVAL_MS = 2_000;
 
 export class DiskWatch {
-  readonly #deps: UpkeepParts;
+  readonly #deps: MaintenanceDependencies;
   #lastFailure: string | undefined;
   warnings: readonly string[] = [];
 
-  constructor(deps: UpkeepParts) {
+  constructor(deps: MaintenanceDependencies) {
     this.#deps = deps;
   }
 

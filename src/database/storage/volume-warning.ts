@@ -1,9 +1,9 @@
-import type { Volume } from '../server/diagnosis.ts';
+import type { VolumeUsage } from '../server/diagnosis.ts';
 
 const WARN_AT_PERCENT = 80;
 
 /** Returns a warning if the volume is filling up. The percentage is the one that `df` shows. Pure. */
-export function volumeWarnings(volume: Volume | undefined): string[] {
+export function volumeWarnings(volume: VolumeUsage | undefined): string[] {
   if (volume === undefined) return [];
   const percent = Math.ceil((100 * volume.used) / (volume.used + volume.free));
   if (!(percent >= WARN_AT_PERCENT)) return [];

@@ -1,6 +1,6 @@
 /** Reads the engine and the key of each table from a server. */
 import { hexText } from '../accounts.ts';
-import type { Table } from './table-safety.ts';
+import type { TableFacts } from './table-safety.ts';
 
 /**
  * Returns a query for `name`, `engine` and `hasKey`. It selects only what the server reads from the definition files,
@@ -17,7 +17,7 @@ export function tablesQuery(database: string): string {
 }
 
 /** Converts the query's rows to tables, sorted by name. */
-export function tablesIn(rows: readonly Readonly<Record<string, unknown>>[]): Table[] {
+export function tablesIn(rows: readonly Readonly<Record<string, unknown>>[]): TableFacts[] {
   return rows
     .map(({ name, engine, hasKey }) => ({
       name: String(name),

@@ -1,10 +1,10 @@
 /** Reads the tables of a data folder, whether its server runs, has stopped or has crashed. */
 import { copyFile, mkdir, mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startTool, type ToolPlace } from '../replication/tool.ts';
+import { startTool, type ToolEnvironment } from '../replication/tool.ts';
 import { offlineServer } from '../server/offline-server.ts';
 import { tablesIn, tablesQuery } from './read-tables.ts';
-import type { Table } from './table-safety.ts';
+import type { TableFacts } from './table-safety.ts';
 
 const READ_TIMEOUT_MS = 120_000;
 
@@ -12,7 +12,11 @@ const READ_TIMEOUT_MS = 120_000;
  * A throwaway server reads copies of the definition files, so the data is never opened or recovered.
  * @throws OperationError when that server fails
  */
-export async function storedTables(data: string, database: string, place: ToolPlace): Promise<Table[]> {
+export async function storedTables(
+  data: string,
+  database: string,
+  place: ToolEnvironment,
+): Promise<TableFacts[]> {
   const scratch = await mkdtemp(join(place.scratch, 'holdfast-tables-'));
   try {
     const [copy, result] = [join(scratch, 'data'), join(scratch, 'tables')];

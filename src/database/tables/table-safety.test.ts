@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { changeRefusal, tableWarnings, warnsOfLostRows, type Table } from './table-safety.ts';
+import { changeRefusal, tableWarnings, warnsOfLostRows, type TableFacts } from './table-safety.ts';
 
-const table = (name: string, engine = 'InnoDB', hasKey = true): Table => ({ name, engine, hasKey });
+const table = (name: string, engine = 'InnoDB', hasKey = true): TableFacts => ({ name, engine, hasKey });
 
 test('a topology change is refused for another engine, and for a missing key only on Galera', () => {
   const tables = [table('orders'), table('visits', 'InnoDB', false)];

@@ -5,7 +5,7 @@
 import type { SeveralServers } from '../../app/several-servers.ts';
 import { quotedName } from '../accounts.ts';
 
-export interface Table {
+export interface TableFacts {
   readonly name: string;
   /** The engine as the server spells it, such as `InnoDB` or `MEMORY`. */
   readonly engine: string;
@@ -33,7 +33,10 @@ const LOST_AT_FAILOVER = 'Galera does not replicate its rows, so a failover or s
 export const GALERA_REFUSAL =
   'Galera accepts only InnoDB tables: create the table with ENGINE=InnoDB, or first convert it with ALTER TABLE … ENGINE=InnoDB';
 
-export function tableProblems({ name, engine, hasKey }: Table, topology: SeveralServers): TableProblem[] {
+export function tableProblems(
+  { name, engine, hasKey }: TableFacts,
+  topology: SeveralServers,
+): TableProblem[] {
   const table = quotedName(name);
   const problems: TableProblem[] = [];
   if (engine !== 'InnoDB')
@@ -83,7 +86,7 @@ const MOST_WARNINGS = 10;
  * Returns a member's warnings about its tables. Only the primary reports problems that are the same on every server.
  */
 export function tableWarnings(
-  tables: readonly Table[],
+  tables: readonly TableFacts[],
   { topology, isPrimary }: { readonly topology: SeveralServers; readonly isPrimary: boolean },
 ): string[] {
   const found = tables.flatMap((table) =>
@@ -110,7 +113,7 @@ export function warnsOfLostRows(warning: string): boolean {
 }
 
 /** Returns why these tables block a change to the topology, with one line per table, or undefined if they do not. */
-export function changeRefusal(tables: readonly Table[], topology: SeveralServers): string | undefined {
+export function changeRefusal(tables: readonly TableFacts[], topology: SeveralServers): string | undefined {
   const refused = tables.flatMap((table) => tableProblems(table, topology)).filter((one) => one.isRefused);
   if (refused.length === 0) return undefined;
   return [
@@ -120,7 +123,7 @@ export function changeRefusal(tables: readonly Table[], topology: SeveralServers
 }
 
 /** Parses the output of SHOW CREATE TABLE, which has one line for each column and key. */
-export function definedTable(name: string, definition: string): Table {
+export function definedTable(name: string, definition: string): TableFacts {
   const lines = definition.split('\n');
   const [, engine = 'InnoDB'] = /^\) ENGINE=(\w+)/m.exec(definition) ?? [];
   const isNotNull = (column: string): boolean =>

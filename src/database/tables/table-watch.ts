@@ -4,16 +4,16 @@
  */
 import type { SeveralServers } from '../../app/several-servers.ts';
 import { sleep } from '../../base/sleep.ts';
-import type { UpkeepParts } from '../agent/upkeep-parts.ts';
+import type { MaintenanceDependencies } from '../agent/upkeep-parts.ts';
 import type { MemberState } from '../replication/member-parts.ts';
-import { tablesMark } from '../server/tables-mark.ts';
+import { tablesFingerprint } from '../server/tables-mark.ts';
 import { serverPaths } from '../single-server.ts';
 import { tolerateMemoryTables } from './memory-tables.ts';
 import { tablesIn, tablesQuery } from './read-tables.ts';
 import { resendMemoryTable } from './resend-memory-tables.ts';
-import { changeRefusal, tableWarnings, type Table } from './table-safety.ts';
+import { changeRefusal, tableWarnings, type TableFacts } from './table-safety.ts';
 
-export interface TableWatchParts extends UpkeepParts {
+export interface TableWatchDependencies extends MaintenanceDependencies {
   readonly database: string;
   readonly isPrimary: () => boolean;
   /**
@@ -26,8 +26,8 @@ export interface TableWatchParts extends UpkeepParts {
 const POLL_MS = 1_000;
 
 export class TableWatch {
-  readonly #deps: TableWatchParts;
-  #tables: readonly Table[] = [];
+  readonly #deps: TableWatchDependencies;
+  #tables: readonly TableFacts[] = [];
   /** The state of the data folder when the tables were read. While it stays the same, the server is not queried. */
   #mark: string | undefined;
   /** Why the pending topology change is held back. */
@@ -35,7 +35,7 @@ export class TableWatch {
   /** For each MEMORY table, the run ids of the replicas that have its rows from this primary. */
   readonly #sent = new Map<string, readonly string[]>();
 
-  constructor(deps: TableWatchParts) {
+  constructor(deps: TableWatchDependencies) {
     this.#deps = deps;
   }
 
@@ -66,7 +66,7 @@ export class TableWatch {
   /** @returns whether the tables are known, which they are not while the server is down or being cloned */
   async #refresh(): Promise<boolean> {
     try {
-      const mark = await tablesMark(serverPaths(this.#deps.folder).data);
+      const mark = await tablesFingerprint(serverPaths(this.#deps.folder).data);
       if (mark !== this.#mark) [this.#tables, this.#mark] = [await this.#read(), mark];
       return true;
     } catch {
@@ -89,7 +89,7 @@ export class TableWatch {
     }
   }
 
-  async #read(): Promise<Table[]> {
+  async #read(): Promise<TableFacts[]> {
     const { connect, database, topology } = this.#deps;
     const session = await connect();
     try {

@@ -2,7 +2,7 @@
 import type { App } from '../../app/model.ts';
 import { UserError } from '../../base/errors.ts';
 import type { Target } from '../../client/app-client.ts';
-import type { Lease } from '../../database/replication/lease.ts';
+import type { DatabaseLease } from '../../database/replication/lease.ts';
 import type { Ledger } from '../../ledger/client/ledger.ts';
 import type { InstanceStatus, Status } from '../../platform/status.ts';
 import type { DrillName } from '../drills.ts';
@@ -26,7 +26,7 @@ export interface DrillEnvironment extends PolledApplication {
   /** @throws DrillNotApplicable */
   readonly faultFor: (name: DrillName, drilled: ActiveDrill) => Fault | Promise<Fault>;
   /** Reads the lease of a database with several servers. */
-  readonly lease: () => Promise<Lease>;
+  readonly lease: () => Promise<DatabaseLease>;
   /** Connects to the application's ledger. */
   readonly ledger: () => Promise<Ledger>;
   /** Work that runs where the database is reachable. Absent without a database. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NO_LEASE, type Lease } from '../../database/replication/lease.ts';
+import { NO_LEASE, type DatabaseLease } from '../../database/replication/lease.ts';
 import type { MemberStatus, Status } from '../../platform/status.ts';
 import { DrillNotApplicable, type ActiveDrill } from './fault.ts';
 import { loseDisk } from './lose-disk.ts';
@@ -11,7 +11,12 @@ function scene(topology = 'replication') {
     { id: 'a', role: 'primary', state: 'ready', gtid: '0-1-50' },
     { id: 'b', role: 'replica', state: 'ready' },
   ];
-  const lease: Lease = { ...NO_LEASE, primary: 'a', state: 'active', standby: { id: 'b', life: '1' } };
+  const lease: DatabaseLease = {
+    ...NO_LEASE,
+    primary: 'a',
+    state: 'active',
+    standby: { id: 'b', life: '1' },
+  };
   const world = { members, lease, losses: 0, polls: 0, onPoll: (): void => undefined };
   const status = { database: { topology, members } } as unknown as Status;
   const drilled = {

@@ -1,7 +1,7 @@
 /** The `lose-disk` drill destroys the primary's disk. Each platform only supplies the way to lose a disk. */
 import { sleep } from '../../base/sleep.ts';
-import type { Lease } from '../../database/replication/lease.ts';
-import { outlook } from '../../database/replication/outlook.ts';
+import type { DatabaseLease } from '../../database/replication/lease.ts';
+import { failoverReadiness } from '../../database/replication/outlook.ts';
 import { Interrupted } from '../../load/interrupted.ts';
 import type { MemberStatus, Status } from '../../platform/status.ts';
 import { requireTopology } from './database.ts';
@@ -55,13 +55,13 @@ export async function loseDisk(
 }
 
 /** Why the database could not lose its primary's disk safely right now. Pure. */
-function whyNotRedundant(database: Status['database'] | undefined, lease: Lease): string | undefined {
+function whyNotRedundant(database: Status['database'] | undefined, lease: DatabaseLease): string | undefined {
   if (database === undefined) return 'The controller does not respond.';
   const { topology, members = [] } = database;
   const unhealthy = members.find(({ state, problem }) => state !== 'ready' || problem !== undefined);
   if (unhealthy !== undefined)
     return `${unhealthy.id} is not healthy: ${unhealthy.problem ?? unhealthy.state}`;
-  const { isSafe, sentence } = outlook(topology, lease);
+  const { isSafe, sentence } = failoverReadiness(topology, lease);
   return isSafe ? undefined : sentence;
 }
 

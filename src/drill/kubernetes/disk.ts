@@ -4,7 +4,7 @@ import { OperationError } from '../../base/errors.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { databaseServers } from '../../platform/kubernetes/objects/names.ts';
-import { holds, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import { isConditionTrue, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
 import type { MemberDisk } from '../faults/lose-disk.ts';
 import { killContainer } from './kill-container.ts';
 
@@ -42,7 +42,7 @@ export function clusterDisk(
     isReplaced: async () => {
       if ([undefined, lostUid].includes(await claimUid())) return false;
       const found = await client.get<Pod>(RESOURCE_TYPES.Pod, pod);
-      return found !== undefined && holds(found, 'Ready');
+      return found !== undefined && isConditionTrue(found, 'Ready');
     },
   };
 }

@@ -5,7 +5,7 @@ import { sleep } from '../../base/sleep.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { APP_LABEL, SERVICE_LABEL } from '../../platform/kubernetes/objects/names.ts';
-import { silentNodes, type Node, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import { unreachableNodes, type Node, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
 
 export interface DrainTarget {
   readonly client: KubeClient;
@@ -34,7 +34,7 @@ export function mostUsed(
   pods: readonly Pod[],
   busy: string | undefined,
 ): string | undefined {
-  const silent = silentNodes(nodes);
+  const silent = unreachableNodes(nodes);
   const open = nodes.filter(
     (node) => !silent.has(node.metadata.name) && valueAt(node, 'spec', 'unschedulable') !== true,
   );

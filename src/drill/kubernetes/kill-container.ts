@@ -2,7 +2,7 @@
 import { sleep } from '../../base/sleep.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES, type KubeObject, type ObjectRef } from '../../kube/kube-object.ts';
-import type { Lease } from '../../kube/lease.ts';
+import type { CoordinationLease } from '../../kube/lease.ts';
 import { CONTROLLER_LEASE } from '../../platform/kubernetes/objects/names.ts';
 import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
 
@@ -56,7 +56,10 @@ async function leaderOf(client: KubeClient): Promise<ObjectRef | undefined> {
   const { items } = await client.list<KubeObject>(RESOURCE_TYPES.Pod, { labelSelector: CONTROLLER });
   const namespace = items[0]?.metadata.namespace;
   if (namespace === undefined) return undefined;
-  const lease = await client.get<Lease>(RESOURCE_TYPES.Lease, { namespace, name: CONTROLLER_LEASE });
+  const lease = await client.get<CoordinationLease>(RESOURCE_TYPES.Lease, {
+    namespace,
+    name: CONTROLLER_LEASE,
+  });
   const name = lease?.spec?.holderIdentity ?? '';
   return name === '' ? undefined : { namespace, name };
 }
@@ -67,7 +70,8 @@ async function untilLeaderElected(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const renewed = async (): Promise<string | undefined> =>
-    (await client.get<Lease>(RESOURCE_TYPES.Lease, { namespace, name: CONTROLLER_LEASE }))?.spec?.renewTime;
+    (await client.get<CoordinationLease>(RESOURCE_TYPES.Lease, { namespace, name: CONTROLLER_LEASE }))?.spec
+      ?.renewTime;
   const last = await renewed();
   const limit = AbortSignal.any([signal, AbortSignal.timeout(ELECTION_TIMEOUT)]);
   while (!limit.aborted) {

@@ -9,7 +9,7 @@ import { sleep } from '../../base/sleep.ts';
 import { shellValues } from '../../client/machine/shell-values.ts';
 import type { MachineControl } from '../../controller/control.ts';
 import { holderOf, type StartedProcess } from '../../platform/machine/lock-holder.ts';
-import { fileSettings } from '../../platform/machine/settings-file.ts';
+import { fileStateStore } from '../../platform/machine/settings-file.ts';
 import type { StateFolder } from '../../platform/machine/state-folder.ts';
 import { DrillNotApplicable, type ActiveDrill, type Fault } from '../faults/fault.ts';
 import { registerUndo } from '../faults/undo.ts';
@@ -63,7 +63,7 @@ async function changeBy(
   { file, folder, state, control }: ControlledApp,
 ): Promise<string | undefined> {
   const { app } = await loadApp(file, folder);
-  const { inForce } = await fileSettings(state).load();
+  const { inForce } = await fileStateStore(state).load();
   return (
     changeByStart({ app, inForce, shell }) ?? changeByPlan(await control.preview(shellValues({ app, shell })))
   );

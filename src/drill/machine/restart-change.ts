@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { App } from '../../app/model.ts';
 import { shellVariables } from '../../client/machine/shell-values.ts';
 import type { PhasePlan } from '../../controller/phase.ts';
-import { describeStep, partOf } from '../../platform/step.ts';
+import { describeStep, componentOfStep } from '../../platform/step.ts';
 
 const RESTART_COMMANDS = 'holdfast down, then holdfast up --detach';
 
@@ -32,7 +32,7 @@ export function changeByPlan(phases: readonly PhasePlan[]): string | undefined {
     .find(({ kind }) => kind !== 'admit' && kind !== 'contract');
   if (step === undefined) return undefined;
   return (
-    `another controller would change the application (${partOf(step)}: ${describeStep(step)}). ` +
+    `another controller would change the application (${componentOfStep(step)}: ${describeStep(step)}). ` +
     `If a migration or a secret has changed: holdfast up. If a value of \`from\` has, since this one was started: ${RESTART_COMMANDS}`
   );
 }

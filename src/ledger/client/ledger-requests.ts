@@ -7,7 +7,7 @@ import type { Reply, Send } from './send.ts';
 const FIRST_PAUSE = 50;
 const LONGEST_PAUSE = 1_000;
 
-export interface Question {
+export interface LedgerRequest {
   /** The path below LEDGER_URL, with a leading slash. */
   readonly path: string;
   readonly method?: string;
@@ -30,7 +30,7 @@ export class LedgerRequests {
    * Returns the response's JSON or text.
    * @throws LedgerRefusedError, LedgerUnavailableError
    */
-  async ask<T>(question: Question, signal?: AbortSignal): Promise<T> {
+  async ask<T>(question: LedgerRequest, signal?: AbortSignal): Promise<T> {
     // AbortSignal.timeout would keep each request's timer alive for the whole timeout.
     const limit = new AbortController();
     const timer = setTimeout(() => limit.abort(), this.timeout);
@@ -41,7 +41,11 @@ export class LedgerRequests {
     }
   }
 
-  async #askWithin<T>(question: Question, limit: AbortSignal, signal: AbortSignal | undefined): Promise<T> {
+  async #askWithin<T>(
+    question: LedgerRequest,
+    limit: AbortSignal,
+    signal: AbortSignal | undefined,
+  ): Promise<T> {
     const end = signal === undefined ? limit : AbortSignal.any([signal, limit]);
     let reason: unknown;
     for (let pause = FIRST_PAUSE; !end.aborted; pause = Math.min(2 * pause, LONGEST_PAUSE)) {
@@ -66,7 +70,7 @@ export class LedgerRequests {
    * Makes one attempt.
    * @throws LedgerRefusedError, or another error if a retry may help
    */
-  async open({ path, method = 'GET', body }: Question, signal: AbortSignal): Promise<Reply> {
+  async open({ path, method = 'GET', body }: LedgerRequest, signal: AbortSignal): Promise<Reply> {
     const response = await this.#send(`${this.#url}${path}`, {
       method,
       signal,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MOST_IN_BATCH_CHARACTERS, MOST_QUEUED } from '../limits.ts';
+import { MAX_BATCH_CHARACTERS, MAX_QUEUED } from '../limits.ts';
 import { AppendQueue, QueueFull, type Submission } from './append-queue.ts';
 
 function submissions(count: number, payload = ''): Submission[] {
@@ -9,9 +9,9 @@ function submissions(count: number, payload = ''): Submission[] {
 
 test('a full queue rejects a whole request, never a part', () => {
   const queue = new AppendQueue();
-  queue.add(submissions(MOST_QUEUED - 1));
+  queue.add(submissions(MAX_QUEUED - 1));
   assert.throws(() => queue.add(submissions(2)), QueueFull);
-  assert.equal(queue.length, MOST_QUEUED - 1);
+  assert.equal(queue.length, MAX_QUEUED - 1);
   const taken = queue.take(10);
   queue.add(submissions(11));
   assert.throws(() => queue.add(submissions(1)), QueueFull);
@@ -21,7 +21,7 @@ test('a full queue rejects a whole request, never a part', () => {
 
 test('a batch is no longer than a statement may be, and never empty', () => {
   const queue = new AppendQueue();
-  queue.add(submissions(3, 'x'.repeat(MOST_IN_BATCH_CHARACTERS / 2)));
-  queue.add(submissions(1, 'x'.repeat(MOST_IN_BATCH_CHARACTERS * 2)));
+  queue.add(submissions(3, 'x'.repeat(MAX_BATCH_CHARACTERS / 2)));
+  queue.add(submissions(1, 'x'.repeat(MAX_BATCH_CHARACTERS * 2)));
   assert.deepEqual([queue.take(100).length, queue.take(100).length, queue.take(100).length], [2, 1, 1]);
 });

@@ -3,7 +3,7 @@
  */
 import { OperationError } from '../../base/errors.ts';
 import type { Receipt } from '../entry.ts';
-import { MOST_IN_BATCH_CHARACTERS, MOST_QUEUED, MOST_QUEUED_CHARACTERS } from '../limits.ts';
+import { MAX_BATCH_CHARACTERS, MAX_QUEUED, MAX_QUEUED_CHARACTERS } from '../limits.ts';
 
 export interface Submission {
   readonly log: string;
@@ -11,7 +11,7 @@ export interface Submission {
   readonly payload: string;
 }
 
-export type Outcome =
+export type AppendOutcome =
   | { readonly kind: 'numbered'; readonly receipt: Receipt }
   /** The key has another payload. */
   | { readonly kind: 'conflict' }
@@ -25,14 +25,14 @@ export type Outcome =
 export class QueueFull extends OperationError {}
 
 /** A submission that is waiting for its outcome. */
-export interface Waiting extends Submission {
+export interface PendingAppend extends Submission {
   /** Whether it may already be in the database, and so must be looked up before it is written. */
   mayBeThere: boolean;
-  readonly settle: (outcome: Outcome) => void;
+  readonly settle: (outcome: AppendOutcome) => void;
 }
 
 export class AppendQueue {
-  #waiting: Waiting[] = [];
+  #waiting: PendingAppend[] = [];
   #characters = 0;
   #wake: (() => void) | undefined;
 
@@ -44,17 +44,17 @@ export class AppendQueue {
    * Adds all of the submissions or none.
    * @throws QueueFull
    */
-  add(submissions: readonly Submission[]): Promise<Outcome>[] {
+  add(submissions: readonly Submission[]): Promise<AppendOutcome>[] {
     const characters = lengthOf(submissions);
     if (
-      this.#waiting.length + submissions.length > MOST_QUEUED ||
-      this.#characters + characters > MOST_QUEUED_CHARACTERS
+      this.#waiting.length + submissions.length > MAX_QUEUED ||
+      this.#characters + characters > MAX_QUEUED_CHARACTERS
     )
       throw new QueueFull('the queue is full; retry with the same key');
     this.#characters += characters;
     const outcomes = submissions.map(
       (submission) =>
-        new Promise<Outcome>((settle) => {
+        new Promise<AppendOutcome>((settle) => {
           this.#waiting.push({ ...submission, mayBeThere: false, settle });
         }),
     );
@@ -63,18 +63,18 @@ export class AppendQueue {
   }
 
   /** Removes and returns the oldest submissions, no more than fit into one statement. */
-  take(most: number): Waiting[] {
+  take(most: number): PendingAppend[] {
     let characters = 0;
     const end = this.#waiting.findIndex(({ payload }, index) => {
       characters += payload.length;
-      return index >= most || (index > 0 && characters > MOST_IN_BATCH_CHARACTERS);
+      return index >= most || (index > 0 && characters > MAX_BATCH_CHARACTERS);
     });
     const taken = this.#waiting.splice(0, end === -1 ? most : end);
     this.#characters -= lengthOf(taken);
     return taken;
   }
 
-  putBack(taken: readonly Waiting[]): void {
+  putBack(taken: readonly PendingAppend[]): void {
     this.#waiting = [...taken, ...this.#waiting];
     this.#characters += lengthOf(taken);
   }

@@ -11,8 +11,8 @@ import { OperationError } from '../../base/errors.ts';
 import { SALT_BYTES } from '../entry.ts';
 import { decodeTree, EMPTY_TREE, type GrowingTree } from '../merkle/growing-tree.ts';
 import { entryTable, headTable, itemTable, sequencerTable } from '../table-names.ts';
-import type { Outcome, Waiting } from './append-queue.ts';
-import { findSubmitted, judge, keyOf, type Found } from './find-submitted.ts';
+import type { AppendOutcome, PendingAppend } from './append-queue.ts';
+import { findSubmitted, outcomeFor, keyOf, type ExistingEntry } from './find-submitted.ts';
 import { bufferOf, text, type Row, type Statements } from './ledger-session.ts';
 import { numberEntries, type Head, type HeadChange, type Numbered } from './number-entries.ts';
 import { insertItems, moveHeads, unqueue, unqueueFree, writeEntries } from './write-statements.ts';
@@ -28,7 +28,7 @@ export interface BatchInput {
   /** The time in microseconds since 1970. */
   readonly now: number;
   /** The submissions that were taken from the queue before the batch began. */
-  readonly waiting: readonly Waiting[];
+  readonly waiting: readonly PendingAppend[];
   /** The maximum number of inserted rows to number. */
   readonly most: number;
   /** Whether to skip locked rows when clearing `queued`. They are still numbered, and are cleared by a later batch. */
@@ -36,7 +36,7 @@ export interface BatchInput {
 }
 
 export interface BatchResult {
-  readonly outcomes: ReadonlyMap<Waiting, Outcome>;
+  readonly outcomes: ReadonlyMap<PendingAppend, AppendOutcome>;
   readonly heads: readonly HeadChange[];
 }
 
@@ -159,8 +159,8 @@ function rowsOf(result: readonly Row[] | number | undefined): readonly Row[] {
 }
 
 /** Removes duplicate keys, which can arrive in the same batch. */
-function firstOfEach(waiting: readonly Waiting[]): Waiting[] {
-  const first = new Map<string, Waiting>();
+function firstOfEach(waiting: readonly PendingAppend[]): PendingAppend[] {
+  const first = new Map<string, PendingAppend>();
   for (const one of waiting) {
     const name = keyOf(one);
     if (!first.has(name)) first.set(name, one);
@@ -168,7 +168,7 @@ function firstOfEach(waiting: readonly Waiting[]): Waiting[] {
   return [...first.values()];
 }
 
-function numbered(contents: readonly Content[], entries: readonly Numbered[]): [string, Found][] {
+function numbered(contents: readonly Content[], entries: readonly Numbered[]): [string, ExistingEntry][] {
   return contents.map(({ log, key, payload }, index) => {
     const { seq = 0, timeText: time = '', hash = '' } = entries[index] ?? {};
     const receipt = { log, seq, time, key, hash };
@@ -178,12 +178,12 @@ function numbered(contents: readonly Content[], entries: readonly Numbered[]): [
 
 /** A submission without an outcome keeps waiting, and is numbered by a later batch. */
 function outcomesOf(
-  waiting: readonly Waiting[],
-  receipts: ReadonlyMap<string, Found>,
-): Map<Waiting, Outcome> {
+  waiting: readonly PendingAppend[],
+  receipts: ReadonlyMap<string, ExistingEntry>,
+): Map<PendingAppend, AppendOutcome> {
   return new Map(
     waiting.flatMap((one) => {
-      const outcome = judge(one, receipts.get(keyOf(one)));
+      const outcome = outcomeFor(one, receipts.get(keyOf(one)));
       return outcome === undefined ? [] : [[one, outcome] as const];
     }),
   );

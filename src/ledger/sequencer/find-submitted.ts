@@ -1,10 +1,10 @@
 /** Looks up keys that may already exist, because a client has retried or a commit's outcome is unknown. */
 import { payloadHash, timeText, type Receipt } from '../entry.ts';
 import { entryTable, itemTable } from '../table-names.ts';
-import type { Outcome, Submission } from './append-queue.ts';
+import type { AppendOutcome, Submission } from './append-queue.ts';
 import { bufferOf, text, type Row, type Statements } from './ledger-session.ts';
 
-export interface Found {
+export interface ExistingEntry {
   /** Unset while the entry is inserted but not numbered. */
   readonly receipt?: Receipt;
   /** Whether the entry was submitted with this payload, as far as that can still be determined. */
@@ -15,7 +15,7 @@ export interface Found {
 export async function findSubmitted(
   session: Statements,
   submissions: readonly Submission[],
-): Promise<Map<string, Found>> {
+): Promise<Map<string, ExistingEntry>> {
   if (submissions.length === 0) return new Map();
   const wanted = submissions.map(({ log, key }) => `(${text(log)},${text(key)})`);
   const rows = await session.rows(
@@ -25,7 +25,7 @@ export async function findSubmitted(
   return new Map(rows.map((row) => found(row)));
 }
 
-function found(row: Row): [string, Found] {
+function found(row: Row): [string, ExistingEntry] {
   const [log, key] = [String(row['log']), String(row['entry_key'])];
   if (row['seq'] === null) return [keyOf({ log, key }), { isSame: (other) => row['payload'] === other }];
   const hash = bufferOf(row['payload_hash']).toString('hex');
@@ -37,7 +37,10 @@ function found(row: Row): [string, Found] {
   return [keyOf({ log, key }), { receipt, isSame }];
 }
 
-export function judge({ payload }: Submission, found: Found | undefined): Outcome | undefined {
+export function outcomeFor(
+  { payload }: Submission,
+  found: ExistingEntry | undefined,
+): AppendOutcome | undefined {
   if (found === undefined) return undefined;
   if (!found.isSame(payload)) return { kind: 'conflict' };
   return found.receipt && { kind: 'numbered', receipt: found.receipt };

@@ -5,11 +5,11 @@
 import { sequencerTable } from '../table-names.ts';
 import { text, type Statements } from './ledger-session.ts';
 
-export interface Lease {
+export interface SequencerLease {
   readonly epoch: number;
 }
 
-export interface Holder {
+export interface SequencerIdentity {
   /** The name is stable across restarts, so a restarted holder regains its lease immediately. */
   readonly name: string;
   /** The URL at which other processes reach the holder. */
@@ -25,8 +25,8 @@ const until = `until = UTC_TIMESTAMP(6) + INTERVAL ${LASTS} SECOND`;
 /** Takes the lease if it is free, and otherwise returns the holder's address. */
 export async function takeLease(
   session: Statements,
-  { name, address }: Holder,
-): Promise<Lease | { readonly heldAt: string }> {
+  { name, address }: SequencerIdentity,
+): Promise<SequencerLease | { readonly heldAt: string }> {
   const isFree = `(until < UTC_TIMESTAMP(6) OR holder = ${text(name)})`;
   // A plain read comes first, because it does not block the holder.
   const [row] = await session.rows(
@@ -46,13 +46,13 @@ export async function takeLease(
 }
 
 /** @returns whether it was still held */
-export async function renewLease(session: Statements, { epoch }: Lease): Promise<boolean> {
+export async function renewLease(session: Statements, { epoch }: SequencerLease): Promise<boolean> {
   const renewed = `UPDATE ${sequencerTable} SET ${until} WHERE id = 1 AND epoch = ${epoch}`;
   return (await session.change(patiently(renewed))) === 1;
 }
 
 /** Releases the lease, so that another sequencer can take over immediately. */
-export async function giveLeaseUp(session: Statements, { epoch }: Lease): Promise<void> {
+export async function releaseLease(session: Statements, { epoch }: SequencerLease): Promise<void> {
   await session.change(
     patiently(`UPDATE ${sequencerTable} SET until = UTC_TIMESTAMP(6) WHERE id = 1 AND epoch = ${epoch}`),
   );

@@ -99,7 +99,7 @@ export function isLocked(error: unknown): boolean {
 /**
  * Whether a batch lost a race, to a duplicate key or to another Galera node. Nothing was written, so it can be retried.
  */
-export function isOvertaken(error: unknown): boolean {
+export function hasLostRace(error: unknown): boolean {
   const code = errorCode(error);
   return code === DUPLICATE || code === DEADLOCK;
 }

@@ -37,7 +37,7 @@ export interface Numbering {
   readonly heads: readonly HeadChange[];
 }
 
-export interface Circumstances {
+export interface NumberingInput {
   readonly heads: ReadonlyMap<string, Head>;
   readonly epoch: number;
   /** The time in microseconds since 1970. */
@@ -57,7 +57,7 @@ interface Progress {
 
 export function numberEntries(
   submissions: readonly { readonly log: string; readonly key: string; readonly payload: string }[],
-  { heads, epoch, now, salts }: Circumstances,
+  { heads, epoch, now, salts }: NumberingInput,
 ): Numbering {
   const logs = new Map<string, Progress>();
   const written = timeWriter();

@@ -4,16 +4,23 @@
  */
 import { messageOf } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
-import { followTables } from '../../database/follow-tables.ts';
+import { syncTablePrivileges } from '../../database/follow-tables.ts';
 import { LogChanged } from '../divergence.ts';
 import type { LogGuard } from '../guard.ts';
 import type { LogReader } from '../log-reader.ts';
 import { makeTables } from '../schema.ts';
 import { itemTable } from '../table-names.ts';
-import type { AppendQueue, Waiting } from './append-queue.ts';
+import type { AppendQueue, PendingAppend } from './append-queue.ts';
 import { BatchWriter, type BatchInput } from './batch.ts';
-import { isLocked, isOvertaken, isRefusal, LedgerSession } from './ledger-session.ts';
-import { giveLeaseUp, renewLease, RENEW_EVERY, takeLease, type Holder, type Lease } from './lease.ts';
+import { isLocked, hasLostRace, isRefusal, LedgerSession } from './ledger-session.ts';
+import {
+  releaseLease,
+  renewLease,
+  RENEW_EVERY,
+  takeLease,
+  type SequencerIdentity,
+  type SequencerLease,
+} from './lease.ts';
 import type { HeadChange } from './number-entries.ts';
 
 export type SequencerState =
@@ -26,9 +33,9 @@ export type SequencerState =
   /** The database is unreachable or rejects statements. */
   | { readonly state: 'away'; readonly problem: string };
 
-export interface SequencerParts {
+export interface SequencerDependencies {
   readonly url: string;
-  readonly holder: Holder;
+  readonly holder: SequencerIdentity;
   readonly queue: AppendQueue;
   readonly reader: LogReader;
   readonly guard: LogGuard;
@@ -52,10 +59,10 @@ const TRY_AGAIN = 250;
 const TRIES = 3;
 
 export class Sequencer {
-  readonly #parts: SequencerParts;
+  readonly #parts: SequencerDependencies;
   #hasTables = false;
 
-  constructor(parts: SequencerParts) {
+  constructor(parts: SequencerDependencies) {
     this.#parts = parts;
   }
 
@@ -77,7 +84,7 @@ export class Sequencer {
       if (!this.#hasTables) {
         await makeTables(session.connection);
         // On a machine the services start as soon as the ledger leads, and must not get to change its tables.
-        await followTables(url);
+        await syncTablePrivileges(url);
       }
       this.#hasTables = true;
       const lease = await takeLease(session, holder);
@@ -88,14 +95,14 @@ export class Sequencer {
       } while (await this.#lead(session, lease, signal));
       // The next leader starts from the stored checkpoints.
       await guard.save().catch(() => undefined);
-      await giveLeaseUp(session, lease);
+      await releaseLease(session, lease);
     } finally {
       session.close();
     }
   }
 
   /** Checks the logs while renewing the lease, because many logs can take longer than it lasts. */
-  async #check(session: LedgerSession, lease: Lease): Promise<void> {
+  async #check(session: LedgerSession, lease: SequencerLease): Promise<void> {
     const { guard, reader } = this.#parts;
     const renew = setInterval(() => void renewLease(session, lease).catch(() => undefined), RENEW_EVERY);
     try {
@@ -106,7 +113,7 @@ export class Sequencer {
   }
 
   /** Returns true if a check is due, after which it continues to lead. */
-  async #lead(session: LedgerSession, lease: Lease, signal: AbortSignal): Promise<boolean> {
+  async #lead(session: LedgerSession, lease: SequencerLease, signal: AbortSignal): Promise<boolean> {
     const { queue, guard, clock } = this.#parts;
     const writer = new BatchWriter(session, (log, tree) => guard.trusts(log, tree));
     let [renewedAt, busyAt] = [0, 0];
@@ -125,7 +132,7 @@ export class Sequencer {
   }
 
   /** @returns whether a log has grown */
-  async #number(session: LedgerSession, writer: BatchWriter, { epoch }: Lease): Promise<boolean> {
+  async #number(session: LedgerSession, writer: BatchWriter, { epoch }: SequencerLease): Promise<boolean> {
     const { queue, guard } = this.#parts;
     const waiting = queue.take(MOST_AT_ONCE).filter((one) => {
       if (guard.admit(one.log)) return true;
@@ -147,7 +154,7 @@ export class Sequencer {
   }
 
   /** Bisects the batch to find entries whose key an open transaction holds, so that the others need not wait. */
-  async #write(round: Round, input: Omit<BatchInput, 'now' | 'most'>): Promise<void> {
+  async #write(round: BatchAttempt, input: Omit<BatchInput, 'now' | 'most'>): Promise<void> {
     const { waiting, passesOverLocked } = input;
     try {
       await this.#tryToWrite(round, input);
@@ -163,7 +170,7 @@ export class Sequencer {
     }
   }
 
-  async #tryToWrite(round: Round, input: Omit<BatchInput, 'now' | 'most'>): Promise<void> {
+  async #tryToWrite(round: BatchAttempt, input: Omit<BatchInput, 'now' | 'most'>): Promise<void> {
     for (let attempt = 1; ; attempt += 1) {
       try {
         const now = Math.floor(this.#parts.clock() * 1_000);
@@ -175,22 +182,26 @@ export class Sequencer {
       } catch (error) {
         if (!isRefusal(error)) throw error;
         await round.session.change('ROLLBACK');
-        if (!isOvertaken(error) || attempt === TRIES) throw error;
+        if (!hasLostRace(error) || attempt === TRIES) throw error;
         for (const one of input.waiting) one.mayBeThere = true;
       }
     }
   }
 }
 
-interface Round {
+interface BatchAttempt {
   readonly session: LedgerSession;
   readonly writer: BatchWriter;
   /** The submissions that have no outcome yet. */
-  readonly left: Set<Waiting>;
+  readonly left: Set<PendingAppend>;
   hasWritten: boolean;
 }
 
-function settle({ left }: Round, one: Waiting, outcome: Parameters<Waiting['settle']>[0]): void {
+function settle(
+  { left }: BatchAttempt,
+  one: PendingAppend,
+  outcome: Parameters<PendingAppend['settle']>[0],
+): void {
   left.delete(one);
   one.settle(outcome);
 }

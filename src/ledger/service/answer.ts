@@ -1,6 +1,6 @@
 /** The ledger's HTTP responses. */
 
-export interface Answer {
+export interface LedgerResponse {
   readonly status: number;
   /** A string is sent as text, and anything else as JSON. */
   readonly body: unknown;
@@ -8,8 +8,8 @@ export interface Answer {
 }
 
 /** An error that becomes an HTTP response. */
-export class Refused extends Error {
-  readonly answer: Answer;
+export class HttpError extends Error {
+  readonly answer: LedgerResponse;
 
   constructor(status: number, error: string, headers: Readonly<Record<string, string>> = {}) {
     super(error);
@@ -18,10 +18,10 @@ export class Refused extends Error {
 }
 
 /** Returns an error that tells the client to retry after one second. */
-export function later(status: 429 | 503, error: string): Refused {
-  return new Refused(status, error, { 'retry-after': '1' });
+export function retryLater(status: 429 | 503, error: string): HttpError {
+  return new HttpError(status, error, { 'retry-after': '1' });
 }
 
-export function noSuchLog(log: string): Refused {
-  return new Refused(404, `there is no log ${log} yet; it begins with its first entry`);
+export function noSuchLog(log: string): HttpError {
+  return new HttpError(404, `there is no log ${log} yet; it begins with its first entry`);
 }

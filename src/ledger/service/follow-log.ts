@@ -10,7 +10,7 @@ import type { Followers } from './followers.ts';
 /** An idle stream gets a comment this often, by which both sides notice a dead connection. */
 const KEEP_ALIVE_MS = 15_000;
 
-export interface Followed {
+export interface FollowRequest {
   readonly followers: Followers;
   readonly log: string;
   readonly from: number;
@@ -19,7 +19,7 @@ export interface Followed {
 /** Runs until the client is gone or `signal` is aborted. */
 export async function followLog(
   response: ServerResponse,
-  { followers, log, from }: Followed,
+  { followers, log, from }: FollowRequest,
   signal: AbortSignal,
 ): Promise<void> {
   const gone = new AbortController();

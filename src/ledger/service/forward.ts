@@ -1,7 +1,7 @@
 /** Forwards appends and signing requests to the leader, so that clients can use any ledger process. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { request } from 'node:http';
-import { later } from './answer.ts';
+import { retryLater } from './answer.ts';
 
 /** A leader answers every request within 10 s, unless it hangs or its node is gone. */
 const SILENT_LEADER_MS = 12_000;
@@ -13,7 +13,7 @@ export const TOKEN_HEADER = 'x-holdfast-ledger-token';
 const SIGNED = /^logs\/[^/]+(?:\/(?:checkpoint|proof|consistency))?$/;
 
 /** A request is forwarded only once, or two processes that each took the other for the leader would loop forever. */
-export function isToForward({ method, headers }: IncomingMessage, path: readonly string[]): boolean {
+export function shouldForward({ method, headers }: IncomingMessage, path: readonly string[]): boolean {
   return headers[FORWARDED] === undefined && (method === 'POST' || SIGNED.test(path.join('/')));
 }
 
@@ -42,7 +42,8 @@ export async function forward(
     timeout: SILENT_LEADER_MS,
   });
   outgoing.once('timeout', () => outgoing.destroy(new Error('timed out')));
-  const failed = (): void => reject(later(503, 'the sequencer is not responding; retry with the same key'));
+  const failed = (): void =>
+    reject(retryLater(503, 'the sequencer is not responding; retry with the same key'));
   outgoing.once('error', failed);
   outgoing.once('response', (answer) => {
     response.writeHead(answer.statusCode ?? 503, answer.headers);

@@ -4,22 +4,27 @@ import type { Receipt } from '../entry.ts';
 import { CheckpointNotStored, type LogGuard } from '../guard.ts';
 import type { LogReader } from '../log-reader.ts';
 import type { Rejection } from '../new-entry.ts';
-import { QueueFull, type AppendQueue, type Outcome, type Submission } from '../sequencer/append-queue.ts';
+import {
+  QueueFull,
+  type AppendQueue,
+  type AppendOutcome,
+  type Submission,
+} from '../sequencer/append-queue.ts';
 import type { SequencerState } from '../sequencer/sequencer.ts';
-import { later, noSuchLog, Refused, type Answer } from './answer.ts';
-import type { News } from './news.ts';
+import { retryLater, noSuchLog, HttpError, type LedgerResponse } from './answer.ts';
+import type { GrowthNotifier } from './news.ts';
 import { Prover, type LogView } from './prover.ts';
 import { logNamed, submissionOf, submissionsOf } from './submissions.ts';
 
-export interface RouteParts {
+export interface RouteDependencies {
   readonly queue: AppendQueue;
   readonly reader: LogReader;
-  readonly news: News;
+  readonly news: GrowthNotifier;
   readonly guard: LogGuard;
   readonly state: () => SequencerState;
 }
 
-export interface Asked {
+export interface RouteRequest {
   readonly method: string;
   /** The path segments below LEDGER_URL. */
   readonly path: readonly string[];
@@ -35,29 +40,29 @@ const RECEIPT_POLL_MS = 250;
 const MOST_READ = 1_000;
 
 export class LedgerRoutes {
-  readonly #parts: RouteParts;
+  readonly #parts: RouteDependencies;
   readonly #prover: Prover;
 
-  constructor(parts: RouteParts) {
+  constructor(parts: RouteDependencies) {
     this.#parts = parts;
     this.#prover = new Prover(parts.reader, parts.guard);
   }
 
   /** @throws HttpError */
-  async answer(asked: Asked): Promise<Answer> {
+  async answer(asked: RouteRequest): Promise<LedgerResponse> {
     try {
       return await (asked.method === 'POST' && asked.path.join('/') === 'check'
         ? this.#check()
         : this.#route(asked));
     } catch (error) {
-      if (error instanceof CheckpointNotStored) throw later(503, error.message);
+      if (error instanceof CheckpointNotStored) throw retryLater(503, error.message);
       if (!(error instanceof LogChanged)) throw error;
       void this.#parts.guard.requestCheck();
-      throw new Refused(409, error.message);
+      throw new HttpError(409, error.message);
     }
   }
 
-  async #route(asked: Asked): Promise<Answer> {
+  async #route(asked: RouteRequest): Promise<LedgerResponse> {
     const { method, path } = asked;
     const [root, name, part, about, ...rest] = path;
     if (root !== 'logs' || rest.length > 0) throw nothingHere();
@@ -71,8 +76,8 @@ export class LedgerRoutes {
 
   async #part(
     route: string,
-    { log, about = '', asked }: { log: string; about: string | undefined; asked: Asked },
-  ): Promise<Answer> {
+    { log, about = '', asked }: { log: string; about: string | undefined; asked: RouteRequest },
+  ): Promise<LedgerResponse> {
     const { query, body } = asked;
     switch (route) {
       case 'POST entries':
@@ -98,12 +103,12 @@ export class LedgerRoutes {
     }
   }
 
-  async #logs(): Promise<Answer> {
+  async #logs(): Promise<LedgerResponse> {
     const logs = await this.#parts.reader.heads();
     return { status: 200, body: { logs: logs.map(({ log, size, time }) => ({ log, size, time })) } };
   }
 
-  async #check(): Promise<Answer> {
+  async #check(): Promise<LedgerResponse> {
     const diverged = await inTime(
       this.#parts.guard.requestCheck(),
       'the logs are still being compared; try again',
@@ -111,7 +116,7 @@ export class LedgerRoutes {
     return { status: 200, body: { diverged } };
   }
 
-  async #about(log: string): Promise<Answer> {
+  async #about(log: string): Promise<LedgerResponse> {
     const { reader, guard, state } = this.#parts;
     const head = await reader.head(log);
     if (head === undefined) throw noSuchLog(log);
@@ -121,36 +126,39 @@ export class LedgerRoutes {
     return { status: 200, body: { log, size: head.size, time: head.time, publicKey } };
   }
 
-  async #append(submission: Submission): Promise<Answer> {
+  async #append(submission: Submission): Promise<LedgerResponse> {
     const [outcome] = await this.#outcomes([submission]);
     const { status, ...result } = this.#resultOf(outcome);
-    if (status === 503) throw later(status, String(result['error']));
+    if (status === 503) throw retryLater(status, String(result['error']));
     return { status, body: result };
   }
 
-  async #appendAll(entries: readonly (Submission | Rejection)[]): Promise<Answer> {
+  async #appendAll(entries: readonly (Submission | Rejection)[]): Promise<LedgerResponse> {
     const outcomes = (await this.#outcomes(entries.filter((entry) => 'log' in entry))).values();
     const results = entries.map((entry) => ('log' in entry ? this.#resultOf(outcomes.next().value) : entry));
     return { status: 200, body: { results } };
   }
 
-  async #outcomes(submissions: readonly Submission[]): Promise<Outcome[]> {
+  async #outcomes(submissions: readonly Submission[]): Promise<AppendOutcome[]> {
     const state = this.#parts.state();
-    if (state.state === 'halted') throw later(503, state.problem);
+    if (state.state === 'halted') throw retryLater(503, state.problem);
     if (state.state === 'standby')
-      throw later(503, `another ledger process is the sequencer: ${state.leader}`);
+      throw retryLater(503, `another ledger process is the sequencer: ${state.leader}`);
     try {
       return await inTime(
         Promise.all(this.#parts.queue.add(submissions)),
         'the database is slow or unavailable, so the entry may or may not be appended; retry with the same key',
       );
     } catch (error) {
-      throw error instanceof QueueFull ? later(429, error.message) : error;
+      throw error instanceof QueueFull ? retryLater(429, error.message) : error;
     }
   }
 
   /** Each entry of a batch has its own status. */
-  #resultOf(outcome: Outcome | undefined): { readonly status: number; readonly [key: string]: unknown } {
+  #resultOf(outcome: AppendOutcome | undefined): {
+    readonly status: number;
+    readonly [key: string]: unknown;
+  } {
     switch (outcome?.kind) {
       case 'numbered':
         return { status: 200, ...outcome.receipt };
@@ -172,26 +180,26 @@ export class LedgerRoutes {
     }
   }
 
-  async #read(log: string, query: URLSearchParams): Promise<Answer> {
+  async #read(log: string, query: URLSearchParams): Promise<LedgerResponse> {
     const from = numberIn(query, 'from') ?? 1;
     const most = Math.min(numberIn(query, 'limit') ?? MOST_READ, MOST_READ);
     return { status: 200, body: { entries: await this.#parts.reader.page(log, from, most) } };
   }
 
-  async #entry(log: string, seq: number): Promise<Answer> {
+  async #entry(log: string, seq: number): Promise<LedgerResponse> {
     const [entry] = await this.#parts.reader.entries(log, seq, 1);
-    if (entry?.seq !== seq) throw new Refused(404, `the log ${log} has no entry ${seq} yet`);
+    if (entry?.seq !== seq) throw new HttpError(404, `the log ${log} has no entry ${seq} yet`);
     return { status: 200, body: entry };
   }
 
-  async #erase(log: string, seq: number): Promise<Answer> {
+  async #erase(log: string, seq: number): Promise<LedgerResponse> {
     if (!(await this.#parts.reader.erase(log, seq)))
-      throw new Refused(404, `the log ${log} has no entry ${seq} yet`);
+      throw new HttpError(404, `the log ${log} has no entry ${seq} yet`);
     return this.#entry(log, seq);
   }
 
   /** @param wait how long to wait for the entry to be numbered, in seconds */
-  async #receipt(log: string, key: string, wait: number): Promise<Answer> {
+  async #receipt(log: string, key: string, wait: number): Promise<LedgerResponse> {
     const { queue, reader, news } = this.#parts;
     const end = Date.now() + Math.min(wait * 1_000, RESPONSE_TIMEOUT_MS);
     queue.wake();
@@ -202,14 +210,14 @@ export class LedgerRoutes {
     };
     await news.watch(log, look, () => Math.min(RECEIPT_POLL_MS, Math.max(0, end - Date.now())));
     if (receipt !== undefined) return { status: 200, body: receipt };
-    throw new Refused(404, `the log ${log} has no entry with this key yet`);
+    throw new HttpError(404, `the log ${log} has no entry with this key yet`);
   }
 
   async #signed(
     log: string,
     query: URLSearchParams,
     make: (view: LogView) => Promise<unknown>,
-  ): Promise<Answer> {
+  ): Promise<LedgerResponse> {
     return { status: 200, body: await make(await this.#view(log, numberIn(query, 'size'))) };
   }
 
@@ -217,8 +225,8 @@ export class LedgerRoutes {
   #view(log: string, size: number | undefined): Promise<LogView> {
     const state = this.#parts.state();
     if (state.state === 'leading') return this.#prover.view(log, size);
-    if (state.state === 'halted') throw new Refused(409, state.problem);
-    throw later(
+    if (state.state === 'halted') throw new HttpError(409, state.problem);
+    throw retryLater(
       503,
       state.state === 'away' ? state.problem : 'the ledger is starting or failing over; try again',
     );
@@ -228,7 +236,7 @@ export class LedgerRoutes {
 /** @throws HttpError with `lateMessage` if the work takes too long */
 async function inTime<T>(work: Promise<T>, lateMessage: string): Promise<T> {
   const late = Promise.withResolvers<never>();
-  const timer = setTimeout(() => late.reject(later(503, lateMessage)), RESPONSE_TIMEOUT_MS);
+  const timer = setTimeout(() => late.reject(retryLater(503, lateMessage)), RESPONSE_TIMEOUT_MS);
   try {
     return await Promise.race([work, late.promise]);
   } finally {
@@ -236,8 +244,8 @@ async function inTime<T>(work: Promise<T>, lateMessage: string): Promise<T> {
   }
 }
 
-function nothingHere(): Refused {
-  return new Refused(404, 'no such route; docs/ledger.md describes the API');
+function nothingHere(): HttpError {
+  return new HttpError(404, 'no such route; docs/ledger.md describes the API');
 }
 
 function numberIn(query: URLSearchParams, name: string): number | undefined {
@@ -248,5 +256,5 @@ function numberIn(query: URLSearchParams, name: string): number | undefined {
 /** @throws HttpError */
 export function wholeNumber(text: string, what: string): number {
   if (/^\d{1,15}$/.test(text)) return Number(text);
-  throw new Refused(400, `${what}: expected a whole number`);
+  throw new HttpError(400, `${what}: expected a whole number`);
 }

@@ -7,14 +7,14 @@ import { timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/errors.ts';
-import { MOST_REQUEST_BYTES } from '../limits.ts';
-import { Refused, type Answer } from './answer.ts';
-import { followLog, type Followed } from './follow-log.ts';
-import { forward, isToForward, TOKEN_HEADER } from './forward.ts';
+import { MAX_REQUEST_BYTES } from '../limits.ts';
+import { HttpError, type LedgerResponse } from './answer.ts';
+import { followLog, type FollowRequest } from './follow-log.ts';
+import { forward, shouldForward, TOKEN_HEADER } from './forward.ts';
 import { wholeNumber, type LedgerRoutes } from './ledger-routes.ts';
 import { logNamed } from './submissions.ts';
 
-export interface ServerParts extends Pick<Followed, 'followers'> {
+export interface LedgerServerOptions extends Pick<FollowRequest, 'followers'> {
   readonly routes: LedgerRoutes;
   readonly token: string;
   /** Returns the sequencer's state, for health checks. */
@@ -25,10 +25,10 @@ export interface ServerParts extends Pick<Followed, 'followers'> {
   readonly signal: AbortSignal;
 }
 
-export function ledgerServer(parts: ServerParts): Server {
+export function ledgerServer(parts: LedgerServerOptions): Server {
   return createServer((request, response) => {
     void respond(request, response, parts).catch((error: unknown) => {
-      if (error instanceof Refused) return send(response, error.answer);
+      if (error instanceof HttpError) return send(response, error.answer);
       parts.log(`a request failed: ${messageOf(error)}`, 'error');
       send(response, {
         status: 503,
@@ -42,7 +42,7 @@ export function ledgerServer(parts: ServerParts): Server {
 async function respond(
   request: IncomingMessage,
   response: ServerResponse,
-  parts: ServerParts,
+  parts: LedgerServerOptions,
 ): Promise<void> {
   const { pathname, searchParams: query } = new URL(request.url ?? '/', 'http://ledger');
   if (pathname === '/state') return sendState(response, parts);
@@ -50,7 +50,7 @@ async function respond(
   const [, log, what] = path;
   if (log !== undefined && what === 'follow')
     return follow(request, response, { parts, log: logNamed(log), query });
-  const leader = isToForward(request, path) ? parts.leader() : undefined;
+  const leader = shouldForward(request, path) ? parts.leader() : undefined;
   if (leader !== undefined) return forward(request, response, leader);
   const { method = 'GET' } = request;
   send(response, await parts.routes.answer({ method, path, query, body: () => jsonOf(request) }));
@@ -65,10 +65,10 @@ function allowedPath({ headers }: IncomingMessage, pathname: string, token: stri
   const { [TOKEN_HEADER]: inHeader } = headers;
   const [given = '', ...path] = inHeader === undefined ? words : [String(inHeader), ...words];
   if (isSame(given, token)) return path;
-  throw new Refused(401, 'the path must begin with that of LEDGER_URL, its secret part included');
+  throw new HttpError(401, 'the path must begin with that of LEDGER_URL, its secret part included');
 }
 
-function sendState(response: ServerResponse, parts: ServerParts): void {
+function sendState(response: ServerResponse, parts: LedgerServerOptions): void {
   const { isReady, ...state } = parts.state();
   send(response, { status: isReady ? 200 : 503, body: state });
 }
@@ -77,7 +77,7 @@ function sendState(response: ServerResponse, parts: ServerParts): void {
 function follow(
   request: IncomingMessage,
   response: ServerResponse,
-  { parts, log, query }: { parts: ServerParts; log: string; query: URLSearchParams },
+  { parts, log, query }: { parts: LedgerServerOptions; log: string; query: URLSearchParams },
 ): Promise<void> {
   const last = request.headers['last-event-id'];
   const from =
@@ -87,7 +87,7 @@ function follow(
   return followLog(response, { followers: parts.followers, log, from }, parts.signal);
 }
 
-function send(response: ServerResponse, { status, body, headers }: Answer): void {
+function send(response: ServerResponse, { status, body, headers }: LedgerResponse): void {
   if (response.headersSent) return void response.destroy();
   const isText = typeof body === 'string';
   response.writeHead(status, {
@@ -103,10 +103,10 @@ async function jsonOf(request: IncomingMessage): Promise<unknown> {
   let size = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
     size += chunk.length;
-    if (size > MOST_REQUEST_BYTES)
-      throw new Refused(
+    if (size > MAX_REQUEST_BYTES)
+      throw new HttpError(
         413,
-        `a request has at most ${MOST_REQUEST_BYTES} bytes; send fewer entries at once`,
+        `a request has at most ${MAX_REQUEST_BYTES} bytes; send fewer entries at once`,
         {
           connection: 'close',
         },
@@ -116,11 +116,11 @@ async function jsonOf(request: IncomingMessage): Promise<unknown> {
   const body = Buffer.concat(chunks);
   // Decoding would replace other bytes with U+FFFD, and two different payloads would get the same receipt.
   if (!isUtf8(body))
-    throw new Refused(400, 'the body is not UTF-8; convert it, or send such bytes in base64');
+    throw new HttpError(400, 'the body is not UTF-8; convert it, or send such bytes in base64');
   try {
     return JSON.parse(body.toString('utf8'));
   } catch {
-    throw new Refused(400, 'the body must be JSON');
+    throw new HttpError(400, 'the body must be JSON');
   }
 }
 
@@ -128,7 +128,7 @@ function decoded(part: string): string {
   try {
     return decodeURIComponent(part);
   } catch {
-    throw new Refused(400, 'the path has invalid percent-encoding');
+    throw new HttpError(400, 'the path has invalid percent-encoding');
   }
 }
 

@@ -5,7 +5,7 @@ interface Listener {
   readonly wake: () => void;
 }
 
-export class News {
+export class GrowthNotifier {
   readonly #listeners = new Set<Listener>();
 
   tell(logs: readonly string[]): void {

@@ -10,7 +10,7 @@ import { receiptOf, type LogReader } from '../log-reader.ts';
 import { isIncluded } from '../merkle/check-proof.ts';
 import type { GrowingTree } from '../merkle/growing-tree.ts';
 import type { ProofMaker } from '../merkle/proofs.ts';
-import { later, noSuchLog, Refused } from './answer.ts';
+import { retryLater, noSuchLog, HttpError } from './answer.ts';
 
 const COMMIT_SEEN_WITHIN_MS = 1_000;
 const POLL_MS = 2;
@@ -59,7 +59,7 @@ export class Prover {
   async #checkpoint({ log, size }: LogView): Promise<string> {
     const note = await this.#guard.sign(log, size, this.#reader);
     if (note !== undefined) return note;
-    throw new Refused(
+    throw new HttpError(
       422,
       `the log ${log} has no checkpoints: it was started after the limit of ${this.#guard.mostLogs} logs was reached`,
     );
@@ -69,7 +69,7 @@ export class Prover {
   async inclusion(view: LogView, seq = view.size): Promise<InclusionProof> {
     const { log, size, proofs } = view;
     if (seq < 1 || seq > size)
-      throw new Refused(404, `the log ${log} has no entry ${seq} among its first ${size}`);
+      throw new HttpError(404, `the log ${log} has no entry ${seq} among its first ${size}`);
     const [[entry], path, checkpoint] = await Promise.all([
       this.#reader.entries(log, seq, 1),
       proofs.inclusion(seq - 1, size),
@@ -85,7 +85,7 @@ export class Prover {
   async consistency(view: LogView, earlier = 0): Promise<ConsistencyProof> {
     const { log, size, tree, proofs } = view;
     if (earlier > size)
-      throw new Refused(404, `the log ${log} has no ${earlier} entries among its first ${size}`);
+      throw new HttpError(404, `the log ${log} has no ${earlier} entries among its first ${size}`);
     const [path, checkpoint, root] = await Promise.all([
       proofs.consistency(earlier, size),
       this.#checkpoint(view),
@@ -102,7 +102,7 @@ export class Prover {
       if (this.#guard.treeOf(log).size >= committed) return this.#viewOf(log, wanted);
     }
     void this.#guard.requestCheck();
-    throw later(503, `the log ${log} is being compared with its checkpoint; try again`);
+    throw retryLater(503, `the log ${log} is being compared with its checkpoint; try again`);
   }
 
   #viewOf(log: string, wanted: number | undefined): LogView {
@@ -110,7 +110,7 @@ export class Prover {
     const size = wanted ?? tree.size;
     if (tree.size === 0) throw noSuchLog(log);
     if (size > tree.size)
-      throw new Refused(404, `the log ${log} has ${tree.size} entries so far, not ${size}`);
+      throw new HttpError(404, `the log ${log} has ${tree.size} entries so far, not ${size}`);
     return { log, size, tree, proofs: this.#reader.proofs(log, tree) };
   }
 }

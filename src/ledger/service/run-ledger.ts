@@ -15,7 +15,7 @@ import { Followers } from './followers.ts';
 import { LedgerRoutes } from './ledger-routes.ts';
 import { ledgerServer } from './ledger-server.ts';
 import type { LedgerSettings } from './ledger-settings.ts';
-import { News } from './news.ts';
+import { GrowthNotifier } from './news.ts';
 
 /** The keep-alive timeout, in ms. */
 const KEEP_ALIVE = 65_000;
@@ -28,7 +28,7 @@ export async function runLedger(
   signal: AbortSignal,
 ): Promise<void> {
   const { databaseUrl: url, host, port, address, instance, app } = settings;
-  const [reader, queue, news] = [new LogReader(url), new AppendQueue(), new News()];
+  const [reader, queue, news] = [new LogReader(url), new AppendQueue(), new GrowthNotifier()];
   const guard = new LogGuard(checkpoints, app, signingKey(settings.seed));
   const followers = new Followers(reader);
   let state: SequencerState = { state: 'starting' };
@@ -76,7 +76,7 @@ export async function runLedger(
   await reader.close();
 }
 
-interface Keeping {
+interface CheckpointLoopOptions {
   readonly guard: LogGuard;
   readonly checkpoints: CheckpointStore;
   readonly state: () => SequencerState;
@@ -85,7 +85,7 @@ interface Keeping {
 
 /** Saves checkpoints and publishes a halt, until the signal is aborted. */
 async function keepCheckpoints(
-  { guard, checkpoints, state, log }: Keeping,
+  { guard, checkpoints, state, log }: CheckpointLoopOptions,
   signal: AbortSignal,
 ): Promise<void> {
   let logged = '';

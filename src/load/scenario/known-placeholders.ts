@@ -1,5 +1,5 @@
 /** Checks that every `${name}` placeholder in a scenario file is defined. Pure. */
-import type { Finding } from '../../app/finding.ts';
+import type { ValidationFinding } from '../../app/finding.ts';
 import { nearestName } from '../../base/nearest-name.ts';
 import { entriesOf, keysOf, valueAt } from '../../base/raw-value.ts';
 import { GIVEN_NAMES, parseTemplate, placeholdersIn } from './template.ts';
@@ -14,7 +14,7 @@ interface Names {
 }
 
 /** Returns the findings for unvalidated data. */
-export function unknownPlaceholders(data: unknown): Finding[] {
+export function unknownPlaceholders(data: unknown): ValidationFinding[] {
   const about = keysOf(valueAt(data, 'users', 'data'));
   const choices = keysOf(valueAt(data, 'users', 'choices'));
   const ofOthers = ['user', ...about];
@@ -32,7 +32,7 @@ function kept(data: unknown, list: string): string[] {
   return Array.isArray(requests) ? requests.flatMap((request) => keysOf(valueAt(request, 'keep'))) : [];
 }
 
-function check(value: unknown, path: readonly string[], names: Names): Finding[] {
+function check(value: unknown, path: readonly string[], names: Names): ValidationFinding[] {
   if (typeof value === 'string') return checkText(value, path, names);
   const children = Array.isArray(value)
     ? value.map((child: unknown, at) => [String(at), child] as const)
@@ -40,9 +40,9 @@ function check(value: unknown, path: readonly string[], names: Names): Finding[]
   return children.flatMap(([key, child]) => check(child, [...path, key], names));
 }
 
-function checkText(text: string, path: readonly string[], { own, ofOthers }: Names): Finding[] {
+function checkText(text: string, path: readonly string[], { own, ofOthers }: Names): ValidationFinding[] {
   const expected = `\${NAME} with one of ${own.join(', ')}`;
-  const finding = (message: string): Finding => ({ path, part: 'value', message, expected });
+  const finding = (message: string): ValidationFinding => ({ path, part: 'value', message, expected });
   const wrong = placeholdersIn(parseTemplate(text)).flatMap(({ name, ofOther }) => {
     const known = ofOther ? ofOthers : own;
     if (known.includes(name)) return [];

@@ -1,7 +1,7 @@
 /** Parses a scenario file, or reports all of its problems with their positions. Pure. */
 import { z } from 'zod';
 import { keysIn } from '../../app/json-schema.ts';
-import { parseFile, type Judged } from '../../app/parse-file.ts';
+import { parseFile, type Validated } from '../../app/parse-file.ts';
 import { valueAt } from '../../base/raw-value.ts';
 import { schemaFindings, type FileKind } from '../../app/schema-findings.ts';
 import { unknownPlaceholders } from './known-placeholders.ts';
@@ -39,7 +39,7 @@ function hasQuery(value: unknown): boolean {
   return typeof value === 'string' && value.includes('?');
 }
 
-function judge(data: unknown, file: string): Judged<Scenario> {
+function judge(data: unknown, file: string): Validated<Scenario> {
   const result = scenarioSchema.safeParse(data);
   const findings = [
     ...(result.success ? [] : schemaFindings(result.error.issues, data, kindOf(data))),

@@ -3,7 +3,7 @@
  * go unnoticed. The pause is as long as the chunk took, and longer on a busy server. Pure.
  */
 
-export interface Pace {
+export interface ChunkPace {
   /** The maximum number of rows in the next chunk. */
   readonly rows: number;
   /** The most recent chunk of a different size. */
@@ -17,12 +17,12 @@ const fewestRows = 1;
 const longestPauseMs = 2_000;
 
 /** @param most the maximum chunk size that the file allows */
-export function firstPace(most: number): Pace {
+export function firstPace(most: number): ChunkPace {
   return { rows: Math.min(most, firstRows) };
 }
 
 /** Returns the pace after a chunk that took `ms`. */
-export function nextPace(pace: Pace, ms: number, most: number): Pace {
+export function nextPace(pace: ChunkPace, ms: number, most: number): ChunkPace {
   const { rows } = pace;
   const isLong = ms > longChunkMs;
   const isBlameless = isLong ? !areRowsToBlame(pace, ms) : ms < longChunkMs / 2;
@@ -34,14 +34,14 @@ export function nextPace(pace: Pace, ms: number, most: number): Pace {
  * Returns whether the row count is what makes the chunk slow. On a slow disk or a busy machine even a one-row
  * transaction is slow, and smaller chunks would only lengthen the backfill.
  */
-function areRowsToBlame({ rows, other }: Pace, ms: number): boolean {
+function areRowsToBlame({ rows, other }: ChunkPace, ms: number): boolean {
   if (other === undefined) return rows > fewestRows;
   const msOfOneRow = (ms - other.ms) / (rows - other.rows);
   return msOfOneRow * rows > longChunkMs / 2;
 }
 
 /** Returns the pace after a chunk that was blocked by another session's locks. */
-export function slower({ rows }: Pace): Pace {
+export function slower({ rows }: ChunkPace): ChunkPace {
   return { rows: fewer(rows) };
 }
 

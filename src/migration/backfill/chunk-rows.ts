@@ -3,7 +3,7 @@
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import type { KeyColumn } from './key-column.ts';
 
-interface ChunkWish {
+interface ChunkRequest {
   /** The last key of the previous chunk, or undefined for the first chunk. */
   readonly last: string | undefined;
   /** The chunk size. Only the last chunk of the table has fewer rows. */
@@ -20,7 +20,7 @@ interface ChunkWish {
 export async function nextChunk(
   connection: Connection,
   { table, column, text, value }: KeyColumn,
-  { last, rows, lock }: ChunkWish,
+  { last, rows, lock }: ChunkRequest,
 ): Promise<{ last: string; rows: number; isAtMark: boolean } | undefined> {
   if (last !== undefined) await connection.query(`SET @holdfast_last = ${value}`, [last]);
   const behind = last === undefined ? '' : `WHERE ${column} > @holdfast_last`;
@@ -57,7 +57,7 @@ export async function rememberEnd(connection: Connection, { table, column }: Key
   await connection.query(`SELECT MAX(${column}) INTO @holdfast_end FROM ${table}`);
 }
 
-export async function hasRowsBehindEnd(
+export async function hasRowsAfterEnd(
   connection: Connection,
   { table, column }: KeyColumn,
 ): Promise<boolean> {

@@ -10,7 +10,7 @@ import { connectionOptions, parseConnectionUrl } from '../../database/connection
 import { reasonOf } from '../connect.ts';
 
 /** The minimum interval between checks, in ms. Replicas lag by at most this much of the backfill. */
-const askEveryMs = 1_000;
+const checkEveryMs = 1_000;
 /** How long one check waits for a replica, in seconds. */
 const waitSeconds = 1;
 const connectTimeoutMs = 3_000;
@@ -22,7 +22,7 @@ interface Replica {
   connection?: Connection | undefined;
 }
 
-export class Replicas implements Disposable {
+export class ReplicaThrottle implements Disposable {
   readonly #primary: Connection;
   readonly #replicas: readonly Replica[];
   #checkedAt = -Infinity;
@@ -38,7 +38,7 @@ export class Replicas implements Disposable {
   /** Returns the reason to wait, or undefined if there is none. An unreachable replica is a reason. */
   async obstacle(): Promise<string | undefined> {
     if (this.#replicas.length === 0) return undefined;
-    if (this.#awaited === undefined && performance.now() - this.#checkedAt < askEveryMs) return undefined;
+    if (this.#awaited === undefined && performance.now() - this.#checkedAt < checkEveryMs) return undefined;
     this.#awaited ??= await positionOf(this.#primary);
     for (const replica of this.#replicas) {
       const reason = await obstacleAt(replica, this.#awaited);

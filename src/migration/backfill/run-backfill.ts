@@ -13,17 +13,23 @@ import { sleepOrThrow } from '../../base/sleep.ts';
 import { isFatal } from '../../database/server-error.ts';
 import { leadingWords } from '../allowed-statement.ts';
 import { schemaFingerprint } from '../fingerprint.ts';
-import type { Expectation } from '../journal-writing.ts';
-import { LeaseLost } from '../lease.ts';
+import type { SchemaExpectation } from '../journal-writing.ts';
+import { MigrationLeaseLost } from '../lease.ts';
 import type { Backfill } from '../migration-set.ts';
-import { settle, transactionAfter, type Failure, type Task, type Workplace } from '../run-statement.ts';
+import {
+  settle,
+  transactionAfter,
+  type StatementFailure,
+  type StatementTask,
+  type MigrationContext,
+} from '../run-statement.ts';
 import { connectionLost, pauseBefore } from '../statement-error.ts';
 import { tagged } from '../statement-tag.ts';
-import { firstPace, nextPace, pauseAfter, slower, type Pace } from './chunk-pace.ts';
+import { firstPace, nextPace, pauseAfter, slower, type ChunkPace } from './chunk-pace.ts';
 import { backfillStatus, isProgressOf, type ChunkProgress } from './chunk-progress.ts';
-import { hasRowsBehindEnd, keysOf, markLastRow, nextChunk, rememberEnd } from './chunk-rows.ts';
+import { hasRowsAfterEnd, keysOf, markLastRow, nextChunk, rememberEnd } from './chunk-rows.ts';
 import { readKeyColumn, type KeyColumn } from './key-column.ts';
-import { Replicas } from './replicas.ts';
+import { ReplicaThrottle } from './replicas.ts';
 import { ServerLoad } from './server-load.ts';
 
 /**
@@ -37,24 +43,24 @@ const loadPauseMs = 500;
 /**
  * The maximum number of passes. Each leaves far fewer rows than the one before, unless inserts outpace the backfill.
  */
-const mostMarks = 5;
+const maxPasses = 5;
 
 /** A backfill that the server would accept, but that is unsafe. */
 class BackfillRefused extends Error {}
 
-export interface BackfillTask extends Task {
+export interface BackfillTask extends StatementTask {
   readonly backfill: Backfill;
 }
 
 interface Walk {
-  readonly work: Workplace;
-  readonly task: BackfillTask & { readonly expected: Expectation };
+  readonly work: MigrationContext;
+  readonly task: BackfillTask & { readonly expected: SchemaExpectation };
   readonly key: KeyColumn;
 }
 
 interface Position {
   readonly progress: Omit<ChunkProgress, 'last'> & { readonly last?: string };
-  readonly pace: Pace;
+  readonly pace: ChunkPace;
   /** How many times the backfill has reached the key that was remembered as the table's last. */
   readonly marks: number;
   /** The table had no rows after the last chunk, or keeps growing. */
@@ -62,7 +68,7 @@ interface Position {
 }
 
 /** Throws like `runStatement`. */
-export async function runBackfill(work: Workplace, task: BackfillTask): Promise<void> {
+export async function runBackfill(work: MigrationContext, task: BackfillTask): Promise<void> {
   const { connection, database, journal, lease, signal } = work;
   signal.throwIfAborted();
   const expected = task.expected ?? { before: await schemaFingerprint(connection, database) };
@@ -73,9 +79,9 @@ export async function runBackfill(work: Workplace, task: BackfillTask): Promise<
 }
 
 async function walk(
-  work: Workplace,
-  task: BackfillTask & { readonly expected: Expectation },
-): Promise<Failure | undefined> {
+  work: MigrationContext,
+  task: BackfillTask & { readonly expected: SchemaExpectation },
+): Promise<StatementFailure | undefined> {
   try {
     const key = await readKeyColumn(work.connection, work.database, task.backfill);
     if (typeof key === 'string') throw new BackfillRefused(key);
@@ -86,9 +92,9 @@ async function walk(
   }
 }
 
-async function walkChunks({ work, task, key }: Walk): Promise<Failure | undefined> {
+async function walkChunks({ work, task, key }: Walk): Promise<StatementFailure | undefined> {
   const load = new ServerLoad(work.connection);
-  using replicas = new Replicas(work.connection, work.replicas);
+  using replicas = new ReplicaThrottle(work.connection, work.replicas);
   const obstacle = async (): Promise<string | undefined> =>
     (await load.obstacle()) ?? (await replicas.obstacle());
   let position = await beginning({ work, task, key });
@@ -104,13 +110,13 @@ async function walkChunks({ work, task, key }: Walk): Promise<Failure | undefine
       work.signal.throwIfAborted();
       attempt += 1;
       if (!outcome.blocked || performance.now() > giveUpAt) return outcome;
-      tellBlocked(work, task, { attempt, reason: outcome.error.reason });
+      reportBlocked(work, task, { attempt, reason: outcome.error.reason });
       position = { ...position, pace: slower(position.pace) };
       await sleepOrThrow(pauseBefore(attempt), work.signal);
       await work.journal.starting(task, task.expected, work.lease);
       continue;
     }
-    tellProgress(work, task, position, outcome.position);
+    reportProgress(work, task, position, outcome.position);
     position = outcome.position;
     attempt = 0;
     startedAt = performance.now();
@@ -132,8 +138,8 @@ async function beginning({ work, task, key }: Walk): Promise<Position> {
 
 /** Waits while the server is overloaded or a replica lags. */
 async function waitForOthers(
-  work: Workplace,
-  task: Task,
+  work: MigrationContext,
+  task: StatementTask,
   obstacle: () => Promise<string | undefined>,
 ): Promise<void> {
   let isReported = false;
@@ -151,7 +157,11 @@ interface Done {
   readonly chunkMs: number;
 }
 
-async function tryChunk(walk: Walk, position: Position, startedAt: number): Promise<Done | Failure | 'done'> {
+async function tryChunk(
+  walk: Walk,
+  position: Position,
+  startedAt: number,
+): Promise<Done | StatementFailure | 'done'> {
   const { work, task } = walk;
   try {
     return await runChunk(walk, position, startedAt);
@@ -192,7 +202,7 @@ async function runChunk(
   await journal.finishChunk(task, done, lease);
   const chunkMs = performance.now() - beganAt;
   const passed = chunk.isAtMark ? marks + 1 : marks;
-  const isEnd = chunk.rows < pace.rows || passed === mostMarks;
+  const isEnd = chunk.rows < pace.rows || passed === maxPasses;
   if (chunk.isAtMark && !isEnd) await markLastRow(connection, key);
   const position = {
     progress: done,
@@ -207,7 +217,7 @@ async function runChunk(
  * Returns whether the statement modifies existing rows, most likely those of the chunk. INSERT and REPLACE only read
  * them.
  */
-function changesRows({ statement }: Task): boolean {
+function changesRows({ statement }: StatementTask): boolean {
   return ['UPDATE', 'DELETE'].includes(leadingWords(statement.sql, 1)[0] ?? '');
 }
 
@@ -230,24 +240,24 @@ async function runOnChunk(walk: Walk): Promise<void> {
     throw new BackfillRefused(
       `it changes ${key.column}, the key of the backfill: rows would be processed twice or never`,
     );
-  if (!isUpdate && (await hasRowsBehindEnd(connection, key)))
+  if (!isUpdate && (await hasRowsAfterEnd(connection, key)))
     throw new BackfillRefused(
       `it adds rows to ${key.table}, the table being backfilled: it would process them too and never finish`,
     );
 }
 
 async function settleFailure(
-  work: Workplace,
-  task: BackfillTask & { readonly expected: Expectation },
+  work: MigrationContext,
+  task: BackfillTask & { readonly expected: SchemaExpectation },
   error: unknown,
-): Promise<Failure> {
-  if (error instanceof LeaseLost) throw error;
+): Promise<StatementFailure> {
+  if (error instanceof MigrationLeaseLost) throw error;
   work.signal.throwIfAborted();
   if (!(error instanceof BackfillRefused) && isFatal(error)) throw connectionLost(task, error);
   return settle(work, task, { error, expected: task.expected });
 }
 
-function placeOf({ file, statement }: Task): {
+function placeOf({ file, statement }: StatementTask): {
   version: string;
   file: string;
   statement: number;
@@ -256,16 +266,21 @@ function placeOf({ file, statement }: Task): {
   return { version: file.version, file: file.file, statement: statement.index, line: statement.line };
 }
 
-function tellBlocked(
-  { progress }: Workplace,
-  task: Task,
+function reportBlocked(
+  { progress }: MigrationContext,
+  task: StatementTask,
   about: { readonly attempt: number; readonly reason: string },
 ): void {
   progress({ kind: 'blocked', ...placeOf(task), ...about });
 }
 
 /** Reports progress once per percent. */
-function tellProgress({ progress }: Workplace, task: Task, before: Position, after: Position): void {
+function reportProgress(
+  { progress }: MigrationContext,
+  task: StatementTask,
+  before: Position,
+  after: Position,
+): void {
   const percent = ({ progress: { rows, total } }: Position): number =>
     Math.floor((100 * rows) / (total || 1));
   if (percent(before) === percent(after)) return;

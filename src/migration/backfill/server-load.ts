@@ -10,7 +10,7 @@ const mostThreads = 25;
  */
 const fullLog = 0.95;
 /** A full redo log throttles at most this many checks in a row, because an idle server may never flush its pages. */
-const mostFullLooks = 10;
+const maxFullLogChecks = 10;
 /** The weight of a new sample in the moving average. A single sample is too noisy. */
 const newCountWeight = 0.2;
 
@@ -22,11 +22,11 @@ const variables = [
 ] as const;
 
 /** The server's status variables. Not every server has all of them. */
-export type ServerStatus = Readonly<Partial<Record<(typeof variables)[number], number>>>;
+export type LoadStatus = Readonly<Partial<Record<(typeof variables)[number], number>>>;
 
 export class ServerLoad {
   readonly #connection: Connection;
-  #status: ServerStatus | undefined;
+  #status: LoadStatus | undefined;
   #others = 0;
   #throttledChecks = 0;
 
@@ -61,26 +61,26 @@ export class ServerLoad {
  * that found one. Pure.
  */
 export function loadObstacle(
-  status: ServerStatus,
-  before: ServerStatus | undefined,
+  status: LoadStatus,
+  before: LoadStatus | undefined,
   throttledChecks = 0,
 ): string | undefined {
   const threads = status.Threads_running ?? 0;
   if (threads > mostThreads) return `${threads} statements are running on the server`;
   const pausedNs = status.wsrep_flow_control_paused_ns ?? 0;
   if (pausedNs > (before?.wsrep_flow_control_paused_ns ?? Infinity)) return 'a node of the cluster is behind';
-  return throttledChecks < mostFullLooks && isLogFull(status)
+  return throttledChecks < maxFullLogChecks && isLogFull(status)
     ? 'the redo log of the server is nearly full'
     : undefined;
 }
 
-function isLogFull(status: ServerStatus): boolean {
+function isLogFull(status: LoadStatus): boolean {
   const { Innodb_checkpoint_age: age = 0, Innodb_checkpoint_max_age: most = Infinity } = status;
   return age > fullLog * most;
 }
 
 /** One of the running threads is the one that reads the status. */
-function othersIn({ Threads_running: threads = 1 }: ServerStatus): number {
+function othersIn({ Threads_running: threads = 1 }: LoadStatus): number {
   return Math.max(0, threads - 1);
 }
 

@@ -6,40 +6,40 @@
 import type { Connection } from 'mysql2/promise';
 import type { KnownTable, TableRows } from './effect.ts';
 import { knownTables } from './known-tables.ts';
-import { instability, type Done, type Unstable } from './observation.ts';
-import type { SentStatement } from './sent-statement.ts';
+import { instability, type StatementSuccess, type UnstableParts } from './observation.ts';
+import type { PreparedReplay } from './sent-statement.ts';
 import type { RecordedStatement } from './recording.ts';
-import { beginReplay, replay, type Replay } from './replay.ts';
+import { beginReplay, replay, type ReplaySession } from './replay.ts';
 import { wordsOf } from './schema-names.ts';
-import { settleValues } from './settle-values.ts';
-import { tryVariations, type Tried } from './try-variations.ts';
+import { chooseValues } from './settle-values.ts';
+import { tryVariations, type VariationResult } from './try-variations.ts';
 import { variations } from './variation.ts';
 
 /** A recorded statement that works before the migration. */
-export interface Known {
-  readonly recorded: SentStatement;
+export interface BaselineStatement {
+  readonly recorded: PreparedReplay;
   readonly isOrdered: boolean;
   /** It may change rows, directly or through a routine. */
   readonly isWrite: boolean;
-  readonly done: Done;
-  readonly unstable: Unstable;
+  readonly done: StatementSuccess;
+  readonly unstable: UnstableParts;
   /** The outcomes of the value variations that were accepted. */
-  readonly tried: readonly Tried[];
+  readonly tried: readonly VariationResult[];
 }
 
-export interface Untried {
+export interface UntriedRecord {
   readonly recorded: RecordedStatement;
   /** The server's error. */
   readonly reason: string;
 }
 
-export interface Baseline {
+export interface ReplayBaseline {
   readonly tables: readonly KnownTable[];
   /** The rows of each table. */
   readonly rows: TableRows;
-  readonly statements: readonly Known[];
+  readonly statements: readonly BaselineStatement[];
   /** Statements that could not be tried, and why. */
-  readonly untried: readonly Untried[];
+  readonly untried: readonly UntriedRecord[];
 }
 
 /** Runs every recorded statement, until the signal is aborted. The connection must allow multiple statements. */
@@ -47,14 +47,14 @@ export async function observeBaseline(
   connection: Connection,
   { database, signal }: { readonly database: string; readonly signal: AbortSignal },
   recorded: readonly RecordedStatement[],
-): Promise<Baseline> {
+): Promise<ReplayBaseline> {
   const tables = await knownTables(connection, database);
   const place = await beginReplay(connection, tables);
-  const statements: Known[] = [];
-  const untried: Untried[] = [];
+  const statements: BaselineStatement[] = [];
+  const untried: UntriedRecord[] = [];
   for (const one of recorded) {
     signal.throwIfAborted();
-    const known = await observeKnown(place, one);
+    const known = await observeStatement(place, one);
     if (typeof known === 'string') untried.push({ recorded: one, reason: known });
     else statements.push(known);
   }
@@ -77,9 +77,12 @@ function isAboutServer(statement: string): boolean {
 }
 
 /** Returns the statement's behavior, or the reason why it cannot be observed. */
-async function observeKnown(place: Replay, sent: RecordedStatement): Promise<Known | string> {
+async function observeStatement(
+  place: ReplaySession,
+  sent: RecordedStatement,
+): Promise<BaselineStatement | string> {
   const asSent = await replay(place, sent);
-  const recorded = await settleValues(place, sent, asSent);
+  const recorded = await chooseValues(place, sent, asSent);
   const first = recorded === sent ? asSent : await replay(place, recorded);
   if (first.kind === 'refused') return first.message;
   const second = await replay(place, recorded);

@@ -1,13 +1,13 @@
 /** Turns broken recorded statements into findings on the migration's statements. Pure. */
 
-import type { Step } from '../shadow/rehearsal.ts';
-import type { Circumstances } from './circumstances.ts';
-import { findingOf, useOf, type Finding } from './finding.ts';
-import type { Difference } from './observation.ts';
-import type { Rule } from './rules.ts';
-import type { Broken } from './standing.ts';
+import type { MigrationStep } from '../shadow/rehearsal.ts';
+import type { ChangeTraits } from './circumstances.ts';
+import { findingOf, affectedStatement, type LintFinding } from './finding.ts';
+import type { BehaviorChange } from './observation.ts';
+import type { LintRule } from './rules.ts';
+import type { BrokenStatement } from './standing.ts';
 
-const ruleOf: Readonly<Record<Difference['how'], Rule>> = {
+const ruleOf: Readonly<Record<BehaviorChange['how'], LintRule>> = {
   error: 'breaks-statement',
   rows: 'changes-result',
   effect: 'changes-effect',
@@ -22,9 +22,9 @@ const guess = {
 
 /** Returns one finding for each combination of step, rule and error. */
 export function brokenFindings(
-  broken: readonly Broken[],
-  traits: ReadonlyMap<Step, Circumstances>,
-): Finding[] {
+  broken: readonly BrokenStatement[],
+  traits: ReadonlyMap<MigrationStep, ChangeTraits>,
+): LintFinding[] {
   const groups = Map.groupBy(
     broken,
     ({ step: { file, statement }, difference: { how, code }, until, isGuess }) =>
@@ -35,7 +35,7 @@ export function brokenFindings(
     if (!first) return [];
     const { step, difference } = first;
     const uses = group.map(({ recorded, difference, until }) => ({
-      ...useOf(recorded, difference.detail),
+      ...affectedStatement(recorded, difference.detail),
       ...(until === undefined ? {} : { until }),
     }));
     const { how, code } = difference;

@@ -7,10 +7,10 @@ import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { brokenViews, missing } from '../broken-views.ts';
 import type { Schema } from '../fingerprint.ts';
 import { quoted } from '../own-tables.ts';
-import type { Step } from '../shadow/rehearsal.ts';
-import { findingOf, type Finding } from './finding.ts';
+import type { MigrationStep } from '../shadow/rehearsal.ts';
+import { findingOf, type LintFinding } from './finding.ts';
 
-export interface ObjectsPlace {
+export interface BrokenObjectsContext {
   /** A connection to the shadow. */
   readonly application: Connection;
   readonly database: string;
@@ -20,25 +20,25 @@ interface BrokenObject {
   readonly object: string;
   readonly reason: string;
   /** The statement that broke it. It is absent if the object was already broken. */
-  readonly step?: Step;
+  readonly step?: MigrationStep;
 }
 
 export class BrokenObjects {
-  readonly #context: ObjectsPlace;
+  readonly #context: BrokenObjectsContext;
   /** An object can have several entries, if it broke for one reason after another. */
   #broken: readonly BrokenObject[];
 
-  private constructor(context: ObjectsPlace, reasons: ReadonlyMap<string, string>) {
+  private constructor(context: BrokenObjectsContext, reasons: ReadonlyMap<string, string>) {
     this.#context = context;
     this.#broken = [...reasons].map(([object, reason]) => ({ object, reason }));
   }
 
-  static async begin(context: ObjectsPlace, schema: Schema): Promise<BrokenObjects> {
+  static async begin(context: BrokenObjectsContext, schema: Schema): Promise<BrokenObjects> {
     return new BrokenObjects(context, await readBroken(context, schema));
   }
 
   /** Call it after each statement that changed the schema, with the new schema. */
-  async after(step: Step, schema: Schema): Promise<void> {
+  async after(step: MigrationStep, schema: Schema): Promise<void> {
     const reasons = await readBroken(this.#context, schema);
     const still = this.#broken.filter(({ object }) => reasons.has(object));
     const isNew = ([object, reason]: readonly [string, string]): boolean =>
@@ -50,7 +50,7 @@ export class BrokenObjects {
   }
 
   /** Returns the objects that are broken at the end and were not before. */
-  findings(): Finding[] {
+  findings(): LintFinding[] {
     return this.#broken.flatMap(({ object, reason, step }) =>
       step
         ? [
@@ -66,7 +66,7 @@ export class BrokenObjects {
 }
 
 async function readBroken(
-  { application, database }: ObjectsPlace,
+  { application, database }: BrokenObjectsContext,
   schema: Schema,
 ): Promise<Map<string, string>> {
   const views = await brokenViews(application, database);
@@ -103,7 +103,7 @@ async function writtenColumns(
 }
 
 /** Relaxes all checks, because any row will fire the triggers. */
-const carelessly = "SET STATEMENT sql_mode = '', foreign_key_checks = 0, check_constraint_checks = 0 FOR";
+const withoutChecks = "SET STATEMENT sql_mode = '', foreign_key_checks = 0, check_constraint_checks = 0 FOR";
 
 /**
  * Inserts, updates and deletes a row, and rolls that back.
@@ -123,7 +123,7 @@ async function brokenTriggers(
   await application.query('START TRANSACTION');
   try {
     for (const [action, sql] of actions) {
-      const reason = await missing(application, `${carelessly} ${sql}`);
+      const reason = await missing(application, `${withoutChecks} ${sql}`);
       if (reason !== undefined) broken.push([action, reason]);
     }
   } finally {

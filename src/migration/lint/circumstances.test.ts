@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { circumstancesOf, isOtherWay } from './circumstances.ts';
+import { changeTraitsOf, changesPlanOnly } from './circumstances.ts';
 
 const table = (...lines: readonly string[]): string =>
   ['CREATE TABLE `t` (', ...lines.map((line) => `  ${line},`), ')'].join('\n');
@@ -8,7 +8,7 @@ const id = '`id` int(11) NOT NULL';
 const points = "`points` int(11) NOT NULL DEFAULT '0' COMMENT 'x'";
 
 function told(found: string, expected: string): unknown {
-  const { hasNewKey, hasNewDefault } = circumstancesOf([{ object: 'table t', found, expected }], []);
+  const { hasNewKey, hasNewDefault } = changeTraitsOf([{ object: 'table t', found, expected }], []);
   return { hasNewKey, hasNewDefault };
 }
 
@@ -23,7 +23,7 @@ test('a new unique key is distinguished from an existing one', () => {
 
 test('a changed default is distinguished from a changed type and from a new column', () => {
   const isNew = (found: string, expected: string): unknown =>
-    circumstancesOf([{ object: 'table t', found, expected }], []).hasNewDefault;
+    changeTraitsOf([{ object: 'table t', found, expected }], []).hasNewDefault;
   assert.equal(isNew(table(id, points), table(id, points.replace("'0'", '(1 + 1)'))), true);
   assert.equal(isNew(table(id, points), table(id, points.replace('int(11)', 'bigint(20)'))), false);
   assert.equal(isNew(table(id), table(id, points)), false);
@@ -31,7 +31,7 @@ test('a changed default is distinguished from a changed type and from a new colu
 
 test('an index change counts as changing only query plans', () => {
   const other = (found: string, expected: string): boolean =>
-    isOtherWay('x', [{ object: 'table t', found, expected }]);
+    changesPlanOnly('x', [{ object: 'table t', found, expected }]);
   const key = 'KEY `by_points` (`points`)';
   assert.equal(other(table(id, points), table(id, points, key)), true);
   assert.equal(other(table(id, key), table(id)), true);
@@ -39,6 +39,6 @@ test('an index change counts as changing only query plans', () => {
   assert.equal(other(table(id), table(id, points)), false);
   assert.equal(other(table(id, points), table(id, key)), false);
   assert.equal(other(table(id), table(id, 'UNIQUE KEY `u` (`id`)')), false);
-  assert.equal(isOtherWay('ALTER TABLE t FORCE', []), true);
-  assert.equal(isOtherWay('UPDATE t SET id = 1', []), false);
+  assert.equal(changesPlanOnly('ALTER TABLE t FORCE', []), true);
+  assert.equal(changesPlanOnly('UPDATE t SET id = 1', []), false);
 });

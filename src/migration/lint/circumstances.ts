@@ -3,18 +3,18 @@
 import { leadingWords } from '../allowed-statement.ts';
 import { altersTable } from '../altered-table.ts';
 import type { SchemaChange } from '../schema-difference.ts';
-import type { GoneName } from './schema-names.ts';
+import type { RemovedName } from './schema-names.ts';
 
-export interface Circumstances {
+export interface ChangeTraits {
   /** The names that the statement removed. */
-  readonly gone: readonly GoneName[];
+  readonly gone: readonly RemovedName[];
   /** The statement created a unique key. */
   readonly hasNewKey: boolean;
   /** The statement changed the default of an existing column. */
   readonly hasNewDefault: boolean;
 }
 
-export function circumstancesOf(changed: SchemaChange, gone: readonly GoneName[]): Circumstances {
+export function changeTraitsOf(changed: SchemaChange, gone: readonly RemovedName[]): ChangeTraits {
   const lines = changedLines(changed);
   return {
     gone,
@@ -28,7 +28,7 @@ export function circumstancesOf(changed: SchemaChange, gone: readonly GoneName[]
  * order, or different rows under a LIMIT, as it could at any time. This is the case after an index change, even with
  * new columns, and after a statement that only rebuilds or analyzes a table.
  */
-export function isOtherWay(sql: string, changed: SchemaChange): boolean {
+export function changesPlanOnly(sql: string, changed: SchemaChange): boolean {
   if (changed.length === 0)
     return altersTable(sql) || /^(?:OPTIMIZE|ANALYZE)$/.test(leadingWords(sql, 1)[0] ?? '');
   const isIndex = (line: string): boolean => line.startsWith('KEY ');

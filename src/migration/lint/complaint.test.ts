@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { complaintOf } from './complaint.ts';
+import { errorSignatureOf } from './complaint.ts';
 
 test('an error signature has the name from the message, and ignores its values', () => {
-  const about = (message: string): string => complaintOf(1, message).about;
+  const about = (message: string): string => errorSignatureOf(1, message).about;
   assert.equal(
     about("Duplicate entry 'a' for key 'by_mail'"),
     about("Duplicate entry 'b-7' for key 'by_mail'"),

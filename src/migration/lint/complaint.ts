@@ -1,6 +1,6 @@
 /** Identifies a server error, without the values in its message. Pure. */
 
-export interface Complaint {
+export interface ErrorSignature {
   /** The server's error number. See https://mariadb.com/kb/en/mariadb-error-codes/. */
   readonly code: number;
   /** The key, column or constraint that the error names, with its table if the server gives one. */
@@ -9,7 +9,7 @@ export interface Complaint {
 
 const named = /`(?:[^`]|``)+`|(?:for (?:key|column)|^Column|^Field) '[^']+'/g;
 
-export function complaintOf(code: number, message: string): Complaint {
+export function errorSignatureOf(code: number, message: string): ErrorSignature {
   return { code, about: [...message.matchAll(named)].map(([name]) => name).join(' ') };
 }
 
@@ -23,7 +23,7 @@ export const rowIsReferred = 1451;
 const aboutRows = new Set([duplicateEntry, rowIsReferred, 1452, 4025, 1644]);
 
 /** Returns whether the statement itself is valid, and would work with other rows or values. */
-export function isAboutRows({ code }: Complaint): boolean {
+export function isAboutRows({ code }: ErrorSignature): boolean {
   return aboutRows.has(code);
 }
 

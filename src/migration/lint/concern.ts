@@ -1,10 +1,10 @@
 /** Decides which writes a schema change can affect, from the tables that each write was seen to modify. Pure. */
 
 import type { ObjectDifference, SchemaChange } from '../schema-difference.ts';
-import type { Effect } from './effect.ts';
+import type { WriteEffect } from './effect.ts';
 
 /** Returns false only if the change is unrelated to everything that the write and its triggers modified. */
-export function isConcerned(effect: Effect, changed: SchemaChange): boolean {
+export function isConcerned(effect: WriteEffect, changed: SchemaChange): boolean {
   if (changed.length === 0) return false;
   const written = new Set(effect.map(({ table }) => table));
   return changed.some((one) => {

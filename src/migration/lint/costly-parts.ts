@@ -8,28 +8,28 @@ import { refusalNumber } from '../../database/server-error.ts';
 import { alteredTable, bareStatement } from '../altered-table.ts';
 import { quoted } from '../own-tables.ts';
 import { alterParts, type AlterParts } from './alter-parts.ts';
-import type { Costly } from './lock-advice.ts';
-import { tryStatement, type Trial } from './lock-trial.ts';
+import type { CostlyParts } from './lock-advice.ts';
+import { tryStatement, type AlterTrial } from './lock-trial.ts';
 
 export interface CostlyStatement {
   readonly sql: string;
   /** The table's definition before the statement, or undefined if the table did not exist. */
   readonly definition: string | undefined;
-  readonly isCostly: (trial: Trial) => boolean;
+  readonly isCostly: (trial: AlterTrial) => boolean;
 }
 
 const scratch = 'holdfast_lint_scratch';
 
-interface CostlyPlace {
+interface CostlyContext {
   /** A connection to the shadow that uses `database`, and is left that way. */
   readonly migrator: Connection;
   readonly database: string;
 }
 
 export async function findCostly(
-  { migrator, database }: CostlyPlace,
+  { migrator, database }: CostlyContext,
   { sql, definition = '', isCostly }: CostlyStatement,
-): Promise<Costly> {
+): Promise<CostlyParts> {
   const { head, parts } = alterParts(sql) ?? { head: '', parts: [bareStatement(sql)] };
   const table = alteredTable(sql);
   if (parts.length < 2 || table === undefined || definition === '') return { parts, definition };

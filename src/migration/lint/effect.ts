@@ -4,7 +4,7 @@
  */
 
 /** A row with every value in the server's text form. */
-export type Row = Readonly<Record<string, string | null>>;
+export type TextRow = Readonly<Record<string, string | null>>;
 
 /** A table as the running version knows it. */
 export interface KnownTable {
@@ -15,24 +15,24 @@ export interface KnownTable {
 }
 
 /** The rows of each table, in the order of the tables. */
-export type TableRows = readonly (readonly Row[])[];
+export type TableRows = readonly (readonly TextRow[])[];
 
 export interface RowChange {
   readonly table: string;
   readonly action: 'insert' | 'update' | 'delete';
-  readonly key: Row;
+  readonly key: TextRow;
   /** All values of an inserted row, or the changed values of an updated one. */
-  readonly cells: Row;
+  readonly cells: TextRow;
 }
 
-export type Effect = readonly RowChange[];
+export type WriteEffect = readonly RowChange[];
 
 /** Returns the row changes between `before` and `after`. */
-export function effectOf(tables: readonly KnownTable[], before: TableRows, after: TableRows): Effect {
+export function effectOf(tables: readonly KnownTable[], before: TableRows, after: TableRows): WriteEffect {
   return tables.flatMap((table, index) => tableEffect(table, before[index] ?? [], after[index] ?? []));
 }
 
-function tableEffect(table: KnownTable, before: readonly Row[], after: readonly Row[]): RowChange[] {
+function tableEffect(table: KnownTable, before: readonly TextRow[], after: readonly TextRow[]): RowChange[] {
   const old = byKey(table, before);
   const present = byKey(table, after);
   const changes: RowChange[] = [];
@@ -52,13 +52,13 @@ function tableEffect(table: KnownTable, before: readonly Row[], after: readonly 
   return changes;
 }
 
-function keyOf({ key }: KnownTable, row: Row): Row {
+function keyOf({ key }: KnownTable, row: TextRow): TextRow {
   return Object.fromEntries(key.map((column) => [column, row[column] ?? null]));
 }
 
 /** Indexes rows by their key. Duplicates get a running number. */
-function byKey(table: KnownTable, rows: readonly Row[]): Map<string, Row> {
-  const found = new Map<string, Row>();
+function byKey(table: KnownTable, rows: readonly TextRow[]): Map<string, TextRow> {
+  const found = new Map<string, TextRow>();
   const counts = new Map<string, number>();
   for (const row of rows) {
     const id = JSON.stringify(table.key.length === 0 ? row : keyOf(table, row));
@@ -70,8 +70,8 @@ function byKey(table: KnownTable, rows: readonly Row[]): Map<string, Row> {
 }
 
 /** Serializes the changes in sorted order, leaving out the columns that do not count. */
-export function comparableEffect(effect: Effect, counts: (column: string) => boolean): string[] {
-  const kept = (table: string, row: Row): Row =>
+export function comparableEffect(effect: WriteEffect, counts: (column: string) => boolean): string[] {
+  const kept = (table: string, row: TextRow): TextRow =>
     Object.fromEntries(Object.entries(row).filter(([column]) => counts(`${table}.${column}`)));
   return effect
     .map(({ table, action, key, cells }) =>
@@ -80,7 +80,7 @@ export function comparableEffect(effect: Effect, counts: (column: string) => boo
     .toSorted();
 }
 
-function sorted(row: Row): (readonly [string, string | null])[] {
+function sorted(row: TextRow): (readonly [string, string | null])[] {
   return Object.entries(row).toSorted(([a], [b]) => (a < b ? -1 : 1));
 }
 

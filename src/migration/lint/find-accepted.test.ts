@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Complaint } from './complaint.ts';
+import type { ErrorSignature } from './complaint.ts';
 import { findAccepted } from './find-accepted.ts';
 import type { Parameter } from './recording.ts';
 
@@ -23,7 +23,7 @@ function search(
           tryAll: (candidates) => {
             state.tries += candidates.length;
             return Promise.resolve(
-              candidates.map((candidate): Complaint | undefined => {
+              candidates.map((candidate): ErrorSignature | undefined => {
                 const at = candidate.findIndex(({ value }, index) => !taken[index]?.includes(Number(value)));
                 return at === -1 ? undefined : { code, about: `column ${at}` };
               }),

@@ -3,7 +3,7 @@
  * unique columns. It changes one value at a time, for as long as that leads to a different error.
  */
 
-import { isAboutRows, type Complaint } from './complaint.ts';
+import { isAboutRows, type ErrorSignature } from './complaint.ts';
 import type { Parameter } from './recording.ts';
 
 type Parameters = readonly Parameter[];
@@ -15,7 +15,7 @@ export interface Search {
    * Runs the statement with each candidate.
    * @returns the error for each, or undefined where the server accepts it
    */
-  readonly tryAll: (candidates: readonly Parameters[]) => Promise<readonly (Complaint | undefined)[]>;
+  readonly tryAll: (candidates: readonly Parameters[]) => Promise<readonly (ErrorSignature | undefined)[]>;
 }
 
 /** At most this many different errors are followed up. */
@@ -46,6 +46,6 @@ export async function findAccepted(
   return undefined;
 }
 
-function keyOf(signature: Complaint | undefined): string {
+function keyOf(signature: ErrorSignature | undefined): string {
   return JSON.stringify(signature);
 }

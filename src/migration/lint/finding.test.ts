@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Step } from '../shadow/rehearsal.ts';
+import type { MigrationStep } from '../shadow/rehearsal.ts';
 import { findingOf } from './finding.ts';
 
-const step = (phase: string): Step =>
+const step = (phase: string): MigrationStep =>
   ({
     file: { file: 'V2__x.sql', phase },
     statement: { line: 1, sql: 'x', allowances: [] },
-  }) as unknown as Step;
+  }) as unknown as MigrationStep;
 
 test('a contract migration is not advised to use a contract migration', () => {
   const found = { rule: 'breaks-statement', code: 1054 } as const;

@@ -8,28 +8,28 @@ import type { SeveralServers } from '../../app/several-servers.ts';
 import { readSession } from '../connect.ts';
 import type { MigrationSet } from '../migration-set.ts';
 import type { ShadowSettings } from '../shadow/performed-rehearsal.ts';
-import type { Step } from '../shadow/rehearsal.ts';
+import type { MigrationStep } from '../shadow/rehearsal.ts';
 import { timeZonesIn } from '../shadow/named-time-zones.ts';
 import { withShadow } from '../shadow/with-shadow.ts';
 import { withTarget } from '../with-target.ts';
 import { observeBaseline } from './baseline.ts';
 import { isAboutNames } from './complaint.ts';
-import type { Finding } from './finding.ts';
+import type { LintFinding } from './finding.ts';
 import { openConnections } from './lint-place.ts';
 import { lintSteps, type LintedSteps } from './lint-steps.ts';
 import { fillEmptyTables } from './made-up-rows.ts';
-import type { Recording } from './recording.ts';
+import type { StatementRecording } from './recording.ts';
 import { requireKnownRules } from './rules.ts';
 import { wordsOf } from './schema-names.ts';
 import { insertRows, makeSchema } from './shadow-schema.ts';
-import { fromDatabase, fromFiles, type Situation } from './situation.ts';
+import { fromDatabase, fromFiles, type LintInput } from './situation.ts';
 import { notChecked, untriedStatements, type UntriedStatement } from './unchecked.ts';
 
 export interface LintOptions {
   readonly set: MigrationSet;
   readonly shadow: ShadowSettings;
   /** The statements that the running version sends. Without them only locks and names are checked. */
-  readonly recording?: Recording;
+  readonly recording?: StatementRecording;
   /** The live database's URL. See connection-url.ts. */
   readonly url?: string;
   /** Without a live database, the version up to which files count as applied. */
@@ -41,7 +41,7 @@ export interface LintOptions {
 
 export interface LintReport {
   /** The findings, in statement order. */
-  readonly findings: readonly Finding[];
+  readonly findings: readonly LintFinding[];
   /** Messages about what could not be checked. */
   readonly unchecked: readonly string[];
   /** How many migration statements were checked. */
@@ -78,7 +78,7 @@ export async function lintMigrations(options: LintOptions): Promise<LintReport> 
  * A statement may fail only because of synthetic rows. It is then retried without them, starting with the tables that
  * it names.
  */
-async function lintOnShadow(options: LintOptions, input: Situation): Promise<LintReport> {
+async function lintOnShadow(options: LintOptions, input: LintInput): Promise<LintReport> {
   const unfilled = new Set<string>();
   const open: string[] = [];
   for (;;) {
@@ -97,7 +97,7 @@ async function lintOnShadow(options: LintOptions, input: Situation): Promise<Lin
 }
 
 /** Returns the tables that the statement names. */
-function namesIn({ statement: { sql } }: Step, tables: readonly string[]): string[] {
+function namesIn({ statement: { sql } }: MigrationStep, tables: readonly string[]): string[] {
   const words = wordsOf(sql);
   return tables.filter((table) => words.has(table.toLowerCase()));
 }
@@ -106,7 +106,7 @@ function namesIn({ statement: { sql } }: Step, tables: readonly string[]): strin
  * The shadow's idle timeout. It is long because a busy machine may starve this process, and the shadow exits with it
  * anyway.
  */
-const patientSeconds = 86_400;
+const idleTimeoutSeconds = 86_400;
 
 interface Linted extends LintedSteps {
   readonly report: LintReport;
@@ -115,8 +115,8 @@ interface Linted extends LintedSteps {
 }
 
 function namedTimeZones(
-  { applied, pending, session, schema }: Situation,
-  recording: Recording | undefined,
+  { applied, pending, session, schema }: LintInput,
+  recording: StatementRecording | undefined,
 ): string[] {
   const objects = schema?.objects ?? [];
   const steps = [...applied, ...pending].map(({ statement }) => statement);
@@ -129,14 +129,14 @@ function namedTimeZones(
 /** @param unfilled the tables that get no synthetic rows */
 function lintOnce(
   { signal, shadow: where, recording, topology }: LintOptions,
-  input: Situation,
+  input: LintInput,
   unfilled: ReadonlySet<string>,
 ): Promise<Linted> {
   const { live, pending } = input;
   const timeZones = namedTimeZones(input, recording);
   return withShadow({ ...where, live, timeZones, signal }, async (shadow) => {
     const own = input.session ?? (await readSession(await shadow.connect()));
-    const session = { ...own, wait_timeout: patientSeconds };
+    const session = { ...own, wait_timeout: idleTimeoutSeconds };
     const connections = await openConnections(shadow, session);
     const copied = await makeSchema(connections, input, { session, shadow });
     const { application } = connections;

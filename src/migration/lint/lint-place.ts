@@ -2,23 +2,23 @@
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import type { SeveralServers } from '../../app/several-servers.ts';
-import { restoreSession, type SessionSettings } from '../connect.ts';
+import { restoreSession, type SqlSessionSettings } from '../connect.ts';
 import type { LockedRows } from '../locked-rows.ts';
 import type { Statement } from '../migration-set.ts';
 import type { ShadowServer } from '../shadow/shadow-server.ts';
 import type { TableSizes } from '../table-sizes.ts';
 
-export interface Connections {
+export interface LintConnections {
   /** Runs the migrations. */
   readonly migrator: Connection;
   /** Sends the running version's statements. It allows multiple statements. */
   readonly application: Connection;
 }
 
-export interface LintPlace extends Connections {
+export interface LintContext extends LintConnections {
   readonly database: string;
   /** The session settings that each file starts with. */
-  readonly session: SessionSettings;
+  readonly session: SqlSessionSettings;
   /** The sizes of the live tables. They are absent without a live database. */
   readonly sizes?: TableSizes;
   /** Schema changes block all writes of a Galera cluster. See live-settings.ts. */
@@ -40,7 +40,10 @@ const laterSeconds = 3_600;
 const statementSeconds = 60;
 
 /** Opens both connections with a frozen clock, so that two runs of a statement see the same time. */
-export async function openConnections(shadow: ShadowServer, session: SessionSettings): Promise<Connections> {
+export async function openConnections(
+  shadow: ShadowServer,
+  session: SqlSessionSettings,
+): Promise<LintConnections> {
   const migrator = await shadow.connect();
   const application = await shadow.connect({ multipleStatements: true });
   const [[row = {}]] = await migrator.query<RowDataPacket[]>('SELECT UNIX_TIMESTAMP() AS now');

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Finding } from './finding.ts';
+import type { LintFinding } from './finding.ts';
 import { describeReport, githubAnnotations, problemAnnotations } from './lint-report.ts';
 
-const finding: Finding = {
+const finding: LintFinding = {
   rule: 'breaks-statement',
   severity: 'error',
   file: 'V2__x.sql',

@@ -1,7 +1,7 @@
 /** Formats findings for the terminal and as GitHub annotations. Pure. */
 
 import { counted } from '../../base/format.ts';
-import type { Finding } from './finding.ts';
+import type { LintFinding } from './finding.ts';
 import type { LintReport } from './lint-migrations.ts';
 import { describeUntried } from './unchecked.ts';
 
@@ -25,7 +25,7 @@ export function describeReport({ findings, unchecked, statements, untried }: Lin
   return [...lines, ...open, summary, ...missing];
 }
 
-function describeUse({ statement, seen, what, until }: Finding['uses'][number]): string {
+function describeUse({ statement, seen, what, until }: LintFinding['uses'][number]): string {
   const by = seen === undefined ? '' : ` (sent by ${seen.join(', ')})`;
   return `${statement}${by}: ${what}${until === undefined ? '' : ` (until ${until} has run)`}`;
 }
@@ -55,7 +55,7 @@ export function githubAnnotations(folder: string, { findings, unchecked, untried
   return [...found, ...open];
 }
 
-/** Returns annotations for invalid files, which prevent linting altogether. See `WrongMigrations`. */
+/** Returns annotations for invalid files, which prevent linting altogether. See `InvalidMigrations`. */
 export function problemAnnotations(folder: string, problems: readonly string[]): string[] {
   return problems.map((problem) => {
     const {

@@ -3,36 +3,36 @@
  * change in their behavior is a finding on that migration statement.
  */
 
-import { restoreSession, type SessionSettings } from '../connect.ts';
+import { restoreSession, type SqlSessionSettings } from '../connect.ts';
 import { readSchema } from '../fingerprint.ts';
 import type { MigrationFile } from '../migration-set.ts';
-import type { Step } from '../shadow/rehearsal.ts';
+import type { MigrationStep } from '../shadow/rehearsal.ts';
 import { chooseWholeTable } from '../shadow/whole-table.ts';
 import { newProblems, type ChangingStep } from '../tables/new-problems.ts';
-import type { Baseline } from './baseline.ts';
+import type { ReplayBaseline } from './baseline.ts';
 import { BrokenObjects } from './broken-objects.ts';
-import { findingOf, type Finding } from './finding.ts';
-import type { LintPlace } from './lint-place.ts';
-import { runStep, type Known } from './run-step.ts';
+import { findingOf, type LintFinding } from './finding.ts';
+import type { LintContext } from './lint-place.ts';
+import { runStep, type SchemaAndSizes } from './run-step.ts';
 import { RunningVersion } from './running-version.ts';
 
 export interface LintedSteps {
-  readonly findings: readonly Finding[];
+  readonly findings: readonly LintFinding[];
   /** The statement that failed and stopped the lint. */
-  readonly failure?: { readonly step: Step; readonly code: number; readonly message: string };
+  readonly failure?: { readonly step: MigrationStep; readonly code: number; readonly message: string };
 }
 
 /** Returns the findings for `steps`, in order. It stops at a failing statement, unless the file allows the failure. */
 export async function lintSteps(
-  context: LintPlace,
-  steps: readonly Step[],
-  baseline: Baseline,
+  context: LintContext,
+  steps: readonly MigrationStep[],
+  baseline: ReplayBaseline,
 ): Promise<LintedSteps> {
-  const findings: Finding[] = [];
+  const findings: LintFinding[] = [];
   const changing: ChangingStep[] = [];
   let failure: LintedSteps['failure'];
   let file: MigrationFile | undefined;
-  let known: Known = {
+  let known: SchemaAndSizes = {
     schema: await readSchema(context.application, context.database),
     sizes: context.sizes,
   };
@@ -74,7 +74,7 @@ export async function lintSteps(
 }
 
 /** Reports each table that is left unsafe, at the statement that made it so. Contract migrations are not exempt. */
-function unsafeTables({ topology }: LintPlace, steps: readonly ChangingStep[]): Finding[] {
+function unsafeTables({ topology }: LintContext, steps: readonly ChangingStep[]): LintFinding[] {
   if (topology === undefined) return [];
   return newProblems(steps, topology)
     .filter(({ remains }) => remains)
@@ -84,20 +84,20 @@ function unsafeTables({ topology }: LintPlace, steps: readonly ChangingStep[]): 
 }
 
 /** Returns whether the statement is allowed to fail on the shadow. */
-function isAllowed({ statement }: Step): boolean {
+function isAllowed({ statement }: MigrationStep): boolean {
   return statement.allowances.some(({ rule }) => rule === 'fails');
 }
 
-function isStrict({ sql_mode: mode }: SessionSettings): boolean {
+function isStrict({ sql_mode: mode }: SqlSessionSettings): boolean {
   return /\bSTRICT_/.test(String(mode));
 }
 
-function order(steps: readonly Step[], { file, line }: Finding): number {
+function order(steps: readonly MigrationStep[], { file, line }: LintFinding): number {
   return steps.findIndex((step) => step.file.file === file && step.statement.line === line);
 }
 
 /** Each file starts with the settings of a new connection. */
-async function beginFile({ migrator, session }: LintPlace, { file }: Step): Promise<void> {
+async function beginFile({ migrator, session }: LintContext, { file }: MigrationStep): Promise<void> {
   await restoreSession(migrator, session);
   if (file.backfill) await chooseWholeTable(migrator, file.backfill);
 }

@@ -1,8 +1,8 @@
 /** The advice for a costly table change. It depends on which part is costly, and not on how costly it is. Pure. */
 
-import { contractMark } from './advice.ts';
+import { contractDirective } from './advice.ts';
 
-export interface Costly {
+export interface CostlyParts {
   /**
    * The parts that are costly by themselves, such as `MODIFY code BIGINT`, or the whole statement if it has no parts.
    */
@@ -29,7 +29,7 @@ const byPart: readonly (readonly [RegExp, string])[] = [
   [/^(?:OPTIMIZE|FORCE|ENGINE)\b/i, `it only rebuilds the table unchanged: remove it, or ${quietHour}`],
   [
     /^(?:MODIFY|CHANGE)\b/i,
-    `add a column of the new type beside it, fill that with a backfill, and drop the old one in a file ${contractMark}`,
+    `add a column of the new type beside it, fill that with a backfill, and drop the old one in a file ${contractDirective}`,
   ],
 ];
 const column =
@@ -37,7 +37,7 @@ const column =
 const index =
   /^(?:ADD\s+(?:UNIQUE\s+)?(?:INDEX|KEY|UNIQUE)|CREATE\s+(?:OR\s+REPLACE\s+)?(?:UNIQUE\s+)?INDEX)\b/i;
 
-export function lockAdvice({ parts, apart, definition }: Costly): string {
+export function lockAdvice({ parts, apart, definition }: CostlyParts): string {
   if (apart) return `as separate statements these avoid that cost: ${apart.join('; ')}`;
   const [part = ''] = parts;
   const advice = byPart.find(([pattern]) => pattern.test(part))?.[1] ?? adviceFor(part, definition);

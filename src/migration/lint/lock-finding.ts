@@ -1,8 +1,8 @@
 /** Rates the cost of a table change, from the server's algorithm and the size of the live table. Pure. */
 
 import { megabyte, secondsToWrite, smallBytes, type TableSizes } from '../table-sizes.ts';
-import type { Found } from './finding.ts';
-import type { Trial } from './lock-trial.ts';
+import type { FindingInput } from './finding.ts';
+import type { AlterTrial } from './lock-trial.ts';
 
 export interface LockedTables {
   /** The tables that the statement alters, by their names after it. */
@@ -15,9 +15,9 @@ export interface LockedTables {
 
 /** Returns the finding, or undefined if the change is instant or the table is small. */
 export function lockFinding(
-  trial: Pick<Trial, 'algorithm' | 'blocksWrites'>,
+  trial: Pick<AlterTrial, 'algorithm' | 'blocksWrites'>,
   { altered, sizes, stopsCluster = false }: LockedTables,
-): Found | undefined {
+): FindingInput | undefined {
   const rule = lockRule(trial, stopsCluster);
   if (!rule) return undefined;
   if (!sizes) {
@@ -26,7 +26,7 @@ export function lockFinding(
   const known = altered.map((name) => ({ name, ...(sizes.get(name) ?? { rows: 0, bytes: 0 }) }));
   const [size] = known.toSorted((a, b) => b.bytes - a.bytes);
   if (!size || size.bytes <= smallBytes) return undefined;
-  const disk = writesAnew(trial) ? `, ${Math.ceil(size.bytes / megabyte)} MB of disk` : '';
+  const disk = rewritesTable(trial) ? `, ${Math.ceil(size.bytes / megabyte)} MB of disk` : '';
   return {
     rule,
     severity: rule === 'rebuilds-table' ? 'warning' : 'error',
@@ -36,15 +36,15 @@ export function lockFinding(
 
 /** Returns the rule that this algorithm violates, or undefined if it is cheap. */
 export function lockRule(
-  trial: Pick<Trial, 'algorithm' | 'blocksWrites'>,
+  trial: Pick<AlterTrial, 'algorithm' | 'blocksWrites'>,
   stopsCluster: boolean,
 ): keyof typeof costs | undefined {
   if (stopsCluster && trial.algorithm !== undefined && trial.algorithm !== 'instant') return 'stalls-cluster';
-  if (writesAnew(trial)) return trial.blocksWrites ? 'copies-table' : 'rebuilds-table';
+  if (rewritesTable(trial)) return trial.blocksWrites ? 'copies-table' : 'rebuilds-table';
   return trial.blocksWrites ? 'blocks-writes' : undefined;
 }
 
-function writesAnew({ algorithm }: Pick<Trial, 'algorithm'>): boolean {
+function rewritesTable({ algorithm }: Pick<AlterTrial, 'algorithm'>): boolean {
   return algorithm === 'copy' || algorithm === 'rebuild';
 }
 

@@ -18,24 +18,24 @@ import {
   replaceOption,
   withoutLock,
 } from './alter-options.ts';
-import { readTableNumbers, writtenAnew, type Followed, type TableNumbers } from './table-numbers.ts';
+import { readTableIds, rewrittenTables, type TableIdChange, type TableIds } from './table-numbers.ts';
 
 /** `copy` rewrites the table row by row. `rebuild` rewrites it inside the engine. `nocopy` at most builds an index. */
-export type Algorithm = 'instant' | 'nocopy' | 'rebuild' | 'copy';
+export type AlterAlgorithm = 'instant' | 'nocopy' | 'rebuild' | 'copy';
 
 interface Way {
   /** Absent for a statement that changes no table's structure. */
-  readonly algorithm?: Algorithm;
+  readonly algorithm?: AlterAlgorithm;
   /** The application cannot write to the table meanwhile. */
   readonly blocksWrites: boolean;
   /** Why the statement failed. It has changed nothing. */
   readonly error?: { readonly code: number; readonly message: string };
 }
 
-export interface Trial extends Way {
+export interface AlterTrial extends Way {
   /** The names of the existing tables that were rewritten. */
   readonly anew: readonly string[];
-  readonly tables: Followed;
+  readonly tables: TableIdChange;
 }
 
 /** The algorithms to try, cheapest first. */
@@ -61,19 +61,19 @@ const lockNotSupported = 1846;
 const syntaxError = 1064;
 
 /** Runs the statement. It rejects only if the connection is lost. */
-export async function tryStatement(connection: Connection, sql: string): Promise<Trial> {
-  const before = await readTableNumbers(connection);
+export async function tryStatement(connection: Connection, sql: string): Promise<AlterTrial> {
+  const before = await readTableIds(connection);
   const keepsRows = altersTable(sql) || optimisesTable(sql);
   const { anew, after, ...way } = await tryWays(connection, sql, before);
   return { ...way, anew, tables: { before, after, keepsRows } };
 }
 
-type Tried = Way & { readonly anew: readonly string[]; readonly after: TableNumbers };
+type Tried = Way & { readonly anew: readonly string[]; readonly after: TableIds };
 
-async function tryWays(connection: Connection, sql: string, before: TableNumbers): Promise<Tried> {
+async function tryWays(connection: Connection, sql: string, before: TableIds): Promise<Tried> {
   const found = async (way: (isAnew: boolean) => Way): Promise<Tried> => {
-    const after = await readTableNumbers(connection);
-    const anew = writtenAnew(before, after);
+    const after = await readTableIds(connection);
+    const anew = rewrittenTables(before, after);
     return { ...way(anew.length > 0), anew, after };
   };
   if (!altersTable(sql)) {
@@ -146,7 +146,10 @@ async function failure(connection: Connection, sql: string): Promise<Pick<Way, '
 }
 
 /** The server may ignore the setting. A changed table id then shows that the table was rebuilt. */
-function judge(isAnew: boolean, { algorithm, isOnline }: { algorithm: Algorithm; isOnline: boolean }): Way {
+function judge(
+  isAnew: boolean,
+  { algorithm, isOnline }: { algorithm: AlterAlgorithm; isOnline: boolean },
+): Way {
   if (isAnew && (algorithm === 'instant' || algorithm === 'nocopy'))
     return { algorithm: isOnline ? 'rebuild' : 'copy', blocksWrites: !isOnline };
   return { algorithm, blocksWrites: !isOnline && algorithm !== 'instant' };

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { madeUpValue, shiftedRow, type FillColumn } from './made-up-rows.ts';
+import { syntheticValue, shiftedRow, type FillColumn } from './made-up-rows.ts';
 
 function values(column: Partial<FillColumn> & Pick<FillColumn, 'type'>): unknown[] {
   const whole = { name: 'a', wholeType: column.type, length: null, isJson: false, ...column };
-  return [1, 2, 3].map((number) => madeUpValue(whole, number));
+  return [1, 2, 3].map((number) => syntheticValue(whole, number));
 }
 
 test('a synthetic value fits its type, and differs between rows where possible', () => {

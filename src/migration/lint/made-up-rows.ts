@@ -76,7 +76,7 @@ async function fill(connection: Connection, table: string, columns: readonly Fil
   const names = columns.map(({ name }) => quoted(name)).join(', ');
   let isFilled = false;
   for (const number of textLengths.keys()) {
-    for (const values of [madeUpRow(columns, number + 1), shiftedRow(columns, number + 1)]) {
+    for (const values of [syntheticRow(columns, number + 1), shiftedRow(columns, number + 1)]) {
       if (!(await isTaken(connection, `INSERT INTO ${quoted(table)} (${names}) VALUES (?)`, values)))
         continue;
       isFilled = true;
@@ -98,17 +98,19 @@ async function isTaken(connection: Connection, sql: string, values: readonly unk
 
 type Value = string | number | Buffer;
 
-function madeUpRow(columns: readonly FillColumn[], number: number): Value[] {
-  return columns.map((column) => madeUpValue(column, number));
+function syntheticRow(columns: readonly FillColumn[], number: number): Value[] {
+  return columns.map((column) => syntheticValue(column, number));
 }
 
-/** Like `madeUpRow`, but with a different value in each column, for constraints such as payer <> payee. Pure. */
+/** Like `syntheticRow`, but with a different value in each column, for constraints such as payer <> payee. Pure. */
 export function shiftedRow(columns: readonly FillColumn[], number: number): Value[] {
-  return columns.map((column, index) => madeUpValue(column, ((number - 1 + index) % textLengths.length) + 1));
+  return columns.map((column, index) =>
+    syntheticValue(column, ((number - 1 + index) % textLengths.length) + 1),
+  );
 }
 
 /** Returns a column's value in the row with this 1-based number. Pure. */
-export function madeUpValue(column: FillColumn, number: number): Value {
+export function syntheticValue(column: FillColumn, number: number): Value {
   const { type, wholeType, isJson } = column;
   if (isJson) return '{}';
   if (withDay.has(type)) return `${days[(number - 1) % days.length]}${type === 'date' ? '' : ' 03:14:08'}`;

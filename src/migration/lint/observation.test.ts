@@ -1,32 +1,32 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Row } from './effect.ts';
+import type { TextRow } from './effect.ts';
 import {
   differences,
   instability,
-  type Compared,
-  type Difference,
-  type Done,
+  type ComparisonRules,
+  type BehaviorChange,
+  type StatementSuccess,
   type ValueKind,
 } from './observation.ts';
 
-const compared: Compared = {
+const compared: ComparisonRules = {
   isOrdered: false,
   unstable: { columns: new Set(), wholeResult: false, wholeEffect: false },
   readable: new Set(['t', 't.id', 't.name']),
 };
 
-function read(rows: readonly Row[], kind: ValueKind = 'text'): Done {
+function read(rows: readonly TextRow[], kind: ValueKind = 'text'): StatementSuccess {
   const columns = new Map(Object.keys(rows[0] ?? { name: '' }).map((name) => [name, kind] as const));
   return { kind: 'done', warnings: [], results: [{ columns, rows }], effect: [] };
 }
 
-function wrote(cells: Row, affected = 1): Done {
+function wrote(cells: TextRow, affected = 1): StatementSuccess {
   const effect = [{ table: 't', action: 'insert', key: { id: cells['id'] ?? null }, cells }] as const;
   return { kind: 'done', warnings: [], results: [], affected, effect };
 }
 
-const difference = (...seen: Parameters<typeof differences>): Difference | undefined =>
+const difference = (...seen: Parameters<typeof differences>): BehaviorChange | undefined =>
   differences(...seen)[0];
 
 const [a, b] = [{ name: 'a' }, { name: 'b' }];

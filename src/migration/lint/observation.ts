@@ -3,7 +3,7 @@
  * tolerated, and so is a different row order without ORDER BY. Pure.
  */
 
-import { comparableEffect, describeEffects, type Effect, type Row } from './effect.ts';
+import { comparableEffect, describeEffects, type WriteEffect, type TextRow } from './effect.ts';
 
 /** How a client decodes a column's values. Values of different kinds are different to it. */
 export type ValueKind = 'integer' | 'decimal' | 'float' | 'text' | 'binary' | 'date' | 'datetime' | 'time';
@@ -11,30 +11,30 @@ export type ValueKind = 'integer' | 'decimal' | 'float' | 'text' | 'binary' | 'd
 export interface ResultTable {
   /** The columns by name. If a name repeats, the last one wins, as in most clients. */
   readonly columns: ReadonlyMap<string, ValueKind>;
-  readonly rows: readonly Row[];
+  readonly rows: readonly TextRow[];
 }
 
-export interface Done {
+export interface StatementSuccess {
   readonly kind: 'done';
   /** The codes of the warnings and notes. */
   readonly warnings: readonly number[];
   readonly results: readonly ResultTable[];
   /** For a write, the server's affected-row count. */
   readonly affected?: number;
-  readonly effect: Effect;
+  readonly effect: WriteEffect;
 }
 
-export interface Refused {
+export interface StatementRejection {
   readonly kind: 'refused';
   /** The server's error number. */
   readonly code: number;
   readonly message: string;
 }
 
-export type Observation = Done | Refused;
+export type StatementOutcome = StatementSuccess | StatementRejection;
 
 /** One way in which a statement's behavior has changed. */
-export interface Difference {
+export interface BehaviorChange {
   readonly how: 'error' | 'rows' | 'effect' | 'warning';
   readonly code?: number;
   readonly detail: string;
@@ -45,16 +45,17 @@ export interface Difference {
 }
 
 /** The parts of a statement's outcome that cannot be compared, because they differ on every run. */
-export interface Unstable {
+export interface UnstableParts {
   readonly columns: ReadonlySet<string>;
   readonly wholeResult: boolean;
   readonly wholeEffect: boolean;
 }
 
 /** Returns what differs between two runs of one statement on the same schema. */
-export function instability(one: Done, other: Done): Unstable {
+export function instability(one: StatementSuccess, other: StatementSuccess): UnstableParts {
   const columns = new Set<string>();
-  const sizes = ({ results }: Done): string => JSON.stringify(results.map(({ rows }) => rows.length));
+  const sizes = ({ results }: StatementSuccess): string =>
+    JSON.stringify(results.map(({ rows }) => rows.length));
   const wholeResult = sizes(one) !== sizes(other);
   if (!wholeResult) {
     for (const [index, { rows }] of one.results.entries())
@@ -65,32 +66,36 @@ export function instability(one: Done, other: Done): Unstable {
   if (!wholeEffect) {
     for (const [index, change] of one.effect.entries()) {
       const again = other.effect[index];
-      const named = ({ table, key, cells }: typeof change): Row => prefixed(table, { ...key, ...cells });
+      const named = ({ table, key, cells }: typeof change): TextRow => prefixed(table, { ...key, ...cells });
       if (again) addDifferent(columns, named(change), named(again));
     }
   }
   return { columns, wholeResult, wholeEffect };
 }
 
-function prefixed(table: string, row: Row): Row {
+function prefixed(table: string, row: TextRow): TextRow {
   return Object.fromEntries(Object.entries(row).map(([column, value]) => [`${table}.${column}`, value]));
 }
 
-function addDifferent(columns: Set<string>, one: Row, other: Row): void {
+function addDifferent(columns: Set<string>, one: TextRow, other: TextRow): void {
   for (const column of new Set([...Object.keys(one), ...Object.keys(other)]))
     if (one[column] !== other[column]) columns.add(column);
 }
 
-export interface Compared {
+export interface ComparisonRules {
   /** Whether the statement has an ORDER BY. */
   readonly isOrdered: boolean;
-  readonly unstable: Unstable;
+  readonly unstable: UnstableParts;
   /** The tables, and columns as `table.column`, that can still be read. */
   readonly readable: ReadonlySet<string>;
 }
 
 /** Compares two observations. It returns either the error, or one difference for each aspect that changed. */
-export function differences(compared: Compared, before: Done, after: Observation): Difference[] {
+export function differences(
+  compared: ComparisonRules,
+  before: StatementSuccess,
+  after: StatementOutcome,
+): BehaviorChange[] {
   if (after.kind === 'refused') return [{ how: 'error', code: after.code, detail: after.message }];
   return [
     ...resultDifference(compared, before, after),
@@ -99,8 +104,12 @@ export function differences(compared: Compared, before: Done, after: Observation
   ];
 }
 
-function resultDifference(compared: Compared, before: Done, after: Done): Difference[] {
-  const found = before.results.flatMap((was, index): Omit<Difference, 'how'>[] => {
+function resultDifference(
+  compared: ComparisonRules,
+  before: StatementSuccess,
+  after: StatementSuccess,
+): BehaviorChange[] {
+  const found = before.results.flatMap((was, index): Omit<BehaviorChange, 'how'>[] => {
     const is = after.results[index];
     if (!is) return [{ detail: 'no longer returns rows' }];
     const columns = changedColumns(was, is);
@@ -133,10 +142,10 @@ function changedColumns(was: ResultTable, is: ResultTable): Map<string, string> 
 
 /** Compares the rows, using only the unchanged columns. */
 function rowDifference(
-  { isOrdered, unstable }: Compared,
+  { isOrdered, unstable }: ComparisonRules,
   changed: ReadonlyMap<string, string>,
   [was, is]: readonly [ResultTable, ResultTable],
-): Omit<Difference, 'how'> | undefined {
+): Omit<BehaviorChange, 'how'> | undefined {
   const columns = [...was.columns.keys()].filter((name) => !unstable.columns.has(name) && !changed.has(name));
   const texts = ({ rows }: ResultTable): string[] => {
     const all = rows.map((row) => JSON.stringify(columns.map((name) => row[name] ?? null)));
@@ -165,14 +174,18 @@ function isSubsequence(part: readonly string[], whole: readonly string[]): boole
   return found === part.length;
 }
 
-function effectDifference({ unstable, readable }: Compared, before: Done, after: Done): Difference[] {
+function effectDifference(
+  { unstable, readable }: ComparisonRules,
+  before: StatementSuccess,
+  after: StatementSuccess,
+): BehaviorChange[] {
   if (before.affected !== after.affected) {
     const detail = `changes ${after.affected ?? 0} rows instead of ${before.affected ?? 0}`;
     return [{ how: 'effect', detail }];
   }
   if (unstable.wholeEffect) return [];
   const counts = (column: string): boolean => readable.has(column) && !unstable.columns.has(column);
-  const isReadable = ({ table }: Effect[number]): boolean => readable.has(table);
+  const isReadable = ({ table }: WriteEffect[number]): boolean => readable.has(table);
   const was = comparableEffect(before.effect.filter(isReadable), counts);
   const is = comparableEffect(after.effect.filter(isReadable), counts);
   const at = [...was, ...is].find((text) => was.includes(text) !== is.includes(text));
@@ -183,13 +196,13 @@ function effectDifference({ unstable, readable }: Compared, before: Done, after:
   return [{ how: 'effect', detail: describeEffects(missing, further), isSameSize }];
 }
 
-function warningDifferences(before: Done, after: Done): Difference[] {
+function warningDifferences(before: StatementSuccess, after: StatementSuccess): BehaviorChange[] {
   const further = new Set(after.warnings.filter((warning) => !before.warnings.includes(warning)));
   return [...further].map((code) => ({ how: 'warning', code, detail: `the server warns with ${code}` }));
 }
 
 /** Removes the result columns that the running version does not know. */
-export function asKnown(known: Done, observed: Done): Done {
+export function asKnown(known: StatementSuccess, observed: StatementSuccess): StatementSuccess {
   const results = observed.results.map(({ columns, rows }, index) => {
     const names = known.results[index]?.columns;
     return { columns: new Map([...columns].filter(([name]) => names?.has(name))), rows };

@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mergedRecordings, nameOf, parseRecording, recordingText, type Recording } from './recording.ts';
+import {
+  mergedRecordings,
+  nameOf,
+  parseRecording,
+  recordingText,
+  type StatementRecording,
+} from './recording.ts';
 
 test('a recording has statements with typed values, and rows', () => {
   const recording = parseRecording(
@@ -40,8 +46,8 @@ const rows = [{ rows: 't', columns: ['a'], values: [[1]] }];
 
 test('a recording survives a round trip, whatever the order of its statements', () => {
   const insert = { name: 'new', statement: 'INSERT INTO t VALUES (1)', parameters: [], seen: ['shop'] };
-  const one: Recording = { statements: [insert, select], rows };
-  const other: Recording = { statements: [select, insert], rows };
+  const one: StatementRecording = { statements: [insert, select], rows };
+  const other: StatementRecording = { statements: [select, insert], rows };
   assert.equal(recordingText(one), recordingText(other));
   const read = parseRecording('r.jsonl', recordingText(one));
   assert.deepEqual(new Set(read.statements.map((statement) => JSON.stringify(statement))).size, 2);

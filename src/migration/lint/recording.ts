@@ -61,7 +61,7 @@ export type ParameterType = Parameter['type'];
 export type RecordedStatement = z.infer<typeof recordedStatement>;
 export type RecordedRows = z.infer<typeof recordedRows>;
 
-export interface Recording {
+export interface StatementRecording {
   readonly statements: readonly RecordedStatement[];
   /** The rows, in insertion order. */
   readonly rows: readonly RecordedRows[];
@@ -71,7 +71,7 @@ export interface Recording {
  * Parses a recording. `file` is used in messages.
  * @throws UserError that lists every invalid line
  */
-export function parseRecording(file: string, text: string): Recording {
+export function parseRecording(file: string, text: string): StatementRecording {
   const statements: RecordedStatement[] = [];
   const rows: RecordedRows[] = [];
   const problems: string[] = [];
@@ -100,7 +100,7 @@ function parseLine(line: string): RecordedStatement | RecordedRows | string {
 }
 
 /** Serializes a recording: the statements in a stable order, and then the rows. */
-export function recordingText({ statements, rows }: Recording): string {
+export function recordingText({ statements, rows }: StatementRecording): string {
   const lines = statements.map(({ name, statement, parameters, seen }) =>
     JSON.stringify({ ...(name === undefined ? {} : { name }), statement, parameters, seen }),
   );
@@ -108,7 +108,7 @@ export function recordingText({ statements, rows }: Recording): string {
 }
 
 /** Merges two recordings. Each statement appears once, with the senders from both. */
-export function mergedRecordings(one: Recording, other: Recording): Recording {
+export function mergedRecordings(one: StatementRecording, other: StatementRecording): StatementRecording {
   const statements = new Map<string, RecordedStatement>();
   for (const recorded of [...one.statements, ...other.statements]) {
     const key = JSON.stringify([recorded.statement, recorded.parameters]);

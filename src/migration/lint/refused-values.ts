@@ -1,27 +1,27 @@
 /** Finds values that the running version may send, and that worked before a schema change but no longer do. */
 
-import type { Step } from '../shadow/rehearsal.ts';
-import type { Circumstances } from './circumstances.ts';
-import { findingOf, useOf, type Finding, type Use } from './finding.ts';
+import type { MigrationStep } from '../shadow/rehearsal.ts';
+import type { ChangeTraits } from './circumstances.ts';
+import { findingOf, affectedStatement, type LintFinding, type AffectedStatement } from './finding.ts';
 import type { RecordedStatement } from './recording.ts';
-import type { ReplayPlace } from './replay-all.ts';
-import type { Standing } from './standing.ts';
-import { tryVariations, type Tried } from './try-variations.ts';
+import type { ReplayContext } from './replay-all.ts';
+import type { StatementTracker } from './standing.ts';
+import { tryVariations, type VariationResult } from './try-variations.ts';
 
 export interface RefusedRequest {
-  readonly trackers: readonly Standing[];
+  readonly trackers: readonly StatementTracker[];
   /** The statements that have already been reported for this step. */
   readonly deviating: ReadonlySet<RecordedStatement>;
-  readonly traits: Circumstances;
+  readonly traits: ChangeTraits;
 }
 
 /** Tries value variations on the statements that still work with their recorded values. */
 export async function refusedValues(
-  { application, signal }: ReplayPlace,
-  step: Step,
+  { application, signal }: ReplayContext,
+  step: MigrationStep,
   { trackers, deviating, traits }: RefusedRequest,
-): Promise<Finding[]> {
-  const uses = new Map<number | undefined, Use[]>();
+): Promise<LintFinding[]> {
+  const uses = new Map<number | undefined, AffectedStatement[]>();
   for (const tracker of trackers) {
     signal.throwIfAborted();
     const { known, sent, tried, refusal } = tracker;
@@ -36,7 +36,7 @@ export async function refusedValues(
     for (const { was, is } of changedOutcomes(tried, again)) {
       if (!is.isRefused && deviating.has(known.recorded)) continue;
       const code = is.signature?.code;
-      uses.set(code, [...(uses.get(code) ?? []), useOf(known.recorded, describe(was, is))]);
+      uses.set(code, [...(uses.get(code) ?? []), affectedStatement(known.recorded, describe(was, is))]);
     }
   }
   return [...uses].map(([code, uses]) =>
@@ -50,14 +50,17 @@ export async function refusedValues(
 }
 
 interface Changed {
-  readonly was: Tried;
-  readonly is: Tried;
+  readonly was: VariationResult;
+  readonly is: VariationResult;
 }
 
 const mostShown = 3;
 
 /** Returns one example of each distinct error, and one for all other changed outcomes. Pure. */
-export function changedOutcomes(before: readonly Tried[], after: readonly Tried[]): Changed[] {
+export function changedOutcomes(
+  before: readonly VariationResult[],
+  after: readonly VariationResult[],
+): Changed[] {
   const found = new Map<string | undefined, Changed>();
   for (const [index, is] of after.entries()) {
     const was = before[index];
@@ -68,7 +71,7 @@ export function changedOutcomes(before: readonly Tried[], after: readonly Tried[
   return [...found.values()].slice(0, mostShown);
 }
 
-function describe(was: Tried, is: Tried): string {
+function describe(was: VariationResult, is: VariationResult): string {
   const values = is.variation.map((parameters) => parameters.map(({ value }) => shown(value)).join(', '));
   const what = is.isRefused ? is.outcome : `changes${is.outcome} rows instead of changing${was.outcome} rows`;
   return `with (${values.join(') then (')}): ${what}`;

@@ -4,20 +4,20 @@ import type { Connection } from 'mysql2/promise';
 import { effectOf, type KnownTable, type TableRows } from './effect.ts';
 import { readableTables } from './known-tables.ts';
 import { duplicateEntry } from './complaint.ts';
-import { withRoom } from './sent-statement.ts';
-import type { Observation } from './observation.ts';
-import { beginReplay, replay, type Replay } from './replay.ts';
+import { withEmptiedTable } from './sent-statement.ts';
+import type { StatementOutcome } from './observation.ts';
+import { beginReplay, replay, type ReplaySession } from './replay.ts';
 import { noRowChanges, rowChangesOf } from './row-changes.ts';
-import { observeAfter, type Broken, type Moment, type Standing } from './standing.ts';
+import { observeAfter, type BrokenStatement, type StepContext, type StatementTracker } from './standing.ts';
 
-export interface ReplayPlace {
+export interface ReplayContext {
   readonly application: Connection;
   readonly database: string;
   readonly signal: AbortSignal;
 }
 
-export interface ReplayRequest extends Omit<Moment, 'readable' | 'rows'> {
-  readonly trackers: readonly Standing[];
+export interface ReplayRequest extends Omit<StepContext, 'readable' | 'rows'> {
+  readonly trackers: readonly StatementTracker[];
   /** The tables that the running version knows, with their rows before the statement. */
   readonly seen: SeenRows;
 }
@@ -31,14 +31,14 @@ export interface SeenRows {
 
 export interface Replayed {
   /** What broke at this step. */
-  readonly broken: readonly Broken[];
+  readonly broken: readonly BrokenStatement[];
   /** The rows after this step. */
   readonly rows: TableRows;
 }
 
 /** Replays each statement once. */
 export async function replayAll(
-  { application, database, signal }: ReplayPlace,
+  { application, database, signal }: ReplayContext,
   { trackers, seen, ...moment }: ReplayRequest,
 ): Promise<Replayed> {
   const tables = await readableTables(application, database, seen.tables);
@@ -50,7 +50,7 @@ export async function replayAll(
     ? rowChangesOf(effectOf(seen.tables, seen.rows, rows), seen.synthetic)
     : noRowChanges;
   const readable = namesOf(tables);
-  const broken: Broken[] = [];
+  const broken: BrokenStatement[] = [];
   for (const tracker of trackers) {
     signal.throwIfAborted();
     const seenBy = tracker.known.isWrite ? replaying : { connection: application, tables: [], rows: [] };
@@ -64,12 +64,16 @@ export async function replayAll(
  * Replays one statement. A migration may insert a row that collides with a synthetic value, and then the table is
  * emptied first. A statement with a name has hand-written values, so its collisions are real.
  */
-async function sendAgain(place: Replay, tracker: Standing, isData: boolean): Promise<Observation> {
+async function sendAgain(
+  place: ReplaySession,
+  tracker: StatementTracker,
+  isData: boolean,
+): Promise<StatementOutcome> {
   const { known, sent, refusal } = tracker;
   const observed = await replay(place, sent);
   const isMadeUp = isData && refusal === undefined && known.recorded.name === undefined;
   if (!isMadeUp || observed.kind === 'done' || observed.code !== duplicateEntry) return observed;
-  for (const candidate of withRoom(known.recorded, place.tables)) {
+  for (const candidate of withEmptiedTable(known.recorded, place.tables)) {
     const again = await replay(place, candidate);
     if (again.kind === 'refused') continue;
     tracker.sent = candidate;

@@ -6,13 +6,13 @@
 import type { Connection, FieldPacket, RowDataPacket } from 'mysql2/promise';
 import { refusalNumber } from '../../database/server-error.ts';
 import { reasonOf } from '../connect.ts';
-import { effectOf, type KnownTable, type Row, type TableRows } from './effect.ts';
+import { effectOf, type KnownTable, type TextRow, type TableRows } from './effect.ts';
 import { executeText } from './execute-text.ts';
 import { asText, readRows, rowsText } from './known-tables.ts';
-import type { Observation, ResultTable, ValueKind } from './observation.ts';
-import { preparationOf, rowsBefore, type SentStatement } from './sent-statement.ts';
+import type { StatementOutcome, ResultTable, ValueKind } from './observation.ts';
+import { preparationOf, rowsBefore, type PreparedReplay } from './sent-statement.ts';
 
-export interface Replay {
+export interface ReplaySession {
   readonly connection: Connection;
   /** The tables in which writes are observed. */
   readonly tables: readonly KnownTable[];
@@ -21,12 +21,15 @@ export interface Replay {
 }
 
 /** Prepares a replay on the database's current contents. */
-export async function beginReplay(connection: Connection, tables: readonly KnownTable[]): Promise<Replay> {
+export async function beginReplay(
+  connection: Connection,
+  tables: readonly KnownTable[],
+): Promise<ReplaySession> {
   return { connection, tables, rows: await readRows(connection, tables) };
 }
 
 /** Runs one statement. It rejects only if the connection is lost. */
-export async function replay(place: Replay, recorded: SentStatement): Promise<Observation> {
+export async function replay(place: ReplaySession, recorded: PreparedReplay): Promise<StatementOutcome> {
   const { connection, tables } = place;
   const first = ['START TRANSACTION', ...preparationOf(recorded)];
   const sql = [
@@ -63,22 +66,22 @@ const commits = {
 const ownSets = 3;
 
 function observationOf(
-  { tables, rows }: Pick<Replay, 'tables' | 'rows'>,
+  { tables, rows }: Pick<ReplaySession, 'tables' | 'rows'>,
   {
     sets,
     fields,
   }: { readonly sets: readonly unknown[]; readonly fields: readonly (FieldPacket[] | undefined)[] },
-): Observation {
+): StatementOutcome {
   const behind = sets.length - tables.length - ownSets;
-  const [warnings, transaction] = sets.slice(behind) as [Row[], Row[]];
+  const [warnings, transaction] = sets.slice(behind) as [TextRow[], TextRow[]];
   if (transaction[0]?.['open'] !== '1') return commits;
   const results: ResultTable[] = [];
   let affected: number | undefined;
   for (const [index, set] of sets.slice(0, behind).entries()) {
-    if (Array.isArray(set)) results.push({ columns: columnsOf(fields[index] ?? []), rows: set as Row[] });
+    if (Array.isArray(set)) results.push({ columns: columnsOf(fields[index] ?? []), rows: set as TextRow[] });
     else affected = (set as { affectedRows: number }).affectedRows;
   }
-  const present = sets.slice(behind + 2, -1) as Row[][];
+  const present = sets.slice(behind + 2, -1) as TextRow[][];
   return {
     kind: 'done',
     warnings: warnings.map((row) => Number(row['Code'])),

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Effect } from './effect.ts';
+import type { WriteEffect } from './effect.ts';
 import { isExcused, rowChangesOf } from './row-changes.ts';
 
-const change = (action: 'insert' | 'update' | 'delete', table = 't'): Effect[number] => ({
+const change = (action: 'insert' | 'update' | 'delete', table = 't'): WriteEffect[number] => ({
   table,
   action,
   key: {},

@@ -1,6 +1,6 @@
 /** Classifies data changes that are harmless although a recorded statement shows them. Pure. */
 
-import type { Effect } from './effect.ts';
+import type { WriteEffect } from './effect.ts';
 
 export interface RowChanges {
   /** Rows were only inserted, so counts and sums are expected to change. */
@@ -14,7 +14,7 @@ export interface RowChanges {
 export const noRowChanges: RowChanges = { isAdding: false, isRemoving: false, isMadeUp: false };
 
 /** @param madeUp the tables with synthetic rows */
-export function rowChangesOf(effect: Effect, madeUp: readonly string[]): RowChanges {
+export function rowChangesOf(effect: WriteEffect, madeUp: readonly string[]): RowChanges {
   if (effect.length === 0) return noRowChanges;
   return {
     isAdding: effect.every(({ action }) => action === 'insert'),
@@ -24,7 +24,7 @@ export function rowChangesOf(effect: Effect, madeUp: readonly string[]): RowChan
 }
 
 /** Returns whether a statement that had the effect `before` may now read and write different rows. */
-export function isExcused({ isAdding, isRemoving }: RowChanges, before: Effect): boolean {
+export function isExcused({ isAdding, isRemoving }: RowChanges, before: WriteEffect): boolean {
   const onlyDeletes = before.length > 0 && before.every(({ action }) => action === 'delete');
   return isAdding || (isRemoving && onlyDeletes);
 }

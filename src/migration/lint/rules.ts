@@ -1,6 +1,6 @@
 /** The rules of `migrate lint`. Pure. */
 
-import { WrongMigrations } from '../migration-failure.ts';
+import { InvalidMigrations } from '../migration-failure.ts';
 import type { MigrationSet } from '../migration-set.ts';
 
 export const rules = {
@@ -25,7 +25,7 @@ export const rules = {
   'changes-others': 'a baseline assigned this object to another application',
 } as const;
 
-export type Rule = keyof typeof rules;
+export type LintRule = keyof typeof rules;
 
 /** @throws UserError that lists every `allow` directive with an unknown rule */
 export function requireKnownRules({ files }: MigrationSet): void {
@@ -38,5 +38,5 @@ export function requireKnownRules({ files }: MigrationSet): void {
   );
   if (unknown.length === 0) return;
   const known = `the rules are ${Object.keys(rules).join(', ')}`;
-  throw new WrongMigrations('an "allow" directive must name a rule', [...unknown, known]);
+  throw new InvalidMigrations('an "allow" directive must name a rule', [...unknown, known]);
 }

@@ -4,45 +4,49 @@ import { alteredTable } from '../altered-table.ts';
 import { readSchema, type Schema } from '../fingerprint.ts';
 import { describeLocked, lockedRows } from '../locked-rows.ts';
 import { schemaDifference, type SchemaChange } from '../schema-difference.ts';
-import type { Step } from '../shadow/rehearsal.ts';
+import type { MigrationStep } from '../shadow/rehearsal.ts';
 import { smallBytes, type TableSizes } from '../table-sizes.ts';
 import { asksForLock } from './alter-options.ts';
 import { findCostly } from './costly-parts.ts';
-import type { Found } from './finding.ts';
-import type { LintPlace } from './lint-place.ts';
+import type { FindingInput } from './finding.ts';
+import type { LintContext } from './lint-place.ts';
 import { lockAdvice } from './lock-advice.ts';
 import { lockFinding, lockRule } from './lock-finding.ts';
-import { tryStatement, type Trial } from './lock-trial.ts';
+import { tryStatement, type AlterTrial } from './lock-trial.ts';
 import { readSequences, restarted } from './sequences.ts';
 import { followSizes } from './table-numbers.ts';
 
 /** The schema and table sizes at one point of a migration. */
-export interface Known {
+export interface SchemaAndSizes {
   readonly schema: Schema;
   /** The sizes of the live tables, under their names at that point. They are undefined without a live database. */
   readonly sizes: TableSizes | undefined;
 }
 
-export interface RunStep extends Known {
+export interface StepResult extends SchemaAndSizes {
   readonly changed: SchemaChange;
-  readonly found: readonly Found[];
+  readonly found: readonly FindingInput[];
   /** Why the statement failed. It has changed nothing. */
-  readonly error?: NonNullable<Trial['error']>;
+  readonly error?: NonNullable<AlterTrial['error']>;
 }
 
-export async function runStep(context: LintPlace, step: Step, known: Known): Promise<RunStep> {
+export async function runStep(
+  context: LintContext,
+  step: MigrationStep,
+  known: SchemaAndSizes,
+): Promise<StepResult> {
   const { application, database, migrator } = context;
   const sequences = await readSequences(application, known.schema);
   const locked = await lockedFinding(context, step, known.sizes);
   const trial = await tryStatement(migrator, step.statement.sql);
   if (trial.error) {
-    const found: Found[] = [{ rule: 'fails', message: trial.error.message }];
+    const found: FindingInput[] = [{ rule: 'fails', message: trial.error.message }];
     return { ...known, changed: [], found, error: trial.error };
   }
   const schema = await readSchema(application, database);
   const changed = schemaDifference(schema, known.schema);
   const sizes = known.sizes && followSizes(known.sizes, trial.tables);
-  const back = restarted(sequences, await readSequences(application, schema)).map((name): Found => ({
+  const back = restarted(sequences, await readSequences(application, schema)).map((name): FindingInput => ({
     rule: 'restarts-sequence',
     message: `the sequence ${name} goes back`,
   }));
@@ -51,7 +55,7 @@ export async function runStep(context: LintPlace, step: Step, known: Known): Pro
 }
 
 interface Cost {
-  readonly trial: Trial;
+  readonly trial: AlterTrial;
   readonly before: Schema;
   readonly changed: SchemaChange;
   readonly sizes: TableSizes | undefined;
@@ -59,10 +63,10 @@ interface Cost {
 
 /** Returns the finding for a costly table change, with advice. */
 async function lockCost(
-  context: LintPlace,
-  { statement: { sql } }: Step,
+  context: LintContext,
+  { statement: { sql } }: MigrationStep,
   { trial, before, changed, sizes }: Cost,
-): Promise<Found[]> {
+): Promise<FindingInput[]> {
   const stopsCluster = context.stopsCluster === true;
   const altered = [...trial.anew, ...changedTables(changed)];
   const found = lockFinding(trial, { altered, stopsCluster, ...(sizes ? { sizes } : {}) });
@@ -81,10 +85,10 @@ async function lockCost(
 
 /** Returns the finding for rows that the statement would lock. Call it before the statement runs. */
 async function lockedFinding(
-  { migrator, locked }: LintPlace,
-  { file, statement }: Step,
+  { migrator, locked }: LintContext,
+  { file, statement }: MigrationStep,
   sizes: TableSizes | undefined,
-): Promise<Found[]> {
+): Promise<FindingInput[]> {
   if (!sizes || file.backfill) return [];
   const rows = locked?.has(statement)
     ? locked.get(statement)

@@ -5,27 +5,27 @@
 
 import type { Schema } from '../fingerprint.ts';
 import type { SchemaChange } from '../schema-difference.ts';
-import type { Step } from '../shadow/rehearsal.ts';
-import type { Baseline } from './baseline.ts';
+import type { MigrationStep } from '../shadow/rehearsal.ts';
+import type { ReplayBaseline } from './baseline.ts';
 import { brokenFindings } from './broken-findings.ts';
-import { circumstancesOf, isOtherWay, type Circumstances } from './circumstances.ts';
+import { changeTraitsOf, changesPlanOnly, type ChangeTraits } from './circumstances.ts';
 import { isConcerned } from './concern.ts';
 import type { TableRows } from './effect.ts';
-import { findingOf, type Finding } from './finding.ts';
+import { findingOf, type LintFinding } from './finding.ts';
 import type { RecordedStatement } from './recording.ts';
 import { refusedValues } from './refused-values.ts';
-import { replayAll, type ReplayPlace } from './replay-all.ts';
-import { standingOf, type Broken, type Standing } from './standing.ts';
-import { lostFindings, lostNames, namedUses, requiredColumns, type Lost } from './unrecorded.ts';
+import { replayAll, type ReplayContext } from './replay-all.ts';
+import { trackerOf, type BrokenStatement, type StatementTracker } from './standing.ts';
+import { lostFindings, lostNames, namedUses, requiredColumns, type RemovedNames } from './unrecorded.ts';
 
 /** A migration statement's effect on the schema. */
-export interface Changed {
+export interface SchemaStep {
   readonly changed: SchemaChange;
   /** The schema after the statement. */
   readonly schema: Schema;
 }
 
-export interface VersionPlace extends ReplayPlace {
+export interface RunningVersionContext extends ReplayContext {
   /** Whether the server rejects a row that lacks a required value. */
   readonly isStrict: boolean;
   /** The tables with synthetic rows. */
@@ -33,22 +33,22 @@ export interface VersionPlace extends ReplayPlace {
 }
 
 export class RunningVersion {
-  readonly #context: VersionPlace;
-  readonly #baseline: Baseline;
-  readonly #trackers: readonly Standing[];
+  readonly #context: RunningVersionContext;
+  readonly #baseline: ReplayBaseline;
+  readonly #trackers: readonly StatementTracker[];
   readonly #isRecorded: boolean;
   #known: Schema;
   /** The current rows of the baseline's tables. */
   #rows: TableRows;
-  readonly #broken: Broken[] = [];
-  readonly #lost: Lost[] = [];
-  readonly #traits = new Map<Step, Circumstances>();
+  readonly #broken: BrokenStatement[] = [];
+  readonly #lost: RemovedNames[] = [];
+  readonly #traits = new Map<MigrationStep, ChangeTraits>();
 
   /** @param known the schema that the running version was written for */
-  constructor(context: VersionPlace, baseline: Baseline, known: Schema) {
+  constructor(context: RunningVersionContext, baseline: ReplayBaseline, known: Schema) {
     this.#context = context;
     this.#baseline = baseline;
-    this.#trackers = baseline.statements.map(standingOf);
+    this.#trackers = baseline.statements.map(trackerOf);
     this.#isRecorded = baseline.statements.length + baseline.untried.length > 0;
     this.#known = known;
     this.#rows = baseline.rows;
@@ -63,9 +63,9 @@ export class RunningVersion {
    * Call it after each migration statement.
    * @returns the findings that are already certain
    */
-  async after(step: Step, change: Changed): Promise<Finding[]> {
+  async after(step: MigrationStep, change: SchemaStep): Promise<LintFinding[]> {
     const names = lostNames({ known: this.#known, changed: change.changed });
-    this.#traits.set(step, circumstancesOf(change.changed, names));
+    this.#traits.set(step, changeTraitsOf(change.changed, names));
     const unheard = this.#alreadyFailing();
     const found = this.#isRecorded ? await this.#send(step, change) : this.#requiredColumns(step, change);
     if (names.length > 0)
@@ -74,12 +74,12 @@ export class RunningVersion {
   }
 
   /** Returns the findings that are known only after all statements have run. */
-  findings(end: Schema): Finding[] {
+  findings(end: Schema): LintFinding[] {
     if (!this.#isRecorded) return lostFindings(this.#lost, end);
     return brokenFindings([...this.#broken, ...namedUses(this.#lost, end)], this.#traits);
   }
 
-  async #send(step: Step, { changed }: Changed): Promise<Finding[]> {
+  async #send(step: MigrationStep, { changed }: SchemaStep): Promise<LintFinding[]> {
     const trackers = this.#trackers;
     const seen = { tables: this.#baseline.tables, rows: this.#rows, synthetic: this.#context.madeUp ?? [] };
     const { broken, rows } = await replayAll(this.#context, {
@@ -87,13 +87,13 @@ export class RunningVersion {
       trackers,
       seen,
       isData: changed.length === 0,
-      isPlanOnly: isOtherWay(step.statement.sql, changed),
+      isPlanOnly: changesPlanOnly(step.statement.sql, changed),
     });
     this.#rows = rows;
     this.#broken.push(...broken);
     const concerned = trackers.filter(({ known }) => isConcerned(known.done.effect, changed));
     const deviating = new Set(broken.map(({ recorded }) => recorded));
-    const traits = this.#traits.get(step) ?? circumstancesOf(changed, []);
+    const traits = this.#traits.get(step) ?? changeTraitsOf(changed, []);
     return refusedValues(this.#context, step, { trackers: concerned, deviating, traits });
   }
 
@@ -103,11 +103,11 @@ export class RunningVersion {
     return [...refused.map(({ known }) => known), ...this.#baseline.untried].map(({ recorded }) => recorded);
   }
 
-  #broke(statement: RecordedStatement, at: Step): boolean {
+  #broke(statement: RecordedStatement, at: MigrationStep): boolean {
     return this.#broken.some(({ step, recorded }) => step === at && recorded === statement);
   }
 
-  #requiredColumns(step: Step, { changed, schema }: Changed): Finding[] {
+  #requiredColumns(step: MigrationStep, { changed, schema }: SchemaStep): LintFinding[] {
     // Outside strict mode the server supplies an implicit default.
     if (!this.#context.isStrict) return [];
     const columns = requiredColumns({ known: this.#known, changed }, schema);

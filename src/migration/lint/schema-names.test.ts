@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describeGone, goneNames, isNamed, schemaNames, wordsOf } from './schema-names.ts';
+import { describeGone, removedNames, isNamed, schemaNames, wordsOf } from './schema-names.ts';
 
 const table = (name: string, ...columns: readonly string[]): [string, string] => [
   `table ${name}`,
@@ -18,7 +18,7 @@ const view = (name: string, definition: string): [string, string] => [
 ];
 
 const gone = (before: [string, string][], after: [string, string][]): string[] =>
-  goneNames(schemaNames(new Map(before)), schemaNames(new Map(after))).map(describeGone);
+  removedNames(schemaNames(new Map(before)), schemaNames(new Map(after))).map(describeGone);
 
 test('dropped and renamed tables and columns are distinguished', () => {
   const guests = table('guests', id, '`mail` varchar(99) DEFAULT NULL', '`Phone` text DEFAULT NULL');

@@ -18,7 +18,7 @@ interface Named {
 export type SchemaNames = ReadonlyMap<string, Named>;
 
 /** A name that has been removed. */
-export interface GoneName {
+export interface RemovedName {
   readonly kind: string;
   /** The name of the table, view, sequence or routine. */
   readonly name: string;
@@ -48,7 +48,10 @@ function columnsOf(kind: string, definition: string): Columns {
   if (kind === 'view') return new Map(viewColumns(definition).map((name) => [name, '']));
   if (kind !== 'table') return new Map();
   return new Map(
-    [...definition.matchAll(tableColumn)].map(([, name = '', text = '']) => [smallName(`\`${name}\``), text]),
+    [...definition.matchAll(tableColumn)].map(([, name = '', text = '']) => [
+      lowerCaseName(`\`${name}\``),
+      text,
+    ]),
   );
 }
 
@@ -62,7 +65,7 @@ function viewColumns(definition: string): string[] {
     if (text === ')') depth -= 1;
     if (depth > 0) continue;
     if (text.toLowerCase() === 'from') return names;
-    if (last === 'as' && text.startsWith('`')) names.push(smallName(text));
+    if (last === 'as' && text.startsWith('`')) names.push(lowerCaseName(text));
     last = text.toLowerCase();
   }
   return names;
@@ -77,13 +80,13 @@ function* tokensOf(sql: string): Generator<string> {
 }
 
 /** Unquotes a name and converts it to lower case. */
-function smallName(text: string): string {
+function lowerCaseName(text: string): string {
   return text.slice(1, -1).replaceAll('``', '`').toLowerCase();
 }
 
 /** Returns the names that exist `before` but not `after`. */
-export function goneNames(before: SchemaNames, after: SchemaNames): GoneName[] {
-  return [...before].flatMap(([key, was]): GoneName[] => {
+export function removedNames(before: SchemaNames, after: SchemaNames): RemovedName[] {
+  return [...before].flatMap(([key, was]): RemovedName[] => {
     const { kind, name } = was;
     const is = after.get(key);
     if (!is) return [{ kind, name, ...successorOf(was, { before, after }) }];
@@ -115,7 +118,7 @@ function columnSuccessor(column: string, was: Columns, is: Columns): { successor
   return found ? { successor: found[0] } : {};
 }
 
-export function describeGone({ kind, name, column, successor }: GoneName): string {
+export function describeGone({ kind, name, column, successor }: RemovedName): string {
   const what = column === undefined ? `the ${kind} ${name}` : `the column ${column} of ${name}`;
   return successor === undefined ? `${what} is gone` : `${what} is called ${successor} now`;
 }
@@ -123,7 +126,7 @@ export function describeGone({ kind, name, column, successor }: GoneName): strin
 /** Returns a statement's names and keywords in lower case. */
 export function wordsOf(sql: string): ReadonlySet<string> {
   const texts = [...tokensOf(sql)].filter((text) => !/^['"]/.test(text));
-  return new Set(texts.map((text) => (text.startsWith('`') ? smallName(text) : text.toLowerCase())));
+  return new Set(texts.map((text) => (text.startsWith('`') ? lowerCaseName(text) : text.toLowerCase())));
 }
 
 /**
@@ -131,7 +134,7 @@ export function wordsOf(sql: string): ReadonlySet<string> {
  * has one of that name.
  */
 export function isNamed(
-  { name, column }: GoneName,
+  { name, column }: RemovedName,
   { words, present }: { readonly words: ReadonlySet<string>; readonly present: SchemaNames },
 ): boolean {
   if (!words.has(name.toLowerCase())) return false;

@@ -5,18 +5,18 @@
  */
 
 import { quoted } from '../own-tables.ts';
-import { rowIsReferred, type Complaint } from './complaint.ts';
+import { rowIsReferred, type ErrorSignature } from './complaint.ts';
 import type { KnownTable, TableRows } from './effect.ts';
 import type { RecordedStatement } from './recording.ts';
 import { wordsOf } from './schema-names.ts';
 
-export interface SentStatement extends RecordedStatement {
+export interface PreparedReplay extends RecordedStatement {
   /** The tables that are emptied first. */
   readonly emptied?: readonly string[];
 }
 
 /** Returns the SQL that precedes the statement. */
-export function preparationOf({ emptied = [], statement }: SentStatement): string[] {
+export function preparationOf({ emptied = [], statement }: PreparedReplay): string[] {
   // Auto-increment values advance with every attempt, but rows with the id 1 exist.
   const lastId = /\blast_insert_id\b/i.test(statement) ? ['SET last_insert_id = 1'] : [];
   return [...emptied.map(emptying), ...lastId];
@@ -30,24 +30,24 @@ function emptying(table: string): string {
 
 /** Returns the rows that exist when the statement itself runs. Pure. */
 export function rowsBefore(
-  { emptied = [] }: SentStatement,
+  { emptied = [] }: PreparedReplay,
   { tables, rows }: { readonly tables: readonly KnownTable[]; readonly rows: TableRows },
 ): TableRows {
   return rows.map((present, index) => (emptied.includes(tables[index]?.name ?? '') ? [] : present));
 }
 
 /** Returns one variant for each table that the statement names, with that table emptied. Pure. */
-export function withRoom(sent: RecordedStatement, tables: readonly KnownTable[]): SentStatement[] {
+export function withEmptiedTable(sent: RecordedStatement, tables: readonly KnownTable[]): PreparedReplay[] {
   const words = wordsOf(sent.statement);
   return tables.flatMap(({ name }) => (words.has(name.toLowerCase()) ? [{ ...sent, emptied: [name] }] : []));
 }
 
 /** Returns the variant that also empties the referencing table from the server's foreign key error. Pure. */
 export function withoutReferrers(
-  sent: SentStatement,
-  { code, about }: Complaint,
+  sent: PreparedReplay,
+  { code, about }: ErrorSignature,
   tables: readonly KnownTable[],
-): SentStatement | undefined {
+): PreparedReplay | undefined {
   if (code !== rowIsReferred) return undefined;
   const { emptied = [] } = sent;
   // The error names the referencing table first.

@@ -4,13 +4,13 @@
  * tries likely values and values from the shadow's tables.
  */
 
-import { complaintOf, isAboutRows } from './complaint.ts';
+import { errorSignatureOf, isAboutRows } from './complaint.ts';
 import type { TableRows } from './effect.ts';
 import { findAccepted } from './find-accepted.ts';
-import { withoutReferrers, withRoom, type SentStatement } from './sent-statement.ts';
-import type { Observation } from './observation.ts';
+import { withoutReferrers, withEmptiedTable, type PreparedReplay } from './sent-statement.ts';
+import type { StatementOutcome } from './observation.ts';
 import type { Parameter, RecordedStatement } from './recording.ts';
-import { endsTransaction, replay, type Replay } from './replay.ts';
+import { endsTransaction, replay, type ReplaySession } from './replay.ts';
 import { similarParameters } from './similar-values.ts';
 import { tryVariations } from './try-variations.ts';
 import { variations } from './variation.ts';
@@ -19,14 +19,14 @@ import { variations } from './variation.ts';
  * Returns the statement with the first values that find or change rows, or else the first that the server accepts
  * without a warning. It keeps the recorded values if they are no worse.
  */
-export async function settleValues(
-  place: Replay,
+export async function chooseValues(
+  place: ReplaySession,
   sent: RecordedStatement,
-  asSent: Observation,
-): Promise<SentStatement> {
+  asSent: StatementOutcome,
+): Promise<PreparedReplay> {
   if (asSent.kind === 'done' && !hasUnknown(sent)) {
-    if (isTelling(asSent)) return sent;
-    return (await firstTelling(place, sent, presentParameters(sent.parameters, place.rows))) ?? sent;
+    if (hasVisibleEffect(asSent)) return sent;
+    return (await firstWithEffect(place, sent, presentParameters(sent.parameters, place.rows))) ?? sent;
   }
   return asSent.kind === 'refused' && asSent.code === endsTransaction
     ? sent
@@ -34,18 +34,21 @@ export async function settleValues(
 }
 
 async function otherwiseSent(
-  place: Replay,
+  place: ReplaySession,
   sent: RecordedStatement,
-  asSent: Observation,
-): Promise<SentStatement> {
+  asSent: StatementOutcome,
+): Promise<PreparedReplay> {
   const usable = await usableValues(place, sent);
-  const telling = (await firstTelling(place, sent, usable)) ?? (await withRoomMade(place, sent, asSent));
+  const telling = (await firstWithEffect(place, sent, usable)) ?? (await withRoomMade(place, sent, asSent));
   const [first] = usable;
   return telling ?? (first ? { ...sent, parameters: [...first] } : sent);
 }
 
 /** Returns values that the server accepts. */
-async function usableValues(place: Replay, sent: RecordedStatement): Promise<(readonly Parameter[])[]> {
+async function usableValues(
+  place: ReplaySession,
+  sent: RecordedStatement,
+): Promise<(readonly Parameter[])[]> {
   const alone = await accepted(place, sent, allOthers(sent.parameters));
   const taken = alone.length > 0 ? alone : await acceptedTogether(place, sent);
   const [first] = taken;
@@ -59,7 +62,7 @@ function allOthers(parameters: readonly Parameter[]): (readonly Parameter[])[] {
 
 /** Changes several values, for when changing one is not enough. */
 async function acceptedTogether(
-  { connection, rows }: Replay,
+  { connection, rows }: ReplaySession,
   sent: RecordedStatement,
 ): Promise<(readonly Parameter[])[]> {
   const found = await findAccepted(sent.parameters, {
@@ -78,17 +81,17 @@ async function acceptedTogether(
 
 /** Empties tables for a row that collides whatever its values are, or that other rows reference. */
 async function withRoomMade(
-  place: Replay,
+  place: ReplaySession,
   sent: RecordedStatement,
-  asSent: Observation,
-): Promise<SentStatement | undefined> {
-  if (asSent.kind === 'done' || !isAboutRows(complaintOf(asSent.code, asSent.message))) return undefined;
-  const waiting: SentStatement[] = [sent, ...withRoom(sent, place.tables)];
+  asSent: StatementOutcome,
+): Promise<PreparedReplay | undefined> {
+  if (asSent.kind === 'done' || !isAboutRows(errorSignatureOf(asSent.code, asSent.message))) return undefined;
+  const waiting: PreparedReplay[] = [sent, ...withEmptiedTable(sent, place.tables)];
   for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
     const observed = await replay({ ...place, tables: [], rows: [] }, next);
-    if (observed.kind === 'done' && isTelling(observed)) return next;
+    if (observed.kind === 'done' && hasVisibleEffect(observed)) return next;
     if (observed.kind === 'done') continue;
-    const further = withoutReferrers(next, complaintOf(observed.code, observed.message), place.tables);
+    const further = withoutReferrers(next, errorSignatureOf(observed.code, observed.message), place.tables);
     if (further) waiting.unshift(further);
   }
   return undefined;
@@ -103,12 +106,16 @@ function isUnseen({ type, value }: Parameter): boolean {
 }
 
 /** Returns whether the statement found or changed any row. */
-function isTelling({ affected = 0, effect, results }: Extract<Observation, { kind: 'done' }>): boolean {
+function hasVisibleEffect({
+  affected = 0,
+  effect,
+  results,
+}: Extract<StatementOutcome, { kind: 'done' }>): boolean {
   return affected > 0 || effect.length > 0 || results.some(({ rows }) => rows.length > 0);
 }
 
 async function accepted(
-  { connection }: Replay,
+  { connection }: ReplaySession,
   recorded: RecordedStatement,
   candidates: readonly (readonly Parameter[])[],
 ): Promise<(readonly Parameter[])[]> {
@@ -120,8 +127,8 @@ async function accepted(
   return candidates.filter((_, index) => tried[index]?.isRefused === false);
 }
 
-async function firstTelling(
-  place: Replay,
+async function firstWithEffect(
+  place: ReplaySession,
   recorded: RecordedStatement,
   candidates: readonly (readonly Parameter[])[],
 ): Promise<RecordedStatement | undefined> {
@@ -129,7 +136,8 @@ async function firstTelling(
     const candidate = { ...recorded, parameters: [...parameters] };
     // The tables are not read here, because the affected-row count is enough.
     const observed = await replay({ ...place, tables: [], rows: [] }, candidate);
-    if (observed.kind === 'done' && observed.warnings.length === 0 && isTelling(observed)) return candidate;
+    if (observed.kind === 'done' && observed.warnings.length === 0 && hasVisibleEffect(observed))
+      return candidate;
   }
   return undefined;
 }

@@ -3,27 +3,27 @@
 import type { Connection } from 'mysql2/promise';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { isFatal } from '../../database/server-error.ts';
-import { reasonOf, restoreSession, type SessionSettings } from '../connect.ts';
+import { reasonOf, restoreSession, type SqlSessionSettings } from '../connect.ts';
 import { readSchema } from '../fingerprint.ts';
 import { quoted } from '../own-tables.ts';
 import { schemaDifference } from '../schema-difference.ts';
-import type { Step } from '../shadow/rehearsal.ts';
+import type { MigrationStep } from '../shadow/rehearsal.ts';
 import { loadSchema } from '../shadow/schema-dump.ts';
 import type { ShadowServer } from '../shadow/shadow-server.ts';
 import { shareFile } from '../shadow/tablespace.ts';
-import { divideUnseen } from '../unseen.ts';
-import type { Connections } from './lint-place.ts';
+import { separateHidden } from '../unseen.ts';
+import type { LintConnections } from './lint-place.ts';
 import type { RecordedRows } from './recording.ts';
-import type { Situation } from './situation.ts';
+import type { LintInput } from './situation.ts';
 
 /**
  * Builds the schema before the pending statements.
  * @returns messages about what could not be reproduced
  */
 export async function makeSchema(
-  { migrator, application }: Connections,
-  input: Situation,
-  { session, shadow }: { readonly session: SessionSettings; readonly shadow: ShadowServer },
+  { migrator, application }: LintConnections,
+  input: LintInput,
+  { session, shadow }: { readonly session: SqlSessionSettings; readonly shadow: ShadowServer },
 ): Promise<string[]> {
   const { applied, live, schema } = input;
   await shareFile(application, allSql(input));
@@ -35,7 +35,7 @@ export async function makeSchema(
   }
   if (failed === undefined) {
     const expected = await readSchema(application, live.database, live.migrators ?? []);
-    const { drift, unseen } = divideUnseen(
+    const { drift, unseen } = separateHidden(
       schemaDifference(expected, schema.found),
       live.database,
       schema.grants,
@@ -53,7 +53,7 @@ export async function makeSchema(
   ];
 }
 
-function allSql({ applied, pending, schema }: Situation): string[] {
+function allSql({ applied, pending, schema }: LintInput): string[] {
   const copied = schema?.objects.map(({ sql }) => sql ?? '') ?? [];
   return [...copied, ...[...applied, ...pending].map(({ statement }) => statement.sql)];
 }
@@ -64,10 +64,10 @@ function allSql({ applied, pending, schema }: Situation): string[] {
  */
 async function runHistory(
   migrator: Connection,
-  applied: readonly Step[],
-  session: SessionSettings,
+  applied: readonly MigrationStep[],
+  session: SqlSessionSettings,
 ): Promise<string | undefined> {
-  let file: Step['file'] | undefined;
+  let file: MigrationStep['file'] | undefined;
   for (const step of applied) {
     if (step.file !== file) await restoreSession(migrator, session);
     file = step.file;

@@ -7,26 +7,26 @@ import type { Connection } from 'mysql2/promise';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import { UserError } from '../../base/errors.ts';
 import { requireProgram } from '../../base/programs.ts';
-import { readSession, type SessionSettings } from '../connect.ts';
+import { readSession, type SqlSessionSettings } from '../connect.ts';
 import type { Schema } from '../fingerprint.ts';
 import { Journal } from '../journal.ts';
 import { lockedRows, type LockedRows } from '../locked-rows.ts';
-import { appliedSteps, lookAndPlan, pendingSteps } from '../look.ts';
-import { MigrationRefused, wrongFolder } from '../migration-failure.ts';
+import { appliedSteps, inspectAndPlan, pendingSteps } from '../look.ts';
+import { MigrationRefused, invalidFolder } from '../migration-failure.ts';
 import { compareVersions, type MigrationSet, type Statement } from '../migration-set.ts';
-import { obstaclesOf } from '../obstacles.ts';
+import { blockersOf } from '../obstacles.ts';
 import { installedVersion } from '../shadow/installed-version.ts';
 import { readLiveSettings, type LiveSettings } from '../shadow/live-settings.ts';
-import type { Step } from '../shadow/rehearsal.ts';
+import type { MigrationStep } from '../shadow/rehearsal.ts';
 import { dumpSchema, type DumpedObject } from '../shadow/schema-dump.ts';
 import { readTableSizes, smallBytes, type TableSizes } from '../table-sizes.ts';
 import { readOwnTopology } from '../tables/own-topology.ts';
 import { readGrants } from '../unseen.ts';
 
-export interface Situation {
+export interface LintInput {
   readonly live: LiveSettings;
-  readonly applied: readonly Step[];
-  readonly pending: readonly Step[];
+  readonly applied: readonly MigrationStep[];
+  readonly pending: readonly MigrationStep[];
   /** It is unknown which files are applied, so a version of the application may be running before each file. */
   readonly isAnyApplied?: boolean;
   readonly sizes?: TableSizes;
@@ -34,7 +34,7 @@ export interface Situation {
   readonly topology?: SeveralServers | undefined;
   /** The rows that pending statements would lock, as far as the live server can predict. */
   readonly locked?: ReadonlyMap<Statement, LockedRows | undefined>;
-  readonly session?: SessionSettings;
+  readonly session?: SqlSessionSettings;
   /** The live schema, which is used if the history does not match it. */
   readonly schema?: {
     readonly found: Schema;
@@ -52,15 +52,15 @@ export interface FilesOptions {
 }
 
 /** @throws UserError for a version that no file has, and for files that could not be run */
-export async function fromFiles({ set, from, searchPath }: FilesOptions): Promise<Situation> {
+export async function fromFiles({ set, from, searchPath }: FilesOptions): Promise<LintInput> {
   if (from !== undefined && !set.files.some(({ version }) => version === from))
     throw new UserError(`--from ${from}: no file in ${set.folder} has this version`);
-  const isApplied = ({ file }: Step): boolean =>
+  const isApplied = ({ file }: MigrationStep): boolean =>
     from !== undefined && compareVersions(file.version, from) <= 0;
   const steps = set.files.flatMap((file) => file.statements.map((statement) => ({ file, statement })));
   const pending = set.files.filter(({ version }) => from === undefined || compareVersions(version, from) > 0);
-  const obstacles = obstaclesOf(set, pending);
-  if (obstacles.length > 0) throw wrongFolder(set.folder, obstacles);
+  const obstacles = blockersOf(set, pending);
+  if (obstacles.length > 0) throw invalidFolder(set.folder, obstacles);
   return {
     live: await standaloneSettings(searchPath),
     applied: steps.filter(isApplied),
@@ -77,8 +77,8 @@ export async function fromDatabase(
   connection: Connection,
   database: string,
   set: MigrationSet,
-): Promise<Situation> {
-  const { plan, live } = await lookAndPlan(
+): Promise<LintInput> {
+  const { plan, live } = await inspectAndPlan(
     { connection, database, journal: new Journal(connection, database) },
     set,
   );
@@ -91,7 +91,7 @@ export async function fromDatabase(
     pending,
     sizes,
     topology: await readOwnTopology(connection),
-    locked: await foretellLocked(connection, pending, sizes),
+    locked: await predictLockedRows(connection, pending, sizes),
     session: await readSession(connection),
     schema: {
       found: live.objects,
@@ -102,11 +102,11 @@ export async function fromDatabase(
 }
 
 /** Predicts the locked rows of each statement that the live server can EXPLAIN on its current schema. */
-async function foretellLocked(
+async function predictLockedRows(
   connection: Connection,
-  steps: readonly Step[],
+  steps: readonly MigrationStep[],
   sizes: TableSizes,
-): Promise<NonNullable<Situation['locked']>> {
+): Promise<NonNullable<LintInput['locked']>> {
   const found = new Map<Statement, LockedRows | undefined>();
   for (const { statement } of steps) {
     const large = { sizes, fromBytes: smallBytes };

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Step } from '../shadow/rehearsal.ts';
-import type { Done, Observation } from './observation.ts';
+import type { MigrationStep } from '../shadow/rehearsal.ts';
+import type { StatementSuccess, StatementOutcome } from './observation.ts';
 import { noRowChanges } from './row-changes.ts';
-import { observeAfter, standingOf, type Standing } from './standing.ts';
+import { observeAfter, trackerOf, type StatementTracker } from './standing.ts';
 
 const columns = ['id', 'mail', 'since'];
 
-function rows(...values: readonly (readonly string[])[]): Done {
+function rows(...values: readonly (readonly string[])[]): StatementSuccess {
   const names = columns.slice(0, values[0]?.length);
   const result = {
     columns: new Map(names.map((name) => [name, 'text'] as const)),
@@ -16,22 +16,22 @@ function rows(...values: readonly (readonly string[])[]): Done {
   return { kind: 'done', warnings: [], results: [result], effect: [] };
 }
 
-const refused = (message: string): Observation => ({ kind: 'refused', code: 1054, message });
+const refused = (message: string): StatementOutcome => ({ kind: 'refused', code: 1054, message });
 
-function begin(done: Done): Standing {
+function begin(done: StatementSuccess): StatementTracker {
   const unstable = { columns: new Set<string>(), wholeResult: false, wholeEffect: false };
   const recorded = { statement: 'SELECT', parameters: [] };
-  return standingOf({ recorded, isOrdered: false, isWrite: false, done, unstable, tried: [] });
+  return trackerOf({ recorded, isOrdered: false, isWrite: false, done, unstable, tried: [] });
 }
 
 /** Returns the findings after each observation. Each step is V2__x.sql:LINE, counting from 1. */
 function follow(
-  tracker: Standing,
-  seen: readonly (Observation | { readonly data: Observation })[],
+  tracker: StatementTracker,
+  seen: readonly (StatementOutcome | { readonly data: StatementOutcome })[],
   isPlanOnly = false,
 ): string[] {
   const broken = seen.flatMap((one, index) => {
-    const step = { file: { file: 'V2__x.sql' }, statement: { line: index + 1 } } as Step;
+    const step = { file: { file: 'V2__x.sql' }, statement: { line: index + 1 } } as MigrationStep;
     const [observed, isData] = 'data' in one ? [one.data, true] : [one, false];
     return observeAfter(tracker, observed, {
       step,

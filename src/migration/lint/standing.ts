@@ -3,20 +3,26 @@
  * steps are compared with the new behavior. So an allowed or harmless deviation never hides a later one. Pure.
  */
 
-import type { Step } from '../shadow/rehearsal.ts';
-import type { Known } from './baseline.ts';
-import { asKnown, differences, type Difference, type Done, type Observation } from './observation.ts';
-import type { SentStatement } from './sent-statement.ts';
+import type { MigrationStep } from '../shadow/rehearsal.ts';
+import type { BaselineStatement } from './baseline.ts';
+import {
+  asKnown,
+  differences,
+  type BehaviorChange,
+  type StatementSuccess,
+  type StatementOutcome,
+} from './observation.ts';
+import type { PreparedReplay } from './sent-statement.ts';
 import type { RecordedStatement } from './recording.ts';
 import { isExcused, type RowChanges } from './row-changes.ts';
-import type { Tried } from './try-variations.ts';
+import type { VariationResult } from './try-variations.ts';
 
-export interface Standing {
-  readonly known: Known;
+export interface StatementTracker {
+  readonly known: BaselineStatement;
   /** The form in which it is currently replayed. */
-  sent: SentStatement;
+  sent: PreparedReplay;
   /** What it did when it last worked. */
-  done: Done;
+  done: StatementSuccess;
   /** The server's current error, if the statement fails. */
   refusal?: string;
   /** Rows have changed while the statement was failing. */
@@ -24,14 +30,14 @@ export interface Standing {
   /** Its deviations from the behavior before the migration, oldest first. */
   deviations: readonly Deviation[];
   /** The outcomes of its value variations. */
-  tried: readonly Tried[];
+  tried: readonly VariationResult[];
 }
 
 /** Where and how a recorded statement broke. */
-export interface Broken {
-  readonly step: Step;
+export interface BrokenStatement {
+  readonly step: MigrationStep;
   readonly recorded: RecordedStatement;
-  readonly difference: Difference;
+  readonly difference: BehaviorChange;
   /** The difference comes only from deleted synthetic rows, so real rows may be unaffected. */
   readonly isGuess?: boolean;
   /** The statement after which it works again, as FILE:LINE. */
@@ -39,13 +45,13 @@ export interface Broken {
 }
 
 /** A breakage that was observed in a replay. */
-interface Deviation extends Broken {
+interface Deviation extends BrokenStatement {
   /** The behavior before the deviation. */
-  readonly before: Done;
+  readonly before: StatementSuccess;
 }
 
-export interface Moment {
-  readonly step: Step;
+export interface StepContext {
+  readonly step: MigrationStep;
   /** The tables, and columns as `table.column`, that can still be read. */
   readonly readable: ReadonlySet<string>;
   /** The migration statement changed only rows. */
@@ -56,7 +62,7 @@ export interface Moment {
   readonly isPlanOnly: boolean;
 }
 
-export function standingOf(known: Known): Standing {
+export function trackerOf(known: BaselineStatement): StatementTracker {
   return { known, sent: known.recorded, done: known.done, deviations: [], tried: known.tried };
 }
 
@@ -64,7 +70,11 @@ export function standingOf(known: Known): Standing {
  * Records the statement's behavior after a step.
  * @returns how it broke at that step
  */
-export function observeAfter(tracker: Standing, observed: Observation, context: Moment): Broken[] {
+export function observeAfter(
+  tracker: StatementTracker,
+  observed: StatementOutcome,
+  context: StepContext,
+): BrokenStatement[] {
   if (observed.kind === 'done') return works(tracker, observed, context);
   if (context.isData) tracker.hasOtherRows = true;
   const refusal = `${observed.code} ${observed.message}`;
@@ -73,14 +83,18 @@ export function observeAfter(tracker: Standing, observed: Observation, context: 
   return deviate(tracker, differences(comparedAt(tracker, context), tracker.done, observed), context);
 }
 
-function works(tracker: Standing, observed: Done, context: Moment): Broken[] {
+function works(
+  tracker: StatementTracker,
+  observed: StatementSuccess,
+  context: StepContext,
+): BrokenStatement[] {
   const compared = comparedAt(tracker, context);
   const isData = context.isData || tracker.hasOtherRows === true;
   // The step inserted rows that the statement now also returns, which is tolerated.
-  const isLonger = ({ isMore }: Difference): boolean => isData && isMore === true;
+  const isLonger = ({ isMore }: BehaviorChange): boolean => isData && isMore === true;
   restore(tracker, context, ({ before }) => differences(compared, before, observed).every(isLonger));
   const isOtherRows = isExcused(context.rows, tracker.done.effect);
-  const isTolerated = (one: Difference): boolean =>
+  const isTolerated = (one: BehaviorChange): boolean =>
     isLonger(one) ||
     (isOtherRows && one.how !== 'warning') ||
     (context.isPlanOnly && one.isSameSize === true);
@@ -96,7 +110,11 @@ function works(tracker: Standing, observed: Done, context: Moment): Broken[] {
  * Closes the deviations that this step has undone: the first whose earlier behavior is back, all later ones, and every
  * error.
  */
-function restore(tracker: Standing, { step }: Moment, isAsBefore: (broken: Deviation) => boolean): void {
+function restore(
+  tracker: StatementTracker,
+  { step }: StepContext,
+  isAsBefore: (broken: Deviation) => boolean,
+): void {
   const { deviations } = tracker;
   const first = deviations.findIndex(isAsBefore);
   const kept = deviations.filter(
@@ -109,7 +127,11 @@ function restore(tracker: Standing, { step }: Moment, isAsBefore: (broken: Devia
   tracker.deviations = kept;
 }
 
-function deviate(tracker: Standing, found: readonly Difference[], { step, rows }: Moment): Broken[] {
+function deviate(
+  tracker: StatementTracker,
+  found: readonly BehaviorChange[],
+  { step, rows }: StepContext,
+): BrokenStatement[] {
   const { known, done: before } = tracker;
   const broken = found.map((difference): Deviation => ({
     step,
@@ -122,6 +144,9 @@ function deviate(tracker: Standing, found: readonly Difference[], { step, rows }
   return broken;
 }
 
-function comparedAt({ known }: Standing, { readable }: Moment): Parameters<typeof differences>[0] {
+function comparedAt(
+  { known }: StatementTracker,
+  { readable }: StepContext,
+): Parameters<typeof differences>[0] {
   return { isOrdered: known.isOrdered, unstable: known.unstable, readable };
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { followSizes, tableNameOf, writtenAnew } from './table-numbers.ts';
+import { followSizes, tableNameOf, rewrittenTables } from './table-numbers.ts';
 
 const big = { rows: 5_000_000, bytes: 2 ** 30 };
 const sizes = new Map([
@@ -30,7 +30,7 @@ test('a table that was emptied or recreated has no size', () => {
 test("InnoDB's internal name is converted to the SQL table name", () => {
   assert.equal(tableNameOf('big#P#p0'), 'big');
   assert.equal(tableNameOf('odd@0020name'), 'odd name');
-  assert.deepEqual(writtenAnew(new Map([['big#P#p0', '1']]), new Map([['big#P#p0', '2']])), ['big']);
+  assert.deepEqual(rewrittenTables(new Map([['big#P#p0', '1']]), new Map([['big#P#p0', '2']])), ['big']);
 });
 
 test('a table keeps its size when it is partitioned', () => {

@@ -4,9 +4,9 @@ import type { Connection, RowDataPacket } from 'mysql2/promise';
 import type { TableSize, TableSizes } from '../table-sizes.ts';
 
 /** The id of each InnoDB table and partition, by its internal name. The id changes when the table is rewritten. */
-export type TableNumbers = ReadonlyMap<string, string>;
+export type TableIds = ReadonlyMap<string, string>;
 
-export async function readTableNumbers(connection: Connection): Promise<TableNumbers> {
+export async function readTableIds(connection: Connection): Promise<TableIds> {
   const [rows] = await connection.query<RowDataPacket[]>(
     `SELECT SUBSTRING(NAME, INSTR(NAME, '/') + 1) AS name, TABLE_ID AS number
      FROM information_schema.INNODB_SYS_TABLES WHERE NAME LIKE CONCAT(DATABASE(), '/%')`,
@@ -22,20 +22,20 @@ export function tableNameOf(name: string): string {
 }
 
 /** Returns the names of the existing tables that were rewritten. Pure. */
-export function writtenAnew(before: TableNumbers, after: TableNumbers): string[] {
+export function rewrittenTables(before: TableIds, after: TableIds): string[] {
   const names = [...after].filter(([name, number]) => before.has(name) && before.get(name) !== number);
   return [...new Set(names.map(([name]) => tableNameOf(name)))];
 }
 
-export interface Followed {
-  readonly before: TableNumbers;
-  readonly after: TableNumbers;
+export interface TableIdChange {
+  readonly before: TableIds;
+  readonly after: TableIds;
   /** Whether a rewritten table keeps its rows. */
   readonly keepsRows: boolean;
 }
 
 /** Returns the sizes under the tables' names after a statement. Pure. */
-export function followSizes(sizes: TableSizes, { before, after, keepsRows }: Followed): TableSizes {
+export function followSizes(sizes: TableSizes, { before, after, keepsRows }: TableIdChange): TableSizes {
   const numbers = new Map([...before].map(([name, number]) => [number, name]));
   const gone = [...before.keys()].filter((name) => !after.has(name));
   const come = [...after].filter(([name, number]) => !before.has(name) && !numbers.has(number));

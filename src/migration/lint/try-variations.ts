@@ -1,26 +1,26 @@
 /** Runs a statement with many value variations in one round trip, each in a transaction that is rolled back. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { complaintOf, type Complaint } from './complaint.ts';
+import { errorSignatureOf, type ErrorSignature } from './complaint.ts';
 import { executeText } from './execute-text.ts';
-import { preparationOf, type SentStatement } from './sent-statement.ts';
+import { preparationOf, type PreparedReplay } from './sent-statement.ts';
 import type { Variation } from './variation.ts';
 
 /** A variation and its outcome: the affected-row count of each execution, or the server's error. */
-export interface Tried {
+export interface VariationResult {
   readonly variation: Variation;
   readonly outcome: string;
   readonly isRefused: boolean;
   /** Set if the server refused it. */
-  readonly signature?: Complaint;
+  readonly signature?: ErrorSignature;
 }
 
 /** The connection must allow multiple statements. */
 export async function tryVariations(
   connection: Connection,
-  sent: SentStatement,
+  sent: PreparedReplay,
   variations: readonly Variation[],
-): Promise<Tried[]> {
+): Promise<VariationResult[]> {
   if (variations.length === 0) return [];
   const attempts = variations.map((variation, index) => attempt(sent, variation, index));
   // A failure ends only its own attempt. In strict mode some errors have a warning's SQLSTATE, so the handler catches
@@ -32,11 +32,11 @@ export async function tryVariations(
     const outcome = outcomes[`t${index}`] ?? '';
     const [, code, message = ''] = /^refused with (\d+): (.*)$/s.exec(outcome) ?? [];
     if (code === undefined) return { variation, outcome, isRefused: false };
-    return { variation, outcome, isRefused: true, signature: complaintOf(Number(code), message) };
+    return { variation, outcome, isRefused: true, signature: errorSignatureOf(Number(code), message) };
   });
 }
 
-function attempt(sent: SentStatement, variation: Variation, index: number): string {
+function attempt(sent: PreparedReplay, variation: Variation, index: number): string {
   const executions = variation
     .map(
       (parameters) =>

@@ -1,8 +1,8 @@
 /** Reports what a lint run could not check, as messages and as data. Pure. */
 
-import type { Baseline } from './baseline.ts';
-import type { Finding } from './finding.ts';
-import { nameOf, type Recording } from './recording.ts';
+import type { ReplayBaseline } from './baseline.ts';
+import type { LintFinding } from './finding.ts';
+import { nameOf, type StatementRecording } from './recording.ts';
 
 /** A recorded statement that cannot be checked, because it already fails before the migration. */
 export interface UntriedStatement {
@@ -14,7 +14,7 @@ export interface UntriedStatement {
   readonly reason: string;
 }
 
-export function untriedStatements({ untried }: Baseline): UntriedStatement[] {
+export function untriedStatements({ untried }: ReplayBaseline): UntriedStatement[] {
   return untried.map(({ recorded, reason }) => ({
     statement: nameOf(recorded),
     ...(recorded.seen === undefined ? {} : { seen: recorded.seen }),
@@ -27,9 +27,9 @@ export function describeUntried({ statement, reason }: UntriedStatement): string
 }
 
 export function notChecked(
-  recording: Recording | undefined,
-  baseline: Baseline,
-  findings: readonly Finding[],
+  recording: StatementRecording | undefined,
+  baseline: ReplayBaseline,
+  findings: readonly LintFinding[],
 ): string[] {
   const failed = findings
     .filter(({ rule }) => rule === 'fails')
@@ -41,7 +41,7 @@ export function notChecked(
   return [...notSent(recording, baseline), ...failed];
 }
 
-function notSent(recording: Recording | undefined, baseline: Baseline): string[] {
+function notSent(recording: StatementRecording | undefined, baseline: ReplayBaseline): string[] {
   if (!recording || recording.statements.length === 0) {
     const why = recording ? 'the recording has no statement' : 'there is no recording of what it sends';
     return [`what the running version would notice: ${why}; create one with holdfast migrate record`];

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Schema } from '../fingerprint.ts';
 import { schemaDifference } from '../schema-difference.ts';
-import type { Step } from '../shadow/rehearsal.ts';
+import type { MigrationStep } from '../shadow/rehearsal.ts';
 import { lostFindings, lostNames, namedUses, requiredColumns } from './unrecorded.ts';
 
 const guests = (...columns: readonly string[]): Schema =>
@@ -15,11 +15,11 @@ const guests = (...columns: readonly string[]): Schema =>
 const id = '`id` int(11) NOT NULL AUTO_INCREMENT';
 const mail = '`mail` varchar(99) DEFAULT NULL';
 const known = guests(id, mail);
-const step = (phase = 'expand'): Step =>
+const step = (phase = 'expand'): MigrationStep =>
   ({
     file: { file: 'V2__x.sql', phase },
     statement: { line: 1, sql: 'x', allowances: [] },
-  }) as unknown as Step;
+  }) as unknown as MigrationStep;
 
 test('removing a name that the running version knows is a warning, except in a contract migration', () => {
   const after = guests(id);

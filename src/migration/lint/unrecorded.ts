@@ -5,19 +5,19 @@
 
 import type { Schema } from '../fingerprint.ts';
 import type { ObjectDifference, SchemaChange } from '../schema-difference.ts';
-import type { Step } from '../shadow/rehearsal.ts';
-import { findingOf, type Finding } from './finding.ts';
+import type { MigrationStep } from '../shadow/rehearsal.ts';
+import { findingOf, type LintFinding } from './finding.ts';
 import type { RecordedStatement } from './recording.ts';
 import {
   describeGone,
-  goneNames,
+  removedNames,
   isNamed,
   schemaNames,
   wordsOf,
-  type GoneName,
+  type RemovedName,
   type SchemaNames,
 } from './schema-names.ts';
-import type { Broken } from './standing.ts';
+import type { BrokenStatement } from './standing.ts';
 
 export interface Unrecorded {
   /** The schema that the running version knows. */
@@ -26,17 +26,17 @@ export interface Unrecorded {
 }
 
 /** The names that one step removed. A name that exists again at the end was missing only briefly. */
-export interface Lost {
-  readonly step: Step;
-  readonly names: readonly GoneName[];
+export interface RemovedNames {
+  readonly step: MigrationStep;
+  readonly names: readonly RemovedName[];
   /** The recorded statements whose replay shows nothing, because they already fail. */
   readonly unheard: readonly RecordedStatement[];
 }
 
 /** Returns the names that the running version knows and the step removes. */
-export function lostNames({ known, changed }: Unrecorded): GoneName[] {
+export function lostNames({ known, changed }: Unrecorded): RemovedName[] {
   const [before, after] = sides(changed);
-  const gone = goneNames(before, after);
+  const gone = removedNames(before, after);
   if (gone.length === 0) return [];
   const names = schemaNames(known);
   return gone.filter((name) => isKnown(names, name));
@@ -51,7 +51,7 @@ function sides(changed: SchemaChange): readonly [SchemaNames, SchemaNames] {
   return [side(({ found }) => found), side(({ expected }) => expected)];
 }
 
-function isKnown(names: SchemaNames, { kind, name, column }: GoneName): boolean {
+function isKnown(names: SchemaNames, { kind, name, column }: RemovedName): boolean {
   const found = names.get(keyOf(kind, name));
   return found !== undefined && (column === undefined || found.columns.has(column));
 }
@@ -61,7 +61,7 @@ function keyOf(kind: string, name: string): string {
 }
 
 /** Returns warnings for the names that are still missing at the end. */
-export function lostFindings(lost: readonly Lost[], end: Schema): Finding[] {
+export function lostFindings(lost: readonly RemovedNames[], end: Schema): LintFinding[] {
   const present = schemaNames(end);
   return lost.flatMap(({ step, names }) => {
     const gone = names.filter((name) => !isKnown(present, name));
@@ -72,7 +72,7 @@ export function lostFindings(lost: readonly Lost[], end: Schema): Finding[] {
 }
 
 /** Finds removed names in the statements that cannot be replayed. Each is reported for the first such name. */
-export function namedUses(lost: readonly Lost[], end: Schema): Broken[] {
+export function namedUses(lost: readonly RemovedNames[], end: Schema): BrokenStatement[] {
   const present = schemaNames(end);
   return lost.flatMap(({ step, names, unheard }) =>
     unheard.flatMap((recorded) => {

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { usualEscapes } from '../lexer.ts';
-import { Collection } from './collection.ts';
+import { StatementCollection } from './collection.ts';
 import { written } from './normalise.ts';
 
-function collect(...sent: readonly (readonly [account: string, sql: string])[]): Collection {
+function collect(...sent: readonly (readonly [account: string, sql: string])[]): StatementCollection {
   const bodies = ['BEGIN DELETE FROM t WHERE a = who; END'];
-  const collection = new Collection({ words: new Map(), escapes: usualEscapes }, bodies);
+  const collection = new StatementCollection({ words: new Map(), escapes: usualEscapes }, bodies);
   for (const [account, sql] of sent) collection.add({ account, sql });
   return collection;
 }
 
-function described(collection: Collection): unknown[] {
+function described(collection: StatementCollection): unknown[] {
   return collection
     .statements()
     .map(({ pieces, parameters, accounts }) => [

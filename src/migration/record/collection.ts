@@ -3,7 +3,7 @@
 import { leadingWords } from '../allowed-statement.ts';
 import type { Parameter } from '../lint/recording.ts';
 import { ownTables } from '../own-tables.ts';
-import { normalise, valuesOf, written, type Piece, type Reading } from './normalise.ts';
+import { normalise, valuesOf, written, type Piece, type NormaliseOptions } from './normalise.ts';
 
 /** A statement as it was sent, with the account that sent it. */
 export interface SentStatement {
@@ -20,7 +20,7 @@ export interface SeenStatement {
 }
 
 /** How many statements were seen, and why some were not kept. */
-export interface Counts {
+export interface RecordingCounts {
   seen: number;
   /** Statements that neither read nor write rows, such as SET and COMMIT, and statements from inside routines. */
   others: number;
@@ -52,19 +52,19 @@ interface Kept {
   readonly accounts: Set<string>;
 }
 
-export class Collection {
-  readonly #reading: Reading;
+export class StatementCollection {
+  readonly #reading: NormaliseOptions;
   readonly #bodies: readonly string[];
   readonly #kept = new Map<string, Kept>();
-  readonly #counts: Counts = { seen: 0, others: 0, unclear: 0, beyond: 0 };
+  readonly #counts: RecordingCounts = { seen: 0, others: 0, unclear: 0, beyond: 0 };
 
   /** @param bodies the bodies of the routines, triggers and events */
-  constructor(reading: Reading, bodies: readonly string[] = []) {
+  constructor(reading: NormaliseOptions, bodies: readonly string[] = []) {
     this.#reading = reading;
     this.#bodies = bodies;
   }
 
-  get counts(): Readonly<Counts> {
+  get counts(): Readonly<RecordingCounts> {
     return this.#counts;
   }
 

@@ -16,27 +16,27 @@ export interface LogEntry {
 }
 
 /** A connection in the process list. */
-export interface Process {
+export interface ServerThread {
   readonly thread: number;
   readonly database: string | null;
 }
 
-export interface Followed {
+export interface LogFilter {
   readonly database: string;
   /** The accounts to include. The default is all. */
   readonly accounts?: readonly string[];
 }
 
 export class LogFollower {
-  readonly #followed: Followed;
+  readonly #followed: LogFilter;
   readonly #databases = new Map<number, string>();
 
-  constructor(followed: Followed) {
+  constructor(followed: LogFilter) {
     this.#followed = followed;
   }
 
   /** Sets the database of the threads that the log has not mentioned yet. */
-  know(processes: readonly Process[]): void {
+  know(processes: readonly ServerThread[]): void {
     for (const { thread, database } of processes)
       if (!this.#databases.has(thread)) this.#databases.set(thread, database ?? '');
   }

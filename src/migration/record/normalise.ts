@@ -21,7 +21,7 @@ export type Piece = { readonly spaced: boolean } & (
   | { readonly kind: 'value'; readonly value: Synthetic }
 );
 
-export interface Reading {
+export interface NormaliseOptions {
   readonly words: SchemaWords;
   readonly escapes: Escapes;
 }
@@ -30,7 +30,7 @@ export interface Reading {
 const longest = 1_000_000;
 
 /** Splits a statement into pieces. Returns undefined if it cannot be read to its end. */
-export function normalise(sql: string, reading: Reading): Piece[] | undefined {
+export function normalise(sql: string, reading: NormaliseOptions): Piece[] | undefined {
   if (sql.length > longest) return undefined;
   const pieces: Piece[] = [];
   let spaced = false;
@@ -78,7 +78,7 @@ const bits = /(?:b'[01]*'|0b[01]+(?![\w\u0080-\uFFFF$]))/iy;
 const timeWord = /(?:DATE|TIME|TIMESTAMP)(?=')/iy;
 const nameEnd = /[\w\u0080-\uFFFF$]/;
 
-function readPiece(sql: string, position: number, reading: Reading): Found | undefined {
+function readPiece(sql: string, position: number, reading: NormaliseOptions): Found | undefined {
   const written = readNumber(sql, position) ?? readTime(sql, position, reading);
   if (written) return written;
   const token = tokenAt(sql, position, reading.escapes);
@@ -108,7 +108,7 @@ function readNumber(sql: string, position: number): Found | undefined {
 }
 
 /** Reads `TIMESTAMP'2024-05-06 07:08:09'`, which is how the server logs a temporal parameter. */
-function readTime(sql: string, position: number, reading: Reading): Found | undefined {
+function readTime(sql: string, position: number, reading: NormaliseOptions): Found | undefined {
   if (nameEnd.test(sql.charAt(position - 1))) return undefined;
   const word = matchAt(timeWord, sql, position)?.[0];
   return word === undefined ? undefined : readText(sql, position + word.length, reading);
@@ -126,7 +126,7 @@ function matchAt(pattern: RegExp, sql: string, position: number): RegExpExecArra
 }
 
 /** Reads a string. The lexer returns a doubled quote as two adjacent strings. */
-function readText(sql: string, position: number, { words, escapes }: Reading): Found | undefined {
+function readText(sql: string, position: number, { words, escapes }: NormaliseOptions): Found | undefined {
   const quote = sql.charAt(position);
   let end = position;
   let text = '';

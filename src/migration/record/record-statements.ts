@@ -10,11 +10,11 @@ import { parseConnectionUrl, redacted } from '../../database/connection-url.ts';
 import { reasonOf } from '../connect.ts';
 import { usualEscapes } from '../lexer.ts';
 import type { RecordedStatement } from '../lint/recording.ts';
-import { Collection, type Counts } from './collection.ts';
+import { StatementCollection, type RecordingCounts } from './collection.ts';
 import { LogFollower } from './log-follower.ts';
 import { readBodies, readSchemaWords } from './schema-words.ts';
 import { ServerLog } from './server-log.ts';
-import { beginAsking, recordedForms } from './statement-forms.ts';
+import { prepareSession, recordedForms } from './statement-forms.ts';
 
 export interface RecordOptions {
   /** The database's URL (see connection-url.ts). Its account needs the privileges listed in server-log.ts. */
@@ -36,7 +36,7 @@ export interface StatementRecord {
   /** The statements, in a stable order. */
   readonly statements: readonly RecordedStatement[];
   /** `refused` counts the statements that the server could not prepare on their own. */
-  readonly counts: Readonly<Counts> & { readonly refused: number };
+  readonly counts: Readonly<RecordingCounts> & { readonly refused: number };
 }
 
 const readEveryMs = 1_000;
@@ -59,7 +59,7 @@ export async function recordStatements(options: RecordOptions): Promise<Statemen
     if (leftover !== undefined) progress({ kind: 'leftover', what: leftover });
     const words = await readSchemaWords(log.connection, database);
     const bodies = await readBodies(log.connection, database);
-    const collection = new Collection({ words, escapes: usualEscapes }, bodies);
+    const collection = new StatementCollection({ words, escapes: usualEscapes }, bodies);
     const follower = new LogFollower({ database, ...(accounts === undefined ? {} : { accounts }) });
     progress({ kind: 'recording' });
     await gather(log, { follower, collection }, AbortSignal.any([signal, AbortSignal.timeout(durationMs)]));
@@ -69,7 +69,7 @@ export async function recordStatements(options: RecordOptions): Promise<Statemen
   } catch (error) {
     if (error instanceof UserError || error instanceof OperationError) throw error;
     // The server's message may quote user data, so only its code is reported.
-    throw new OperationError(`the recording was interrupted: ${placeOf(error)}`);
+    throw new OperationError(`the recording was interrupted: ${describeFailure(error)}`);
   } finally {
     await log.close();
   }
@@ -77,13 +77,13 @@ export async function recordStatements(options: RecordOptions): Promise<Statemen
 
 async function gather(
   log: ServerLog,
-  { follower, collection }: { readonly follower: LogFollower; readonly collection: Collection },
+  { follower, collection }: { readonly follower: LogFollower; readonly collection: StatementCollection },
   over: AbortSignal,
 ): Promise<void> {
   follower.know(await log.processes());
   while (!log.isOver) {
     // The process list is read first, so that it covers every thread in the log.
-    const isLast = await rested(over);
+    const isLast = await waitForNextRead(over);
     follower.know(await log.processes());
     for (const entry of await log.take()) {
       const sent = follower.follow(entry);
@@ -98,13 +98,13 @@ async function gather(
  * Waits for the next read.
  * @returns whether the recording time is over
  */
-async function rested(over: AbortSignal): Promise<boolean> {
+async function waitForNextRead(over: AbortSignal): Promise<boolean> {
   await sleep(readEveryMs, over);
   return over.aborted;
 }
 
-async function recordOf(connection: Connection, collection: Collection): Promise<StatementRecord> {
-  await beginAsking(connection);
+async function recordOf(connection: Connection, collection: StatementCollection): Promise<StatementRecord> {
+  await prepareSession(connection);
   const statements: RecordedStatement[] = [];
   let refused = 0;
   for (const seen of collection.statements()) {
@@ -115,7 +115,7 @@ async function recordOf(connection: Connection, collection: Collection): Promise
   return { statements, counts: { ...collection.counts, refused } };
 }
 
-function placeOf(error: unknown): string {
+function describeFailure(error: unknown): string {
   const { code, fatal } = error as { code?: unknown; fatal?: unknown };
   const isOfServer = fatal !== true && typeof code === 'string';
   return isOfServer ? `the server refused with ${code}` : reasonOf(error);

@@ -11,11 +11,11 @@ import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { sleep, sleepOrThrow } from '../../base/sleep.ts';
 import { errorNumber } from '../../database/server-error.ts';
-import { connect, disconnect, reasonOf, type Target } from '../connect.ts';
-import type { LogEntry, Process } from './log-follower.ts';
+import { connect, disconnect, reasonOf, type DatabaseTarget } from '../connect.ts';
+import type { LogEntry, ServerThread } from './log-follower.ts';
 
 export interface LogOptions {
-  /** The database's URL (see connection-url.ts). Its account needs the privileges in `neededRights`. */
+  /** The database's URL (see connection-url.ts). Its account needs the privileges in `neededPrivileges`. */
   readonly url: string;
   /** After this many seconds the server restores everything, whatever happens. */
   readonly limitSeconds: number;
@@ -23,7 +23,7 @@ export interface LogOptions {
 }
 
 /** The privileges that the recording account needs. */
-export const neededRights: readonly string[] = [
+export const neededPrivileges: readonly string[] = [
   'SUPER, PROCESS ON *.*',
   'SELECT, INSERT, CREATE, ALTER, DROP ON mysql.*',
 ];
@@ -40,7 +40,7 @@ const readLog = 'mysql.holdfast_log_read';
  * The SQL that restores everything. It can be interrupted anywhere and rerun, and drops the marker last. A log table
  * always exists, unless the server was killed during the rename.
  */
-const putBack = `
+const restoreSql = `
   SET GLOBAL general_log = OFF;
   SELECT log_output INTO @holdfast_log_output FROM ${marker} LIMIT 1;
   SET GLOBAL log_output = @holdfast_log_output;
@@ -63,20 +63,20 @@ function isThere(table: string): string {
 const lockPatienceSeconds = 2;
 const pollMs = 20;
 /** How long the server may take to restore everything, in ms. */
-const putBackTimeoutMs = 30_000;
+const restoreTimeoutMs = 30_000;
 
 /** Errors for a missing privilege. See https://mariadb.com/kb/en/mariadb-error-codes/. */
 const denials = new Set([1044, 1045, 1142, 1227]);
 
 /** The general log while it is turned on for a recording. */
 export class ServerLog {
-  readonly #target: Target;
-  readonly #guard: Target;
+  readonly #target: DatabaseTarget;
+  readonly #guard: DatabaseTarget;
   /** Resolves when everything is restored. */
   readonly #restored: Promise<void>;
   #ended = false;
 
-  private constructor(target: Target, guard: Target, restored: Promise<void>) {
+  private constructor(target: DatabaseTarget, guard: DatabaseTarget, restored: Promise<void>) {
     this.#target = target;
     this.#guard = guard;
     this.#restored = restored;
@@ -95,7 +95,7 @@ export class ServerLog {
   static async open(options: LogOptions): Promise<{ readonly log: ServerLog; readonly leftover?: string }> {
     const target = await connect(options.url);
     try {
-      const leftover = await takePlace(target.connection);
+      const leftover = await takeRecordingLock(target.connection);
       const opened = await ServerLog.#switchOn(target, options);
       return { log: opened, ...(leftover === undefined ? {} : { leftover }) };
     } catch (error) {
@@ -104,7 +104,10 @@ export class ServerLog {
     }
   }
 
-  static async #switchOn(target: Target, { url, limitSeconds, signal }: LogOptions): Promise<ServerLog> {
+  static async #switchOn(
+    target: DatabaseTarget,
+    { url, limitSeconds, signal }: LogOptions,
+  ): Promise<ServerLog> {
     const { connection } = target;
     await requireLogOff(connection);
     signal.throwIfAborted();
@@ -151,7 +154,7 @@ export class ServerLog {
   }
 
   /** Returns the current connections and their databases. */
-  async processes(): Promise<Process[]> {
+  async processes(): Promise<ServerThread[]> {
     const [rows] = await this.connection.query<RowDataPacket[]>(
       'SELECT ID AS thread, DB AS db FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID()',
     );
@@ -188,8 +191,8 @@ export class ServerLog {
     try {
       // A lost connection has already released the lock.
       await this.connection.query('DO RELEASE_LOCK(?)', [lock]).catch(() => undefined);
-      const tooLong = sleepOrThrow(putBackTimeoutMs, patience.signal).then(() => {
-        throw new Error(`no response for ${putBackTimeoutMs / 1_000} s`);
+      const tooLong = sleepOrThrow(restoreTimeoutMs, patience.signal).then(() => {
+        throw new Error(`no response for ${restoreTimeoutMs / 1_000} s`);
       });
       await Promise.race([this.#restored, tooLong]);
     } catch {
@@ -202,7 +205,7 @@ export class ServerLog {
 
   async #restoreHere(): Promise<void> {
     try {
-      await putBackLeftover(this.connection);
+      await restoreLeftover(this.connection);
     } catch (error) {
       throw new OperationError(
         `the server's general log could not be restored (${reasonOf(error)}): ` +
@@ -227,7 +230,7 @@ export class ServerLog {
  * Takes the recording lock.
  * @returns a message if it restored an earlier recording's leftovers
  */
-async function takePlace(connection: Connection): Promise<string | undefined> {
+async function takeRecordingLock(connection: Connection): Promise<string | undefined> {
   await quiet(connection);
   const [[row = {}]] = await connection.query<RowDataPacket[]>(
     'SELECT GET_LOCK(?, ?) AS got, IS_USED_LOCK(?) AS holder',
@@ -238,17 +241,17 @@ async function takePlace(connection: Connection): Promise<string | undefined> {
     throw new UserError(
       `another recording is running on this server (connection ${String(holder)}): wait for it to finish`,
     );
-  return (await putBackLeftover(connection))
+  return (await restoreLeftover(connection))
     ? 'an earlier recording was interrupted when the server stopped: its leftovers have been cleaned up'
     : undefined;
 }
 
 /** @returns whether there was anything to restore */
-async function putBackLeftover(connection: Connection): Promise<boolean> {
+async function restoreLeftover(connection: Connection): Promise<boolean> {
   const [found] = await connection.query<RowDataPacket[]>(
     `SELECT 1 FROM DUAL WHERE ${isThere('holdfast_recording')}`,
   );
-  if (found.length > 0) await connection.query(`BEGIN NOT ATOMIC ${putBack}\nEND`);
+  if (found.length > 0) await connection.query(`BEGIN NOT ATOMIC ${restoreSql}\nEND`);
   return found.length > 0;
 }
 
@@ -275,7 +278,7 @@ async function guardLog(connection: Connection, limitSeconds: number): Promise<v
   await quiet(connection);
   await connection.query(
     `BEGIN NOT ATOMIC
-  DO GET_LOCK('${lock}', ${Math.ceil(limitSeconds)});${putBack}
+  DO GET_LOCK('${lock}', ${Math.ceil(limitSeconds)});${restoreSql}
   DO RELEASE_LOCK('${lock}');
 END`,
   );
@@ -283,6 +286,6 @@ END`,
 
 function explained(error: unknown): unknown {
   if (!denials.has(errorNumber(error) ?? 0)) return error;
-  const grants = neededRights.map((rights) => `GRANT ${rights} TO …;`).join(' ');
+  const grants = neededPrivileges.map((rights) => `GRANT ${rights} TO …;`).join(' ');
   return new UserError(`recording needs more privileges (${reasonOf(error)}): ${grants}`, { cause: error });
 }

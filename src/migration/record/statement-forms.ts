@@ -27,7 +27,7 @@ export async function recordedForms(
 }
 
 /** Sets up the session, with a short lock timeout so that a table being altered blocks nothing here. */
-export async function beginAsking(connection: Connection): Promise<void> {
+export async function prepareSession(connection: Connection): Promise<void> {
   await connection.query(
     `SET SESSION lock_wait_timeout = 1,
        SESSION sql_mode = REPLACE(REPLACE(@@sql_mode, 'NO_BACKSLASH_ESCAPES', ''), 'ANSI_QUOTES', '')`,

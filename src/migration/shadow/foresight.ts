@@ -12,31 +12,31 @@ import type { Statement } from '../migration-set.ts';
 import { schemaDifference, type ObjectDifference } from '../schema-difference.ts';
 import { readLiveSettings, type LiveSettings } from './live-settings.ts';
 import {
-  keepMade,
-  keptRehearsal,
-  performRehearsal,
-  rehearseOnce,
-  type Asked,
-  type Programme,
+  cacheDryRun,
+  cachedDryRun,
+  performDryRun,
+  dryRunOnce,
+  type DryRunRequest,
+  type DryRunProgram,
 } from './performed-rehearsal.ts';
-import type { Rehearsal, Rehearsed, Step } from './rehearsal.ts';
-import { RehearsedSteps } from './rehearsed-steps.ts';
+import type { DryRun, DryRunStep, MigrationStep } from './rehearsal.ts';
+import { DryRunResults } from './rehearsed-steps.ts';
 
-export interface Question extends Asked {
+export interface PredictionRequest extends DryRunRequest {
   readonly live: Schema;
   /** The applied statements in order. It is empty if the files do not show what was applied. */
-  readonly applied: readonly Step[];
-  readonly pending: readonly Step[];
+  readonly applied: readonly MigrationStep[];
+  readonly pending: readonly MigrationStep[];
   /** The statements that set up the session before the first pending one. */
   readonly settings: readonly Statement[];
 }
 
 /** The predictions, step by step. The dry run may still be in progress, so the caller must finish or abandon it. */
-export interface ForeseenSteps {
+export interface PredictedSteps {
   /** Returns a step's prediction if it is already available. */
-  known(index: number): Rehearsed | undefined;
+  known(index: number): DryRunStep | undefined;
   /** Waits for a step's prediction. Returns undefined if there will never be one. */
-  at(index: number): Promise<Rehearsed | undefined>;
+  at(index: number): Promise<DryRunStep | undefined>;
   /**
    * Waits for the dry run, so that its result is cached.
    * @returns why it did not finish
@@ -52,18 +52,18 @@ export interface Drift extends ObjectDifference {
   readonly by?: string;
 }
 
-export type Foresight =
+export type Prediction =
   | {
       readonly kind: 'known';
       /** The predictions for the pending statements, as far as they can be determined. */
-      readonly steps: ForeseenSteps;
+      readonly steps: PredictedSteps;
       /** Where the live schema differs from what the history produces. */
       readonly drift: readonly Drift[];
     }
   | { readonly kind: 'unknown'; readonly reason: string };
 
 /** Predicts the effects of the pending statements. It rejects only if the signal is aborted. */
-export async function foresee(request: Question): Promise<Foresight> {
+export async function predict(request: PredictionRequest): Promise<Prediction> {
   const { signal } = request;
   try {
     const settings = await readLiveSettings(request.connection, request.database);
@@ -78,10 +78,12 @@ export async function foresee(request: Question): Promise<Foresight> {
  * Returns where the live schema differs from what `applied` produces.
  * @throws Error if there can be no shadow, or a statement behaves differently there
  */
-export async function historyDrift(request: Omit<Question, 'pending' | 'settings'>): Promise<Drift[]> {
+export async function historyDrift(
+  request: Omit<PredictionRequest, 'pending' | 'settings'>,
+): Promise<Drift[]> {
   const { applied, live } = request;
   const settings = await readLiveSettings(request.connection, request.database);
-  const history = await rehearseOnce(request, settings, undefined, applied);
+  const history = await dryRunOnce(request, settings, undefined, applied);
   const open = history.steps.findIndex(isOpen);
   const step = applied[open];
   if (step === undefined) return driftFrom(history, applied, live);
@@ -92,16 +94,16 @@ export async function historyDrift(request: Omit<Question, 'pending' | 'settings
  * Returns whether an applied statement's effect is unknown. A syntax error here means that it was read differently when
  * it ran.
  */
-export function isOpen({ after, error }: Rehearsed): boolean {
+export function isOpen({ after, error }: DryRunStep): boolean {
   return after === undefined || isSyntaxError(error);
 }
 
-export function openText({ file, statement }: Step, result: Rehearsed | undefined): string {
+export function openText({ file, statement }: MigrationStep, result: DryRunStep | undefined): string {
   return `${file.file}:${statement.line} does not run on an empty database: ${result?.error ?? ''}`;
 }
 
 /** Compares the live schema with the result of a history. */
-function driftFrom({ steps, end }: Rehearsal, applied: readonly Step[], live: Schema): Drift[] {
+function driftFrom({ steps, end }: DryRun, applied: readonly MigrationStep[], live: Schema): Drift[] {
   const makers = new Map(
     steps.flatMap(({ changes }, index) =>
       changes.map(({ object }) => [object, applied[index]?.file.version] as const),
@@ -117,47 +119,56 @@ function driftFrom({ steps, end }: Rehearsal, applied: readonly Step[], live: Sc
  * Returns the effect of each of `applied` on an initially empty database, up to the first failed schema change.
  * @throws Error if there can be no shadow
  */
-export async function rehearsedHistory(
-  request: Omit<Question, 'pending' | 'settings' | 'live'>,
-): Promise<readonly Rehearsed[]> {
+export async function dryRunHistory(
+  request: Omit<PredictionRequest, 'pending' | 'settings' | 'live'>,
+): Promise<readonly DryRunStep[]> {
   const settings = await readLiveSettings(request.connection, request.database);
-  return (await rehearseOnce(request, settings, undefined, request.applied)).steps;
+  return (await dryRunOnce(request, settings, undefined, request.applied)).steps;
 }
 
-async function fromHistoryOrCopy(request: Question, settings: LiveSettings): Promise<Foresight> {
+async function fromHistoryOrCopy(request: PredictionRequest, settings: LiveSettings): Promise<Prediction> {
   const { applied, pending, live } = request;
   const found = fingerprintOf(live);
   const history = await begin(request, settings, [...applied, ...pending]);
   if ((await history.steps.at(applied.length))?.before === found)
-    return { kind: 'known', steps: foreseen(history, applied.length), drift: [] };
+    return { kind: 'known', steps: predictedSteps(history, applied.length), drift: [] };
   const drift = await driftOf(request, settings, await history.end);
-  const copy = await rehearseOnce(request, settings, found, pending);
+  const copy = await dryRunOnce(request, settings, found, pending);
   const inProgress = { steps: endedSteps(copy), end: Promise.resolve(copy), abandon: () => undefined };
   return copy.steps[0]?.before === found
-    ? { kind: 'known', steps: foreseen(inProgress, 0), drift }
+    ? { kind: 'known', steps: predictedSteps(inProgress, 0), drift }
     : { kind: 'unknown', reason: 'the live schema could not be copied' };
 }
 
 /** A dry run that may still be in progress. */
-interface Rehearsing {
-  readonly steps: RehearsedSteps;
+interface DryRunInProgress {
+  readonly steps: DryRunResults;
   /** Rejects if the dry run could not finish. */
-  readonly end: Promise<Rehearsal>;
+  readonly end: Promise<DryRun>;
   readonly abandon: () => void;
 }
 
 /** Starts a dry run of the history, unless its result is cached. */
-async function begin(request: Question, live: LiveSettings, steps: readonly Step[]): Promise<Rehearsing> {
-  const known = await keptRehearsal(request, live, undefined, steps);
+async function begin(
+  request: PredictionRequest,
+  live: LiveSettings,
+  steps: readonly MigrationStep[],
+): Promise<DryRunInProgress> {
+  const known = await cachedDryRun(request, live, undefined, steps);
   if (known) return { steps: endedSteps(known), end: Promise.resolve(known), abandon: () => undefined };
   const abandoned = new AbortController();
-  const results = new RehearsedSteps();
+  const results = new DryRunResults();
   const signal = AbortSignal.any([request.signal, abandoned.signal]);
-  const program: Programme = { fromCopy: false, settings: [], steps, onStep: (step) => results.add(step) };
-  const work = async (): Promise<Rehearsal> => {
+  const program: DryRunProgram = {
+    fromCopy: false,
+    settings: [],
+    steps,
+    onStep: (step) => results.add(step),
+  };
+  const work = async (): Promise<DryRun> => {
     try {
-      const made = await performRehearsal({ ...request, signal }, live, program);
-      await keepMade(request, live, { base: undefined, steps, made });
+      const made = await performDryRun({ ...request, signal }, live, program);
+      await cacheDryRun(request, live, { base: undefined, steps, made });
       return made;
     } finally {
       results.end();
@@ -169,14 +180,14 @@ async function begin(request: Question, live: LiveSettings, steps: readonly Step
   return { steps: results, end, abandon: () => abandoned.abort() };
 }
 
-function endedSteps({ steps }: Rehearsal): RehearsedSteps {
-  const ended = new RehearsedSteps(steps);
+function endedSteps({ steps }: DryRun): DryRunResults {
+  const ended = new DryRunResults(steps);
   ended.end();
   return ended;
 }
 
 /** Exposes the steps from `first` on. */
-function foreseen({ steps, end, abandon }: Rehearsing, first: number): ForeseenSteps {
+function predictedSteps({ steps, end, abandon }: DryRunInProgress, first: number): PredictedSteps {
   const finish = async (): Promise<string | undefined> => {
     try {
       await end;
@@ -197,8 +208,12 @@ function foreseen({ steps, end, abandon }: Rehearsing, first: number): ForeseenS
 }
 
 /** Only a history that runs to its end defines the expected schema. */
-async function driftOf(request: Question, settings: LiveSettings, history: Rehearsal): Promise<Drift[]> {
+async function driftOf(
+  request: PredictionRequest,
+  settings: LiveSettings,
+  history: DryRun,
+): Promise<Drift[]> {
   const { applied, live } = request;
   if (applied.length === 0 || history.steps.length <= applied.length) return [];
-  return driftFrom(await rehearseOnce(request, settings, undefined, applied), applied, live);
+  return driftFrom(await dryRunOnce(request, settings, undefined, applied), applied, live);
 }

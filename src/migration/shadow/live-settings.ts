@@ -3,7 +3,7 @@
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { readMigrators, userOf } from '../migrators.ts';
 import { quoted } from '../own-tables.ts';
-import { readUnusual, type Variables } from '../server-variables.ts';
+import { readNonDefault, type Variables } from '../server-variables.ts';
 import { namesTimeZones, readTimeZone } from './live-time-zone.ts';
 
 export interface LiveSettings {
@@ -67,7 +67,7 @@ export async function readLiveSettings(connection: Connection, database: string)
     host: String(account).slice(String(account).lastIndexOf('@') + 1),
     version: String(version),
     startOptions: Object.fromEntries(options),
-    differences: await readUnusual(connection, 'server'),
+    differences: await readNonDefault(connection, 'server'),
     timeZone: await readTimeZone(connection),
     ...((await namesTimeZones(connection)) ? { namesTimeZones: true } : {}),
     libraries: await readLibraries(connection),

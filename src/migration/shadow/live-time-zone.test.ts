@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { asked, zoneOf } from './live-time-zone.ts';
+import { sampleTimes, zoneOf } from './live-time-zone.ts';
 
 /** Returns the UTC offset in hours at local noon. */
 function offsetIn(timeZone: string, time: string): number {
@@ -11,11 +11,13 @@ function offsetIn(timeZone: string, time: string): number {
 
 test('a time zone is recognized by how it converts sample times', () => {
   for (const zone of ['UTC', 'Europe/Berlin', 'America/New_York', 'Asia/Tokyo', 'Australia/Sydney']) {
-    const offsets = asked.map((time) => offsetIn(zone, time));
-    const seconds = asked.map((time, at) => Date.parse(`${time}Z`) / 1_000 - 3_600 * (offsets[at] ?? 0));
+    const offsets = sampleTimes.map((time) => offsetIn(zone, time));
+    const seconds = sampleTimes.map(
+      (time, at) => Date.parse(`${time}Z`) / 1_000 - 3_600 * (offsets[at] ?? 0),
+    );
     const found = zoneOf(seconds);
     assert.deepEqual(
-      asked.map((time) => offsetIn(found, time)),
+      sampleTimes.map((time) => offsetIn(found, time)),
       offsets,
       zone,
     );
@@ -23,5 +25,5 @@ test('a time zone is recognized by how it converts sample times', () => {
 });
 
 test('times that match no time zone are treated as UTC', () => {
-  assert.equal(zoneOf(asked.map(() => 0)), 'UTC');
+  assert.equal(zoneOf(sampleTimes.map(() => 0)), 'UTC');
 });

@@ -6,7 +6,7 @@
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 
 /** Summer and winter dates, and dates on which only some regions have daylight saving time. */
-export const asked = [
+export const sampleTimes = [
   '1975-07-01',
   '1990-01-15',
   '2003-07-01',
@@ -18,7 +18,7 @@ export const asked = [
 
 /** Returns a zone name that this process knows, such as Europe/Berlin. */
 export async function readTimeZone(connection: Connection): Promise<string> {
-  const times = asked.map((time) => `UNIX_TIMESTAMP('${time}')`).join(', ');
+  const times = sampleTimes.map((time) => `UNIX_TIMESTAMP('${time}')`).join(', ');
   const [rows] = await connection.query<RowDataPacket[][]>({
     sql: `SET STATEMENT time_zone = 'SYSTEM' FOR SELECT ${times}`,
     rowsAsArray: true,
@@ -38,7 +38,7 @@ export async function namesTimeZones(connection: Connection): Promise<boolean> {
 export function zoneOf(seconds: readonly number[]): string {
   const isRight = (timeZone: string): boolean => {
     const format = new Intl.DateTimeFormat('sv-SE', { timeZone, dateStyle: 'short', timeStyle: 'medium' });
-    return asked.every((time, index) => format.format(1_000 * (seconds[index] ?? 0)) === time);
+    return sampleTimes.every((time, index) => format.format(1_000 * (seconds[index] ?? 0)) === time);
   };
   return ['UTC', ...Intl.supportedValuesOf('timeZone')].find(isRight) ?? 'UTC';
 }

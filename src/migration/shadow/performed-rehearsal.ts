@@ -2,13 +2,13 @@
 import type { Connection } from 'mysql2/promise';
 import { findProgram } from '../../base/programs.ts';
 import type { ClockTimes } from '../clock-times.ts';
-import type { SessionSettings } from '../connect.ts';
+import type { SqlSessionSettings } from '../connect.ts';
 import type { Statement } from '../migration-set.ts';
 import { installedVersion } from './installed-version.ts';
 import { seriesOf, type LiveSettings } from './live-settings.ts';
 import { timeZonesIn } from './named-time-zones.ts';
-import { rehearse, type Rehearsal, type Rehearsed, type Step } from './rehearsal.ts';
-import { cacheKey, keepRehearsal, readRehearsal } from './rehearsal-cache.ts';
+import { dryRun, type DryRun, type DryRunStep, type MigrationStep } from './rehearsal.ts';
+import { cacheKey, writeDryRun, readDryRun } from './rehearsal-cache.ts';
 import { dumpSchema, loadSchema } from './schema-dump.ts';
 import { withShadow } from './with-shadow.ts';
 
@@ -22,12 +22,12 @@ export interface ShadowSettings {
 }
 
 /** The inputs of a dry run, apart from its steps. */
-export interface Asked {
+export interface DryRunRequest {
   readonly shadow: ShadowSettings;
   /** A connection to the live database, which is only read. */
   readonly connection: Connection;
   readonly database: string;
-  readonly session: SessionSettings;
+  readonly session: SqlSessionSettings;
   /** When the history's time-dependent files were applied. */
   readonly times?: ClockTimes;
   /** The statements that set up the session before the first step, on a copy of the live schema. */
@@ -38,43 +38,43 @@ export interface Asked {
 /**
  * Returns a dry run that starts from an empty database, or from a copy of the live schema with the fingerprint `base`.
  */
-export async function rehearseOnce(
-  request: Asked,
+export async function dryRunOnce(
+  request: DryRunRequest,
   live: LiveSettings,
   base: string | undefined,
-  steps: readonly Step[],
-): Promise<Rehearsal> {
-  const known = await keptRehearsal(request, live, base, steps);
+  steps: readonly MigrationStep[],
+): Promise<DryRun> {
+  const known = await cachedDryRun(request, live, base, steps);
   if (known) return known;
   const settings = base === undefined ? [] : (request.settings ?? []);
-  const made = await performRehearsal(request, live, { fromCopy: base !== undefined, settings, steps });
-  await keepMade(request, live, { base, steps, made });
+  const made = await performDryRun(request, live, { fromCopy: base !== undefined, settings, steps });
+  await cacheDryRun(request, live, { base, steps, made });
   return made;
 }
 
-export async function keptRehearsal(
-  request: Asked,
+export async function cachedDryRun(
+  request: DryRunRequest,
   live: LiveSettings,
   base: string | undefined,
-  steps: readonly Step[],
-): Promise<Rehearsal | undefined> {
+  steps: readonly MigrationStep[],
+): Promise<DryRun | undefined> {
   const { cache } = request.shadow;
-  return cache === undefined ? undefined : readRehearsal(cache, keyOf(request, live, { base, steps }));
+  return cache === undefined ? undefined : readDryRun(cache, keyOf(request, live, { base, steps }));
 }
 
-export async function keepMade(
-  request: Asked,
+export async function cacheDryRun(
+  request: DryRunRequest,
   live: LiveSettings,
-  { made, ...what }: { base: string | undefined; steps: readonly Step[]; made: Rehearsal },
+  { made, ...what }: { base: string | undefined; steps: readonly MigrationStep[]; made: DryRun },
 ): Promise<void> {
   const { cache } = request.shadow;
-  if (cache !== undefined) await keepRehearsal(cache, keyOf(request, live, what), made);
+  if (cache !== undefined) await writeDryRun(cache, keyOf(request, live, what), made);
 }
 
 function keyOf(
-  request: Asked,
+  request: DryRunRequest,
   live: LiveSettings,
-  { base, steps }: { base: string | undefined; steps: readonly Step[] },
+  { base, steps }: { base: string | undefined; steps: readonly MigrationStep[] },
 ): string {
   const settings = base === undefined ? [] : (request.settings ?? []);
   const hashes = steps.map(({ file, statement }) => [file.version, statement.replacedHash ?? statement.hash]);
@@ -82,20 +82,20 @@ function keyOf(
   return cacheKey([live, request.session, base, settings.map(({ hash }) => hash), hashes, times]);
 }
 
-export interface Programme {
+export interface DryRunProgram {
   readonly fromCopy: boolean;
   /** Reads the whole schema after every statement. */
   readonly thorough?: true;
-  readonly onStep?: (step: Rehearsed) => void;
+  readonly onStep?: (step: DryRunStep) => void;
   readonly settings: readonly Statement[];
-  readonly steps: readonly Step[];
+  readonly steps: readonly MigrationStep[];
 }
 
-export async function performRehearsal(
-  request: Asked,
+export async function performDryRun(
+  request: DryRunRequest,
   live: LiveSettings,
-  program: Programme,
-): Promise<Rehearsal> {
+  program: DryRunProgram,
+): Promise<DryRun> {
   const { shadow: where, connection, database, session, signal, times } = request;
   const { fromCopy, settings, steps, thorough = false, onStep } = program;
   await requireServer(where, live);
@@ -120,11 +120,11 @@ export async function performRehearsal(
       migrators: live.migrators ?? [],
       asksInstant: live.stopsCluster === true,
     };
-    return rehearse(stage, steps, { settings, thorough, ...(onStep ? { onStep } : {}) });
+    return dryRun(stage, steps, { settings, thorough, ...(onStep ? { onStep } : {}) });
   });
   if (made) return made;
   if (thorough) throw new Error('the schema of the shadow database changes by itself');
-  return await performRehearsal(request, live, { fromCopy, settings, steps, thorough: true });
+  return await performDryRun(request, live, { fromCopy, settings, steps, thorough: true });
 }
 
 /** @throws Error if no mariadbd of the live server's series is installed */

@@ -6,11 +6,11 @@
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sha256 } from '../../base/digest.ts';
-import type { Rehearsal } from './rehearsal.ts';
+import type { DryRun } from './rehearsal.ts';
 
 /** Increment this when the file format or the content of a fingerprint changes. */
 const format = 2;
-const mostRehearsals = 50;
+const maxEntries = 50;
 
 /** Returns the cache key for `parts`, which must be serializable as JSON. */
 export function cacheKey(parts: unknown): string {
@@ -18,10 +18,10 @@ export function cacheKey(parts: unknown): string {
 }
 
 /** Returns the cached dry run, or undefined if it is missing or unreadable. */
-export async function readRehearsal(folder: string, key: string): Promise<Rehearsal | undefined> {
+export async function readDryRun(folder: string, key: string): Promise<DryRun | undefined> {
   try {
     const { steps, end } = JSON.parse(await readFile(fileOf(folder, key), 'utf8')) as {
-      steps: Rehearsal['steps'];
+      steps: DryRun['steps'];
       end: [string, string][];
     };
     return { steps, end: new Map(end) };
@@ -32,7 +32,7 @@ export async function readRehearsal(folder: string, key: string): Promise<Rehear
 }
 
 /** Stores a dry run. A full or read-only disk is not an error, and nothing is cached then. */
-export async function keepRehearsal(folder: string, key: string, { steps, end }: Rehearsal): Promise<void> {
+export async function writeDryRun(folder: string, key: string, { steps, end }: DryRun): Promise<void> {
   const path = fileOf(folder, key);
   const unfinished = `${path}.${process.pid}`;
   try {
@@ -47,11 +47,11 @@ export async function keepRehearsal(folder: string, key: string, { steps, end }:
 
 async function removeOldest(folder: string): Promise<void> {
   const names = (await readdir(folder)).filter((name) => name.endsWith('.json'));
-  if (names.length <= mostRehearsals) return;
+  if (names.length <= maxEntries) return;
   const files = await Promise.all(
     names.map(async (name) => ({ path: join(folder, name), at: (await stat(join(folder, name))).mtimeMs })),
   );
-  const oldest = files.toSorted((a, b) => a.at - b.at).slice(0, files.length - mostRehearsals);
+  const oldest = files.toSorted((a, b) => a.at - b.at).slice(0, files.length - maxEntries);
   for (const { path } of oldest) await rm(path, { force: true });
 }
 

@@ -8,26 +8,26 @@ import { isFatal } from '../../database/server-error.ts';
 import { isPlainSetting } from '../allowed-statement.ts';
 import { altersTable, chosenAlgorithm } from '../altered-table.ts';
 import type { ClockTimes } from '../clock-times.ts';
-import { reasonOf, type SessionSettings } from '../connect.ts';
+import { reasonOf, type SqlSessionSettings } from '../connect.ts';
 import { fingerprintOf, type Schema } from '../fingerprint.ts';
 import { isSyntaxError, withoutIgnoredSpace } from '../ignored-space.ts';
 import type { MigrationFile, Statement } from '../migration-set.ts';
 import { schemaDifference, type SchemaChange } from '../schema-difference.ts';
 import { sendSetting } from '../send-setting.ts';
 import { mayLeaveTraces } from '../session-traces.ts';
-import { commandCounts, RehearsedFiles, type CommandCounts } from './rehearsed-files.ts';
+import { commandCounts, DryRunSession, type CommandCounts } from './rehearsed-files.ts';
 import { SchemaReader } from './schema-reader.ts';
 import type { ShadowServer } from './shadow-server.ts';
 import { shareFile } from './tablespace.ts';
 
 /** A statement with its file. */
-export interface Step {
+export interface MigrationStep {
   readonly file: MigrationFile;
   readonly statement: Statement;
 }
 
 /** What one statement did on the shadow. */
-export interface Rehearsed {
+export interface DryRunStep {
   /** The schema fingerprint before the statement. */
   readonly before: string;
   /**
@@ -44,18 +44,18 @@ export interface Rehearsed {
   readonly error?: string;
 }
 
-export interface Rehearsal {
+export interface DryRun {
   /** One result per step, up to and including the first with an unknown outcome. */
-  readonly steps: readonly Rehearsed[];
+  readonly steps: readonly DryRunStep[];
   /** The schema after the last of those steps. */
   readonly end: Schema;
 }
 
-export interface Stage {
+export interface DryRunContext {
   readonly shadow: ShadowServer;
   readonly database: string;
   /** The settings of the live connection. See connect.ts. */
-  readonly session: SessionSettings;
+  readonly session: SqlSessionSettings;
   readonly signal: AbortSignal;
   /** The accounts that have migrated the live database. See migrators.ts. */
   readonly migrators?: readonly string[];
@@ -74,7 +74,7 @@ const lockSeconds = 60;
  * The idle timeout, in seconds. It is long because a busy machine may starve this process, and the shadow exits with it
  * anyway.
  */
-const patientSeconds = 86_400;
+const idleTimeoutSeconds = 86_400;
 
 const settingCommand = 'set_option';
 /** Commands that change no schema. */
@@ -104,11 +104,11 @@ const frames = new Set([
 /** Commands that the dry run itself sends. An admin command is a keepalive ping. */
 const ownCommands = new Set(['admin_commands', 'begin', 'commit', 'rollback', 'show_status']);
 
-export interface RehearsalOptions {
+export interface DryRunOptions {
   readonly settings?: readonly Statement[];
   readonly thorough?: boolean;
   /** Called with each step's result as soon as it is known. */
-  readonly onStep?: (step: Rehearsed) => void;
+  readonly onStep?: (step: DryRunStep) => void;
 }
 
 /**
@@ -116,11 +116,11 @@ export interface RehearsalOptions {
  * each statement.
  * @returns undefined if incremental schema reading missed a change
  */
-export async function rehearse(
-  context: Stage,
-  steps: readonly Step[],
-  { settings = [], thorough = false, onStep = () => undefined }: RehearsalOptions = {},
-): Promise<Rehearsal | undefined> {
+export async function dryRun(
+  context: DryRunContext,
+  steps: readonly MigrationStep[],
+  { settings = [], thorough = false, onStep = () => undefined }: DryRunOptions = {},
+): Promise<DryRun | undefined> {
   const connection = await context.shadow.connect();
   const reader = await beginReading(context, thorough);
   const definitions = [...reader.known.values()];
@@ -129,11 +129,11 @@ export async function rehearse(
     ...context.session,
     max_statement_time: statementSeconds,
     lock_wait_timeout: lockSeconds,
-    wait_timeout: patientSeconds,
+    wait_timeout: idleTimeoutSeconds,
   };
-  const files = new RehearsedFiles(connection, { ...context, session }, settings);
+  const files = new DryRunSession(connection, { ...context, session }, settings);
   let before = fingerprintOf(reader.known);
-  const results: Rehearsed[] = [];
+  const results: DryRunStep[] = [];
   for (const step of steps) {
     context.signal.throwIfAborted();
     const counts = await files.enter(step.file);
@@ -154,7 +154,7 @@ export async function rehearse(
 }
 
 async function beginReading(
-  { shadow, database, migrators = [] }: Stage,
+  { shadow, database, migrators = [] }: DryRunContext,
   thorough: boolean,
 ): Promise<SchemaReader> {
   const connection = await shadow.connect({ multipleStatements: true });
@@ -172,7 +172,7 @@ interface Seen {
   readonly now: Schema;
 }
 
-function judge(executed: Executed, { schema, before, now }: Seen): Rehearsed {
+function judge(executed: Executed, { schema, before, now }: Seen): DryRunStep {
   const { commands, error, isInstant } = executed;
   // It is unknown what a routine or a schema change would have done if it had not failed.
   const isOpen = error !== undefined && !commands.every(([name]) => dataCommands.has(name));
@@ -205,7 +205,7 @@ interface Executed {
 
 /** Runs a statement. With `asksInstant`, an ALTER TABLE is first tried with the instant algorithm. */
 async function executeStep(
-  { stage, connection, counts }: { stage: Stage; connection: Connection; counts: CommandCounts },
+  { stage, connection, counts }: { stage: DryRunContext; connection: Connection; counts: CommandCounts },
   sql: string,
 ): Promise<Executed> {
   if (stage.asksInstant !== true || !altersTable(sql)) return executeEitherWay(connection, sql, counts);

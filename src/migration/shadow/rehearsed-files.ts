@@ -5,16 +5,16 @@
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import type { ClockTimes } from '../clock-times.ts';
-import { restoreSession, type SessionSettings } from '../connect.ts';
+import { restoreSession, type SqlSessionSettings } from '../connect.ts';
 import type { MigrationFile, Statement } from '../migration-set.ts';
 import { chooseWholeTable } from './whole-table.ts';
 
 /** How many times each command was executed in a session, by its name without `Com_`. */
 export type CommandCounts = ReadonlyMap<string, number>;
 
-export class RehearsedFiles {
+export class DryRunSession {
   readonly #connection: Connection;
-  readonly #session: SessionSettings;
+  readonly #session: SqlSessionSettings;
   readonly #times: ClockTimes;
   /** The session statements to run before the first file. */
   readonly #settings: readonly Statement[];
@@ -24,7 +24,7 @@ export class RehearsedFiles {
 
   constructor(
     connection: Connection,
-    { session, times = new Map() }: { session: SessionSettings; times?: ClockTimes },
+    { session, times = new Map() }: { session: SqlSessionSettings; times?: ClockTimes },
     settings: readonly Statement[],
   ) {
     this.#connection = connection;

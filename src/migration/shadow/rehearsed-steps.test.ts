@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Rehearsed } from './rehearsal.ts';
-import { RehearsedSteps } from './rehearsed-steps.ts';
+import type { DryRunStep } from './rehearsal.ts';
+import { DryRunResults } from './rehearsed-steps.ts';
 
-const step = (before: string): Rehearsed => ({ before, after: `${before}+`, isSingle: true, changes: [] });
+const step = (before: string): DryRunStep => ({ before, after: `${before}+`, isSingle: true, changes: [] });
 
 test('a step is awaited until the dry run has reached it', async () => {
-  const steps = new RehearsedSteps([step('a')]);
+  const steps = new DryRunResults([step('a')]);
   assert.equal((await steps.at(0))?.before, 'a');
   assert.equal(steps.known(2), undefined);
   const third = steps.at(2);
@@ -17,7 +17,7 @@ test('a step is awaited until the dry run has reached it', async () => {
 });
 
 test('a step that the dry run never reaches is not awaited', async () => {
-  const steps = new RehearsedSteps();
+  const steps = new DryRunResults();
   const waiting = [steps.at(0), steps.at(1)];
   steps.add(step('a'));
   steps.end();

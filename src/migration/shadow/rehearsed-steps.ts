@@ -1,19 +1,19 @@
 /** The results of a dry run, which can be read while it is still in progress. */
 
-import type { Rehearsed } from './rehearsal.ts';
+import type { DryRunStep } from './rehearsal.ts';
 
-export class RehearsedSteps {
-  readonly #steps: Rehearsed[];
+export class DryRunResults {
+  readonly #steps: DryRunStep[];
   readonly #ended = Promise.withResolvers<undefined>();
   #grown = Promise.withResolvers<undefined>();
   #isEnded = false;
 
   /** @param known the results that are already available */
-  constructor(known: readonly Rehearsed[] = []) {
+  constructor(known: readonly DryRunStep[] = []) {
     this.#steps = [...known];
   }
 
-  add(step: Rehearsed): void {
+  add(step: DryRunStep): void {
     this.#steps.push(step);
     this.#grown.resolve(undefined);
     this.#grown = Promise.withResolvers();
@@ -26,12 +26,12 @@ export class RehearsedSteps {
   }
 
   /** Returns a step's result if it is already available. */
-  known(index: number): Rehearsed | undefined {
+  known(index: number): DryRunStep | undefined {
     return this.#steps[index];
   }
 
   /** Waits for a step's result. Returns undefined if there will never be one. */
-  async at(index: number): Promise<Rehearsed | undefined> {
+  async at(index: number): Promise<DryRunStep | undefined> {
     while (this.#steps[index] === undefined && !this.#isEnded)
       await Promise.race([this.#grown.promise, this.#ended.promise]);
     return this.#steps[index];

@@ -6,7 +6,7 @@
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { errorNumber, refusalNumber } from '../../database/server-error.ts';
 import { reasonOf } from '../connect.ts';
-import { rightToShow } from '../unseen.ts';
+import { privilegeToShow } from '../unseen.ts';
 import { ownTables, quoted } from '../own-tables.ts';
 
 /** One object. `settings` are the session settings that are needed to create it. */
@@ -70,7 +70,7 @@ export async function dumpSchema(connection: Connection, database: string): Prom
       dumped.push({
         name: `${kind} ${name}`,
         ...(typeof columns[column] === 'string' ? { sql: columns[column] } : {}),
-        right: rightToShow(kind, database),
+        right: privilegeToShow(kind, database),
         settings: Object.fromEntries(settings),
       });
     }

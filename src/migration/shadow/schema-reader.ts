@@ -4,7 +4,7 @@ import type { Connection } from 'mysql2/promise';
 import { fingerprintOf, readSchema, readTouched, type Schema } from '../fingerprint.ts';
 import { readStamps, touchedBy, type Stamps } from './touched.ts';
 
-export interface ReaderPlace {
+export interface SchemaReaderOptions {
   /** The connection must allow multiple statements. */
   readonly connection: Connection;
   readonly database: string;
@@ -15,18 +15,18 @@ export interface ReaderPlace {
 }
 
 export class SchemaReader {
-  readonly #options: ReaderPlace;
+  readonly #options: SchemaReaderOptions;
   #known: Schema;
   #stamps: Stamps | undefined;
 
-  private constructor(options: ReaderPlace, known: Schema, stamps: Stamps | undefined) {
+  private constructor(options: SchemaReaderOptions, known: Schema, stamps: Stamps | undefined) {
     this.#options = options;
     this.#known = known;
     this.#stamps = stamps;
   }
 
   /** Starts from the current schema. */
-  static async begin(options: ReaderPlace): Promise<SchemaReader> {
+  static async begin(options: SchemaReaderOptions): Promise<SchemaReader> {
     const stamps = stampsOf(options);
     return new SchemaReader(options, await readAll(options), stamps);
   }
@@ -56,10 +56,10 @@ export class SchemaReader {
   }
 }
 
-function readAll({ connection, database, migrators }: ReaderPlace): Promise<Schema> {
+function readAll({ connection, database, migrators }: SchemaReaderOptions): Promise<Schema> {
   return readSchema(connection, database, migrators);
 }
 
-function stampsOf({ folder }: ReaderPlace): Stamps | undefined {
+function stampsOf({ folder }: SchemaReaderOptions): Stamps | undefined {
   return folder === undefined ? undefined : readStamps(folder);
 }

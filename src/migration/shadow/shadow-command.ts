@@ -52,7 +52,7 @@ export function socketOf(folder: string): string {
 }
 
 /** Spawns a child that the kernel kills when this process exits. */
-export function spawnBound({ program, args, timeZone }: ServerCommand): ChildProcess {
+export function spawnBound({ program, args, timeZone }: ShadowCommand): ChildProcess {
   // The child gets only the variables that it needs to find programs and libraries.
   const { PATH, LD_LIBRARY_PATH } = process.env;
   const env = { PATH, TZ: timeZone, ...(LD_LIBRARY_PATH === undefined ? {} : { LD_LIBRARY_PATH }) };
@@ -60,14 +60,14 @@ export function spawnBound({ program, args, timeZone }: ServerCommand): ChildPro
   return spawn('setpriv', command, { stdio: ['pipe', 'ignore', 'ignore'], env });
 }
 
-export interface ServerCommand {
+export interface ShadowCommand {
   readonly program: string;
   readonly args: readonly string[];
   readonly timeZone: string;
 }
 
 export async function bootstrap(
-  command: ServerCommand,
+  command: ShadowCommand,
   { input, signal }: { input: string; signal: AbortSignal },
 ): Promise<void> {
   const child = spawnBound(command);

@@ -16,7 +16,7 @@ import { isFatal } from '../../database/server-error.ts';
 import { keepAlive } from '../keep-alive.ts';
 import { folderPrefix, sweepFolders } from './leftover-folders.ts';
 import type { LiveSettings } from './live-settings.ts';
-import { argumentsOf, bootstrap, socketOf, spawnBound, type ServerCommand } from './shadow-command.ts';
+import { argumentsOf, bootstrap, socketOf, spawnBound, type ShadowCommand } from './shadow-command.ts';
 import { systemTables } from './system-tables.ts';
 
 export interface ShadowOptions {
@@ -113,7 +113,7 @@ class ShadowProcess implements ShadowServer {
     this.#live = live;
   }
 
-  async start(command: ServerCommand, signal: AbortSignal): Promise<void> {
+  async start(command: ShadowCommand, signal: AbortSignal): Promise<void> {
     const child = spawnBound(command);
     this.#child = child;
     let failure: unknown;
@@ -139,7 +139,7 @@ class ShadowProcess implements ShadowServer {
   async #makeDatabase(): Promise<boolean> {
     try {
       const connection = await this.#open({});
-      await makeAlike(connection, this.#live);
+      await copyLiveSettings(connection, this.#live);
       await connection.query(this.#live.createDatabase);
       connection.destroy();
       return true;
@@ -245,7 +245,7 @@ async function lastLines(path: string): Promise<string> {
 }
 
 /** Copies the live server's plugins and variables. Errors are ignored, since the statements that need them will fail. */
-async function makeAlike(
+async function copyLiveSettings(
   connection: Connection,
   { libraries = [], differences = {} }: LiveSettings,
 ): Promise<void> {

@@ -19,7 +19,8 @@ export async function systemTables(
   named: readonly string[],
 ): Promise<string> {
   const accounts = ['localhost', host].map(
-    (host) => `REPLACE INTO global_priv VALUES (${literal(host)}, ${literal(user)}, ${literal(allRights)});`,
+    (host) =>
+      `REPLACE INTO global_priv VALUES (${literal(host)}, ${literal(user)}, ${literal(allPrivileges)});`,
   );
   const tables = await readFile(await systemTableFile(program), 'utf8');
   const known = namesTimeZones ? timeZonesIn([], [differences['time_zone'], ...named]) : [];
@@ -41,7 +42,7 @@ async function systemTableFile(program: string): Promise<string> {
 }
 
 /** The account has no password, because only this OS user can reach the socket. */
-const allRights =
+const allPrivileges =
   '{"access":18446744073709551615,"plugin":"mysql_native_password","authentication_string":""}';
 
 function literal(text: string): string {

@@ -7,7 +7,7 @@
 import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorCode } from '../../base/errors.ts';
-import type { Touched } from '../fingerprint.ts';
+import type { TouchedObjects } from '../fingerprint.ts';
 
 /** Commands that change only file-based definitions. */
 const tableCommands = new Set([
@@ -61,7 +61,7 @@ export function touchedBy(
   folder: string,
   commands: readonly string[],
   { before, after }: { before: Stamps; after: Stamps },
-): Touched | undefined {
+): TouchedObjects | undefined {
   if (!commands.every((name) => tableCommands.has(name) || routineCommands.has(name))) return undefined;
   const files = changedFiles(before, after);
   // The server encodes special characters in file names with @, and some engines keep the definition in their own

@@ -8,7 +8,7 @@ import { hasLocalRows } from '../../database/tables/table-safety.ts';
 import { reasonOf } from '../connect.ts';
 import { MigrationFailure } from '../migration-failure.ts';
 import { quoted } from '../own-tables.ts';
-import type { Task, Workplace } from '../run-statement.ts';
+import type { StatementTask, MigrationContext } from '../run-statement.ts';
 import type { SchemaChange } from '../schema-difference.ts';
 import { tableChanges } from './new-problems.ts';
 
@@ -17,8 +17,8 @@ import { tableChanges } from './new-problems.ts';
  * @throws MigrationFailure
  */
 export async function keepingRows(
-  { topology, beside }: Workplace,
-  { file, statement, changes }: Task & { readonly changes: SchemaChange },
+  { topology, beside }: MigrationContext,
+  { file, statement, changes }: StatementTask & { readonly changes: SchemaChange },
   run: () => Promise<void>,
 ): Promise<void> {
   const converted = topology

@@ -4,36 +4,36 @@ import type { SeveralServers } from '../../app/several-servers.ts';
 import {
   definedTable,
   tableProblems,
-  type Table,
+  type TableFacts,
   type TableProblem,
 } from '../../database/tables/table-safety.ts';
 import type { SchemaChange } from '../schema-difference.ts';
-import type { Step } from '../shadow/rehearsal.ts';
+import type { MigrationStep } from '../shadow/rehearsal.ts';
 
 export interface ChangingStep {
-  readonly step: Step;
+  readonly step: MigrationStep;
   readonly changes: SchemaChange;
 }
 
 export interface NewProblem extends TableProblem {
   /** The statement that introduced it. */
-  readonly step: Step;
+  readonly step: MigrationStep;
   readonly engine: string;
   /** No later statement fixes or drops the table. */
   readonly remains: boolean;
 }
 
 /** A table before and after a statement. Each side is undefined if the table does not exist then. */
-export interface TableChange {
-  readonly before: Table | undefined;
-  readonly after: Table | undefined;
+export interface TableTransition {
+  readonly before: TableFacts | undefined;
+  readonly after: TableFacts | undefined;
 }
 
-export function tableChanges(changes: SchemaChange): TableChange[] {
+export function tableChanges(changes: SchemaChange): TableTransition[] {
   return changes
     .filter(({ object }) => object.startsWith('table '))
     .map(({ object, found, expected }) => {
-      const table = (definition: string | undefined): Table | undefined =>
+      const table = (definition: string | undefined): TableFacts | undefined =>
         definition === undefined ? undefined : definedTable(object.slice('table '.length), definition);
       return { before: table(found), after: table(expected) };
     });
@@ -43,7 +43,7 @@ type Problem = Omit<NewProblem, 'step' | 'remains'>;
 
 /** A problem that a table had before the first statement is not new, even if the table is altered or renamed. */
 export function newProblems(steps: readonly ChangingStep[], topology: SeveralServers): NewProblem[] {
-  const problemsOf = (table: Table | undefined): Problem[] =>
+  const problemsOf = (table: TableFacts | undefined): Problem[] =>
     table ? tableProblems(table, topology).map((problem) => ({ ...problem, engine: table.engine })) : [];
   let open: NewProblem[] = [];
   const fixed: NewProblem[] = [];

@@ -6,32 +6,32 @@
 
 import type { SeveralServers } from '../../app/several-servers.ts';
 import { describeProblem } from '../../database/tables/table-safety.ts';
-import { foreseePlan, pendingSteps, type ForesightRequest } from '../look.ts';
+import { predictPlan, pendingSteps, type PlanPredictionRequest } from '../look.ts';
 import { MigrationRefused } from '../migration-failure.ts';
 import type { MigrationFile, Statement } from '../migration-set.ts';
 import type { PlannedFile } from '../plan.ts';
-import type { Foresight } from '../shadow/foresight.ts';
+import type { Prediction } from '../shadow/foresight.ts';
 import { asInnodb } from './as-innodb.ts';
 import { newProblems, type ChangingStep, type NewProblem } from './new-problems.ts';
 
 export interface GuardedPlan {
   /** The plan to run instead of the request's. */
   readonly planned: readonly PlannedFile[];
-  readonly prediction: Foresight;
+  readonly prediction: Prediction;
   /** Messages for the user. */
   readonly notes: readonly string[];
 }
 
 /**
- * Like `foreseePlan`.
+ * Like `predictPlan`.
  * @throws MigrationRefused, before anything has run, for each table that the topology does not allow
  */
-export async function foreseeGuarded(
-  request: ForesightRequest,
+export async function predictGuarded(
+  request: PlanPredictionRequest,
   topology: SeveralServers | undefined,
 ): Promise<GuardedPlan> {
   const { planned, set } = request;
-  const prediction = await foreseePlan(request);
+  const prediction = await predictPlan(request);
   if (topology === undefined || prediction.kind === 'unknown') return { planned, prediction, notes: [] };
   const steps: ChangingStep[] = [];
   for (const [index, step] of pendingSteps(planned).entries())
@@ -57,7 +57,7 @@ export async function foreseeGuarded(
   );
   return {
     planned: rewritten,
-    prediction: await foreseePlan({ ...request, set: { ...set, files }, planned: rewritten }),
+    prediction: await predictPlan({ ...request, set: { ...set, files }, planned: rewritten }),
     notes: [...notes, ...early.map(earlyNote)],
   };
 }

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseMigrations } from '../source.ts';
-import { changesOfOthers } from './changes-of-others.ts';
+import { changesToForeignObjects } from './changes-of-others.ts';
 
 const others = new Set(['table posts', 'table users']);
 
 function found(sql: string, ...changes: { object: string; expected?: string; found?: string }[]): string[] {
   const { files } = parseMigrations('m', [{ file: 'V1__x.sql', content: Buffer.from(sql) }]);
   const steps = files.flatMap((file) => file.statements.map((statement) => ({ file, statement })));
-  return changesOfOthers(steps, (index) => ({ changes: changes.slice(index, index + 1) }), others);
+  return changesToForeignObjects(steps, (index) => ({ changes: changes.slice(index, index + 1) }), others);
 }
 
 test("a statement that drops or alters another application's object is reported once, with its location", () => {

@@ -3,7 +3,7 @@
  * have both chosen before any data is lost. Pure.
  */
 
-import type { Rehearsed, Step } from '../shadow/rehearsal.ts';
+import type { DryRunStep, MigrationStep } from '../shadow/rehearsal.ts';
 
 /** The rule name for an `allow` directive. */
 const rule = 'changes-others';
@@ -12,9 +12,9 @@ const rule = 'changes-others';
  * Returns a message for the first statement that touches each object, unless that is allowed. `known` returns a step's
  * prediction.
  */
-export function changesOfOthers(
-  steps: readonly Step[],
-  known: (index: number) => Pick<Rehearsed, 'changes'> | undefined,
+export function changesToForeignObjects(
+  steps: readonly MigrationStep[],
+  known: (index: number) => Pick<DryRunStep, 'changes'> | undefined,
   others: ReadonlySet<string>,
 ): string[] {
   const seen = new Set<string>();

@@ -5,23 +5,23 @@
  */
 
 import { UserError } from '../../base/errors.ts';
-import type { Target } from '../connect.ts';
+import type { DatabaseTarget } from '../connect.ts';
 import { readSession, restoreSession } from '../connect.ts';
 import { setForDatabase } from '../flyway-in-use.ts';
 import { Journal } from '../journal.ts';
 import { holdLocks } from '../locks.ts';
-import type { Site } from '../look.ts';
+import type { JournaledDatabase } from '../look.ts';
 import { MigrationRefused } from '../migration-failure.ts';
-import { lockWishes, type RunOptions } from '../run.ts';
+import { lockOptions, type RunOptions } from '../run.ts';
 import { describeDifference } from '../schema-difference.ts';
 import { withTarget } from '../with-target.ts';
-import type { TakeOverSource } from './findings.ts';
+import type { AdoptionSource } from './findings.ts';
 import { historyOfTool } from './foreign-obstacle.ts';
-import { lookAtSchema, type SchemaLook } from './look-at-schema.ts';
-import { prepareOthers, writeOthers } from './others-objects.ts';
-import { baseline, takeOver, type TakeOver } from './take-over.ts';
+import { compareExistingSchema, type SchemaComparison } from './look-at-schema.ts';
+import { prepareForeignObjects, writeForeignObjects } from './others-objects.ts';
+import { baseline, adoptHistory, type AdoptionDecision } from './take-over.ts';
 
-export interface TakeOverOptions extends RunOptions {
+export interface AdoptOptions extends RunOptions {
   /** Who adopts the database. The database account is appended. */
   readonly by: string;
   /** The tool's history table, if it does not have the default name. */
@@ -37,7 +37,7 @@ export interface BaselineOptions extends RunOptions {
   readonly despiteDifferences?: boolean;
 }
 
-export interface TakenOver {
+export interface AdoptionReport {
   /** The names of the files that now count as applied, in order. */
   readonly files: readonly string[];
   /** Messages about what could not be checked. */
@@ -53,9 +53,9 @@ export interface TakenOver {
  * @throws MigrationRefused with every blocker, UserError if there is no history, and the connection errors of
  * `runMigrations`
  */
-export async function takeOverDatabase(options: TakeOverOptions): Promise<TakenOver> {
+export async function adoptDatabase(options: AdoptOptions): Promise<AdoptionReport> {
   const { set, table } = options;
-  const decide = async ({ connection, database, journal }: Site): Promise<TakeOver> => {
+  const decide = async ({ connection, database, journal }: JournaledDatabase): Promise<AdoptionDecision> => {
     const place = { database, ...(table === undefined ? {} : { table }) };
     const found = await historyOfTool(connection, set, place);
     if (!found) {
@@ -64,33 +64,37 @@ export async function takeOverDatabase(options: TakeOverOptions): Promise<TakenO
           'name the table with --table, or say which version the database has with holdfast migrate baseline',
       );
     }
-    return takeOver(found.history, { set, checksums: found.checksums, ...(await standing(journal)) });
+    return adoptHistory(found.history, {
+      set,
+      checksums: found.checksums,
+      ...(await journaledVersions(journal)),
+    });
   };
   return count(options, { decide, judge: differenceNote });
 }
 
 /**
- * Records all files up to a version as applied. Throws like `takeOverDatabase`, and also `MigrationRefused` if the
+ * Records all files up to a version as applied. Throws like `adoptDatabase`, and also `MigrationRefused` if the
  * schema differs from what those files produce.
  */
-export async function baselineDatabase(options: BaselineOptions): Promise<TakenOver> {
+export async function baselineDatabase(options: BaselineOptions): Promise<AdoptionReport> {
   const { set, version, despiteDifferences = false } = options;
-  const decide = async ({ journal }: Site): Promise<TakeOver> =>
-    baseline({ set, checksums: new Map(), ...(await standing(journal)) }, options);
-  const judge = (comparison: SchemaLook): string[] => {
+  const decide = async ({ journal }: JournaledDatabase): Promise<AdoptionDecision> =>
+    baseline({ set, checksums: new Map(), ...(await journaledVersions(journal)) }, options);
+  const judge = (comparison: SchemaComparison): string[] => {
     if (comparison.differences.length === 0 || despiteDifferences) return differenceNote(comparison);
     throw new MigrationRefused([differenceText(version, comparison)]);
   };
   return count(options, { decide, judge });
 }
 
-function differenceNote({ differences }: SchemaLook): string[] {
+function differenceNote({ differences }: SchemaComparison): string[] {
   if (differences.length === 0) return [];
   const names = differences.map(({ object }) => object).join(', ');
   return [`these objects differ from what the files produce: ${names}; holdfast migrate verify shows where`];
 }
 
-function differenceText(version: string, { differences, fitting }: SchemaLook): string {
+function differenceText(version: string, { differences, fitting }: SchemaComparison): string {
   const expected =
     version === 'none'
       ? 'the files themselves create or change existing objects'
@@ -108,42 +112,42 @@ function differenceText(version: string, { differences, fitting }: SchemaLook): 
 }
 
 /** Failed rows are ignored, because a version whose first statement failed has left nothing in the database. */
-async function standing(journal: Journal): Promise<Pick<TakeOverSource, 'journaled' | 'counted'>> {
+async function journaledVersions(journal: Journal): Promise<Pick<AdoptionSource, 'journaled' | 'counted'>> {
   const rows = (await journal.rows()).filter(({ state }) => state !== 'failed');
   return { journaled: [...new Set(rows.map(({ version }) => version))], counted: await journal.counted() };
 }
 
 interface Request {
   /** Called again once the lease is held, because on Galera another node may have written in the meantime. */
-  readonly decide: (site: Site) => Promise<TakeOver>;
+  readonly decide: (site: JournaledDatabase) => Promise<AdoptionDecision>;
   /** Returns notes about the schema, or throws if the schema is a blocker. */
-  readonly judge: (comparison: SchemaLook) => readonly string[];
+  readonly judge: (comparison: SchemaComparison) => readonly string[];
 }
 
 async function count(
   options: RunOptions & { readonly by: string },
   { decide, judge }: Request,
-): Promise<TakenOver> {
-  return withTarget(options, async (target: Target) => {
+): Promise<AdoptionReport> {
+  return withTarget(options, async (target: DatabaseTarget) => {
     const { connection, database } = target;
     await restoreSession(connection, await readSession(connection));
-    const site: Site = { connection, database, journal: new Journal(connection, database) };
-    await using locks = await holdLocks(target, lockWishes(options));
+    const site: JournaledDatabase = { connection, database, journal: new Journal(connection, database) };
+    await using locks = await holdLocks(target, lockOptions(options));
     const wanted = requireTaken(await decide(site));
     const counted = new Set([...wanted.kept, ...wanted.files.map(({ file }) => file.version)]);
     const set = await setForDatabase(site, options.set);
     const applied = set.files.filter(({ version }) => counted.has(version));
-    const comparison = await lookAtSchema(site, { ...options, set }, applied);
+    const comparison = await compareExistingSchema(site, { ...options, set }, applied);
     const schemaNotes = judge(comparison);
     await site.journal.prepare();
-    await prepareOthers(connection, database);
+    await prepareForeignObjects(connection, database);
     const lease = await locks.takeLease();
     const { files, forgotten, notes, reason } = requireTaken(await decide(site));
     const { others, maker } = comparison;
     const taken = files.map((file) => (maker === undefined ? file : { by: maker, ...file }));
     const { by } = options;
     await site.journal.countAsApplied({ files: taken, forgotten, by, reason }, lease, () =>
-      writeOthers(connection, database, { objects: others, by, reason }),
+      writeForeignObjects(connection, database, { objects: others, by, reason }),
     );
     return {
       files: files.map(({ file }) => file.file),
@@ -154,7 +158,7 @@ async function count(
   });
 }
 
-function requireTaken(decision: TakeOver): Extract<TakeOver, { kind: 'taken' }> {
+function requireTaken(decision: AdoptionDecision): Extract<AdoptionDecision, { kind: 'taken' }> {
   if (decision.kind === 'refused') throw new MigrationRefused(decision.problems);
   return decision;
 }

@@ -8,7 +8,7 @@ import {
 } from '../migration-set.ts';
 
 /** A file whose statements all count as applied. */
-export interface TakenFile {
+export interface AdoptedFile {
   readonly file: MigrationFile;
   /** When and by whom it was applied, if that is known. */
   readonly at?: Date;
@@ -16,22 +16,22 @@ export interface TakenFile {
 }
 
 /** How a version that Holdfast did not run got into the journal. */
-export type Counted = 'baseline' | 'take-over';
+export type AdoptionKind = 'baseline' | 'take-over';
 
 /** The inputs of an adoption decision. */
-export interface TakeOverSource {
+export interface AdoptionSource {
   readonly set: MigrationSet;
   /** The versions for which the journal has an applied or possibly applied statement. */
   readonly journaled: readonly string[];
   /** Those of them that were recorded without being run, and how. */
-  readonly counted?: ReadonlyMap<string, Counted>;
+  readonly counted?: ReadonlyMap<string, AdoptionKind>;
   /** Flyway's checksum of each file, by file name. Only a Flyway history needs them. */
   readonly checksums: ReadonlyMap<string, number>;
 }
 
 /** The result of evaluating a history. */
-export interface Findings {
-  readonly files: readonly TakenFile[];
+export interface HistoryFindings {
+  readonly files: readonly AdoptedFile[];
   readonly notes: readonly string[];
   readonly problems: readonly string[];
 }

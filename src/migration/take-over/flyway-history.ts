@@ -6,11 +6,17 @@
 import { basename } from 'node:path/posix';
 import { canonical } from '../file-names.ts';
 import { compareVersions, type MigrationFile } from '../migration-set.ts';
-import { missingFile, skipped, type Findings, type TakenFile, type TakeOverSource } from './findings.ts';
+import {
+  missingFile,
+  skipped,
+  type HistoryFindings,
+  type AdoptedFile,
+  type AdoptionSource,
+} from './findings.ts';
 import type { FlywayRow } from './foreign-history.ts';
 
 /** The effective state after all rows. */
-interface InForce {
+interface EffectiveHistory {
   /** The last row of each applied version. */
   readonly versions: Map<string, FlywayRow>;
   /** The last row of each repeatable file, by file name. */
@@ -19,7 +25,7 @@ interface InForce {
 }
 
 /** Returns the files that `rows` prove to be applied with their current content. */
-export function flywayFiles(rows: readonly FlywayRow[], source: TakeOverSource): Findings {
+export function flywayFiles(rows: readonly FlywayRow[], source: AdoptionSource): HistoryFindings {
   const failed = rows.filter(({ success }) => !success);
   if (failed.length > 0) return { files: [], notes: [], problems: failed.map(failedRow) };
   const inForce = readRows(rows);
@@ -27,7 +33,7 @@ export function flywayFiles(rows: readonly FlywayRow[], source: TakeOverSource):
   const known = new Map(set.files.map((file) => [file.version, file]));
   const problems: string[] = [];
   const notes: string[] = [];
-  const files: TakenFile[] = belowBaseline(inForce, source);
+  const files: AdoptedFile[] = belowBaseline(inForce, source);
   for (const [version, row] of inForce.versions) {
     const file = known.get(version);
     if (file) take(file, row, { source, files, problems });
@@ -54,13 +60,13 @@ function failedRow({ script }: FlywayRow): string {
   );
 }
 
-function readRows(rows: readonly FlywayRow[]): InForce {
-  const inForce: InForce = { versions: new Map(), repeatables: new Map(), baseline: undefined };
+function readRows(rows: readonly FlywayRow[]): EffectiveHistory {
+  const inForce: EffectiveHistory = { versions: new Map(), repeatables: new Map(), baseline: undefined };
   for (const row of rows.toSorted((a, b) => a.rank - b.rank)) readRow(row, inForce);
   return inForce;
 }
 
-function readRow(row: FlywayRow, inForce: InForce): void {
+function readRow(row: FlywayRow, inForce: EffectiveHistory): void {
   const { type, version } = row;
   if (type === 'SCHEMA') return;
   if (version === undefined) {
@@ -76,7 +82,7 @@ function readRow(row: FlywayRow, inForce: InForce): void {
   else inForce.versions.set(key, row);
 }
 
-function belowBaseline({ baseline, versions }: InForce, { set }: TakeOverSource): TakenFile[] {
+function belowBaseline({ baseline, versions }: EffectiveHistory, { set }: AdoptionSource): AdoptedFile[] {
   if (baseline?.version === undefined) return [];
   const last = canonical(baseline.version);
   return set.files
@@ -86,8 +92,8 @@ function belowBaseline({ baseline, versions }: InForce, { set }: TakeOverSource)
 }
 
 interface Sink {
-  readonly source: TakeOverSource;
-  readonly files: TakenFile[];
+  readonly source: AdoptionSource;
+  readonly files: AdoptedFile[];
   readonly problems: string[];
 }
 
@@ -103,13 +109,16 @@ function take(file: MigrationFile, row: FlywayRow, { source, files, problems }: 
 }
 
 /** A repeatable file that has changed is left out, so that it runs again, as it would with Flyway. */
-function unchangedRepeatables({ repeatables }: InForce, { set, checksums }: TakeOverSource): TakenFile[] {
+function unchangedRepeatables(
+  { repeatables }: EffectiveHistory,
+  { set, checksums }: AdoptionSource,
+): AdoptedFile[] {
   return set.files.flatMap((file) => {
     const row = file.kind === 'repeatable' ? repeatables.get(file.file) : undefined;
     return row?.checksum !== undefined && row.checksum === checksums.get(file.file) ? [taken(file, row)] : [];
   });
 }
 
-function taken(file: MigrationFile, { installedAt, installedBy }: FlywayRow): TakenFile {
+function taken(file: MigrationFile, { installedAt, installedBy }: FlywayRow): AdoptedFile {
   return { file, at: installedAt, by: installedBy };
 }

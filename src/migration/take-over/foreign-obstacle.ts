@@ -6,18 +6,18 @@
 import type { Connection } from 'mysql2/promise';
 import { fingerprintOf, readSchema } from '../fingerprint.ts';
 import type { JournalRow } from '../journal-row.ts';
-import type { Site } from '../look.ts';
+import type { JournaledDatabase } from '../look.ts';
 import { MigrationRefused } from '../migration-failure.ts';
 import type { MigrationSet } from '../migration-set.ts';
 import type { ForeignHistory } from './foreign-history.ts';
-import { readObjectNames, readOthers } from './others-objects.ts';
+import { readObjectNames, readForeignObjects } from './others-objects.ts';
 import {
   findForeignTables,
   readFlywayChecksums,
   readForeignHistory,
   type ForeignTable,
 } from './read-foreign-history.ts';
-import { takeOver } from './take-over.ts';
+import { adoptHistory } from './take-over.ts';
 
 /** A history, and the file checksums to compare it with. */
 export interface FoundHistory {
@@ -37,13 +37,13 @@ export async function historyOfTool(
   return { history, checksums };
 }
 
-/** @throws MigrationRefused for anything that `foreignObstacles` finds */
+/** @throws MigrationRefused for anything that `firstRunBlockers` finds */
 export async function requireOwnHistory(
-  site: Omit<Site, 'journal'>,
+  site: Omit<JournaledDatabase, 'journal'>,
   set: MigrationSet,
   rows: readonly JournalRow[],
 ): Promise<void> {
-  const obstacles = await foreignObstacles(site, set, rows);
+  const obstacles = await firstRunBlockers(site, set, rows);
   if (obstacles.length > 0) throw new MigrationRefused(obstacles);
 }
 
@@ -51,27 +51,27 @@ export async function requireOwnHistory(
  * Returns why the set may not run on this database for the first time, with the user's options. It is empty if the set
  * may run.
  */
-export async function foreignObstacles(
-  { connection, database }: Omit<Site, 'journal'>,
+export async function firstRunBlockers(
+  { connection, database }: Omit<JournaledDatabase, 'journal'>,
   set: MigrationSet,
   rows: readonly JournalRow[],
 ): Promise<string[]> {
   if (set.files.length === 0 || rows.some(({ state }) => state !== 'failed')) return [];
   if (rows.length > 0 && (await wasEmpty(connection, database, rows))) return [];
-  const others = await readOthers(connection, database);
+  const others = await readForeignObjects(connection, database);
   const isOthers = (table: string): boolean => others.has(`table ${table}`);
   const tables = (await findForeignTables(connection, database)).filter((table) => !isOthers(table));
   const obstacles: string[] = [];
   for (const table of tables) {
     const found = await historyOfTool(connection, set, { database, table });
-    if (found && !isNothing(takeOver(found.history, { set, checksums: found.checksums, journaled: [] })))
+    if (found && !isNothing(adoptHistory(found.history, { set, checksums: found.checksums, journaled: [] })))
       obstacles.push(historyText(database, table, found.history.tool));
   }
   if (obstacles.length > 0) return obstacles;
   const histories = new Set(tables.map((table) => `table ${table}`));
   const names = await readObjectNames(connection, database);
   const strange = names.filter((object) => !others.has(object) && !histories.has(object));
-  return strange.length === 0 ? [] : [strangeText(database, strange)];
+  return strange.length === 0 ? [] : [unknownObjectsText(database, strange)];
 }
 
 /** If a first run failed on an empty database, any objects created since then were created for that run. */
@@ -86,7 +86,7 @@ async function wasEmpty(
 }
 
 /** A history with no applied file and no problem counts as empty. */
-function isNothing(decision: ReturnType<typeof takeOver>): boolean {
+function isNothing(decision: ReturnType<typeof adoptHistory>): boolean {
   return decision.kind === 'taken' && decision.files.length === 0;
 }
 
@@ -101,7 +101,7 @@ function historyText(database: string, table: string, tool: string): string {
 const mostNamed = 5;
 
 /** Builds the message for objects that no migration created, with the user's options. Pure. */
-export function strangeText(database: string, objects: readonly string[]): string {
+export function unknownObjectsText(database: string, objects: readonly string[]): string {
   const named = objects.slice(0, mostNamed).join(', ');
   const rest = objects.length > mostNamed ? ` and ${objects.length - mostNamed} more` : '';
   return [

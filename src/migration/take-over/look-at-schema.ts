@@ -5,17 +5,17 @@
 
 import { reasonOf, readSession } from '../connect.ts';
 import { readSchema, type Schema } from '../fingerprint.ts';
-import type { Site } from '../look.ts';
+import type { JournaledDatabase } from '../look.ts';
 import type { MigrationFile, MigrationSet } from '../migration-set.ts';
 import type { ObjectDifference } from '../schema-difference.ts';
-import { isOpen, openText, rehearsedHistory } from '../shadow/foresight.ts';
+import { isOpen, openText, dryRunHistory } from '../shadow/foresight.ts';
 import type { ShadowSettings } from '../shadow/performed-rehearsal.ts';
-import type { Rehearsed, Step } from '../shadow/rehearsal.ts';
-import { divideUnseen, readGrants } from '../unseen.ts';
+import type { DryRunStep, MigrationStep } from '../shadow/rehearsal.ts';
+import { separateHidden, readGrants } from '../unseen.ts';
 import { readObjectNames } from './others-objects.ts';
-import { fittingVersion, standingAt, type Milestone } from './schema-standing.ts';
+import { matchingVersion, matchAt, type Milestone } from './schema-standing.ts';
 
-export interface SchemaLook {
+export interface SchemaComparison {
   /** The objects that differ from what the files produce. It is also empty if that could not be determined. */
   readonly differences: readonly ObjectDifference[];
   /** The last version whose files produce the existing schema. */
@@ -28,18 +28,18 @@ export interface SchemaLook {
   readonly notes: readonly string[];
 }
 
-export interface LookOptions {
+export interface SchemaComparisonOptions {
   readonly set: MigrationSet;
   readonly shadow?: ShadowSettings;
   readonly signal: AbortSignal;
 }
 
 /** Checks whether the `taken` files produce the existing schema. It only reads. */
-export async function lookAtSchema(
-  site: Site,
-  options: LookOptions,
+export async function compareExistingSchema(
+  site: JournaledDatabase,
+  options: SchemaComparisonOptions,
   taken: readonly MigrationFile[],
-): Promise<SchemaLook> {
+): Promise<SchemaComparison> {
   const { connection, database } = site;
   const live = await readSchema(connection, database);
   // This includes another tool's history table, which is not part of the schema.
@@ -47,17 +47,17 @@ export async function lookAtSchema(
   const later = options.set.files.filter((file) => !taken.includes(file));
   const steps = stepsOf([...taken, ...later]);
   const count = stepsOf(taken).length;
-  const known = await rehearsed(site, options, { steps, count });
+  const known = await dryRunSteps(site, options, { steps, count });
   // If no file counts as applied, every existing object belongs to another application.
   if (typeof known === 'string') return unknown(live, taken.length === 0 ? all : [], known);
   // If all existing objects belong to other applications, the repeatable files' objects must not exist either.
   const repeated = taken.length === 0 ? [] : options.set.files.filter(({ kind }) => kind === 'repeatable');
   const repeatedFrom = steps.length - stepsOf(repeated.filter((file) => !taken.includes(file))).length;
   const knownSteps = { steps: known, repeatedFrom };
-  const { differences, otherwiseMade, others } = standingAt(knownSteps, count, live);
-  const { drift, unseen } = divideUnseen(differences, database, await readGrants(connection));
+  const { differences, otherwiseMade, others } = matchAt(knownSteps, count, live);
+  const { drift, unseen } = separateHidden(differences, database, await readGrants(connection));
   const fitting =
-    drift.length === 0 ? undefined : fittingVersion(knownSteps, milestonesOf(options.set), live);
+    drift.length === 0 ? undefined : matchingVersion(knownSteps, milestonesOf(options.set), live);
   const maker = makerOf(otherwiseMade, live);
   return {
     differences: drift,
@@ -68,12 +68,12 @@ export async function lookAtSchema(
   };
 }
 
-function stepsOf(files: readonly MigrationFile[]): Step[] {
+function stepsOf(files: readonly MigrationFile[]): MigrationStep[] {
   return files.flatMap((file) => file.statements.map((statement) => ({ file, statement })));
 }
 
-interface Asked {
-  readonly steps: readonly Step[];
+interface StepsToRun {
+  readonly steps: readonly MigrationStep[];
   /** The number of steps that count as applied. */
   readonly count: number;
 }
@@ -81,18 +81,18 @@ interface Asked {
 /**
  * Returns each step's effect up to the first unknown outcome, or the reason why the applied steps could not be checked.
  */
-async function rehearsed(
-  { connection, database }: Site,
-  { shadow, signal }: LookOptions,
-  { steps, count }: Asked,
-): Promise<readonly Rehearsed[] | string> {
+async function dryRunSteps(
+  { connection, database }: JournaledDatabase,
+  { shadow, signal }: SchemaComparisonOptions,
+  { steps, count }: StepsToRun,
+): Promise<readonly DryRunStep[] | string> {
   const unclear = steps.slice(0, count).find(({ file }) => file.unclear !== undefined)?.file.unclear;
   if (unclear !== undefined) return unclear;
   if (shadow === undefined) return 'there is no shadow database';
   try {
     const session = await readSession(connection);
     const request = { shadow, connection, database, session, applied: steps, signal };
-    const found = await rehearsedHistory(request);
+    const found = await dryRunHistory(request);
     const open = found.findIndex(isOpen);
     const step = steps[open];
     return step && open < count
@@ -104,7 +104,7 @@ async function rehearsed(
   }
 }
 
-function unknown(live: Schema, all: readonly string[], reason: string): SchemaLook {
+function unknown(live: Schema, all: readonly string[], reason: string): SchemaComparison {
   const others = all.length === 0 ? [] : [...new Set([...live.keys(), ...all])];
   return {
     differences: [],

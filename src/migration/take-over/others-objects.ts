@@ -20,7 +20,10 @@ export async function readObjectNames(connection: Connection, database: string):
 }
 
 /** Returns the objects that belong to other applications, or none if nothing was recorded. */
-export async function readOthers(connection: Connection, database: string): Promise<ReadonlySet<string>> {
+export async function readForeignObjects(
+  connection: Connection,
+  database: string,
+): Promise<ReadonlySet<string>> {
   try {
     const [rows] = await connection.query<RowDataPacket[]>(`SELECT object FROM ${tableIn(database)}`);
     return new Set(rows.map((row) => String(row['object'])));
@@ -31,14 +34,14 @@ export async function readOthers(connection: Connection, database: string): Prom
 }
 
 /** The foreign objects, with who declared them and why. */
-export interface Others {
+export interface ForeignObjects {
   readonly objects: readonly string[];
   readonly by: string;
   readonly reason: string;
 }
 
 /** Creates their table, which commits implicitly. */
-export async function prepareOthers(connection: Connection, database: string): Promise<void> {
+export async function prepareForeignObjects(connection: Connection, database: string): Promise<void> {
   await connection.query(
     `CREATE TABLE IF NOT EXISTS ${tableIn(database)} (
        object VARCHAR(150) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin NOT NULL PRIMARY KEY COMMENT 'such as: table member',
@@ -50,10 +53,10 @@ export async function prepareOthers(connection: Connection, database: string): P
 }
 
 /** Replaces the recorded objects, in the open transaction. */
-export async function writeOthers(
+export async function writeForeignObjects(
   connection: Connection,
   database: string,
-  { objects, by, reason }: Others,
+  { objects, by, reason }: ForeignObjects,
 ): Promise<void> {
   const table = tableIn(database);
   await connection.query(`DELETE FROM ${table} WHERE object >= ''`);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { difference } from '../schema-difference.ts';
-import { fittingVersion, standingAt } from './schema-standing.ts';
+import { matchingVersion, matchAt } from './schema-standing.ts';
 
 /** Returns a step that changes one object from `before` to `after`. */
 function step(object: string, before: string | undefined, after: string | undefined) {
@@ -20,7 +20,7 @@ const known = { steps, repeatedFrom: steps.length };
 const milestones = [1, 2, 3, 4, 5, 6].map((count) => ({ version: String(count), count }));
 
 function objectsAt(count: number, live: Readonly<Record<string, string>>): string[] {
-  return standingAt(known, count, new Map(Object.entries(live))).differences.map(({ object }) => object);
+  return matchAt(known, count, new Map(Object.entries(live))).differences.map(({ object }) => object);
 }
 
 test('a schema that is behind or ahead of a version differs from it', () => {
@@ -37,7 +37,7 @@ test('a schema that is behind or ahead of a version differs from it', () => {
 
 test('the last matching version is found, even after files that change only rows', () => {
   const at = (live: Readonly<Record<string, string>>): string | undefined =>
-    fittingVersion(known, milestones, new Map(Object.entries(live)));
+    matchingVersion(known, milestones, new Map(Object.entries(live)));
   assert.equal(at({ 'table orders': 'price', 'table migrations': 'version' }), '4');
   assert.equal(at({ 'table orders': 'price, paid' }), '5');
   assert.equal(at({ 'table orders': 'something else' }), undefined);
@@ -49,8 +49,8 @@ test('objects that no file touches belong to other applications', () => {
     ['table orders', 'price'],
     ['table migrations', 'version'],
   ]);
-  assert.deepEqual(standingAt(known, 3, live).others, ['table migrations']);
-  assert.deepEqual(standingAt({ steps: [], repeatedFrom: 0 }, 0, live).others, [
+  assert.deepEqual(matchAt(known, 3, live).others, ['table migrations']);
+  assert.deepEqual(matchAt({ steps: [], repeatedFrom: 0 }, 0, live).others, [
     'table orders',
     'table migrations',
   ]);
@@ -59,15 +59,15 @@ test('objects that no file touches belong to other applications', () => {
 test("a repeatable file's objects may already exist, and are not foreign", () => {
   const live = new Map([['view v', 'as the other tool made it']]);
   const made = { steps: [step('view v', undefined, 'select 1')], repeatedFrom: 0 };
-  assert.deepEqual(standingAt(made, 0, live), { differences: [], otherwiseMade: [], others: [] });
-  assert.equal(standingAt({ ...made, repeatedFrom: 1 }, 0, live).differences.length, 1);
+  assert.deepEqual(matchAt(made, 0, live), { differences: [], otherwiseMade: [], others: [] });
+  assert.equal(matchAt({ ...made, repeatedFrom: 1 }, 0, live).differences.length, 1);
 });
 
 test("a view's definer and session settings are not a schema difference", () => {
   const view = (definer: string, sql: string): string => `VIEW_DEFINITION: ${sql}\nDEFINER: ${definer}`;
   const made = { steps: [step('view v', undefined, view('(the migrator)', 'select 1'))], repeatedFrom: 1 };
-  const found = standingAt(made, 1, new Map([['view v', view('flyway@%', 'select 1')]]));
+  const found = matchAt(made, 1, new Map([['view v', view('flyway@%', 'select 1')]]));
   assert.deepEqual([found.differences, found.otherwiseMade], [[], ['view v']]);
-  const changed = standingAt(made, 1, new Map([['view v', view('(the migrator)', 'select 2')]]));
+  const changed = matchAt(made, 1, new Map([['view v', view('(the migrator)', 'select 2')]]));
   assert.equal(changed.differences.length, 1);
 });

@@ -5,9 +5,9 @@
 import type { Schema } from '../fingerprint.ts';
 import { withoutRolledPartitions } from '../rolled-partitions.ts';
 import { difference, type ObjectDifference } from '../schema-difference.ts';
-import type { Rehearsed } from '../shadow/rehearsal.ts';
+import type { DryRunStep } from '../shadow/rehearsal.ts';
 
-export interface Standing {
+export interface SchemaMatch {
   /** The objects that any file creates or changes, and that are not in their expected state at this point. */
   readonly differences: readonly ObjectDifference[];
   /** The objects that differ only in the session settings and definer that they were created with. */
@@ -16,7 +16,7 @@ export interface Standing {
   readonly others: readonly string[];
 }
 
-type Changes = Pick<Rehearsed, 'changes'>;
+type Changes = Pick<DryRunStep, 'changes'>;
 
 /** The steps of a set, with those of repeatable files last. */
 export interface KnownSteps {
@@ -26,7 +26,7 @@ export interface KnownSteps {
 }
 
 /** Compares `live` with the expected schema after the first `count` steps. */
-export function standingAt({ steps, repeatedFrom }: KnownSteps, count: number, live: Schema): Standing {
+export function matchAt({ steps, repeatedFrom }: KnownSteps, count: number, live: Schema): SchemaMatch {
   const expected = expectedAt(steps.slice(0, Math.max(count, repeatedFrom)), count);
   const lasting = withoutRolledPartitions(
     live,
@@ -37,7 +37,7 @@ export function standingAt({ steps, repeatedFrom }: KnownSteps, count: number, l
     .map(([object, text]) => difference(object, text, live.get(object)))
     .filter(({ expected = '', found = '' }) => lasting(expected) !== lasting(found));
   const isOnlyMade = ({ expected, found }: ObjectDifference): boolean =>
-    expected !== undefined && found !== undefined && withoutMaker(expected) === withoutMaker(found);
+    expected !== undefined && found !== undefined && withoutDefiner(expected) === withoutDefiner(found);
   return {
     differences: differing.filter((one) => !isOnlyMade(one)),
     otherwiseMade: differing.filter(isOnlyMade).map(({ object }) => object),
@@ -65,7 +65,7 @@ const makerLine =
   /^(?:DEFINER|SQL_MODE|TIME_ZONE|CHARACTER_SET_CLIENT|COLLATION_CONNECTION|DATABASE_COLLATION): .*$/gm;
 
 /** Removes the definer and the session settings from a definition. */
-export function withoutMaker(definition: string): string {
+export function withoutDefiner(definition: string): string {
   return definition.replaceAll(makerLine, '');
 }
 
@@ -76,12 +76,12 @@ export interface Milestone {
 }
 
 /** Returns the last version that the schema matches. Versions whose steps are not all known are skipped. */
-export function fittingVersion(
+export function matchingVersion(
   known: KnownSteps,
   milestones: readonly Milestone[],
   live: Schema,
 ): string | undefined {
   return milestones.findLast(
-    ({ count }) => count <= known.steps.length && standingAt(known, count, live).differences.length === 0,
+    ({ count }) => count <= known.steps.length && matchAt(known, count, live).differences.length === 0,
   )?.version;
 }

@@ -5,15 +5,21 @@
 
 import { canonical } from '../file-names.ts';
 import { compareVersions, isRepeatableVersion, type MigrationSet } from '../migration-set.ts';
-import { missingFile, skipped, type Findings, type TakenFile, type TakeOverSource } from './findings.ts';
+import {
+  missingFile,
+  skipped,
+  type HistoryFindings,
+  type AdoptedFile,
+  type AdoptionSource,
+} from './findings.ts';
 import { flywayFiles } from './flyway-history.ts';
 import type { ForeignHistory } from './foreign-history.ts';
 
-export type TakeOver =
+export type AdoptionDecision =
   | {
       readonly kind: 'taken';
       /** The adopted files, in version order. */
-      readonly files: readonly TakenFile[];
+      readonly files: readonly AdoptedFile[];
       /** Versions that were recorded as applied before, and are now withdrawn or recorded again. */
       readonly forgotten: readonly string[];
       /** Versions that Holdfast has run, which stay unchanged. */
@@ -28,7 +34,7 @@ export type TakeOver =
   | { readonly kind: 'refused'; readonly problems: readonly string[] };
 
 /** Imports `history`. This may replace a baseline if nothing has run since. */
-export function takeOver(history: ForeignHistory, source: TakeOverSource): TakeOver {
+export function adoptHistory(history: ForeignHistory, source: AdoptionSource): AdoptionDecision {
   const { journaled, counted } = source;
   if (journaled.some((version) => counted?.get(version) !== 'baseline'))
     return refuse('Holdfast migrates this database already: there is nothing to adopt');
@@ -49,7 +55,7 @@ export function takeOver(history: ForeignHistory, source: TakeOverSource): TakeO
 const otherWay =
   'where that is not possible, name the version up to which the files are in the database: holdfast migrate baseline VERSION DIR --reason WHY';
 
-function findingsOf(history: ForeignHistory, source: TakeOverSource): Findings {
+function findingsOf(history: ForeignHistory, source: AdoptionSource): HistoryFindings {
   switch (history.tool) {
     case 'flyway':
       return flywayFiles(history.rows, source);
@@ -68,9 +74,9 @@ const noVersion = 'none';
  * changed until Holdfast has run something, and after that only repeated for the database's current version.
  */
 export function baseline(
-  source: TakeOverSource,
+  source: AdoptionSource,
   { version, reason }: { readonly version: string; readonly reason: string },
-): TakeOver {
+): AdoptionDecision {
   const { set } = source;
   if (reason.trim() === '') return refuse('a baseline needs a reason: it is kept in the journal');
   if (version !== noVersion && !/^\d+(?:[._]\d+)*$/.test(version))
@@ -108,21 +114,21 @@ function begunText(latest: string): string {
 }
 
 function conclude(
-  { files, notes, problems }: Findings,
-  said: Pick<Extract<TakeOver, { kind: 'taken' }>, 'forgotten' | 'kept' | 'reason' | 'history'>,
-): TakeOver {
+  { files, notes, problems }: HistoryFindings,
+  said: Pick<Extract<AdoptionDecision, { kind: 'taken' }>, 'forgotten' | 'kept' | 'reason' | 'history'>,
+): AdoptionDecision {
   return problems.length > 0 ? { kind: 'refused', problems } : { kind: 'taken', files, notes, ...said };
 }
 
-function refuse(problem: string): TakeOver {
+function refuse(problem: string): AdoptionDecision {
   return { kind: 'refused', problems: [problem] };
 }
 
-function noFiles(problem: string): Findings {
+function noFiles(problem: string): HistoryFindings {
   return { files: [], notes: [], problems: [problem] };
 }
 
-function upTo({ files }: MigrationSet, version: string): TakenFile[] {
+function upTo({ files }: MigrationSet, version: string): AdoptedFile[] {
   return files
     .filter((file) => file.kind === 'versioned' && compareVersions(file.version, version) <= 0)
     .map((file) => ({ file }));
@@ -133,7 +139,7 @@ const unchecked = (tool: string): string =>
 
 type GolangHistory = Extract<ForeignHistory, { tool: 'golang-migrate' }>;
 
-function golangFiles({ version, dirty, table }: GolangHistory, set: MigrationSet): Findings {
+function golangFiles({ version, dirty, table }: GolangHistory, set: MigrationSet): HistoryFindings {
   if (version === undefined)
     return { files: [], notes: [`${table} is empty: nothing was applied`], problems: [] };
   if (dirty) {
@@ -146,7 +152,7 @@ function golangFiles({ version, dirty, table }: GolangHistory, set: MigrationSet
   return { files: upTo(set, version), notes: [unchecked('golang-migrate')], problems: [] };
 }
 
-function dbmateFiles(versions: readonly string[], set: MigrationSet): Findings {
+function dbmateFiles(versions: readonly string[], set: MigrationSet): HistoryFindings {
   const applied = new Set(versions.filter((version) => /^\d+$/.test(version)).map(canonical));
   const known = new Map(set.files.map((file) => [file.version, file]));
   const strange = versions.filter((version) => !/^\d+$/.test(version));

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeCompact } from '../../routing/hand-over/compact-table.ts';
-import type { CopiedTable } from '../../routing/hand-over/copied-table.ts';
-import { draftOf, followingTable } from '../../routing/hand-over/following-table.ts';
+import type { ReplicatedTable } from '../../routing/hand-over/copied-table.ts';
+import { draftOf, tableFromDraft } from '../../routing/hand-over/following-table.ts';
 import { TABLE_KEY } from '../../routing/router/published-structure.ts';
 import { givingInstance } from '../../../test/support/giving-instance.ts';
 import { AppSessions, type SessionInput } from './app-sessions.ts';
@@ -10,13 +10,13 @@ import type { ConfigMap } from './observe/kinds.ts';
 
 const MEMBER = { id: 'web-1', incarnation: 'first', url: 'http://127.0.0.1:1', http: 'http://127.0.0.1:2' };
 
-function table(after: number): CopiedTable {
+function table(after: number): ReplicatedTable {
   const draft = draftOf(undefined, [MEMBER]);
   draft.owners.fill(0);
-  return followingTable(undefined, draft, { service: 'web', after });
+  return tableFromDraft(undefined, draft, { service: 'web', after });
 }
 
-function stored(table: CopiedTable, resourceVersion: string): ConfigMap {
+function stored(table: ReplicatedTable, resourceVersion: string): ConfigMap {
   const data = { [TABLE_KEY]: JSON.stringify(encodeCompact(table)) };
   return {
     apiVersion: 'v1',
@@ -30,7 +30,7 @@ function sessions(mayAct = () => true): AppSessions {
   return new AppSessions({ wake: () => undefined, mayAct, onError: () => undefined });
 }
 
-function publish(table: CopiedTable) {
+function publish(table: ReplicatedTable) {
   return { kind: 'publish-table', table, moved: 0, reason: 'a test' } as const;
 }
 
@@ -99,7 +99,7 @@ test('each table of one handoff replaces the previous one', async () => {
   const to = { ...MEMBER, id: 'web-2', incarnation: 'second' };
   const draft = draftOf(undefined, [giver.member, to]);
   draft.owners.fill(0);
-  const before = followingTable(undefined, draft, { service: 'web' });
+  const before = tableFromDraft(undefined, draft, { service: 'web' });
   const { promise: isOver, resolve: wake } = Promise.withResolvers<void>();
   const app = new AppSessions({ wake, mayAct: () => true, onError: (error) => assert.fail(String(error)) });
   app.tables([stored(before, '17')]);
@@ -116,7 +116,7 @@ test('each table of one handoff replaces the previous one', async () => {
 
 test('a reconciliation that sees a table being sent is followed by another', async () => {
   const app = sessions();
-  const nobody = followingTable(undefined, draftOf(undefined, []), { service: 'web', after: 4 });
+  const nobody = tableFromDraft(undefined, draftOf(undefined, []), { service: 'web', after: 4 });
   app.tables([]);
   await app.observe(ALONE);
   await app.apply(publish(nobody), () => Promise.resolve('18'));

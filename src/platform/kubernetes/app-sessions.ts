@@ -6,33 +6,33 @@
 import { defined } from '../../base/defined.ts';
 import { OperationError } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
-import { tableOfNobody } from '../../routing/hand-over/after-hand-over.ts';
+import { unownedTable } from '../../routing/hand-over/after-hand-over.ts';
 import { encodeCompact } from '../../routing/hand-over/compact-table.ts';
-import { isCopied } from '../../routing/hand-over/copied-table.ts';
-import type { HandOver } from '../../routing/hand-over/next-change.ts';
-import { SessionWatch, type Heard } from '../../routing/hand-over/session-watch.ts';
+import { isReplicated } from '../../routing/hand-over/copied-table.ts';
+import type { HandoffStep } from '../../routing/hand-over/next-change.ts';
+import { SessionWatch, type PollResult } from '../../routing/hand-over/session-watch.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import { decodeStoredText, TABLE_KEY } from '../../routing/router/published-structure.ts';
 import type { Member } from '../../protocol/told-table.ts';
-import { HandOverWork, type StoreTable } from '../hand-over-work.ts';
-import { leavingMembers } from '../leaving-members.ts';
-import type { HandOverActivity, InstanceObservation } from '../observation.ts';
+import { HandoffCoordinator, type StoreTable } from '../hand-over-work.ts';
+import { drainingMembers } from '../leaving-members.ts';
+import type { HandoffActivity, InstanceObservation } from '../observation.ts';
 import type { PublishTableStep, SessionStep } from '../step.ts';
 import { ConnectionWatch } from './connection-watch.ts';
-import { digestOf, listenedTo, sessionOf, stillThere, type ListenedPod } from './heard-instances.ts';
-import { MemberFates } from './member-fates.ts';
+import { digestOf, pollTargetOf, sessionOf, reviveIfResponding, type PolledPod } from './heard-instances.ts';
+import { MemberLivenessTracker } from './member-fates.ts';
 import { PORTS } from './objects/names.ts';
 import type { ConfigMap, Pod } from './observe/kinds.ts';
 
 /** How long a table that this controller wrote counts as active while the informer cache does not show it, in ms. */
-const UNSEEN_MS = 5_000;
+const CACHE_LAG_MS = 5_000;
 /** How long Kubernetes may take to start terminating the pods of a deleted application, in ms. */
-const ENDING_MS = 60_000;
+const TERMINATION_WAIT_MS = 60_000;
 /** The delay before a failed step is planned again or a missing instance is checked again, in ms. */
-const AGAIN_MS = 500;
+const RETRY_DELAY_MS = 500;
 
 /** A table and the resource version of its ConfigMap. */
-interface Stored {
+interface VersionedTable {
   readonly table: OwnerTable;
   readonly version: string | undefined;
   /** When this controller wrote it, in ms on a monotonic clock. */
@@ -46,9 +46,9 @@ export interface SessionInput {
   readonly tokens: Readonly<Record<string, string | undefined>>;
 }
 
-export interface SeenSessions {
+export interface ObservedSessions {
   readonly instances: InstanceObservation[];
-  readonly handOvers: Record<string, HandOverActivity>;
+  readonly handOvers: Record<string, HandoffActivity>;
 }
 
 export interface WrittenTable {
@@ -66,7 +66,7 @@ export interface WrittenTable {
  */
 export type WriteTable = (next: WrittenTable, version: string | undefined) => Promise<string | undefined>;
 
-export interface AppSessionsParts {
+export interface AppSessionsDependencies {
   /** Requests a reconciliation. */
   readonly wake: () => void;
   /** Returns whether this controller is still the leader and may write. */
@@ -75,25 +75,25 @@ export interface AppSessionsParts {
 }
 
 export class AppSessions {
-  readonly #deps: AppSessionsParts;
+  readonly #deps: AppSessionsDependencies;
   readonly #watch = new SessionWatch();
-  readonly #coordinator: HandOverWork;
+  readonly #coordinator: HandoffCoordinator;
   /** Notices immediately when a process dies. */
   readonly #connections = new ConnectionWatch(() => void this.pulse());
   /** The newest known table of each service. */
-  #stored = new Map<string, Stored>();
+  #stored = new Map<string, VersionedTable>();
   /** The tables that the current reconciliation planned with. */
-  #planned: ReadonlyMap<string, Stored> = new Map();
+  #planned: ReadonlyMap<string, VersionedTable> = new Map();
   #tokens: SessionInput['tokens'] = {};
-  #polled: readonly ListenedPod[] = [];
-  readonly #members = new MemberFates();
+  #polled: readonly PolledPod[] = [];
+  readonly #members = new MemberLivenessTracker();
   /** A digest of the instances' responses at the last reconciliation. */
   #lastDigest = '';
   #isUnsettled = false;
 
-  constructor(deps: AppSessionsParts) {
+  constructor(deps: AppSessionsDependencies) {
     this.#deps = deps;
-    this.#coordinator = new HandOverWork({
+    this.#coordinator = new HandoffCoordinator({
       token: (service) => Promise.resolve(this.#token(service)),
       storedForm: encodeCompact,
       urls: (service) => this.#polled.filter((one) => one.service === service).map(({ url }) => url),
@@ -108,14 +108,17 @@ export class AppSessions {
     );
     for (const [service, own] of this.#stored) {
       const isLate = own.table.epoch > (seen.get(service)?.table.epoch ?? 0);
-      if (isLate && now - (own.writtenAt ?? -Infinity) < UNSEEN_MS) seen.set(service, own);
+      if (isLate && now - (own.writtenAt ?? -Infinity) < CACHE_LAG_MS) seen.set(service, own);
     }
     this.#stored = seen;
     this.#planned = new Map(seen);
     return Object.fromEntries([...seen].map(([service, { table }]) => [service, table]));
   }
 
-  #read({ data, metadata: { resourceVersion } }: ConfigMap, decode: typeof decodeStoredText): Stored[] {
+  #read(
+    { data, metadata: { resourceVersion } }: ConfigMap,
+    decode: typeof decodeStoredText,
+  ): VersionedTable[] {
     const text = data?.[TABLE_KEY];
     if (text === undefined) return [];
     // Decoding a table is slow, and most reconciliations see the same table as the previous one.
@@ -130,15 +133,15 @@ export class AppSessions {
   }
 
   /** Adds each instance's reported session state to its observation, and reports the handoffs in progress. */
-  async observe({ instances, pods, tokens }: SessionInput): Promise<SeenSessions> {
+  async observe({ instances, pods, tokens }: SessionInput): Promise<ObservedSessions> {
     this.#tokens = tokens;
-    this.#polled = instances.flatMap((instance) => listenedTo(instance, tokens[instance.service]));
+    this.#polled = instances.flatMap((instance) => pollTargetOf(instance, tokens[instance.service]));
     this.#watchConnections();
     const heard = await this.#poll();
     this.#lastDigest = digestOf(heard);
     const members = [...this.#stored.values()].flatMap((stored) => membersOf(stored));
     this.#members.note(heard, pods, members);
-    const known = instances.map((instance) => stillThere(instance, heard.get(instance.id)));
+    const known = instances.map((instance) => reviveIfResponding(instance, heard.get(instance.id)));
     const present = new Set(known.filter(({ state }) => state !== 'dead').map(({ id }) => id));
     const services = Object.keys(tokens);
     const liveness = new Map(
@@ -155,7 +158,7 @@ export class AppSessions {
       return session === undefined ? instance : { ...instance, session };
     });
     for (const [service, { table }] of this.#stored)
-      if (isCopied(table)) this.#coordinator.giveWay(service, leavingMembers(table, seen));
+      if (isReplicated(table)) this.#coordinator.giveWay(service, drainingMembers(table, seen));
     const handOvers = [...liveness].map(([service, ofService]) => {
       const missing = this.#members.missing(ofService, seen);
       const activity = this.#coordinator.activity(service);
@@ -181,7 +184,7 @@ export class AppSessions {
     this.#isUnsettled = true;
     switch (step.kind) {
       case 'publish-table':
-        if (!isCopied(step.table)) return;
+        if (!isReplicated(step.table)) return;
         this.#coordinator.interrupt(step.table.service);
         this.#inBackground((await this.#coordinator.publish(step.table, this.#store(step, write)))());
         return;
@@ -189,7 +192,7 @@ export class AppSessions {
         return this.#sendTable(step.service, step.id);
       case 'hand-over': {
         const inForce = this.#planned.get(step.service)?.table;
-        if (!isCopied(inForce) || inForce.epoch !== step.epoch - 1) return;
+        if (!isReplicated(inForce) || inForce.epoch !== step.epoch - 1) return;
         this.#inBackground(this.#coordinator.handOver(step, inForce, this.#store(step, write)));
       }
     }
@@ -198,14 +201,14 @@ export class AppSessions {
   #sendTable(service: string, id: string): void {
     const table = this.#stored.get(service)?.table;
     const url = this.#polled.find((one) => one.id === id)?.url;
-    if (isCopied(table) && url !== undefined) this.#inBackground(this.#coordinator.tell(table, url));
+    if (isReplicated(table) && url !== undefined) this.#inBackground(this.#coordinator.tell(table, url));
   }
 
   #inBackground(work: Promise<void>): void {
     const { onError, wake } = this.#deps;
     const over = work.catch(async (error: unknown) => {
       onError(error);
-      await sleep(AGAIN_MS, undefined, { ref: false });
+      await sleep(RETRY_DELAY_MS, undefined, { ref: false });
     });
     void over.then(wake);
   }
@@ -214,7 +217,7 @@ export class AppSessions {
    * A table may only replace the table that it was derived from. The first table of a step replaces the one that the
    * step was planned with.
    */
-  #store(step: PublishTableStep | HandOver, write: WriteTable): StoreTable {
+  #store(step: PublishTableStep | HandoffStep, write: WriteTable): StoreTable {
     const isHandOver = step.kind === 'hand-over';
     const service = isHandOver ? step.service : step.table.service;
     let from = this.#planned.get(service);
@@ -237,10 +240,10 @@ export class AppSessions {
    * another instance to take their sessions. It does nothing if the instances were deliberately left running.
    */
   async end(): Promise<void> {
-    const giveUp = performance.now() + ENDING_MS;
+    const giveUp = performance.now() + TERMINATION_WAIT_MS;
     while (this.#polled.length > 0 && performance.now() < giveUp) {
       const heard = await this.#poll();
-      const isOver = ({ id }: ListenedPod): boolean => {
+      const isOver = ({ id }: PolledPod): boolean => {
         const { answer, isRefused = false } = heard.get(id) ?? {};
         return isRefused || answer?.leaving === true;
       };
@@ -248,7 +251,7 @@ export class AppSessions {
         await this.#release();
         break;
       }
-      await sleep(AGAIN_MS, undefined, { ref: false });
+      await sleep(RETRY_DELAY_MS, undefined, { ref: false });
     }
     this.close();
   }
@@ -256,8 +259,8 @@ export class AppSessions {
   /** These tables are sent but not stored, because their ConfigMaps are gone. */
   async #release(): Promise<void> {
     const released = [...this.#stored.values()].map(async ({ table }) => {
-      if (!isCopied(table)) return;
-      const told = await this.#coordinator.publish(tableOfNobody(table), () => Promise.resolve());
+      if (!isReplicated(table)) return;
+      const told = await this.#coordinator.publish(unownedTable(table), () => Promise.resolve());
       await told();
     });
     await Promise.allSettled(released);
@@ -276,14 +279,14 @@ export class AppSessions {
     if (digestOf(await this.#poll()) !== this.#lastDigest) this.#deps.wake();
   }
 
-  #poll(): Promise<ReadonlyMap<string, Heard>> {
+  #poll(): Promise<ReadonlyMap<string, PollResult>> {
     const newest = (service: string): number => this.#stored.get(service)?.table.epoch ?? 0;
     return this.#watch.listen(this.#polled.map((one) => ({ ...one, newest: () => newest(one.service) })));
   }
 
   /** The delay after which a reconciliation is due even without an event, in ms. */
   get pause(): number | undefined {
-    return this.#isUnsettled ? AGAIN_MS : undefined;
+    return this.#isUnsettled ? RETRY_DELAY_MS : undefined;
   }
 
   #token(service: string): string {
@@ -293,7 +296,7 @@ export class AppSessions {
   }
 }
 
-function membersOf(stored: Stored | undefined): readonly Member[] {
+function membersOf(stored: VersionedTable | undefined): readonly Member[] {
   const table = stored?.table;
-  return isCopied(table) ? table.members : [];
+  return isReplicated(table) ? table.members : [];
 }

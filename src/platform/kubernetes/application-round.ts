@@ -8,44 +8,44 @@ import { ClusterPlatform } from './cluster-platform.ts';
 import type { ClusterSessions } from './cluster-sessions.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { ConfirmedRouters } from './confirmed-routers.ts';
-import { hasOwnDatabase, keepRecord } from './database/cluster-record.ts';
+import { hasOwnDatabase, syncDataRecord } from './database/cluster-record.ts';
 import type { SingleAgents } from './database/single-agents.ts';
-import type { DatabaseTurns } from './database-turns.ts';
-import { MemoryStore } from './memory-store.ts';
+import type { DatabaseUpgradeQueue } from './database-turns.ts';
+import { ConfigMapStateStore } from './memory-store.ts';
 import { ownerOf } from './objects/manifest.ts';
-import type { LoadLooks } from '../../scaling/load-looks.ts';
+import type { LoadSampler } from '../../scaling/load-looks.ts';
 import { databaseServers, namesOf } from './objects/names.ts';
 import type { PerApp } from './per-app.ts';
 import type { Images } from './objects/pod-parts.ts';
 import type { AppObject, ConfigMap, Pod, Secret } from './observe/kinds.ts';
-import type { RoundCache } from './round-cache.ts';
-import type { AskRouters } from './router-states.ts';
+import type { ReconcileCache } from './round-cache.ts';
+import type { ConnectRouters } from './router-states.ts';
 import type { UnreadyProbes } from './unready-probes.ts';
 
-export interface RoundParts {
+export interface ReconcileInputs {
   readonly platform: ClusterPlatform;
-  readonly store: MemoryStore;
+  readonly store: ConfigMapStateStore;
   readonly wanted: App | UserError;
   /** Updates the database's data record. */
   readonly keepRecord: () => Promise<void>;
 }
 
 /** The dependencies that the reconciliations of all Apps share. */
-export interface PartsSurroundings {
+export interface ReconcileServices {
   readonly client: KubeClient;
   readonly cache: { view(): ClusterView };
   readonly images: Images;
   /** Whether pods have IPv6 addresses, possibly in addition to IPv4. */
   readonly ipv6: boolean;
-  readonly routers: AskRouters;
+  readonly routers: ConnectRouters;
   readonly confirmed: ConfirmedRouters;
   readonly sessions: ClusterSessions;
-  readonly databaseTurns: DatabaseTurns;
+  readonly databaseTurns: DatabaseUpgradeQueue;
   /** Absent if the controller cannot reach pods. */
   readonly agents?: SingleAgents | undefined;
   readonly probes?: PerApp<UnreadyProbes> | undefined;
-  readonly loadLooks: PerApp<LoadLooks>;
-  readonly computed: PerApp<RoundCache>;
+  readonly loadLooks: PerApp<LoadSampler>;
+  readonly computed: PerApp<ReconcileCache>;
   /** Returns the time in ms since the epoch. */
   readonly now: () => number;
   /** Returns a secret of this many random bytes, as text that never needs quoting. */
@@ -53,16 +53,19 @@ export interface PartsSurroundings {
 }
 
 /** @param object the current App object */
-export async function roundParts(context: PartsSurroundings, object: AppObject): Promise<RoundParts> {
+export async function reconcileInputs(
+  context: ReconcileServices,
+  object: AppObject,
+): Promise<ReconcileInputs> {
   const { client, cache, loadLooks, sessions, agents, probes, ...shared } = context;
   const { name, namespace = '' } = object.metadata;
   const key = `${namespace}/${name}`;
   const computed = context.computed.of(key);
-  const wanted = wantedOf(object, computed);
+  const wanted = desiredAppOf(object, computed);
   const app = wanted instanceof UserError ? undefined : wanted;
   const view = cache.view();
   const memory = view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(name).memory });
-  const store = new MemoryStore({
+  const store = new ConfigMapStateStore({
     client,
     object,
     wanted: app,
@@ -102,7 +105,7 @@ export async function roundParts(context: PartsSurroundings, object: AppObject):
     platform,
     store,
     wanted,
-    keepRecord: async () => (hasOwnDatabase(current) ? keepRecord(client, record) : undefined),
+    keepRecord: async () => (hasOwnDatabase(current) ? syncDataRecord(client, record) : undefined),
   };
 }
 
@@ -112,7 +115,7 @@ function singlePod(app: App | undefined, view: ClusterView, namespace: string): 
 }
 
 /** The App's name determines the names of its objects, so `spec.name` must match it. */
-function wantedOf({ spec, metadata }: AppObject, computed: RoundCache): App | UserError {
+function desiredAppOf({ spec, metadata }: AppObject, computed: ReconcileCache): App | UserError {
   try {
     const app = computed.app(spec);
     if (app.name === metadata.name) return app;

@@ -5,13 +5,13 @@
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { keyOf, RESOURCE_TYPES, type KubeObject, type ResourceType } from '../../kube/kube-object.ts';
 import { Informer } from '../../kube/informer.ts';
-import { ClusterView, OWNED_KINDS, type Kind } from './cluster-view.ts';
+import { ClusterView, OWNED_KINDS, type ResourceKind } from './cluster-view.ts';
 import { APP_LABEL } from './objects/names.ts';
 import type { AppObject } from './observe/kinds.ts';
 import { nodeSummary } from './observe/placement.ts';
 
 const LABELLED_KINDS = [...OWNED_KINDS, 'Pod', 'PersistentVolumeClaim'] as const;
-const APPLIED_KINDS: ReadonlySet<Kind> = new Set(OWNED_KINDS);
+const APPLIED_KINDS: ReadonlySet<ResourceKind> = new Set(OWNED_KINDS);
 
 export interface CacheOptions {
   /** The namespace to watch. By default all namespaces are watched. */
@@ -22,10 +22,10 @@ export interface CacheOptions {
 }
 
 export class ClusterCache {
-  readonly #informers: ReadonlyMap<Kind, Informer<KubeObject>>;
+  readonly #informers: ReadonlyMap<ResourceKind, Informer<KubeObject>>;
 
   constructor(client: KubeClient, { namespace, random, onError }: CacheOptions) {
-    const informer = (kind: Kind, labelled: boolean): [Kind, Informer<KubeObject>] => {
+    const informer = (kind: ResourceKind, labelled: boolean): [ResourceKind, Informer<KubeObject>] => {
       const type: ResourceType = RESOURCE_TYPES[kind];
       const selector = {
         ...(type.namespaced ? { namespace } : {}),
@@ -79,7 +79,7 @@ export class ClusterCache {
     return new ClusterView(new Map([...this.#informers].map(([kind, informer]) => [kind, informer.all()])));
   }
 
-  #of<T extends KubeObject>(kind: Kind): Informer<T> {
+  #of<T extends KubeObject>(kind: ResourceKind): Informer<T> {
     // The cast is safe, because an informer only receives objects of its own kind.
     return this.#informers.get(kind) as unknown as Informer<T>;
   }
@@ -88,7 +88,7 @@ export class ClusterCache {
    * An object that was deleted or has lost its label no longer names its App, so every App in the namespace is
    * affected.
    */
-  #concerned(kind: Kind, key: string, object: KubeObject | undefined): string[] {
+  #concerned(kind: ResourceKind, key: string, object: KubeObject | undefined): string[] {
     if (kind === 'App') return [key];
     const namespace = key.slice(0, key.indexOf('/'));
     const name = object?.metadata.labels?.[APP_LABEL];

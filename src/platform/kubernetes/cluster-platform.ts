@@ -15,31 +15,31 @@ import type { Observation } from '../observation.ts';
 import { StepRefused } from '../platform.ts';
 import type { ClusterStep } from '../step.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
-import { isNamespaceEnding, KubeApiError } from '../../kube/kube-error.ts';
+import { isNamespaceTerminating, KubeApiError } from '../../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import type { AppSessions } from './app-sessions.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { ConfirmedRouters } from './confirmed-routers.ts';
 import { ClusterWrites } from './cluster-writes.ts';
-import { migrationSource, type Surroundings } from './objects/application-objects.ts';
+import { migrationSource, type RenderContext } from './objects/application-objects.ts';
 import { ownerOf } from './objects/manifest.ts';
 import { commandSetOf, migrationCommand } from './objects/command-job.ts';
 import { migrationSetOf } from './objects/migration-job.ts';
 import { ANNOTATIONS, namesOf } from './objects/names.ts';
 import type { Images } from './objects/pod-parts.ts';
-import type { ClusterPrepared } from './objects/prepared.ts';
+import type { ClusterResolvedApp } from './objects/prepared.ts';
 import { certificateProblem } from './objects/router-certificate.ts';
 import type { AppObject, ConfigMap, Deployment, Secret } from './observe/kinds.ts';
 import type { AgentReport } from './database/single-agents.ts';
-import type { DatabaseTurns } from './database-turns.ts';
+import type { DatabaseUpgradeQueue } from './database-turns.ts';
 import { observeApplication } from './observe/observe-application.ts';
 import { databaseNameIn, leaseOf, presentMembers } from './observe/observe-members.ts';
 import { lacksZones } from './observe/placement.ts';
-import type { RoundCache } from './round-cache.ts';
-import type { AskRouters } from './router-states.ts';
+import type { ReconcileCache } from './round-cache.ts';
+import type { ConnectRouters } from './router-states.ts';
 import type { UnreadyProbes } from './unready-probes.ts';
 import { appCondition } from './observe/readiness.ts';
-import type { LoadLooks } from '../../scaling/load-looks.ts';
+import type { LoadSampler } from '../../scaling/load-looks.ts';
 
 export interface ClusterPlatformInput {
   readonly client: KubeClient;
@@ -57,15 +57,15 @@ export interface ClusterPlatformInput {
   readonly userSecrets: ReadonlyMap<string, Secret>;
   readonly random: (bytes: number) => string;
   readonly now: () => number;
-  readonly routers: AskRouters;
+  readonly routers: ConnectRouters;
   readonly confirmed: ConfirmedRouters;
   readonly sessions: AppSessions;
-  readonly databaseTurns: DatabaseTurns;
+  readonly databaseTurns: DatabaseUpgradeQueue;
   /** The latest report from the agent of a single-server database. */
   readonly agent?: AgentReport | undefined;
   readonly probes?: UnreadyProbes | undefined;
-  readonly loadLooks: LoadLooks;
-  readonly computed: RoundCache;
+  readonly loadLooks: LoadSampler;
+  readonly computed: ReconcileCache;
 }
 
 /** Bad Request, Forbidden and Unprocessable Entity, which a retry cannot fix. */
@@ -73,13 +73,13 @@ const DENIALS: ReadonlySet<number> = new Set([400, 403, 422]);
 
 /** A terminating namespace is not a denial of this one step, because no other object could be created there either. */
 export function isDenial(error: KubeApiError): boolean {
-  return DENIALS.has(error.code) && !isNamespaceEnding(error);
+  return DENIALS.has(error.code) && !isNamespaceTerminating(error);
 }
 
 /**
  * Pods wait for migration files by themselves, but only the controller knows whether a migration command has finished.
  */
-function migrationsOf(app: App): Pick<ClusterPrepared, 'migrationSet' | 'startsAfterMigrations'> {
+function migrationsOf(app: App): Pick<ClusterResolvedApp, 'migrationSet' | 'startsAfterMigrations'> {
   const [files, command] = [migrationSource(app), migrationCommand(app)];
   if (app.database === undefined) return {};
   if (files !== undefined) return { migrationSet: migrationSetOf(app, files) };
@@ -93,7 +93,7 @@ export class ClusterPlatform {
   readonly #namespace: string;
   readonly #name: string;
   readonly #writes: ClusterWrites;
-  readonly #prepared = new Map<App, ClusterPrepared>();
+  readonly #prepared = new Map<App, ClusterResolvedApp>();
   #tables: Readonly<Record<string, OwnerTable>> | undefined;
 
   constructor(input: ClusterPlatformInput) {
@@ -104,7 +104,7 @@ export class ClusterPlatform {
   }
 
   /** @throws UserError when the application refers to something that the cluster lacks */
-  prepare(app: App): ClusterPrepared {
+  prepare(app: App): ClusterResolvedApp {
     const known = this.#prepared.get(app);
     if (known !== undefined) return known;
     if (app.database !== undefined && app.database.topology !== 'external')
@@ -120,7 +120,7 @@ export class ClusterPlatform {
     return prepared;
   }
 
-  async observe(wanted: ClusterPrepared, inForce: ClusterPrepared | undefined): Promise<Observation> {
+  async observe(wanted: ClusterResolvedApp, inForce: ClusterResolvedApp | undefined): Promise<Observation> {
     const { view, scale, now, object, routers, confirmed, sessions, databaseTurns, loadLooks } = this.#input;
     const observed = await observeApplication({
       view,
@@ -181,7 +181,7 @@ export class ClusterPlatform {
       remembered.items[0]?.data,
       view.get<ConfigMap>('ConfigMap', memory)?.data,
     );
-    if (isKnown && now !== undefined && isDeepStrictEqual(wishesOf(now), wishesOf(object))) return;
+    if (isKnown && now !== undefined && isDeepStrictEqual(intentOf(now), intentOf(object))) return;
     throw new KubeApiError(`act on App ${this.#namespace}/${this.#name}`, 409, {
       reason: 'Conflict',
       message: 'it has changed since it was read',
@@ -195,8 +195,8 @@ export class ClusterPlatform {
    */
   async apply(
     step: ClusterStep,
-    wanted: ClusterPrepared,
-    inForce: ClusterPrepared | undefined,
+    wanted: ClusterResolvedApp,
+    inForce: ClusterResolvedApp | undefined,
   ): Promise<void> {
     try {
       await this.#writes.carryOut(step, wanted, inForce);
@@ -210,7 +210,7 @@ export class ClusterPlatform {
     return { namespace: this.#namespace, name: this.#name };
   }
 
-  #renderContext(): Surroundings {
+  #renderContext(): RenderContext {
     const { view, images, ipv6, object, scale, restarts, random, userSecrets } = this.#input;
     const namespace = this.#namespace;
     return {
@@ -239,7 +239,7 @@ export class ClusterPlatform {
 }
 
 /** Returns the fields of an App that change whenever the user's intent does. */
-function wishesOf({ metadata: { uid, generation, annotations } }: AppObject): object {
+function intentOf({ metadata: { uid, generation, annotations } }: AppObject): object {
   return { uid, generation, annotations };
 }
 

@@ -2,9 +2,9 @@
 import { AppSessions } from './app-sessions.ts';
 
 /** The interval at which instances are polled between reconciliations, in ms. */
-const PULSE_MS = 300;
+const POLL_INTERVAL_MS = 300;
 
-export interface ClusterSessionsParts {
+export interface ClusterSessionsDependencies {
   /** Requests a reconciliation of the App with this `namespace/name`. */
   readonly wake: (app: string) => void;
   readonly mayAct: () => boolean;
@@ -12,10 +12,10 @@ export interface ClusterSessionsParts {
 }
 
 export class ClusterSessions {
-  readonly #deps: ClusterSessionsParts;
+  readonly #deps: ClusterSessionsDependencies;
   readonly #apps = new Map<string, AppSessions>();
 
-  constructor(deps: ClusterSessionsParts) {
+  constructor(deps: ClusterSessionsDependencies) {
     this.#deps = deps;
   }
 
@@ -23,7 +23,7 @@ export class ClusterSessions {
   start(signal: AbortSignal): void {
     const timer = setInterval(() => {
       for (const app of this.#apps.values()) void app.pulse();
-    }, PULSE_MS);
+    }, POLL_INTERVAL_MS);
     const end = (): void => {
       clearInterval(timer);
       for (const app of this.#apps.values()) app.close();

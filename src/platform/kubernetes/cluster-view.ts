@@ -21,7 +21,7 @@ export const OWNED_KINDS = [
   'Ingress',
 ] as const;
 
-export type Kind = keyof typeof RESOURCE_TYPES;
+export type ResourceKind = keyof typeof RESOURCE_TYPES;
 
 /** The name and namespace of an App. */
 export interface AppRef {
@@ -30,32 +30,32 @@ export interface AppRef {
 }
 
 export class ClusterView {
-  readonly #objects: ReadonlyMap<Kind, ReadonlyMap<string, KubeObject>>;
+  readonly #objects: ReadonlyMap<ResourceKind, ReadonlyMap<string, KubeObject>>;
 
   /** @param objects the objects of each watched kind */
-  constructor(objects: ReadonlyMap<Kind, readonly KubeObject[]>) {
+  constructor(objects: ReadonlyMap<ResourceKind, readonly KubeObject[]>) {
     const byKey = (list: readonly KubeObject[]): Map<string, KubeObject> =>
       new Map(list.map((object) => [keyOf(object.metadata), object]));
     this.#objects = new Map([...objects].map(([kind, list]) => [kind, byKey(list)]));
   }
 
   /** Returns an application's objects of one kind. */
-  of<T extends KubeObject>(kind: Kind, { namespace, name }: AppRef): T[] {
+  of<T extends KubeObject>(kind: ResourceKind, { namespace, name }: AppRef): T[] {
     return this.all<T>(kind).filter(
       ({ metadata }) => metadata.namespace === namespace && metadata.labels?.[APP_LABEL] === name,
     );
   }
 
   // oxlint-disable-next-line no-unnecessary-type-parameters -- the kind decides on the type
-  get<T extends KubeObject>(kind: Kind, ref: ObjectRef): T | undefined {
+  get<T extends KubeObject>(kind: ResourceKind, ref: ObjectRef): T | undefined {
     return this.#of<T>(kind)?.get(keyOf(ref));
   }
 
-  all<T extends KubeObject>(kind: Kind): T[] {
+  all<T extends KubeObject>(kind: ResourceKind): T[] {
     return [...(this.#of<T>(kind)?.values() ?? [])];
   }
 
-  #of<T extends KubeObject>(kind: Kind): ReadonlyMap<string, T> | undefined {
+  #of<T extends KubeObject>(kind: ResourceKind): ReadonlyMap<string, T> | undefined {
     // The cast is safe, because the objects are stored by kind.
     return this.#objects.get(kind) as ReadonlyMap<string, T> | undefined;
   }

@@ -3,7 +3,7 @@
  * snapshot as its precondition.
  */
 import { defined } from '../../base/defined.ts';
-import { isCopied } from '../../routing/hand-over/copied-table.ts';
+import { isReplicated } from '../../routing/hand-over/copied-table.ts';
 import type { ClusterStep, PublishTableStep, SessionStep } from '../step.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES, typeOf, versionOf, type KubeObject } from '../../kube/kube-object.ts';
@@ -11,15 +11,15 @@ import type { AppSessions, WrittenTable } from './app-sessions.ts';
 import { OWNED_KINDS, type ClusterView } from './cluster-view.ts';
 import { DatabaseWrites } from './database-writes.ts';
 import { migrationSource } from './objects/application-objects.ts';
-import { manifest, ownerOf, type Manifest, type WantedObject } from './objects/manifest.ts';
+import { manifest, ownerOf, type Manifest, type DesiredObject } from './objects/manifest.ts';
 import { commandJob, migrationCommand } from './objects/command-job.ts';
 import { migrationJob, type JobExtent } from './objects/migration-job.ts';
 import { ownersData } from './objects/owners-data.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from './objects/names.ts';
 import type { Images } from './objects/pod-parts.ts';
-import { wantedObject, type ClusterPrepared } from './objects/prepared.ts';
+import { desiredObject, type ClusterResolvedApp } from './objects/prepared.ts';
 import { DELETION_COST } from './observe/observe-instances.ts';
-import type { RoundCache } from './round-cache.ts';
+import type { ReconcileCache } from './round-cache.ts';
 import { scaleAnnotations } from './wishes.ts';
 import type { AppObject, ConfigMap, Deployment } from './observe/kinds.ts';
 
@@ -29,7 +29,7 @@ export interface ClusterWritesInput {
   readonly object: AppObject;
   readonly images: Images;
   readonly sessions: AppSessions;
-  readonly computed: RoundCache;
+  readonly computed: ReconcileCache;
   /** Returns the time in ms since the epoch. */
   readonly now: () => number;
 }
@@ -52,8 +52,8 @@ export class ClusterWrites {
   /** @throws KubeApiError */
   async carryOut(
     step: ClusterStep,
-    wanted: ClusterPrepared,
-    inForce: ClusterPrepared | undefined,
+    wanted: ClusterResolvedApp,
+    inForce: ClusterResolvedApp | undefined,
   ): Promise<void> {
     switch (step.kind) {
       case 'apply-object':
@@ -65,7 +65,7 @@ export class ClusterWrites {
       case 'contract':
         return this.#migrate(inForce ?? wanted, { extent: 'contract', contracts: step.files });
       case 'publish-table':
-        if (isCopied(step.table)) return this.#sessions(step);
+        if (isReplicated(step.table)) return this.#sessions(step);
         return this.#publish(step);
       case 'tell-table':
       case 'hand-over':
@@ -79,7 +79,7 @@ export class ClusterWrites {
 
   async #scale(
     { service, count }: Extract<ClusterStep, { kind: 'scale-service' }>,
-    { app }: ClusterPrepared,
+    { app }: ClusterResolvedApp,
   ): Promise<void> {
     const { client, object } = this.#input;
     const annotations = scaleAnnotations(object, app, { [service]: count });
@@ -90,14 +90,14 @@ export class ClusterWrites {
 
   async #applyObject(
     { object, name }: { readonly object: string; readonly name: string },
-    wanted: ClusterPrepared,
-    inForce: ClusterPrepared = wanted,
+    wanted: ClusterResolvedApp,
+    inForce: ClusterResolvedApp = wanted,
   ): Promise<void> {
     if (await this.#database.apply({ object, name }, wanted, inForce)) return;
-    const found = wantedObject(wanted, inForce, { kind: object, name });
+    const found = desiredObject(wanted, inForce, { kind: object, name });
     if (found === undefined) return;
     const live = this.#live(found.manifest);
-    const next = live === undefined ? withoutPods(found) : keepingReplicas(found.manifest, live);
+    const next = live === undefined ? pausedIfService(found) : keepingReplicas(found.manifest, live);
     if (await this.#database.replace(next, live)) return;
     // New objects are also created with server-side apply, because a later apply could never remove a field that a
     // plain create had set.
@@ -140,7 +140,7 @@ export class ClusterWrites {
   }
 
   async #migrate(
-    { app }: ClusterPrepared,
+    { app }: ClusterResolvedApp,
     what: { readonly extent: JobExtent; readonly contracts?: readonly string[] },
   ): Promise<void> {
     const [files, command] = [migrationSource(app), migrationCommand(app)];
@@ -207,7 +207,7 @@ export class ClusterWrites {
  * service's Deployment is therefore created paused and with a dummy hash annotation. The next reconciliation unpauses
  * it with a write that has its UID as a precondition.
  */
-function withoutPods({ manifest: next, phase }: WantedObject): Manifest {
+function pausedIfService({ manifest: next, phase }: DesiredObject): Manifest {
   if (next.kind !== 'Deployment' || phase !== 'services') return next;
   const annotations = { ...next.metadata.annotations, [ANNOTATIONS.applied]: 'paused' };
   const spec = { ...(next['spec'] as object), paused: true };

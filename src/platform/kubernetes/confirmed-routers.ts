@@ -5,22 +5,22 @@
 import { restartDelay, type Backoff } from '../../base/backoff.ts';
 import type { RouterState } from '../../routing/router/router-state.ts';
 import { conditionOf, type Pod } from './observe/kinds.ts';
-import { routingLack, type ExpectedRouting } from './observe/routing-lack.ts';
+import { routingLag, type ExpectedRouting } from './observe/routing-lack.ts';
 
 /** The initial polling interval, in ms. Routers usually apply a table within a few tenths of a second. */
-const QUICK = 150;
+const FAST_POLL_MS = 150;
 /** The number of polls at that interval before backoff starts. */
-const QUICK_TIMES = 40;
-const SLOW: Backoff = { first: 300, most: 5_000 };
+const FAST_POLLS = 40;
+const SLOW_BACKOFF: Backoff = { first: 300, most: 5_000 };
 
-interface Known {
+interface SyncState {
   /** The configuration that each router is confirmed to use, by run id. */
   readonly confirmed: ReadonlyMap<string, string>;
   /** The number of consecutive polls in which some router was behind. */
   readonly asked: number;
 }
 
-export interface RouterQuestion {
+export interface RouterSyncCheck {
   /** The App's `namespace/name`. */
   readonly app: string;
   /** The routers that receive traffic. */
@@ -30,17 +30,17 @@ export interface RouterQuestion {
 }
 
 export class ConfirmedRouters {
-  readonly #known = new Map<string, Known>();
+  readonly #known = new Map<string, SyncState>();
 
   /** Returns one sentence for each router that is behind the expected configuration. */
-  async lacks({ app, routers, expected, ask }: RouterQuestion): Promise<string[]> {
+  async lacks({ app, routers, expected, ask }: RouterSyncCheck): Promise<string[]> {
     const before = this.#known.get(app);
     const wanted = JSON.stringify(expected);
     const found = await Promise.all(
       routers.map(async (router) => {
-        const life = lifeOf(router);
+        const life = runIdOf(router);
         if (before?.confirmed.get(life) === wanted) return { life };
-        return { life, router, lack: routingLack(await ask(router), expected) };
+        return { life, router, lack: routingLag(await ask(router), expected) };
       }),
     );
     const lacks = found.flatMap(({ router, lack }) =>
@@ -59,7 +59,7 @@ export class ConfirmedRouters {
   /** Returns the delay before routers that are behind are polled again, in ms. */
   pause(app: string): number {
     const { asked = 0 } = this.#known.get(app) ?? {};
-    return asked <= QUICK_TIMES ? QUICK : restartDelay(asked - QUICK_TIMES, SLOW);
+    return asked <= FAST_POLLS ? FAST_POLL_MS : restartDelay(asked - FAST_POLLS, SLOW_BACKOFF);
   }
 
   /** Drops the state of a deleted application. */
@@ -72,7 +72,7 @@ export class ConfirmedRouters {
  * Returns a run id for a router. One that has restarted or has been unready may have to sync its state again, so both
  * change the id.
  */
-function lifeOf(router: Pod): string {
+function runIdOf(router: Pod): string {
   const { uid = '' } = router.metadata;
   const restarts = (router.status?.containerStatuses ?? []).map(({ restartCount }) => restartCount);
   return JSON.stringify([uid, restarts, conditionOf(router, 'Ready')?.lastTransitionTime ?? '']);

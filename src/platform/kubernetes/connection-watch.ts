@@ -5,7 +5,7 @@
  */
 import { connect, type Socket } from 'node:net';
 
-export interface Place {
+export interface WatchedAddress {
   readonly host: string;
   readonly port: number;
 }
@@ -20,7 +20,7 @@ export class ConnectionWatch {
   }
 
   /** Sets the processes to watch, keyed by run id, and reopens connections that have closed. */
-  follow(places: ReadonlyMap<string, Place>): void {
+  follow(places: ReadonlyMap<string, WatchedAddress>): void {
     for (const [name, socket] of this.#sockets) {
       if (places.has(name)) continue;
       this.#sockets.delete(name);
@@ -29,7 +29,7 @@ export class ConnectionWatch {
     for (const [name, place] of places) if (!this.#sockets.has(name)) this.#open(name, place);
   }
 
-  #open(name: string, { host, port }: Place): void {
+  #open(name: string, { host, port }: WatchedAddress): void {
     const socket = connect({ host, port, keepAlive: true });
     let wasMade = false;
     this.#sockets.set(name, socket);

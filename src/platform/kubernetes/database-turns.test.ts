@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { DatabaseObservation } from '../observation.ts';
-import { DatabaseTurns } from './database-turns.ts';
+import { DatabaseUpgradeQueue } from './database-turns.ts';
 
 const ready: DatabaseObservation = { state: 'ready' };
 const due: DatabaseObservation = { state: 'ready', trial: { name: 'trial', state: 'passed' } };
@@ -9,7 +9,7 @@ const starting: DatabaseObservation = { state: 'starting' };
 
 test('databases are replaced one at a time, and a waiting application is woken', () => {
   const woken: string[] = [];
-  const turns = new DatabaseTurns((app) => woken.push(app));
+  const turns = new DatabaseUpgradeQueue((app) => woken.push(app));
   assert.equal(turns.seen('a/shop', due, 0).held, undefined);
   assert.match(turns.seen('b/wiki', due, 1).held ?? '', /a\/shop is being replaced/);
   assert.equal(turns.seen('a/shop', due, 2).held, undefined, 'its turn goes on');
@@ -23,7 +23,7 @@ test('databases are replaced one at a time, and a waiting application is woken',
 });
 
 test('a database that does not come back holds up the others for ten minutes', () => {
-  const turns = new DatabaseTurns(() => undefined);
+  const turns = new DatabaseUpgradeQueue(() => undefined);
   turns.seen('a/shop', due, 0);
   assert.notEqual(turns.seen('b/wiki', due, 600_000).held, undefined);
   assert.equal(turns.seen('b/wiki', due, 600_001).held, undefined);
@@ -31,7 +31,7 @@ test('a database that does not come back holds up the others for ten minutes', (
 });
 
 test('a database without a pending change is reported unchanged', () => {
-  const turns = new DatabaseTurns(() => undefined);
+  const turns = new DatabaseUpgradeQueue(() => undefined);
   for (const seen of [ready, starting, { state: 'none' } as const])
     assert.equal(turns.seen('a/shop', seen, 0), seen);
 });

@@ -6,9 +6,9 @@ import { defined } from '../../base/defined.ts';
 import type { DatabaseObservation } from '../observation.ts';
 
 /** How long one application may hold up the others, in ms. */
-const LONGEST_TURN = 600_000;
+const MAX_TURN_MS = 600_000;
 
-export class DatabaseTurns {
+export class DatabaseUpgradeQueue {
   readonly #wake: (app: string) => void;
   readonly #waiting = new Set<string>();
   /** `isDown` records that the old server was seen to stop. */
@@ -30,7 +30,7 @@ export class DatabaseTurns {
 
   /** @returns the application whose turn it is, if that is another one */
   #take(app: string, now: number): string | undefined {
-    const isOver = this.#holder === undefined || now - this.#holder.since > LONGEST_TURN;
+    const isOver = this.#holder === undefined || now - this.#holder.since > MAX_TURN_MS;
     if (isOver) this.#holder = { app, since: now, isDown: false };
     if (this.#holder?.app === app) return undefined;
     this.#waiting.add(app);

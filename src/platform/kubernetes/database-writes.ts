@@ -6,12 +6,12 @@ import type { AppRef, ClusterView } from './cluster-view.ts';
 import { ConfigMapLease } from './database/config-map-lease.ts';
 import { ownerOf, type Manifest } from './objects/manifest.ts';
 import { ANNOTATIONS, namesOf } from './objects/names.ts';
-import type { ClusterPrepared } from './objects/prepared.ts';
+import type { ClusterResolvedApp } from './objects/prepared.ts';
 import { claimChange } from './observe/claim-change.ts';
 import { differenceOf } from './observe/difference.ts';
 import type { AppObject, PersistentVolumeClaim, StatefulSet } from './observe/kinds.ts';
 import { leaseOf, verdictOf } from './observe/observe-members.ts';
-import { trialJob } from './observe/observe-trial.ts';
+import { neededPreflightJob } from './observe/observe-trial.ts';
 
 export interface DatabaseWritesInput {
   readonly client: KubeClient;
@@ -20,7 +20,7 @@ export interface DatabaseWritesInput {
 }
 
 /** The timeout for changing the lease, in ms. */
-const ANSWER_TIMEOUT = 5_000;
+const LEASE_TIMEOUT_MS = 5_000;
 
 export class DatabaseWrites {
   readonly #input: DatabaseWritesInput;
@@ -35,8 +35,8 @@ export class DatabaseWrites {
   /** @returns true if the object needs special handling, which has then been done */
   async apply(
     { object, name }: { readonly object: string; readonly name: string },
-    wanted: ClusterPrepared,
-    inForce: ClusterPrepared,
+    wanted: ClusterResolvedApp,
+    inForce: ClusterResolvedApp,
   ): Promise<boolean> {
     const { successor } = verdictOf(wanted.app, this.#input.view, this.#ref);
     if (object === 'Pod') await this.#refreshAccounts(name);
@@ -53,7 +53,7 @@ export class DatabaseWrites {
    * been made
    */
   async replace(next: Manifest, live: KubeObject | undefined): Promise<boolean> {
-    if (live === undefined || !isAnotherSet(next, live)) return false;
+    if (live === undefined || !needsRecreation(next, live)) return false;
     const [more, less] = [replicasOf(live), replicasOf(next)];
     if (more > less) await this.#scaleDown(live, less);
     else await this.#replaceSet(live);
@@ -61,9 +61,9 @@ export class DatabaseWrites {
   }
 
   /** Creates the preflight Job, once for each desired server configuration. */
-  async #createPreflightJob(wanted: ClusterPrepared, inForce: ClusterPrepared): Promise<void> {
+  async #createPreflightJob(wanted: ClusterResolvedApp, inForce: ClusterResolvedApp): Promise<void> {
     const { view, object, client } = this.#input;
-    const job = trialJob({ view, ...this.#ref, wanted, inForce }, ownerOf(object));
+    const job = neededPreflightJob({ view, ...this.#ref, wanted, inForce }, ownerOf(object));
     if (job !== undefined && view.get('Job', job.metadata) === undefined) await client.create(job);
   }
 
@@ -72,7 +72,7 @@ export class DatabaseWrites {
     const { client, view } = this.#input;
     const lease = leaseOf(view, this.#ref);
     const store = new ConfigMapLease({ client, ...this.#ref, name: namesOf(this.#ref.name).database });
-    const limit = AbortSignal.timeout(ANSWER_TIMEOUT);
+    const limit = AbortSignal.timeout(LEASE_TIMEOUT_MS);
     if (lease !== undefined) await store.change(lease, { wanted: successor }, limit);
   }
 
@@ -93,7 +93,7 @@ export class DatabaseWrites {
     await this.#input.client.remove(RESOURCE_TYPES.StatefulSet, metadata, options);
   }
 
-  async #patchClaim(name: string, { app }: ClusterPrepared): Promise<void> {
+  async #patchClaim(name: string, { app }: ClusterResolvedApp): Promise<void> {
     const { view, client } = this.#input;
     const ref = { namespace: this.#ref.namespace, name };
     const claim = view.get<PersistentVolumeClaim>('PersistentVolumeClaim', ref);
@@ -136,7 +136,7 @@ function replicasOf(set: KubeObject): number {
  * Returns whether an immutable field differs. The update strategy counts as one, because an apply would leave the old
  * strategy's settings behind.
  */
-function isAnotherSet(next: Manifest, live: KubeObject): boolean {
+function needsRecreation(next: Manifest, live: KubeObject): boolean {
   if (next.kind !== 'StatefulSet') return false;
   return (
     strategyOf(next) !== strategyOf(live) ||

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KubeApiError } from '../../kube/kube-error.ts';
-import { EndingNamespaces } from './ending-namespaces.ts';
+import { TerminatingNamespaces } from './ending-namespaces.ts';
 
 const APP = { key: 'team/shop', uid: 'uid-1' };
 
@@ -20,7 +20,7 @@ function watched(): {
   const time = { now: 0 };
   const told: string[] = [];
   const looks: string[] = [];
-  const ending = new EndingNamespaces({ now: () => time.now, tell: (app) => told.push(app) });
+  const ending = new TerminatingNamespaces({ now: () => time.now, tell: (app) => told.push(app) });
   const ask = (app: { key: string; uid: string | undefined }, error?: Error): Promise<number | undefined> =>
     ending.look(app, () => {
       looks.push(app.key);

@@ -2,12 +2,12 @@
  * Pauses reconciliation in a terminating namespace. Its objects are deleted one by one and cannot be recreated, so
  * without the pause every deletion would trigger a futile attempt.
  */
-import { isNamespaceEnding } from '../../kube/kube-error.ts';
+import { isNamespaceTerminating } from '../../kube/kube-error.ts';
 
 /** The length of the pause, in ms. */
-const REST = 10_000;
+const PAUSE_MS = 10_000;
 
-export interface EndingNamespacesOptions {
+export interface TerminatingNamespacesOptions {
   /** Returns the time in ms on a monotonic clock. */
   readonly now: () => number;
   /** Called once for each application that is paused. */
@@ -15,17 +15,17 @@ export interface EndingNamespacesOptions {
 }
 
 /** An App's `namespace/name`, and its UID, which is undefined if the App does not exist. */
-export interface KnownApp {
+export interface AppIdentity {
   readonly key: string;
   readonly uid: string | undefined;
 }
 
-export class EndingNamespaces {
-  readonly #options: EndingNamespacesOptions;
+export class TerminatingNamespaces {
+  readonly #options: TerminatingNamespacesOptions;
   /** The UID of each paused App and the end of its pause, by key. */
   readonly #paused = new Map<string, { readonly uid: string; readonly until: number }>();
 
-  constructor(options: EndingNamespacesOptions) {
+  constructor(options: TerminatingNamespacesOptions) {
     this.#options = options;
   }
 
@@ -33,7 +33,10 @@ export class EndingNamespaces {
    * Calls `look` unless the application is paused.
    * @returns the delay until the next reconciliation, in ms
    */
-  async look({ key, uid }: KnownApp, look: () => Promise<number | undefined>): Promise<number | undefined> {
+  async look(
+    { key, uid }: AppIdentity,
+    look: () => Promise<number | undefined>,
+  ): Promise<number | undefined> {
     const { now, tell } = this.#options;
     const paused = this.#paused.get(key);
     const isKnown = paused !== undefined && paused.uid === uid;
@@ -42,10 +45,10 @@ export class EndingNamespaces {
     try {
       return await look();
     } catch (error) {
-      if (uid === undefined || !isNamespaceEnding(error)) throw error;
+      if (uid === undefined || !isNamespaceTerminating(error)) throw error;
       if (!isKnown) tell(key);
-      this.#paused.set(key, { uid, until: now() + REST });
-      return REST;
+      this.#paused.set(key, { uid, until: now() + PAUSE_MS });
+      return PAUSE_MS;
     }
   }
 }

@@ -4,25 +4,25 @@
  */
 import { inUrl } from '../../base/host-and-port.ts';
 import type { Member } from '../../protocol/told-table.ts';
-import type { Heard, Listened } from '../../routing/hand-over/session-watch.ts';
+import type { PollResult, PollTarget } from '../../routing/hand-over/session-watch.ts';
 import type { InstanceObservation, SessionObservation } from '../observation.ts';
 import { PORTS } from './objects/names.ts';
-import type { Fate } from './observe/session-fates.ts';
+import type { MemberLiveness } from './observe/session-fates.ts';
 
-export interface ListenedPod extends Omit<Listened, 'newest'> {
+export interface PolledPod extends Omit<PollTarget, 'newest'> {
   readonly service: string;
   readonly host: string;
 }
 
-export interface Fates {
+export interface TableLiveness {
   readonly members: readonly Member[];
-  readonly byIncarnation: ReadonlyMap<string, Fate>;
+  readonly byIncarnation: ReadonlyMap<string, MemberLiveness>;
 }
 
-export function listenedTo(
+export function pollTargetOf(
   { id, service, incarnation, host, state, mayRun }: InstanceObservation,
   token: string | undefined,
-): ListenedPod[] {
+): PolledPod[] {
   const isOver = state === 'dead' && mayRun !== true;
   if (token === undefined || host === '' || isOver) return [];
   return [{ id, service, host, life: incarnation, url: `http://${inUrl(host)}:${PORTS.sessions}`, token }];
@@ -32,10 +32,13 @@ export function listenedTo(
  * Treats a pod that was given up on an unreachable node, but still responds, as draining. It holds sessions that can
  * still be handed off.
  */
-export function stillThere(instance: InstanceObservation, heard: Heard | undefined): InstanceObservation {
+export function reviveIfResponding(
+  instance: InstanceObservation,
+  heard: PollResult | undefined,
+): InstanceObservation {
   const { id, state, mayRun } = instance;
   if (state !== 'dead' || mayRun !== true || heard === undefined) return instance;
-  const isHeard = !heard.isSilent && heard.isRefused !== true && answerOf(id, heard) !== undefined;
+  const isHeard = !heard.isSilent && heard.isRefused !== true && responseOf(id, heard) !== undefined;
   return isHeard ? { ...instance, state: 'leaving' } : instance;
 }
 
@@ -47,17 +50,17 @@ export function isMember({ id, state, session }: InstanceObservation, member: Me
 }
 
 /** Ignores a response from another process that has been given a deleted pod's IP address. */
-export function answerOf(id: string, heard: Heard | undefined): Heard['answer'] {
+export function responseOf(id: string, heard: PollResult | undefined): PollResult['answer'] {
   return heard?.answer?.instance === id ? heard.answer : undefined;
 }
 
 /** Returns undefined for an instance whose run has ended, even if its pod or its name still exists. */
 export function sessionOf(
   { id, host, port }: InstanceObservation,
-  heard: Heard,
-  { members, byIncarnation }: Fates,
+  heard: PollResult,
+  { members, byIncarnation }: TableLiveness,
 ): SessionObservation | undefined {
-  const answer = answerOf(id, heard);
+  const answer = responseOf(id, heard);
   const incarnation = answer?.incarnation ?? members.find((member) => member.id === id)?.incarnation;
   if (incarnation !== undefined && byIncarnation.get(incarnation) === 'ended') return undefined;
   // A refused connection counts as unresponsive, not as dead. The successor of an instance that may be alive must wait
@@ -72,7 +75,7 @@ export function sessionOf(
 /**
  * Returns a digest of the fields that the planner depends on. It leaves out those that change with every session write.
  */
-export function digestOf(heard: ReadonlyMap<string, Heard>): string {
+export function digestOf(heard: ReadonlyMap<string, PollResult>): string {
   return JSON.stringify(
     [...heard].map(([id, { isSilent, isRefused, answer }]) => {
       const about = [id, isSilent, isRefused];

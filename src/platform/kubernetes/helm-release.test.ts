@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { KubeClient } from '../../kube/kube-client.ts';
-import { takeRelease, untakenRelease } from './helm-release.ts';
+import { adoptRelease, unadoptedRelease } from './helm-release.ts';
 import type { AppObject } from './observe/kinds.ts';
 
 const NAME = 'holdfast.dev/release';
@@ -19,7 +19,7 @@ async function written(object: AppObject): Promise<AppObject[]> {
     replace: note,
     mergePatch: (_type: unknown, _ref: unknown, patch: AppObject) => note(patch),
   };
-  await takeRelease(client as unknown as KubeClient, object);
+  await adoptRelease(client as unknown as KubeClient, object);
   return writes;
 }
 
@@ -28,7 +28,7 @@ test('a value that only a failed release set is removed by the next release', as
   const [next] = await written(app({ image: 'api:6', left: 'over' }, { [NAME]: release, other: 'stays' }));
   assert.deepEqual(next?.spec, { image: 'api:6' });
   assert.equal(next.metadata.annotations?.['other'], 'stays');
-  assert.equal(untakenRelease(next), undefined, 'it is taken over once: later changes of the spec stay');
+  assert.equal(unadoptedRelease(next), undefined, 'it is taken over once: later changes of the spec stay');
 });
 
 test('if the App already matches the release, only the adoption is recorded', async () => {

@@ -14,7 +14,7 @@ import type { AppObject } from './observe/kinds.ts';
  * Returns the spec of a release that has not been adopted yet. An unreadable annotation is ignored, and the App's own
  * spec applies.
  */
-export function untakenRelease({
+export function unadoptedRelease({
   metadata: { annotations = {} },
 }: AppObject): { spec: object; mark: string } | undefined {
   const text = annotations[ANNOTATIONS.release];
@@ -38,8 +38,8 @@ function specIn(text: string): object | undefined {
  * @returns whether the App was changed
  * @throws a conflict when the App has changed since it was read
  */
-export async function takeRelease(client: KubeClient, app: AppObject): Promise<boolean> {
-  const release = untakenRelease(app);
+export async function adoptRelease(client: KubeClient, app: AppObject): Promise<boolean> {
+  const release = unadoptedRelease(app);
   if (release === undefined) return false;
   const { name, namespace = '', resourceVersion, annotations } = app.metadata;
   const taken = { [ANNOTATIONS.taken]: release.mark };

@@ -3,40 +3,40 @@
  * one of those values has changed.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { Surroundings } from './objects/application-objects.ts';
+import type { RenderContext } from './objects/application-objects.ts';
 
 /** Returns whether a recorded read gives the same result in this context. */
-type Holds = (context: Surroundings) => boolean;
+type IsUnchanged = (context: RenderContext) => boolean;
 
-interface Kept<Result> {
+interface CacheEntry<Result> {
   readonly result: Result;
   readonly values: string;
-  readonly reads: readonly Holds[];
+  readonly reads: readonly IsUnchanged[];
 }
 
 /** Makes the compiler check that every function of the context is tracked. */
 type FunctionKeys = {
-  [Key in keyof Surroundings]-?: Surroundings[Key] extends (...args: never) => unknown ? Key : never;
-}[keyof Surroundings];
+  [Key in keyof RenderContext]-?: RenderContext[Key] extends (...args: never) => unknown ? Key : never;
+}[keyof RenderContext];
 
-export class KeptRendering<Result> {
-  readonly #render: (context: Surroundings) => Result;
-  #cached: readonly Kept<Result>[] = [];
+export class RenderCache<Result> {
+  readonly #render: (context: RenderContext) => Result;
+  #cached: readonly CacheEntry<Result>[] = [];
 
   /** @param render must read everything that can change from the context that it is given */
-  constructor(render: (context: Surroundings) => Result) {
+  constructor(render: (context: RenderContext) => Result) {
     this.#render = render;
   }
 
   /** @param values the context without its functions, serialized */
-  in(context: Surroundings, values: string): Result {
+  in(context: RenderContext, values: string): Result {
     const known = this.#cached.find(
       (one) => one.values === values && one.reads.every((holds) => holds(context)),
     );
     if (known !== undefined) return known.result;
-    const reads: Holds[] = [];
+    const reads: IsUnchanged[] = [];
     let isRandom = false;
-    const recorded = <Answer>(ask: (of: Surroundings) => Answer): Answer => {
+    const recorded = <Answer>(ask: (of: RenderContext) => Answer): Answer => {
       const answer = ask(context);
       reads.push((now) => isDeepStrictEqual(ask(now), answer));
       return answer;
@@ -46,7 +46,7 @@ export class KeptRendering<Result> {
       isRandom = true;
       return made;
     };
-    const watched: Pick<Surroundings, FunctionKeys> = {
+    const watched: Pick<RenderContext, FunctionKeys> = {
       count: (service) => recorded(({ count }) => count(service)),
       secret: (name) => recorded(({ secret }) => secret(name)),
       deployed: (service) => recorded(({ deployed }) => deployed(service)),

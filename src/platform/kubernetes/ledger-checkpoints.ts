@@ -1,6 +1,6 @@
 /** Stores a ledger's checkpoints in its ConfigMap, with one key for each log. */
 import type { CheckpointChange, CheckpointStore } from '../../ledger/checkpoint-store.ts';
-import { MOST_LOGS_ON_A_CLUSTER } from '../../ledger/limits.ts';
+import { MAX_LOGS_ON_KUBERNETES } from '../../ledger/limits.ts';
 import { inClusterConnection, type Environment } from '../../kube/connection.ts';
 import { KubeClient } from '../../kube/kube-client.ts';
 import { isConflict } from '../../kube/kube-error.ts';
@@ -55,7 +55,7 @@ export function clusterCheckpoints(
   return {
     saveEveryMs: SAVE_EVERY_MS,
     saveGapMs: SAVE_GAP_MS,
-    mostLogs: MOST_LOGS_ON_A_CLUSTER,
+    mostLogs: MAX_LOGS_ON_KUBERNETES,
     load: async () => notesIn(await read()),
     replace: (changes) => replace(changes, TRIES),
     async reportHalt(problem) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { alike } from '../../routing/tables/member.ts';
+import { equallyWeighted } from '../../routing/tables/member.ts';
 import { makeTable } from '../../routing/tables/make-table.ts';
 import { eventOf } from './event-of-step.ts';
 import { lossEvents } from './loss-events.ts';
@@ -29,7 +29,7 @@ test('a loss is reported once, and a drain or a pause is no loss', () => {
 });
 
 test('with handoff, the Warning comes from the owner table that drops the sessions', () => {
-  const table = makeTable('steady', undefined, 'cart', alike(['cart-a']));
+  const table = makeTable('steady', undefined, 'cart', equallyWeighted(['cart-a']));
   const step = { kind: 'publish-table', table, moved: 1, reason: 'cart-b has ended' } as const;
   const { type, reason } = eventOf({ ...step, losesSessions: true }) ?? {};
   assert.deepEqual([type, reason, eventOf(step)?.type], ['Warning', 'SessionsLost', 'Normal']);

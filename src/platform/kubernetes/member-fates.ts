@@ -2,12 +2,12 @@
  * Tracks the liveness of owner table members: which pod each one responded from, whether it still runs there, and since
  * when it has been missing.
  */
-import type { Heard } from '../../routing/hand-over/session-watch.ts';
+import type { PollResult } from '../../routing/hand-over/session-watch.ts';
 import type { Member } from '../../protocol/told-table.ts';
 import type { InstanceObservation } from '../observation.ts';
-import { answerOf, isMember, type Fates } from './heard-instances.ts';
+import { responseOf, isMember, type TableLiveness } from './heard-instances.ts';
 import type { Pod } from './observe/kinds.ts';
-import { fatesOf, serviceContainer, type HeardLife } from './observe/session-fates.ts';
+import { livenessOfMembers, serviceContainer, type RunSighting } from './observe/session-fates.ts';
 
 /**
  * How long a missing member is assumed to be possibly alive, in ms. This is longer than a backup owner waits for an
@@ -15,11 +15,11 @@ import { fatesOf, serviceContainer, type HeardLife } from './observe/session-fat
  */
 const MISSING_MS = 5_000;
 
-type Answer = NonNullable<Heard['answer']>;
+type Answer = NonNullable<PollResult['answer']>;
 
-export class MemberFates {
+export class MemberLivenessTracker {
   /** The last sighting of each run id. */
-  readonly #sightings = new Map<string, HeardLife>();
+  readonly #sightings = new Map<string, RunSighting>();
   /** The last response from each pod, by UID, which is used to recognize a new response. */
   readonly #lastResponses = new Map<string, Answer>();
   /** Since when each missing member has been missing, by run id. */
@@ -29,9 +29,9 @@ export class MemberFates {
    * Records which run ids responded from which pods.
    * @param members the members of all tables; other run ids are forgotten once they stop responding
    */
-  note(heard: ReadonlyMap<string, Heard>, pods: readonly Pod[], members: readonly Member[]): void {
+  note(heard: ReadonlyMap<string, PollResult>, pods: readonly Pod[], members: readonly Member[]): void {
     for (const pod of pods) {
-      const answer = answerOf(pod.metadata.name, heard.get(pod.metadata.name));
+      const answer = responseOf(pod.metadata.name, heard.get(pod.metadata.name));
       const uid = pod.metadata.uid ?? '';
       if (answer === undefined || answer === this.#lastResponses.get(uid)) continue;
       const heardAt = performance.now();
@@ -59,17 +59,17 @@ export class MemberFates {
   }
 
   /** @param present the ids of the instances that are not dead */
-  of(members: readonly Member[], pods: readonly Pod[], present: ReadonlySet<string>): Fates {
+  of(members: readonly Member[], pods: readonly Pod[], present: ReadonlySet<string>): TableLiveness {
     const latest = new Map([...this.#lastResponses].map(([uid, { incarnation }]) => [uid, incarnation]));
     const input = { members, pods, present, lives: this.#sightings, latest, now: performance.now() };
-    return { members, byIncarnation: fatesOf(input) };
+    return { members, byIncarnation: livenessOfMembers(input) };
   }
 
   /**
    * Returns the members that match no instance but may be alive. A member that has been missing for long counts as
    * gone.
    */
-  missing({ members, byIncarnation }: Fates, instances: readonly InstanceObservation[]): Member[] {
+  missing({ members, byIncarnation }: TableLiveness, instances: readonly InstanceObservation[]): Member[] {
     const now = performance.now();
     return members.filter((member) => {
       const { incarnation } = member;

@@ -4,11 +4,11 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import type { App } from '../../app/model.ts';
 import { appFromData } from '../../app/parse.ts';
-import type { Settings } from '../platform.ts';
+import type { ControllerState } from '../platform.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
-import { MemoryStore, historyOf, restartsOf, scaleOf } from './memory-store.ts';
+import { ConfigMapStateStore, historyOf, restartsOf, scaleOf } from './memory-store.ts';
 import type { AppObject, ConfigMap } from './observe/kinds.ts';
-import { rememberedText } from './remembered-data.ts';
+import { stateEntryText } from './remembered-data.ts';
 
 const NOW = Date.parse('2026-01-01T10:00:00Z');
 const OWNER = { apiVersion: 'holdfast.dev/v1alpha1', kind: 'App', name: 'shop', uid: 'u' };
@@ -34,7 +34,7 @@ class Desk {
   memory: ConfigMap | undefined;
   readonly sent: string[] = [];
 
-  store(object: AppObject): { readonly store: MemoryStore; readonly wanted: App } {
+  store(object: AppObject): { readonly store: ConfigMapStateStore; readonly wanted: App } {
     const keep = (how: string) => (map: ConfigMap) => {
       this.sent.push(`${how} ${map.metadata.resourceVersion ?? 'new'}`);
       this.memory = { ...map, metadata: { ...map.metadata, resourceVersion: String(this.sent.length) } };
@@ -42,7 +42,7 @@ class Desk {
     };
     const client = { create: keep('create'), replace: keep('replace') } as unknown as KubeClient;
     const wanted = appFromData(object.spec);
-    const store = new MemoryStore({
+    const store = new ConfigMapStateStore({
       parse: appFromData,
       client,
       object,
@@ -54,12 +54,12 @@ class Desk {
     return { store, wanted };
   }
 
-  load(object: AppObject): Promise<Settings> {
+  load(object: AppObject): Promise<ControllerState> {
     return this.store(object).store.load();
   }
 
   /** Saves the desired application under a key, and returns what the next reconciliation loads. */
-  async save(object: AppObject, key: 'inForce' | 'accepted'): Promise<Settings> {
+  async save(object: AppObject, key: 'inForce' | 'accepted'): Promise<ControllerState> {
     const { store, wanted } = this.store(object);
     await store.save({ ...(await store.load()), [key]: wanted });
     return this.load(object);
@@ -146,7 +146,7 @@ for (const [size, count] of LARGE) {
       kept.map(specOf),
     );
     const texts = Object.values(memory?.data ?? {})
-      .map(rememberedText)
+      .map(stateEntryText)
       .join('');
     for (const number of kept)
       assert.ok(texts.includes(`"web:${String(number)}"`), 'what they name is found');

@@ -6,13 +6,13 @@
 import { defined } from '../../base/defined.ts';
 import { UserError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
-import type { Settings, SettingsStore } from '../platform.ts';
+import type { ControllerState, ControllerStateStore } from '../platform.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import type { OwnerReference } from '../../kube/kube-object.ts';
 import { digest, manifest } from './objects/manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from './objects/names.ts';
 import type { AppObject, ConfigMap } from './observe/kinds.ts';
-import { rememberedData, rememberedValue } from './remembered-data.ts';
+import { encodeStateData, stateEntryValue } from './remembered-data.ts';
 
 /** The number of known good specs that are kept for `rollback`. */
 const HISTORY = 5;
@@ -23,7 +23,7 @@ export interface PastRelease {
   readonly spec: unknown;
 }
 
-export interface MemoryInput {
+export interface ConfigMapStateInput {
   readonly client: KubeClient;
   readonly object: AppObject;
   /** The parsed `object.spec`, or undefined if it is invalid. */
@@ -38,22 +38,22 @@ export interface MemoryInput {
   readonly parse: (spec: unknown) => App;
 }
 
-export class MemoryStore implements SettingsStore {
-  readonly #input: MemoryInput;
+export class ConfigMapStateStore implements ControllerStateStore {
+  readonly #input: ConfigMapStateInput;
   /** The spec that each application was parsed from. */
   readonly #specs = new Map<App, unknown>();
   readonly #apps = new Map<string, App | undefined>();
 
-  constructor(input: MemoryInput) {
+  constructor(input: ConfigMapStateInput) {
     this.#input = input;
     if (input.wanted !== undefined) this.#specs.set(input.wanted, input.object.spec);
   }
 
-  load(): Promise<Settings> {
+  load(): Promise<ControllerState> {
     const { object, memory } = this.#input;
     const inForce = this.#read('inForce');
     const accepted = this.#read('accepted');
-    const refused = rememberedValue(memory?.data?.['refused']) as
+    const refused = stateEntryValue(memory?.data?.['refused']) as
       | { spec: string; reason: string }
       | undefined;
     const isRefused = refused?.spec !== undefined && refused.spec === digest(object.spec);
@@ -67,7 +67,7 @@ export class MemoryStore implements SettingsStore {
     });
   }
 
-  async save({ inForce, accepted, refused, contracting }: Settings): Promise<void> {
+  async save({ inForce, accepted, refused, contracting }: ControllerState): Promise<void> {
     const { client, object, memory, owner, now } = this.#input;
     const name = namesOf(object.metadata.name).memory;
     const before = historyOf(memory);
@@ -82,7 +82,7 @@ export class MemoryStore implements SettingsStore {
         ? {}
         : { refused: JSON.stringify({ spec: digest(object.spec), reason: refused }) }),
     };
-    const data = rememberedData({ entries, history: history.slice(-HISTORY) });
+    const data = encodeStateData({ entries, history: history.slice(-HISTORY) });
     const about = {
       namespace: object.metadata.namespace ?? '',
       owner,
@@ -94,8 +94,8 @@ export class MemoryStore implements SettingsStore {
     else await client.replace({ ...next, metadata: { ...next.metadata, resourceVersion: version } });
   }
 
-  #contracting(): Pick<Settings, 'contracting'> {
-    const contracting = rememberedValue(this.#input.memory?.data?.['contracting']);
+  #contracting(): Pick<ControllerState, 'contracting'> {
+    const contracting = stateEntryValue(this.#input.memory?.data?.['contracting']);
     return typeof contracting === 'string' ? { contracting } : {};
   }
 
@@ -105,7 +105,7 @@ export class MemoryStore implements SettingsStore {
    */
   #read(key: 'inForce' | 'accepted'): App | undefined {
     if (!this.#apps.has(key))
-      this.#apps.set(key, this.#appOf(rememberedValue(this.#input.memory?.data?.[key])));
+      this.#apps.set(key, this.#appOf(stateEntryValue(this.#input.memory?.data?.[key])));
     return this.#apps.get(key);
   }
 
@@ -126,7 +126,7 @@ export class MemoryStore implements SettingsStore {
 
 /** Returns the known good specs, oldest first. */
 export function historyOf(memory: ConfigMap | undefined): readonly PastRelease[] {
-  const history = rememberedValue(memory?.data?.['history']);
+  const history = stateEntryValue(memory?.data?.['history']);
   return Array.isArray(history) ? history.filter(isRelease) : [];
 }
 
@@ -137,7 +137,7 @@ export function historyOf(memory: ConfigMap | undefined): readonly PastRelease[]
 export function scaleOf(object: AppObject, apps: readonly (App | undefined)[]): Record<string, number> {
   const overrides = mapIn(object.metadata.annotations?.[ANNOTATIONS.scale]);
   const valid = Object.entries(overrides).flatMap(([name, override]) => {
-    const { count, min, max } = (override ?? {}) as Partial<ScaleWish>;
+    const { count, min, max } = (override ?? {}) as Partial<ScaleOverride>;
     const services = apps.flatMap((app) => app?.services.find((service) => service.name === name) ?? []);
     const holds = services.some(({ instances }) => instances.min === min && instances.max === max);
     return holds && Number.isInteger(count) ? [[name, count] as const] : [];
@@ -146,7 +146,7 @@ export function scaleOf(object: AppObject, apps: readonly (App | undefined)[]): 
 }
 
 /** A scale override, and the service's bounds at the time it was made. */
-export interface ScaleWish {
+export interface ScaleOverride {
   readonly count: number;
   readonly min: number;
   readonly max: number;
@@ -162,12 +162,12 @@ function isRelease(value: unknown): value is PastRelease {
 
 /** Returns an empty map if the annotation is missing or corrupt. */
 function mapIn(text: string | undefined): Readonly<Record<string, unknown>> {
-  const value = rememberedValue(text);
+  const value = stateEntryValue(text);
   return typeof value === 'object' && value !== null ? (value as Readonly<Record<string, unknown>>) : {};
 }
 
 /** Returns undefined for a spec that an earlier Holdfast version accepted and this one rejects. */
-function readable(spec: unknown, parse: MemoryInput['parse']): App | undefined {
+function readable(spec: unknown, parse: ConfigMapStateInput['parse']): App | undefined {
   try {
     return parse(spec);
   } catch (error) {

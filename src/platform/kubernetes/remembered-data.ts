@@ -6,19 +6,19 @@
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 
 /** The capacity of a ConfigMap in bytes, with room left for the keys. */
-const MOST = 1_000_000;
+const MAX_DATA_BYTES = 1_000_000;
 /** The size limit for a decompressed entry, in bytes. Holdfast never writes a larger one. */
-const LONGEST_TEXT = 64 * 1024 ** 2;
+const MAX_ENTRY_BYTES = 64 * 1024 ** 2;
 const COMPRESSED = 'brotli:';
 
-export interface Remembered {
+export interface StateEntries {
   /** The entries other than the history, as JSON. */
   readonly entries: Readonly<Record<string, string>>;
   /** Past releases, oldest first. */
   readonly history: readonly unknown[];
 }
 
-export function rememberedData({ entries, history }: Remembered): Record<string, string> {
+export function encodeStateData({ entries, history }: StateEntries): Record<string, string> {
   const data = (rest: Readonly<Record<string, string>>, past: string): Record<string, string> => ({
     ...rest,
     history: past,
@@ -30,15 +30,15 @@ export function rememberedData({ entries, history }: Remembered): Record<string,
   if (fits(withHistory)) return withHistory;
   const small = Object.fromEntries(Object.entries(entries).map(([key, value]) => [key, compressed(value)]));
   const all = data(small, withHistory['history'] ?? '');
-  return fits(all) || history.length === 0 ? all : rememberedData({ entries, history: history.slice(1) });
+  return fits(all) || history.length === 0 ? all : encodeStateData({ entries, history: history.slice(1) });
 }
 
 /** Decompresses an entry. An entry that is not compressed or is corrupt is returned unchanged. */
-export function rememberedText(entry: string): string {
+export function stateEntryText(entry: string): string {
   if (!entry.startsWith(COMPRESSED)) return entry;
   const bytes = Buffer.from(entry.slice(COMPRESSED.length), 'base64');
   try {
-    return brotliDecompressSync(bytes, { maxOutputLength: LONGEST_TEXT }).toString();
+    return brotliDecompressSync(bytes, { maxOutputLength: MAX_ENTRY_BYTES }).toString();
   } catch {
     // The caller will find that it is not valid JSON.
     return entry;
@@ -46,10 +46,10 @@ export function rememberedText(entry: string): string {
 }
 
 /** Returns the value of an entry, or undefined if it is absent or corrupt. */
-export function rememberedValue(entry: string | undefined): unknown {
+export function stateEntryValue(entry: string | undefined): unknown {
   if (entry === undefined) return undefined;
   try {
-    return JSON.parse(rememberedText(entry));
+    return JSON.parse(stateEntryText(entry));
   } catch {
     // Losing this state is tolerable, because the desired spec is in the App.
     return undefined;
@@ -57,7 +57,7 @@ export function rememberedValue(entry: string | undefined): unknown {
 }
 
 function fits(data: Readonly<Record<string, string>>): boolean {
-  return Object.values(data).reduce((sum, text) => sum + Buffer.byteLength(text), 0) <= MOST;
+  return Object.values(data).reduce((sum, text) => sum + Buffer.byteLength(text), 0) <= MAX_DATA_BYTES;
 }
 
 /** The large window spans several releases, which differ very little. */

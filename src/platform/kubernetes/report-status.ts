@@ -123,13 +123,13 @@ function roughly(service: Counted, told: readonly CountedInstance[]): object {
     ...service,
     ...defined({
       copies: copies && { ...copies, pending: 0 },
-      instances: instances?.map((instance) => withToldSessions(instance, told)),
+      instances: instances?.map((instance) => withReportedSessions(instance, told)),
     }),
   };
 }
 
 /** A session count within 20% of the reported one counts as unchanged. */
-function withToldSessions(instance: CountedInstance, told: readonly CountedInstance[]): CountedInstance {
+function withReportedSessions(instance: CountedInstance, told: readonly CountedInstance[]): CountedInstance {
   const { id, sessions } = instance;
   const before = told.find((one) => one.id === id)?.sessions;
   if (sessions === undefined || before === undefined) return instance;

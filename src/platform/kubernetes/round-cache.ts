@@ -8,16 +8,16 @@ import type { OwnerTable } from '../../routing/owner-table.ts';
 import { decodeStoredText } from '../../routing/router/published-structure.ts';
 import { parseHistoryText, type TableChange } from '../../routing/table-history.ts';
 import type { KubeObject } from '../../kube/kube-object.ts';
-import { KeptRendering } from './kept-rendering.ts';
+import { RenderCache } from './kept-rendering.ts';
 import {
-  foundation,
+  foundationLayer,
   routerLayer,
   serviceLayer,
-  templates,
-  type Surroundings,
+  revisionHashes,
+  type RenderContext,
 } from './objects/application-objects.ts';
-import type { Manifest, WantedObject } from './objects/manifest.ts';
-import { stamped, type ClusterPrepared } from './objects/prepared.ts';
+import type { Manifest, DesiredObject } from './objects/manifest.ts';
+import { withHashAnnotation, type ClusterResolvedApp } from './objects/prepared.ts';
 import { routingStructure } from './objects/routing-structure.ts';
 import { driftOf } from './observe/drift.ts';
 
@@ -29,12 +29,12 @@ const TABLES = 3;
 /** Each layer is cached separately, because a change to one rarely affects the others. */
 function layersOf(app: App) {
   return {
-    foundation: new KeptRendering((context) => foundation(app, context)),
-    services: new KeptRendering((context) => ({
+    foundation: new RenderCache((context) => foundationLayer(app, context)),
+    services: new RenderCache((context) => ({
       objects: serviceLayer(app, context),
-      templates: templates(app, context),
+      templates: revisionHashes(app, context),
     })),
-    routers: new KeptRendering((context) => ({
+    routers: new RenderCache((context) => ({
       objects: routerLayer(app, context),
       structure: routingStructure(app, context.namespace).generation,
     })),
@@ -47,13 +47,13 @@ interface Compared {
   readonly drift: string | undefined;
 }
 
-export class RoundCache {
+export class ReconcileCache {
   readonly #mostSpecs: number;
   /** Parsed specs by their JSON, least recently used first. */
   readonly #apps = new Map<string, App>();
   readonly #layers = new WeakMap<App, ReturnType<typeof layersOf>>();
   #tables: readonly { readonly text: string; readonly table: OwnerTable }[] = [];
-  readonly #compared = new WeakMap<WantedObject, Compared>();
+  readonly #compared = new WeakMap<DesiredObject, Compared>();
   readonly #histories = new Map<string, { text: string | undefined; changes: readonly TableChange[] }>();
 
   constructor(mostSpecs = SPECS) {
@@ -75,7 +75,10 @@ export class RoundCache {
   };
 
   /** @throws UserError when the application refers to something that the cluster lacks */
-  rendered(app: App, context: Surroundings): Pick<ClusterPrepared, 'objects' | 'templates' | 'structure'> {
+  rendered(
+    app: App,
+    context: RenderContext,
+  ): Pick<ClusterResolvedApp, 'objects' | 'templates' | 'structure'> {
     const layers = this.#layers.get(app) ?? layersOf(app);
     this.#layers.set(app, layers);
     // Serializing drops the functions, which are tracked separately.
@@ -91,10 +94,10 @@ export class RoundCache {
   }
 
   /** A cached `driftOf` for the object with its hash annotation. It relies on live objects never being mutated. */
-  drift(wanted: WantedObject, live: KubeObject): string | undefined {
+  drift(wanted: DesiredObject, live: KubeObject): string | undefined {
     const known = this.#compared.get(wanted);
     if (known?.live === live) return known.drift;
-    const marked = known?.marked ?? stamped(wanted).manifest;
+    const marked = known?.marked ?? withHashAnnotation(wanted).manifest;
     const drift = driftOf(marked, live);
     this.#compared.set(wanted, { marked, live, drift });
     return drift;

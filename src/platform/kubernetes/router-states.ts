@@ -27,15 +27,15 @@ export interface RouterStates {
  * @param pods the application's pods
  * @param secret the application's Secret that holds the token
  */
-export type AskRouters = (pods: readonly Pod[], secret: Secret | undefined) => RouterStates;
+export type ConnectRouters = (pods: readonly Pod[], secret: Secret | undefined) => RouterStates;
 
 /** Sends the requests to the routers' pod IP addresses. */
-export const routerStates: AskRouters = (pods, secret) => {
+export const routerStates: ConnectRouters = (pods, secret) => {
   const token = Buffer.from(secret?.data?.['token'] ?? '', 'base64').toString();
   const ask = async <T>(pod: Pod, path: string, schema: z.ZodType<T>): Promise<T | undefined> => {
     const address = pod.status?.podIP;
     if (address === undefined) return undefined;
-    return question(`http://${inUrl(address)}:${PORTS.state}${path}`, token, schema);
+    return fetchJson(`http://${inUrl(address)}:${PORTS.state}${path}`, token, schema);
   };
   const routers = pods.filter(isRouter);
   return {
@@ -60,7 +60,7 @@ function isRouter(pod: Pod): boolean {
   );
 }
 
-async function question<T>(url: string, token: string, schema: z.ZodType<T>): Promise<T | undefined> {
+async function fetchJson<T>(url: string, token: string, schema: z.ZodType<T>): Promise<T | undefined> {
   try {
     const response = await fetch(url, {
       headers: { [TOKEN_HEADER]: token },

@@ -1,7 +1,7 @@
 /** Builds the App annotations that hold manual overrides from `scale` and `restart`. Pure. */
 import type { App } from '../../app/model.ts';
-import { askedService, requireWithinBounds } from '../../scaling/asked-service.ts';
-import { restartsOf, scaleOf, type ScaleWish } from './memory-store.ts';
+import { requireService, requireWithinBounds } from '../../scaling/asked-service.ts';
+import { restartsOf, scaleOf, type ScaleOverride } from './memory-store.ts';
 import { ANNOTATIONS } from './objects/names.ts';
 import type { AppObject } from './observe/kinds.ts';
 
@@ -17,7 +17,7 @@ export function scaleAnnotations(
   counts: Readonly<Record<string, number>>,
 ): Annotations {
   const wanted = { ...scaleOf(object, [app]), ...counts };
-  const overrides = Object.entries(wanted).map(([name, count]): [string, ScaleWish] => [
+  const overrides = Object.entries(wanted).map(([name, count]): [string, ScaleOverride] => [
     name,
     { count, ...requireWithinBounds(app, name, count) },
   ]);
@@ -26,7 +26,7 @@ export function scaleAnnotations(
 
 /** @throws UserError for an unknown service */
 export function restartAnnotations(object: AppObject, app: App, service: string): Annotations {
-  const { name } = askedService(app, service);
+  const { name } = requireService(app, service);
   const before = restartsOf(object);
   return { [ANNOTATIONS.restarts]: JSON.stringify({ ...before, [name]: (before[name] ?? 0) + 1 }) };
 }

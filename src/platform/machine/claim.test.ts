@@ -9,13 +9,13 @@ import { test, type TestContext } from 'node:test';
 import { UserError } from '../../base/errors.ts';
 import { claimStateFolder } from './claim.ts';
 import { openLog } from './log-file.ts';
-import { endOrphans, findOrphans } from './orphans.ts';
+import { terminateOrphans, findOrphans } from './orphans.ts';
 import { identify, isAlive, TAG_VARIABLE } from '../../base/process-identity.ts';
 import { writeRecord } from './process-record.ts';
 import { generatedSecret } from './secret-store.ts';
 import { stateFolder, type StateFolder } from './state-folder.ts';
 import { openStateFolder } from './open-state-folder.ts';
-import { survivors } from './survivors.ts';
+import { ownRunningProcesses } from './survivors.ts';
 
 interface Running {
   readonly parent: string;
@@ -58,7 +58,7 @@ async function running(t: TestContext, id = 'web-1'): Promise<Running> {
 }
 
 const pidsOf = async (state: StateFolder): Promise<number[]> =>
-  (await survivors(state)).map(({ pid }) => pid);
+  (await ownRunningProcesses(state)).map(({ pid }) => pid);
 
 /** `noted` means that the folder was used by a version that records its identity. */
 for (const noted of [true, false])
@@ -113,12 +113,12 @@ test('the processes of a deleted folder are found and stopped, but never a datab
   const web = await running(t);
   await rm(join(web.parent, 'shop'), { recursive: true });
   assert.deepEqual(
-    (await endOrphans(web.state, hurry)).map(({ id, pid }) => [id, pid]),
+    (await terminateOrphans(web.state, hurry)).map(({ id, pid }) => [id, pid]),
     [['web-1', web.pid]],
   );
   const database = await running(t, 'database');
   await rm(database.state.root, { recursive: true });
-  await assert.rejects(endOrphans(database.state, hurry), (error) => {
+  await assert.rejects(terminateOrphans(database.state, hurry), (error) => {
     assert.ok(error instanceof UserError);
     return error.message.includes(`database (pid ${database.pid})`);
   });

@@ -9,14 +9,14 @@ import { join } from 'node:path';
 import { EXISTED } from '../../database/server/data-record.ts';
 import { checkpointFolder } from '../../ledger/checkpoint-folder.ts';
 import { isMissing, writeJson } from '../../base/files.ts';
-import { livingRecords } from './living-records.ts';
+import { runningRecords } from './living-records.ts';
 import { ledgerFiles } from './prepared-ledger.ts';
 import { removeRecord } from './process-record.ts';
-import { isCopy, notedIdentity, noteIdentity } from './state-identity.ts';
+import { isCopy, recordedIdentity, recordIdentity } from './state-identity.ts';
 import type { StateFolder } from './state-folder.ts';
 
 export async function claimStateFolder(state: StateFolder): Promise<void> {
-  const living = await livingRecords(state);
+  const living = await runningRecords(state);
   const others = living.filter(({ whose }) => whose !== 'here');
   // Processes that run from this folder prove that it is not a copy, even if the file system has renumbered its inodes.
   const isOthers = living.length === others.length && (others.length > 0 || (await isCopy(state)));
@@ -24,7 +24,7 @@ export async function claimStateFolder(state: StateFolder): Promise<void> {
   if (isOthers) await separate(state);
   else await bringSockets(state);
   for (const { record } of others) await removeRecord(state.processes, record.id);
-  await noteIdentity(state);
+  await recordIdentity(state);
 }
 
 /**
@@ -32,7 +32,7 @@ export async function claimStateFolder(state: StateFolder): Promise<void> {
  * successor.
  */
 async function hasOriginal(state: StateFolder): Promise<boolean> {
-  const { root, sockets = state.sockets } = (await notedIdentity(state)) ?? {};
+  const { root, sockets = state.sockets } = (await recordedIdentity(state)) ?? {};
   const original = root ?? sockets;
   return ![state.root, state.sockets].includes(original) && existsSync(original);
 }
@@ -54,7 +54,7 @@ async function dropOrigins(state: StateFolder): Promise<void> {
  */
 async function bringSockets(state: StateFolder): Promise<void> {
   const inside = join(state.root, 'run');
-  const noted = (await notedIdentity(state))?.sockets ?? state.sockets;
+  const noted = (await recordedIdentity(state))?.sockets ?? state.sockets;
   const from = noted.endsWith('/.holdfast/run') ? inside : noted;
   if (from === state.sockets) return;
   try {

@@ -6,12 +6,12 @@ import { test, type TestContext } from 'node:test';
 import { UserError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
 import { parseApp } from '../../app/parse.ts';
-import { baseEnvironment, resolveEnvironment, type Surroundings } from './environment.ts';
+import { baseEnvironment, resolveEnvironment, type MachineContext } from './environment.ts';
 import { serviceEnvironment } from './service-environment.ts';
 import { stateFolder } from './state-folder.ts';
 import { openStateFolder } from './open-state-folder.ts';
 
-async function surroundings(t: TestContext, shell: Surroundings['shell'] = {}): Promise<Surroundings> {
+async function surroundings(t: TestContext, shell: MachineContext['shell'] = {}): Promise<MachineContext> {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-test-'));
   t.after(() => rm(folder, { recursive: true, force: true }));
   const state = stateFolder(folder);
@@ -21,7 +21,7 @@ async function surroundings(t: TestContext, shell: Surroundings['shell'] = {}): 
 
 async function resolveEnvironments(
   app: App,
-  context: Surroundings,
+  context: MachineContext,
 ): Promise<Record<string, Record<string, string>>> {
   const all = app.services.map(
     async (service) => [service.name, await resolveEnvironment(app, service, context)] as const,

@@ -7,7 +7,7 @@ import { isMissing } from '../../base/files.ts';
 import { generatedSecret, userSecret, valueInFile } from './secret-store.ts';
 import type { StateFolder } from './state-folder.ts';
 
-export interface Surroundings {
+export interface MachineContext {
   readonly state: StateFolder;
   /** The folder of `holdfast.yaml`. */
   readonly folder: string;
@@ -16,7 +16,7 @@ export interface Surroundings {
 }
 
 /** The longest value, in bytes. Linux limits a variable including its name to 128 KiB (MAX_ARG_STRLEN). */
-const LONGEST_VALUE = 120_000;
+const MAX_VALUE_BYTES = 120_000;
 
 type Environment = Readonly<Record<string, string>>;
 
@@ -27,7 +27,7 @@ type Environment = Readonly<Record<string, string>>;
 export async function resolveEnvironment(
   app: App,
   service: Service,
-  context: Surroundings,
+  context: MachineContext,
 ): Promise<Environment> {
   const entries = Object.entries(service.env).map(async ([name, source]): Promise<[string, string]> => [
     name,
@@ -43,20 +43,20 @@ function environmentValue(value: string, service: string, name: string): string 
     throw new UserError(
       `${where}: the value contains a zero byte, which an environment variable cannot hold`,
     );
-  if (Buffer.byteLength(value) <= LONGEST_VALUE) return value;
+  if (Buffer.byteLength(value) <= MAX_VALUE_BYTES) return value;
   throw new UserError(
-    `${where}: the value has more than ${LONGEST_VALUE} bytes; let the service read a file instead`,
+    `${where}: the value has more than ${MAX_VALUE_BYTES} bytes; let the service read a file instead`,
   );
 }
 
-interface Place {
+interface VariableLocation {
   readonly name: string;
   readonly service: Service;
   readonly app: App;
-  readonly context: Surroundings;
+  readonly context: MachineContext;
 }
 
-async function resolveValue(source: ValueSource, place: Place): Promise<string> {
+async function resolveValue(source: ValueSource, place: VariableLocation): Promise<string> {
   const where = `services.${place.service.name}.env.${place.name}`;
   if (source.kind === 'generate')
     return generatedSecret(place.context.state, `${place.service.name}/${place.name}`, source.bytes);
@@ -74,7 +74,7 @@ async function resolveValue(source: ValueSource, place: Place): Promise<string> 
 export async function resolveSource(
   source: Exclude<ValueSource, { kind: 'generate' | 'service' }>,
   where: string,
-  context: Surroundings,
+  context: MachineContext,
 ): Promise<string> {
   switch (source.kind) {
     case 'value':
@@ -109,7 +109,7 @@ async function fileValue(path: string, where: string): Promise<string> {
  * programs get a compile cache, which halves the CPU time of a start and leaves more for the instances that are
  * serving.
  */
-export function baseEnvironment({ state, folder, shell }: Surroundings): Environment {
+export function baseEnvironment({ state, folder, shell }: MachineContext): Environment {
   const passed = [
     'HOME',
     'USER',

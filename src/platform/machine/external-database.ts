@@ -2,13 +2,13 @@
 import { UserError } from '../../base/errors.ts';
 import type { ExternalDatabase, ValueSource } from '../../app/model.ts';
 import { separateUrls } from '../../database/connection-url.ts';
-import { resolveSource, type Surroundings } from './environment.ts';
+import { resolveSource, type MachineContext } from './environment.ts';
 
 /**
  * Returns the URL, which contains a password.
  * @throws UserError when it is not available
  */
-export function externalUrl({ url }: ExternalDatabase, context: Surroundings): Promise<string> {
+export function externalUrl({ url }: ExternalDatabase, context: MachineContext): Promise<string> {
   return resolve(url, 'database.url', context);
 }
 
@@ -18,12 +18,12 @@ export function externalUrl({ url }: ExternalDatabase, context: Surroundings): P
  */
 export async function replicaUrlsOf(
   { replicas }: ExternalDatabase,
-  context: Surroundings,
+  context: MachineContext,
 ): Promise<readonly string[]> {
   return replicas === undefined ? [] : separateUrls(await resolve(replicas, 'database.replicas', context));
 }
 
-function resolve(source: ValueSource, where: string, context: Surroundings): Promise<string> {
+function resolve(source: ValueSource, where: string, context: MachineContext): Promise<string> {
   if (source.kind === 'generate' || source.kind === 'service')
     throw new UserError(`${where}: an external server needs one of value, from, file or secret`);
   return resolveSource(source, where, context);

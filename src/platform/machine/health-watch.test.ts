@@ -4,9 +4,9 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { HealthWatch, type HealthReport, type Pace } from './health-watch.ts';
+import { HealthWatch, type HealthReport, type ProbeIntervals } from './health-watch.ts';
 
-const pace: Pace = { starting: 5, ready: 5, live: 20 };
+const pace: ProbeIntervals = { starting: 5, ready: 5, live: 20 };
 const headers = { Host: 'shop.example', 'X-Forwarded-Proto': 'https' };
 const health = { ready: '/ready', live: '/live', start: 30_000, headers };
 

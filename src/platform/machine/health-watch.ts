@@ -17,7 +17,7 @@ export interface HealthReport {
 }
 
 /** The intervals between probes, in ms. */
-export interface Pace {
+export interface ProbeIntervals {
   /** The readiness interval until the instance is first ready. */
   readonly starting: number;
   readonly ready: number;
@@ -25,7 +25,7 @@ export interface Pace {
   readonly live: number;
 }
 
-const PACE: Pace = { starting: 50, ready: 2_000, live: 10_000 };
+const PROBE_INTERVALS: ProbeIntervals = { starting: 50, ready: 2_000, live: 10_000 };
 /** The numbers of consecutive failures after which an instance counts as unready or hung. */
 const UNREADY_AFTER = 2;
 const HUNG_AFTER = 3;
@@ -34,7 +34,7 @@ export class HealthWatch {
   readonly #address: { host: string; port: number };
   #health: Health;
   readonly #onChange: () => void;
-  readonly #intervals: Pace;
+  readonly #intervals: ProbeIntervals;
   readonly #end = new AbortController();
   #report: HealthReport = { hung: false, since: Date.now() };
   #wasReady = false;
@@ -47,7 +47,7 @@ export class HealthWatch {
     address: { host: string; port: number },
     health: Health,
     onChange: () => void,
-    pace: Pace = PACE,
+    pace: ProbeIntervals = PROBE_INTERVALS,
   ) {
     this.#address = address;
     this.#health = health;

@@ -7,11 +7,11 @@ import { readIfThere, writeJson } from '../../base/files.ts';
 const kept = z.record(z.string(), z.number());
 
 /** Returns the saved ports, by the name of the listener. */
-export async function keptPorts(file: string): Promise<Record<string, number>> {
+export async function readSavedPorts(file: string): Promise<Record<string, number>> {
   return kept.parse(JSON.parse((await readIfThere(file)) ?? '{}'));
 }
 
-export class KeptPorts {
+export class SavedPorts {
   readonly #file: string;
   readonly #scope: string;
 
@@ -25,7 +25,7 @@ export class KeptPorts {
    * Returns the port saved under `name`. If there is none or another program has it, a free port is chosen and saved.
    */
   async port(name: string, host: string): Promise<number> {
-    const ports = await keptPorts(this.#file);
+    const ports = await readSavedPorts(this.#file);
     const known = ports[name];
     if (known !== undefined && (await isFree(host, known))) return known;
     const spread = createHash('sha256').update(`${this.#scope}/${name}`).digest().readUInt32BE();

@@ -7,15 +7,15 @@ import { isMissing } from '../../base/files.ts';
 import { readRecords, type ProcessRecord } from './process-record.ts';
 import { isCopy } from './state-identity.ts';
 import type { StateFolder } from './state-folder.ts';
-import { whoseProcess, type Whose } from './whose-process.ts';
+import { ownerOfProcess, type ProcessOwner } from './whose-process.ts';
 
-export interface LivingRecord {
+export interface RunningRecord {
   readonly record: ProcessRecord;
   readonly pid: number;
-  readonly whose: Whose;
+  readonly whose: ProcessOwner;
 }
 
-export async function livingRecords(state: StateFolder): Promise<LivingRecord[]> {
+export async function runningRecords(state: StateFolder): Promise<RunningRecord[]> {
   const records = await readRecords(state.processes).catch((error: unknown) => {
     if (isMissing(error)) return [];
     throw error;
@@ -25,7 +25,7 @@ export async function livingRecords(state: StateFolder): Promise<LivingRecord[]>
     const found = record.identity ?? findMarked(record.mark).find(({ leads }) => leads);
     return found !== undefined && isAlive(found) ? [{ record, pid: found.pid }] : [];
   });
-  const seen = living.map((one) => ({ ...one, whose: whoseProcess(one.pid, state, true) }));
+  const seen = living.map((one) => ({ ...one, whose: ownerOfProcess(one.pid, state, true) }));
   // A process whose paths are hidden is assumed to belong with the others or, if there are none, with the folder's
   // origin.
   const known = seen.find(({ whose }) => whose !== 'unknown')?.whose;

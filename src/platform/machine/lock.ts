@@ -2,7 +2,7 @@
 import { readlink } from 'node:fs/promises';
 import { lockFile } from '../../base/file-lock.ts';
 
-export interface Lock {
+export interface ControllerLock {
   /** Returns the current path of the locked file, which follows moves of its folder, or undefined if it was deleted. */
   path(): Promise<string | undefined>;
   release(): Promise<void>;
@@ -12,7 +12,7 @@ export interface Lock {
  * Takes the lock, or returns undefined if another process holds it. flock(1) is looked up in `searchPath`.
  * @throws UserError when flock is not installed
  */
-export async function tryLock(path: string, searchPath: string): Promise<Lock | undefined> {
+export async function tryLock(path: string, searchPath: string): Promise<ControllerLock | undefined> {
   const file = await lockFile({ path, searchPath, waitSeconds: 0 });
   if (file === undefined) return undefined;
   return {

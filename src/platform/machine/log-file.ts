@@ -12,7 +12,7 @@ export async function openLog(path: string): Promise<FileHandle> {
 }
 
 /** Returns the path of a log's rotated file. */
-export function olderLog(path: string): string {
+export function rotatedLog(path: string): string {
   return `${path}.1`;
 }
 
@@ -20,10 +20,10 @@ export function olderLog(path: string): string {
  * Keeps a log at about `size` bytes, with as much again in the rotated file. Output written between the copy and the
  * truncation is lost, which is the price of letting the process own its file.
  */
-export async function boundLog(path: string, size: number): Promise<void> {
+export async function rotateLog(path: string, size: number): Promise<void> {
   const length = await sizeOf(path);
   if (length <= size) return;
-  const next = `${olderLog(path)}.next`;
+  const next = `${rotatedLog(path)}.next`;
   try {
     await copyEnd(path, next, { length, bytes: size });
   } catch (error) {
@@ -33,7 +33,7 @@ export async function boundLog(path: string, size: number): Promise<void> {
     throw error;
   }
   await truncate(path, 0);
-  await rename(next, olderLog(path));
+  await rename(next, rotatedLog(path));
 }
 
 /** Returns a file's size in bytes, or 0 if it does not exist. */
@@ -81,17 +81,20 @@ async function copyEnd(
 }
 
 /** The interval between size checks, in ms. */
-const BOUND_INTERVAL = 1_000;
+const ROTATION_INTERVAL_MS = 1_000;
 
 /** Rotates the logs periodically until the timer is cleared. A failure is ignored and retried at the next interval. */
-export function keepLogsBounded(
+export function startLogRotation(
   files: () => readonly string[],
   size: () => number | undefined,
 ): NodeJS.Timeout {
   let running: Promise<void> | undefined;
   const boundAll = async (bytes: number | undefined): Promise<void> => {
-    if (bytes !== undefined) for (const file of files()) await boundLog(file, bytes);
+    if (bytes !== undefined) for (const file of files()) await rotateLog(file, bytes);
   };
   const over = (): void => (running = undefined);
-  return setInterval(() => void (running ??= boundAll(size()).then(over, over)), BOUND_INTERVAL).unref();
+  return setInterval(
+    () => void (running ??= boundAll(size()).then(over, over)),
+    ROTATION_INTERVAL_MS,
+  ).unref();
 }

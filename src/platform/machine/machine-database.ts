@@ -7,37 +7,37 @@ import { isDeepStrictEqual } from 'node:util';
 import { defined } from '../../base/defined.ts';
 import { OperationError } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
-import { readAccountFiles, renewed } from '../../database/agent/account-files.ts';
+import { readAccountFiles, withCurrentPasswords } from '../../database/agent/account-files.ts';
 import { probeDatabase } from '../../database/probe.ts';
 import { DataGuard, GUARD_INTERVAL_MS } from '../../database/server/data-guard.ts';
 import { mismatchProblem } from '../../database/server/data-record.ts';
-import type { WantedServer } from '../../database/server/prepare-server.ts';
+import type { DesiredServer } from '../../database/server/prepare-server.ts';
 import type { ServerProcess } from '../../database/server/server-process.ts';
 import { ServerSupervisor } from '../../database/server/server-supervisor.ts';
-import { ServerWatch, type Ask } from '../../database/server/server-watch.ts';
+import { ServerWatch, type ServerProbe } from '../../database/server/server-watch.ts';
 import { volumeOf } from '../../database/server/volume.ts';
 import { memoryIn, serverPaths } from '../../database/single-server.ts';
 import { volumeWarnings } from '../../database/storage/volume-warning.ts';
 import { readIfThere } from '../../base/files.ts';
 import { databaseOf, type DatabaseMember, type DatabaseObservation } from '../observation.ts';
-import { PreparationOutdated } from '../platform.ts';
+import { ResolvedAppOutdated } from '../platform.ts';
 import { logFile } from './machine-instances.ts';
 import { MachineMembers } from './machine-members.ts';
-import { MachineRecord } from './machine-record.ts';
-import type { PreparedMembers } from './member-processes.ts';
+import { MachineDataRecord } from './machine-record.ts';
+import type { ResolvedMembers } from './member-processes.ts';
 import { keepLayout, migrateLayout, removeLease } from './database-layout.ts';
-import type { DatabaseParts } from './database-parts.ts';
+import type { SupervisorDependencies } from './database-parts.ts';
 import type { ProcessTable } from './process-table.ts';
 import { DATABASE } from './process-record.ts';
 import type { StateFolder } from './state-folder.ts';
-import { endedUnheard, takenPort } from './taken-port.ts';
+import { exitedBeforeReady, takenPort } from './taken-port.ts';
 
 /** The database of a resolved application. It contains passwords. */
-export type PreparedDatabase =
+export type ResolvedDatabase =
   | { readonly topology: 'none' }
   | { readonly topology: 'external'; readonly url: string; readonly address: string }
-  | ({ readonly topology: 'single' } & WantedServer)
-  | PreparedMembers;
+  | ({ readonly topology: 'single' } & DesiredServer)
+  | ResolvedMembers;
 
 /** The address on which a managed server listens. */
 const HOST = '127.0.0.1';
@@ -52,9 +52,9 @@ export class MachineDatabase {
   readonly #onChange: () => void;
   readonly #end = new AbortController();
   readonly #server: ServerSupervisor;
-  readonly #record: MachineRecord;
+  readonly #record: MachineDataRecord;
   readonly #guard: DataGuard;
-  #prepared: PreparedDatabase = { topology: 'none' };
+  #prepared: ResolvedDatabase = { topology: 'none' };
   #external: ServerWatch | undefined;
   readonly #members: MachineMembers;
 
@@ -62,13 +62,13 @@ export class MachineDatabase {
    * @param onAccepted called when the server starts on restored data that an operator has accepted, which may lack
    * migrations
    */
-  constructor(parts: DatabaseParts, onChange: () => void, onAccepted: () => void) {
+  constructor(parts: SupervisorDependencies, onChange: () => void, onAccepted: () => void) {
     this.#table = parts.table;
     this.#state = parts.state;
     this.#onChange = onChange;
     const process = recordedServer(DATABASE, parts);
     this.#server = this.#supervisor(process, parts, onAccepted);
-    this.#record = new MachineRecord(parts.state);
+    this.#record = new MachineDataRecord(parts.state);
     this.#guard = new DataGuard({
       folder: parts.state.database,
       records: this.#record,
@@ -104,7 +104,7 @@ export class MachineDatabase {
     if (primary !== undefined) await this.#record.followLease(primary);
   }
 
-  async observe(prepared: PreparedDatabase): Promise<DatabaseObservation> {
+  async observe(prepared: ResolvedDatabase): Promise<DatabaseObservation> {
     if (!isDeepStrictEqual(prepared, this.#prepared)) {
       this.#prepared = prepared;
       this.#server.change();
@@ -161,7 +161,11 @@ export class MachineDatabase {
     this.#end.abort();
   }
 
-  #supervisor(process: ServerProcess, parts: DatabaseParts, onAccepted: () => void): ServerSupervisor {
+  #supervisor(
+    process: ServerProcess,
+    parts: SupervisorDependencies,
+    onAccepted: () => void,
+  ): ServerSupervisor {
     const { state, searchPath } = parts;
     return new ServerSupervisor({
       process,
@@ -195,17 +199,17 @@ export class MachineDatabase {
     return { id, role, state, address: `${HOST}:${port}`, ...defined({ pid, problem }) };
   }
 
-  async #wanted(): Promise<WantedServer> {
+  async #wanted(): Promise<DesiredServer> {
     if (this.#prepared.topology === 'single') {
       // The passwords are read again, because they can be rotated while everything runs.
       const files = await readAccountFiles(join(this.#state.generated, 'database'));
-      return { ...this.#prepared, accounts: renewed(this.#prepared.accounts, files) };
+      return { ...this.#prepared, accounts: withCurrentPasswords(this.#prepared.accounts, files) };
     }
     throw new OperationError('the application has no managed database');
   }
 
   #watchExternal(): ServerWatch {
-    const ask: Ask = async (signal) => {
+    const ask: ServerProbe = async (signal) => {
       if (this.#prepared.topology !== 'external') return undefined;
       const answer = await probeDatabase(this.#prepared.url, PROBE_TIMEOUT, signal);
       return answer.answers ? { state: 'ready' } : { state: 'unready', problem: answer.reason };
@@ -220,15 +224,15 @@ function absent(port: number): DatabaseMember {
 }
 
 /** Returns a server process that outlives the controller. The next controller finds it through its record. */
-function recordedServer(id: string, { table, state, searchPath }: DatabaseParts): ServerProcess {
+function recordedServer(id: string, { table, state, searchPath }: SupervisorDependencies): ServerProcess {
   return {
     get life() {
       const record = table.get(id);
       return record && { ...record, exit: `mariadbd: ${record.exit ?? 'ended'}` };
     },
     async start({ program, args, port }) {
-      const taken = endedUnheard(table.get(id)) ? await takenPort(HOST, [port]) : undefined;
-      if (taken !== undefined) throw new PreparationOutdated(`${taken}; the database gets another one`);
+      const taken = exitedBeforeReady(table.get(id)) ? await takenPort(HOST, [port]) : undefined;
+      if (taken !== undefined) throw new ResolvedAppOutdated(`${taken}; the database gets another one`);
       const about = { id, role: 'primary', host: HOST, port } as const;
       const output = logFile(state.logs, id);
       await table.start(about, { program, args, env: { PATH: searchPath }, cwd: state.database, output });

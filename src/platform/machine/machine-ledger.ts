@@ -7,19 +7,19 @@ import { ServerWatch } from '../../database/server/server-watch.ts';
 import type { LedgerObservation } from '../observation.ts';
 import { ownBuild } from '../../base/own-build.ts';
 import { ownCompiledCode, ownProgram } from '../../base/own-program.ts';
-import { PreparationOutdated } from '../platform.ts';
-import type { DatabaseParts } from './database-parts.ts';
+import { ResolvedAppOutdated } from '../platform.ts';
+import type { SupervisorDependencies } from './database-parts.ts';
 import { logFile } from './machine-instances.ts';
-import { LEDGER_HOST, ledgerFiles, type PreparedLedger } from './prepared-ledger.ts';
+import { LEDGER_HOST, ledgerFiles, type ResolvedLedger } from './prepared-ledger.ts';
 import { LEDGER } from './process-record.ts';
-import { endedUnheard, takenPort } from './taken-port.ts';
+import { exitedBeforeReady, takenPort } from './taken-port.ts';
 
 /** The timeouts for a probe and for shutdown, in ms. */
-const ANSWER_TIMEOUT = 2_000;
+const PROBE_TIMEOUT = 2_000;
 const STOP_TIMEOUT = 5_000;
 
 export class MachineLedger {
-  readonly #deps: DatabaseParts;
+  readonly #deps: SupervisorDependencies;
   readonly #onChange: () => void;
   readonly #end = new AbortController();
   #watch: ServerWatch | undefined;
@@ -28,13 +28,13 @@ export class MachineLedger {
   /** Whether the ledger has halted because a log was altered. Only the user can resolve that. */
   #isHalted = false;
 
-  constructor(deps: DatabaseParts, onChange: () => void) {
+  constructor(deps: SupervisorDependencies, onChange: () => void) {
     this.#deps = deps;
     this.#onChange = onChange;
   }
 
   /** @param prepared undefined for an application without a ledger */
-  observe(prepared: PreparedLedger | undefined): LedgerObservation | undefined {
+  observe(prepared: ResolvedLedger | undefined): LedgerObservation | undefined {
     const { table } = this.#deps;
     const record = table.get(LEDGER);
     // The process creates this folder after its tables.
@@ -47,24 +47,24 @@ export class MachineLedger {
       state: isRunning && this.#isHalted ? 'failed' : state,
       address: `${LEDGER_HOST}:${record.port}`,
       hasTables,
-      isOutdated: isRunning && prepared !== undefined && record.template !== templateOf(prepared),
+      isOutdated: isRunning && prepared !== undefined && record.template !== revisionHashOf(prepared),
       ...defined({ problem, pid: isRunning ? record.identity?.pid : undefined }),
     };
   }
 
-  async start(prepared: PreparedLedger | undefined): Promise<void> {
+  async start(prepared: ResolvedLedger | undefined): Promise<void> {
     const { table, state, searchPath } = this.#deps;
     if (prepared === undefined) return;
     if (table.isRunning(LEDGER)) {
-      if (table.get(LEDGER)?.template === templateOf(prepared)) return;
+      if (table.get(LEDGER)?.template === revisionHashOf(prepared)) return;
       await this.#endProcess();
     }
     const { port, app, databaseUrl } = prepared;
-    const taken = endedUnheard(table.get(LEDGER)) ? await takenPort(LEDGER_HOST, [port]) : undefined;
-    if (taken !== undefined) throw new PreparationOutdated(`${taken}; the ledger gets another one`);
+    const taken = exitedBeforeReady(table.get(LEDGER)) ? await takenPort(LEDGER_HOST, [port]) : undefined;
+    if (taken !== undefined) throw new ResolvedAppOutdated(`${taken}; the ledger gets another one`);
     const files = ledgerFiles(state);
     await table.start(
-      { id: LEDGER, host: LEDGER_HOST, port, template: templateOf(prepared) },
+      { id: LEDGER, host: LEDGER_HOST, port, template: revisionHashOf(prepared) },
       {
         program: process.execPath,
         args: [ownProgram, 'ledger', 'serve'],
@@ -115,7 +115,7 @@ export class MachineLedger {
   async #probe(signal: AbortSignal): Promise<ServerState> {
     const record = this.#deps.table.get(LEDGER);
     try {
-      const limit = AbortSignal.any([signal, AbortSignal.timeout(ANSWER_TIMEOUT)]);
+      const limit = AbortSignal.any([signal, AbortSignal.timeout(PROBE_TIMEOUT)]);
       const response = await fetch(`http://${LEDGER_HOST}:${record?.port}/state`, { signal: limit });
       const { state, problem } = (await response.json()) as { state: string; problem?: string };
       this.#isHalted = state === 'halted';
@@ -129,6 +129,6 @@ export class MachineLedger {
 }
 
 /** Returns a revision hash of the settings and of Holdfast's code, so that an upgrade restarts the ledger. */
-function templateOf(prepared: PreparedLedger): string {
+function revisionHashOf(prepared: ResolvedLedger): string {
   return shortDigest(JSON.stringify([prepared, ownBuild().code]));
 }

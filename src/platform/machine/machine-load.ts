@@ -3,8 +3,13 @@ import { availableParallelism } from 'node:os';
 import { defined } from '../../base/defined.ts';
 import type { App, Service } from '../../app/model.ts';
 import { RouterUnreachable } from '../../routing/router/runtime/runtime-socket.ts';
-import { followsLoad, followsPins, type InstanceLoad, type LoadSample } from '../../scaling/load.ts';
-import { LoadLooks } from '../../scaling/load-looks.ts';
+import {
+  isAutoscaled,
+  scalesByStickySessions,
+  type InstanceLoad,
+  type LoadSample,
+} from '../../scaling/load.ts';
+import { LoadSampler } from '../../scaling/load-looks.ts';
 import type { InstanceObservation, RouterObservation } from '../observation.ts';
 import { readMachine } from '../../base/process-usage.ts';
 
@@ -17,11 +22,11 @@ export interface LoadSources {
 
 export class MachineLoad {
   readonly #sources: LoadSources;
-  readonly #sampler: LoadLooks;
+  readonly #sampler: LoadSampler;
 
   constructor(sources: LoadSources) {
     this.#sources = sources;
-    this.#sampler = new LoadLooks(sources.now);
+    this.#sampler = new LoadSampler(sources.now);
   }
 
   /** Returns the latest sample, or undefined if no service is autoscaled. */
@@ -30,7 +35,7 @@ export class MachineLoad {
     instances: readonly InstanceObservation[],
     router: RouterObservation,
   ): Promise<LoadSample | undefined> {
-    const followers = services.filter(followsLoad);
+    const followers = services.filter(isAutoscaled);
     if (followers.length === 0) return undefined;
     const ready = instances.filter(({ state }) => state === 'ready');
     return this.#sampler.newest(async () => {
@@ -60,7 +65,7 @@ export class MachineLoad {
     const used = new Map(
       limits.cpu === undefined ? [] : readMachine(parts).parts.map(({ name, cpu }) => [name, cpu * 1000]),
     );
-    const pins = followsPins(service) ? await this.#sources.pinsOf(name) : {};
+    const pins = scalesByStickySessions(service) ? await this.#sources.pinsOf(name) : {};
     return own.map(({ id, incarnation, session }) => {
       const served = router.backends[name]?.servers.find((server) => server.name === id)?.served;
       const sessions = session?.answer?.sessions ?? pins[id];

@@ -11,12 +11,12 @@ import { sleep } from '../../base/sleep.ts';
 import { groupCertificate } from '../../database/agent/account-files.ts';
 import type { MemberSettings } from '../../database/agent/agent-settings.ts';
 import { MemberClient } from '../../database/agent/member-client.ts';
-import { hasStartedPlainly } from '../../database/agent/noted-server.ts';
+import { startedWithoutTls } from '../../database/agent/noted-server.ts';
 import { needsOperator } from '../../database/recovery/data-report.ts';
 import { FileLeaseStore } from '../../database/replication/file-lease-store.ts';
-import { topologyOf, type Lease } from '../../database/replication/lease.ts';
+import { topologyOf, type DatabaseLease } from '../../database/replication/lease.ts';
 import type { MemberState } from '../../database/replication/member-parts.ts';
-import { nextToReplace } from '../../database/replication/next-to-replace.ts';
+import { nextToRestart } from '../../database/replication/next-to-replace.ts';
 import { ServerWatch } from '../../database/server/server-watch.ts';
 import { serverState, type ServerState } from '../../database/server/server-state.ts';
 import { serverPaths } from '../../database/single-server.ts';
@@ -27,29 +27,29 @@ import {
   type DatabaseObservation,
 } from '../observation.ts';
 import { keepLayout } from './database-layout.ts';
-import type { DatabaseParts } from './database-parts.ts';
+import type { SupervisorDependencies } from './database-parts.ts';
 import {
   HOST,
-  isOfAgent,
+  isAgentRecord,
   memberFolder,
   startAgent,
   startProxy,
-  templateOf,
-  type PreparedMembers,
+  memberRevisionHash,
+  type ResolvedMembers,
 } from './member-processes.ts';
 import { DATABASE, DATABASE_PROXY } from './process-record.ts';
 import { leaseFolder } from './state-folder.ts';
 
 /** The timeouts for an agent's response, a server's shutdown, and the switchover to the first server, in ms. */
-const ANSWER_TIMEOUT = 1_000;
+const PROBE_TIMEOUT = 1_000;
 const SHUTDOWN_TIMEOUT = 60_000;
-const HAND_OVER_TIMEOUT = 30_000;
+const SWITCHOVER_TIMEOUT = 30_000;
 /** A server that has been unready for less than this many ms may only be slow. */
 const BROKEN_AFTER = 10_000;
 const POLL = 20;
 
 export class MachineMembers {
-  readonly #deps: DatabaseParts;
+  readonly #deps: SupervisorDependencies;
   readonly #onChange: () => void;
   readonly #signal: AbortSignal;
   readonly #client = new MemberClient();
@@ -57,15 +57,15 @@ export class MachineMembers {
   readonly #states = new Map<string, MemberState>();
   /** When each process was last seen ready, or else first seen. */
   readonly #readyAt = new Map<string, number>();
-  #prepared: PreparedMembers | undefined;
+  #prepared: ResolvedMembers | undefined;
 
-  constructor(deps: DatabaseParts, onChange: () => void, signal: AbortSignal) {
+  constructor(deps: SupervisorDependencies, onChange: () => void, signal: AbortSignal) {
     this.#deps = deps;
     this.#onChange = onChange;
     this.#signal = signal;
   }
 
-  async observe(prepared: PreparedMembers): Promise<DatabaseObservation> {
+  async observe(prepared: ResolvedMembers): Promise<DatabaseObservation> {
     this.#prepared = prepared;
     const members = prepared.members.map((member) => this.#member(member));
     const { table } = this.#deps;
@@ -86,7 +86,7 @@ export class MachineMembers {
   }
 
   /** During a topology change, the servers keep the old topology until all of them want the new one. */
-  #isChanging({ topology, members }: PreparedMembers): boolean {
+  #isChanging({ topology, members }: ResolvedMembers): boolean {
     return members.some(({ id }) => (this.#states.get(id)?.topology ?? topology) !== topology);
   }
 
@@ -94,7 +94,7 @@ export class MachineMembers {
    * Returns the next process to stop or restart. Surplus servers go first, because the restarted ones no longer know
    * them.
    */
-  async #outdated(prepared: PreparedMembers, members: readonly DatabaseMember[]): Promise<string[]> {
+  async #outdated(prepared: ResolvedMembers, members: readonly DatabaseMember[]): Promise<string[]> {
     const { table, state: folder } = this.#deps;
     const wanted = [{ id: DATABASE_PROXY, state: 'ready' }, ...members];
     const surplus = table.all().filter(({ id }) => this.#isAgent(id) && wanted.every((one) => one.id !== id));
@@ -115,7 +115,7 @@ export class MachineMembers {
         isOutdated && !isReady && now - (this.#readyAt.get(id) ?? now) < BROKEN_AFTER,
     );
     if (mayBeSlow || !all.some(({ isOutdated }) => isOutdated)) return [];
-    const next = nextToReplace(all, await new FileLeaseStore(leaseFolder(folder)).read());
+    const next = nextToRestart(all, await new FileLeaseStore(leaseFolder(folder)).read());
     return next === undefined ? [] : [next];
   }
 
@@ -157,16 +157,16 @@ export class MachineMembers {
   async leaveToFirst(hurry: AbortSignal): Promise<void> {
     if (!this.isRunning) return;
     const store = new FileLeaseStore(leaseFolder(this.#deps.state));
-    const limit = AbortSignal.any([hurry, AbortSignal.timeout(HAND_OVER_TIMEOUT)]);
+    const limit = AbortSignal.any([hurry, AbortSignal.timeout(SWITCHOVER_TIMEOUT)]);
     for (
       let lease = await store.read();
-      !isFirstAtWork(lease) && !limit.aborted;
+      !isFirstPrimary(lease) && !limit.aborted;
       lease = await store.read()
     ) {
       if (lease.state === 'active' && lease.wanted === null) await store.change(lease, { wanted: DATABASE });
       await sleep(POLL);
     }
-    if (isFirstAtWork(await store.read())) await this.stop(hurry);
+    if (isFirstPrimary(await store.read())) await this.stop(hurry);
     const { primary } = await store.read();
     if (this.isRunning || primary !== DATABASE)
       throw new OperationError(
@@ -206,17 +206,17 @@ export class MachineMembers {
   #isAgent(id: string): boolean {
     const { table } = this.#deps;
     const record = table.get(id);
-    return table.isRunning(id) && record !== undefined && isOfAgent(record);
+    return table.isRunning(id) && record !== undefined && isAgentRecord(record);
   }
 
-  #isCurrent(id: string, prepared: PreparedMembers): boolean {
-    return this.#isAgent(id) && this.#deps.table.get(id)?.template === templateOf(id, prepared);
+  #isCurrent(id: string, prepared: ResolvedMembers): boolean {
+    return this.#isAgent(id) && this.#deps.table.get(id)?.template === memberRevisionHash(id, prepared);
   }
 
   #member({ id, port }: MemberSettings): DatabaseMember {
     const record = this.#deps.table.get(id);
     const about = { id, address: `${HOST}:${port}`, role: 'replica' } as const;
-    if (record === undefined || !isOfAgent(record)) return { ...about, state: 'absent' };
+    if (record === undefined || !isAgentRecord(record)) return { ...about, state: 'absent' };
     const watch = this.#watches.get(id) ?? this.#watch(id);
     const life = { ...record, exit: `its agent: ${record.exit ?? 'ended'}` };
     const { state, problem } = serverState(life, watch.state, Date.now());
@@ -257,12 +257,12 @@ export class MachineMembers {
   }
 
   async #stateOf(member: MemberSettings): Promise<MemberState> {
-    const isPlain = member.identity !== undefined && (await hasStartedPlainly(member.identity));
+    const isPlain = member.identity !== undefined && (await startedWithoutTls(member.identity));
     const accounts = join(this.#deps.state.generated, 'database');
     const certificate = isPlain ? undefined : await groupCertificate(accounts);
     const { body } = await this.#client.get(member, {
       path: '/member',
-      timeout: ANSWER_TIMEOUT,
+      timeout: PROBE_TIMEOUT,
       certificate,
     });
     return JSON.parse(body) as MemberState;
@@ -280,6 +280,6 @@ export class MachineMembers {
   }
 }
 
-function isFirstAtWork({ primary, state }: Lease): boolean {
+function isFirstPrimary({ primary, state }: DatabaseLease): boolean {
   return primary === DATABASE && state === 'active';
 }

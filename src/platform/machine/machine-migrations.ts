@@ -1,11 +1,11 @@
 /** Runs the migrator in the background of the controller process, and tracks its progress. */
 import { UserError } from '../../base/errors.ts';
-import { needsPerson } from '../../migration/migration-failure.ts';
+import { isPermanentFailure } from '../../migration/migration-failure.ts';
 import { migrationStatus } from '../../migration/migration-status.ts';
 import { describeProgress, type MigrationProgress } from '../../migration/progress.ts';
 import {
   appliedContract,
-  closedWayText,
+  missingContractText,
   hasContract,
   type ReleasePhase,
 } from '../../migration/release-phase.ts';
@@ -13,17 +13,17 @@ import { runMigrations, type MigrationReport } from '../../migration/run.ts';
 import type { ShadowSettings } from '../../migration/shadow/performed-rehearsal.ts';
 import type { ContractObservation, MigrationsObservation } from '../observation.ts';
 import {
-  endMigrationCommand,
+  stopMigrationCommand,
   runMigrationCommand,
-  type CommandPlace,
+  type MigrationCommandContext,
   type MigrationCommand,
 } from './migration-command.ts';
-import type { MachinePrepared } from './prepared.ts';
+import type { MachineResolvedApp } from './prepared.ts';
 
 /** The delay before a retry when the database was unreachable, in ms. */
 const RETRY_AFTER = 1_000;
 
-type Source = NonNullable<MachinePrepared['migrations']>;
+type Source = NonNullable<MachineResolvedApp['migrations']>;
 
 /** The outcome of a failed run. `held` means that the user must intervene. */
 interface Failure {
@@ -34,7 +34,7 @@ interface Failure {
 
 export class MachineMigrations {
   readonly #shadow: ShadowSettings;
-  readonly #place: CommandPlace;
+  readonly #place: MigrationCommandContext;
   readonly #onChange: () => void;
   readonly #end = new AbortController();
   #last: MigrationsObservation = { state: 'unknown', applied: 0, pending: 0 };
@@ -47,13 +47,13 @@ export class MachineMigrations {
   #timeout: number | undefined;
 
   /** `shadow` configures the shadow database for dry runs, and `place` is where a migration command runs. */
-  constructor(shadow: ShadowSettings, place: CommandPlace, onChange: () => void) {
+  constructor(shadow: ShadowSettings, place: MigrationCommandContext, onChange: () => void) {
     this.#shadow = shadow;
     this.#place = place;
     this.#onChange = onChange;
   }
 
-  observe(prepared: MachinePrepared): MigrationsObservation {
+  observe(prepared: MachineResolvedApp): MigrationsObservation {
     const contract = this.#contract === undefined ? {} : { contract: this.#contract };
     const { migrationSet, migrations } = prepared;
     this.#timeout = prepared.app.migrations?.timeout;
@@ -78,16 +78,16 @@ export class MachineMigrations {
    * whose applied contract may rule out this set.
    */
   run(
-    { migrations, migrationCommand }: MachinePrepared,
+    { migrations, migrationCommand }: MachineResolvedApp,
     extent: 'expand' | 'everything',
-    inForce: Pick<MachinePrepared, 'contract'> | undefined,
+    inForce: Pick<MachineResolvedApp, 'contract'> | undefined,
   ): void {
     if (migrations !== undefined) this.#begin(() => this.#apply(migrations, extent, inForce?.contract));
     else if (migrationCommand !== undefined) this.#begin(() => this.#command(migrationCommand));
   }
 
   /** Starts applying the contract migrations, unless a run is in progress. */
-  runContract({ migrations }: MachinePrepared): void {
+  runContract({ migrations }: MachineResolvedApp): void {
     if (migrations !== undefined) this.#begin(() => this.#applyContract(migrations));
   }
 
@@ -100,7 +100,7 @@ export class MachineMigrations {
   /** Like `close`, but also stops a command that an earlier controller started. */
   async end(): Promise<void> {
     await this.close();
-    await endMigrationCommand(this.#place.table);
+    await stopMigrationCommand(this.#place.table);
   }
 
   #begin(work: () => Promise<void>): void {
@@ -120,7 +120,7 @@ export class MachineMigrations {
     };
     const phase = extent === 'expand' ? { phase: extent } : {};
     const done = await this.#attempt(async (signal) => {
-      await requireOpenWay(source, standing, signal);
+      await requireAppliedContract(source, standing, signal);
       return this.#migrate({ ...source, ...phase, progress });
     });
     if ('problem' in done) {
@@ -179,7 +179,7 @@ export class MachineMigrations {
       return await work(this.#end.signal);
     } catch (error) {
       const problem = error instanceof Error ? error.message : String(error);
-      return needsPerson(error)
+      return isPermanentFailure(error)
         ? { state: 'held', problem }
         : { state: 'retry', problem, retryAt: Date.now() + RETRY_AFTER };
     }
@@ -201,7 +201,7 @@ export class MachineMigrations {
  * Rejects a set that lacks an applied contract. Only the database can tell, because another process may have applied
  * `standing`, the active application's last contract.
  */
-async function requireOpenWay(
+async function requireAppliedContract(
   { url, set }: Source,
   standing: string | undefined,
   signal: AbortSignal,
@@ -210,5 +210,5 @@ async function requireOpenWay(
   const { files } = await migrationStatus({ url, set, signal });
   const contract = files.find(({ version, applied }) => version === standing && applied > 0);
   if (contract !== undefined)
-    throw new UserError(closedWayText(`V${contract.version}__${contract.name}.sql`));
+    throw new UserError(missingContractText(`V${contract.version}__${contract.name}.sql`));
 }

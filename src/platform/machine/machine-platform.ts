@@ -3,14 +3,14 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { availableParallelism, tmpdir } from 'node:os';
 import { defined } from '../../base/defined.ts';
 import type { App } from '../../app/model.ts';
-import { isCopied } from '../../routing/hand-over/copied-table.ts';
+import { isReplicated } from '../../routing/hand-over/copied-table.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import type { TableChange } from '../../routing/table-history.ts';
 import type { Observation } from '../observation.ts';
-import type { Platform, Standing } from '../platform.ts';
+import type { Platform, ActiveAppState } from '../platform.ts';
 import type { MachineStep } from '../step.ts';
-import { KeptPorts } from './kept-ports.ts';
-import { keepLogsBounded } from './log-file.ts';
+import { SavedPorts } from './kept-ports.ts';
+import { startLogRotation } from './log-file.ts';
 import { MachineDatabase } from './machine-database.ts';
 import { MachineLedger } from './machine-ledger.ts';
 import { MachineLoad } from './machine-load.ts';
@@ -19,14 +19,14 @@ import { logFile, MachineInstances } from './machine-instances.ts';
 import { MachineMigrations } from './machine-migrations.ts';
 import { MIGRATIONS } from './migration-command.ts';
 import { MachineRouter } from './machine-router.ts';
-import { prepare, type MachinePrepared } from './prepared.ts';
+import { resolveMachineApp, type MachineResolvedApp } from './prepared.ts';
 import { removeAccount } from './prepared-database.ts';
 import { ProcessTable } from './process-table.ts';
 import { scopeOf, type StateFolder } from './state-folder.ts';
 import { TableFiles } from './table-files.ts';
-import { whoseProcess } from './whose-process.ts';
+import { ownerOfProcess } from './whose-process.ts';
 
-export interface MachinePlace {
+export interface MachinePlatformOptions {
   /** The folder of `holdfast.yaml`, where instances run. */
   readonly folder: string;
   readonly state: StateFolder;
@@ -37,11 +37,11 @@ export interface MachinePlace {
 /** The stop timeout for an instance whose service is no longer in the file, in ms. */
 const DEFAULT_STOP = 10_000;
 
-export class MachinePlatform implements Platform<MachinePrepared> {
-  readonly #context: MachinePlace;
+export class MachinePlatform implements Platform<MachineResolvedApp> {
+  readonly #context: MachinePlatformOptions;
   readonly #table: ProcessTable;
   readonly #tables: TableFiles;
-  readonly #ports: KeptPorts;
+  readonly #ports: SavedPorts;
   readonly #instances: MachineInstances;
   readonly #database: MachineDatabase;
   readonly #migrations: MachineMigrations;
@@ -50,13 +50,13 @@ export class MachinePlatform implements Platform<MachinePrepared> {
   readonly #sessions: MachineSessions;
   readonly #load: MachineLoad;
   readonly #listeners = new Set<() => void>();
-  readonly #triedShell = new AsyncLocalStorage<MachinePlace['shell']>();
-  #shell: MachinePlace['shell'];
+  readonly #triedShell = new AsyncLocalStorage<MachinePlatformOptions['shell']>();
+  #shell: MachinePlatformOptions['shell'];
   #app: App | undefined;
   #observed: Observation | undefined;
   #logTimer: NodeJS.Timeout | undefined;
 
-  constructor(place: MachinePlace) {
+  constructor(place: MachinePlatformOptions) {
     const { state, shell } = place;
     const searchPath = shell['PATH'] ?? '';
     const scope = scopeOf(state);
@@ -65,7 +65,7 @@ export class MachinePlatform implements Platform<MachinePrepared> {
     this.#shell = place.shell;
     this.#table = new ProcessTable(state.processes, scope);
     this.#tables = new TableFiles(state.routing);
-    this.#ports = new KeptPorts(state.ports, scope);
+    this.#ports = new SavedPorts(state.ports, scope);
     this.#instances = new MachineInstances(this.#table, scope, changed);
     this.#database = new MachineDatabase({ table: this.#table, state, searchPath }, changed, () =>
       this.#migrations.retry(),
@@ -83,12 +83,12 @@ export class MachinePlatform implements Platform<MachinePrepared> {
 
   /** Adopts the running processes. Call it once, before anything else, while holding the application's lock. */
   async open(): Promise<void> {
-    await this.#table.open((pid) => whoseProcess(pid, this.#context.state, false) === 'here');
+    await this.#table.open((pid) => ownerOfProcess(pid, this.#context.state, false) === 'here');
     await this.#tables.open();
     this.#table.onChange(() => this.#changed());
     const ids = (): string[] => [...this.#table.all().map(({ id }) => id), 'controller', MIGRATIONS];
     const files = (): string[] => ids().map((id) => logFile(this.#context.state.logs, id));
-    this.#logTimer = keepLogsBounded(files, () => this.#app?.logs.size);
+    this.#logTimer = startLogRotation(files, () => this.#app?.logs.size);
   }
 
   /** Migrates a state folder from an earlier release. Call it after `open` and before any step. */
@@ -115,15 +115,15 @@ export class MachinePlatform implements Platform<MachinePrepared> {
   async prepare(
     app: App,
     restarts: Readonly<Record<string, number>>,
-    standing?: Standing<MachinePrepared>,
-  ): Promise<MachinePrepared> {
+    standing?: ActiveAppState<MachineResolvedApp>,
+  ): Promise<MachineResolvedApp> {
     const { folder, state } = this.#context;
     const context = { folder, state, shell: this.#triedShell.getStore() ?? this.#shell };
     const known = defined({ standing });
-    return prepare({ app, restarts, context, ports: this.#ports, table: this.#table, ...known });
+    return resolveMachineApp({ app, restarts, context, ports: this.#ports, table: this.#table, ...known });
   }
 
-  async observe(wanted: MachinePrepared, inForce: MachinePrepared | undefined): Promise<Observation> {
+  async observe(wanted: MachineResolvedApp, inForce: MachineResolvedApp | undefined): Promise<Observation> {
     const now = Date.now();
     this.#app = inForce?.app ?? wanted.app;
     // This is read first. If it shows no handoff, then the instances' responses are newer than the last handoff.
@@ -150,8 +150,8 @@ export class MachinePlatform implements Platform<MachinePrepared> {
 
   async apply(
     step: MachineStep,
-    wanted: MachinePrepared,
-    inForce: MachinePrepared | undefined,
+    wanted: MachineResolvedApp,
+    inForce: MachineResolvedApp | undefined,
   ): Promise<void> {
     const current = inForce ?? wanted;
     const seen = this.#observed?.instances ?? [];
@@ -193,7 +193,7 @@ export class MachinePlatform implements Platform<MachinePrepared> {
       case 'unroute-instance':
         return this.#router.change('remove', step.service, step.id);
       case 'publish-table':
-        return isCopied(step.table)
+        return isReplicated(step.table)
           ? this.#sessions.publish(step.table, step.reason)
           : this.#router.publish(step.table, step.reason);
       case 'tell-table':
@@ -249,7 +249,7 @@ export class MachinePlatform implements Platform<MachinePrepared> {
     await this.#table.close();
   }
 
-  async #start(service: string, ordinal: number, current: MachinePrepared): Promise<void> {
+  async #start(service: string, ordinal: number, current: MachineResolvedApp): Promise<void> {
     const { app, environments, templates } = current;
     const {
       run,

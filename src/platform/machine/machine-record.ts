@@ -3,17 +3,17 @@ import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { readStampFile, storedData, type DataStamp } from '../../database/data-stamp.ts';
 import { FileLeaseStore } from '../../database/replication/file-lease-store.ts';
-import { NO_LEASE, type Lease } from '../../database/replication/lease.ts';
+import { NO_LEASE, type DatabaseLease } from '../../database/replication/lease.ts';
 import type { RecordStore } from '../../database/server/data-guard.ts';
 import { advanced, EXISTED, stampOfLease } from '../../database/server/data-record.ts';
 import { writeJson } from '../../base/files.ts';
 import { logFile } from './machine-instances.ts';
 import { DATABASE } from './process-record.ts';
-import { fileSettings } from './settings-file.ts';
+import { fileStateStore } from './settings-file.ts';
 import { leaseFolder, type StateFolder } from './state-folder.ts';
 import { STATE_VERSION, stateVersion } from './state-version.ts';
 
-export class MachineRecord implements RecordStore {
+export class MachineDataRecord implements RecordStore {
   readonly #state: StateFolder;
 
   constructor(state: StateFolder) {
@@ -54,19 +54,19 @@ export class MachineRecord implements RecordStore {
   async adopt(): Promise<void> {
     const state = this.#state;
     if (stateVersion(state.root) === STATE_VERSION || existsSync(state.databaseRecord)) return;
-    const { topology = 'external' } = (await fileSettings(state).load()).inForce?.database ?? {};
+    const { topology = 'external' } = (await fileStateStore(state).load()).inForce?.database ?? {};
     const hasRun = topology !== 'external' || this.#traces(await leaseIn(state)) !== undefined;
     if (hasRun || (await storedData(state.database)).hasData) await this.write(EXISTED);
   }
 
   /** A server only has a log once its data directory has been initialized. */
-  #traces({ epoch }: Lease): DataStamp | undefined {
+  #traces({ epoch }: DatabaseLease): DataStamp | undefined {
     return epoch > 0 || existsSync(logFile(this.#state.logs, DATABASE)) ? EXISTED : undefined;
   }
 }
 
 /** Reads the lease in this state folder, whether or not its servers are running. */
-export async function leaseIn(state: StateFolder): Promise<Lease> {
+export async function leaseIn(state: StateFolder): Promise<DatabaseLease> {
   const folder = leaseFolder(state);
   return existsSync(folder) ? new FileLeaseStore(folder).read() : NO_LEASE;
 }

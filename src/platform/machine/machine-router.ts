@@ -8,7 +8,7 @@ import { HaproxyRouter, type ObservedRouter } from '../../routing/router/runtime
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import { RouterChanges, type RouterStructure } from '../../routing/router/router-changes.ts';
 import { RouterFiles } from '../../routing/router/router-files.ts';
-import { isPinning, type RouterSpec } from '../../routing/router/config/router-spec.ts';
+import { isSticky, type RouterSpec } from '../../routing/router/config/router-spec.ts';
 import { RouterUnreachable, RuntimeSocket } from '../../routing/router/runtime/runtime-socket.ts';
 import { stateAfterEnd } from '../../base/backoff.ts';
 import type {
@@ -17,16 +17,16 @@ import type {
   RoutedServer,
   RouterObservation,
 } from '../observation.ts';
-import { PreparationOutdated } from '../platform.ts';
+import { ResolvedAppOutdated } from '../platform.ts';
 import { requireProgram } from '../../base/programs.ts';
 import { machineCertificate, observeCertificate } from './machine-certificate.ts';
 import { logFile } from './machine-instances.ts';
-import type { MachinePrepared } from './prepared.ts';
+import type { MachineResolvedApp } from './prepared.ts';
 import { ROUTER, type ProcessRecord } from './process-record.ts';
 import type { ProcessTable } from './process-table.ts';
 import { routerSpec, routerUrl } from './router-spec.ts';
 import type { StateFolder } from './state-folder.ts';
-import { endedUnheard, takenPort } from './taken-port.ts';
+import { exitedBeforeReady, takenPort } from './taken-port.ts';
 import type { TableFiles } from './table-files.ts';
 
 /** For this many ms after its start, HAProxy not responding is not reported as a problem. */
@@ -35,7 +35,7 @@ const LISTENS_WITHIN = 2_000;
 const STOP_TIMEOUT = 3_000;
 const POLL = 20;
 
-export interface RouterParts {
+export interface MachineRouterDependencies {
   readonly table: ProcessTable;
   readonly tables: TableFiles;
   readonly state: StateFolder;
@@ -44,14 +44,14 @@ export interface RouterParts {
 }
 
 export class MachineRouter {
-  readonly #deps: RouterParts;
+  readonly #deps: MachineRouterDependencies;
   readonly #haproxy: HaproxyRouter;
   readonly #files: RouterFiles;
   readonly #changes: RouterChanges;
   /** The cached exit reason of the last process, and its run id. */
   #ended: { readonly mark: string; readonly why: string } | undefined;
 
-  constructor(deps: RouterParts) {
+  constructor(deps: MachineRouterDependencies) {
     this.#deps = deps;
     this.#files = new RouterFiles(deps.state.routing);
     this.#haproxy = new HaproxyRouter(new RuntimeSocket(this.#socket('router')));
@@ -65,7 +65,7 @@ export class MachineRouter {
   }
 
   async observe(
-    prepared: MachinePrepared,
+    prepared: MachineResolvedApp,
     instances: readonly InstanceObservation[],
     now: number,
   ): Promise<RouterObservation> {
@@ -91,7 +91,7 @@ export class MachineRouter {
     return { ...about, state: stateAfterEnd(died, now), problem };
   }
 
-  async start(prepared: MachinePrepared, instances: readonly InstanceObservation[]): Promise<void> {
+  async start(prepared: MachineResolvedApp, instances: readonly InstanceObservation[]): Promise<void> {
     if (this.#deps.table.isRunning(ROUTER)) return;
     await this.#requireChosenPorts(prepared);
     await this.#changes.writeStructure(await this.#structure(prepared, instances));
@@ -115,7 +115,7 @@ export class MachineRouter {
   }
 
   /** Reloads HAProxy after services or routes have changed, without dropping a connection. */
-  async reload(prepared: MachinePrepared, instances: readonly InstanceObservation[]): Promise<void> {
+  async reload(prepared: MachineResolvedApp, instances: readonly InstanceObservation[]): Promise<void> {
     const dueSince = performance.now();
     while (!(await this.#changes.mayReload(dueSince))) await sleep(POLL);
     await this.#changes.reload(await this.#structure(prepared, instances));
@@ -127,13 +127,13 @@ export class MachineRouter {
    * Loads the current certificate files into the running HAProxy.
    * @throws UserError when they are unusable
    */
-  async renewCertificate({ app }: MachinePrepared): Promise<void> {
+  async renewCertificate({ app }: MachineResolvedApp): Promise<void> {
     const certificate = await machineCertificate(this.#deps.state, app);
     if (certificate !== undefined) await this.#changes.renewCertificate(certificate.pem);
   }
 
   async route(
-    prepared: MachinePrepared,
+    prepared: MachineResolvedApp,
     instances: readonly InstanceObservation[],
     id: string,
   ): Promise<void> {
@@ -141,7 +141,7 @@ export class MachineRouter {
     if (instance === undefined) return;
     await this.#changes.writeServers(this.#spec(prepared, instances));
     const { service, host, port, ordinal } = instance;
-    const stateful = backendsOf(prepared.app).some((one) => one.service === service && isPinning(one));
+    const stateful = backendsOf(prepared.app).some((one) => one.service === service && isSticky(one));
     const server = { name: id, id: ordinal, host, port, stateful };
     await this.#changes.apply({ kind: 'add', service, server });
   }
@@ -184,22 +184,22 @@ export class MachineRouter {
   }
 
   /** An automatically chosen port is chosen again if another program bound it before HAProxy did. */
-  async #requireChosenPorts({ app, routerPort, tlsPort }: MachinePrepared): Promise<void> {
-    if (!endedUnheard(this.#deps.table.get(ROUTER))) return;
+  async #requireChosenPorts({ app, routerPort, tlsPort }: MachineResolvedApp): Promise<void> {
+    if (!exitedBeforeReady(this.#deps.table.get(ROUTER))) return;
     const { host, port, tls } = app.router;
     const chosen = [
       ...(port === 0 ? [routerPort] : []),
       ...(tls?.port === 0 && tlsPort !== undefined ? [tlsPort] : []),
     ];
     const taken = await takenPort(host, chosen);
-    if (taken !== undefined) throw new PreparationOutdated(`${taken}; the router gets another one`);
+    if (taken !== undefined) throw new ResolvedAppOutdated(`${taken}; the router gets another one`);
   }
 
-  async #exitReason({ app }: MachinePrepared, record: ProcessRecord): Promise<string> {
+  async #exitReason({ app }: MachineResolvedApp, record: ProcessRecord): Promise<string> {
     if (this.#ended?.mark === record.mark) return this.#ended.why;
     const { exit = 'ended', port, tlsPort } = record;
     const ports = [port, ...(tlsPort === undefined ? [] : [tlsPort])];
-    const taken = endedUnheard(record) ? await takenPort(app.router.host, ports) : undefined;
+    const taken = exitedBeforeReady(record) ? await takenPort(app.router.host, ports) : undefined;
     const why = `HAProxy: ${exit}${taken === undefined ? '' : `, ${taken}`}`;
     this.#ended = { mark: record.mark, why };
     return why;
@@ -251,7 +251,7 @@ export class MachineRouter {
   }
 
   async #structure(
-    prepared: MachinePrepared,
+    prepared: MachineResolvedApp,
     instances: readonly InstanceObservation[],
   ): Promise<RouterStructure> {
     const { state, tables } = this.#deps;
@@ -259,7 +259,7 @@ export class MachineRouter {
     return { spec: this.#spec(prepared, instances), tableOf: (service) => tables.get(service), certificate };
   }
 
-  #spec(prepared: MachinePrepared, instances: readonly InstanceObservation[]): RouterSpec {
+  #spec(prepared: MachineResolvedApp, instances: readonly InstanceObservation[]): RouterSpec {
     const [runtime, peer, next] = [this.#socket('router'), this.#socket('peer'), this.#socket('next')];
     return routerSpec(prepared, instances, { runtime, peer, next });
   }

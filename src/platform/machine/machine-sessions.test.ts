@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { draftOf, followingTable } from '../../routing/hand-over/following-table.ts';
+import { draftOf, tableFromDraft } from '../../routing/hand-over/following-table.ts';
 import type { Member } from '../../protocol/told-table.ts';
 import { MachineRouter } from './machine-router.ts';
 import { MachineSessions } from './machine-sessions.ts';
@@ -25,10 +25,10 @@ test('a table that a handoff has superseded is dropped silently, so that the nex
     const sessions = new MachineSessions({ table, tables, router, state });
     const draft = draftOf(undefined, [member]);
     draft.owners.fill(0);
-    const first = followingTable(undefined, draft, { service: 'login' });
+    const first = tableFromDraft(undefined, draft, { service: 'login' });
     await sessions.publish(first, 'the first owners');
-    const next = followingTable(first, draft, { service: 'login' });
-    const handedOver = followingTable(first, draft, { service: 'login' });
+    const next = tableFromDraft(first, draft, { service: 'login' });
+    const handedOver = tableFromDraft(first, draft, { service: 'login' });
 
     // Both tables derive from the first one, and the handoff's table is being stored when the other arrives.
     const storing = tables.publish(handedOver, 'a slot has moved');

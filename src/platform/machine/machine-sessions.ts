@@ -4,15 +4,15 @@
  */
 import { defined } from '../../base/defined.ts';
 import { OperationError } from '../../base/errors.ts';
-import { isCopied, type CopiedTable } from '../../routing/hand-over/copied-table.ts';
-import { tableOfNobody } from '../../routing/hand-over/after-hand-over.ts';
-import type { HandOver } from '../../routing/hand-over/next-change.ts';
-import { SessionWatch, type Listened } from '../../routing/hand-over/session-watch.ts';
+import { isReplicated, type ReplicatedTable } from '../../routing/hand-over/copied-table.ts';
+import { unownedTable } from '../../routing/hand-over/after-hand-over.ts';
+import type { HandoffStep } from '../../routing/hand-over/next-change.ts';
+import { SessionWatch, type PollTarget } from '../../routing/hand-over/session-watch.ts';
 import type { Member } from '../../protocol/told-table.ts';
-import { HandOverWork, type StoreTable } from '../hand-over-work.ts';
-import { leavingMembers } from '../leaving-members.ts';
-import type { HandOverActivity, InstanceObservation } from '../observation.ts';
-import { starvedMs } from './processor-wait.ts';
+import { HandoffCoordinator, type StoreTable } from '../hand-over-work.ts';
+import { drainingMembers } from '../leaving-members.ts';
+import type { HandoffActivity, InstanceObservation } from '../observation.ts';
+import { runQueueWaitMs } from './processor-wait.ts';
 import { sessionToken } from './session-token.ts';
 import type { MachineRouter } from './machine-router.ts';
 import type { ProcessRecord } from './process-record.ts';
@@ -20,7 +20,7 @@ import type { ProcessTable } from './process-table.ts';
 import type { StateFolder } from './state-folder.ts';
 import type { TableFiles } from './table-files.ts';
 
-export interface SessionParts {
+export interface MachineSessionsDependencies {
   readonly table: ProcessTable;
   readonly tables: TableFiles;
   readonly router: MachineRouter;
@@ -28,15 +28,15 @@ export interface SessionParts {
 }
 
 export class MachineSessions {
-  readonly #deps: SessionParts;
+  readonly #deps: MachineSessionsDependencies;
   readonly #watch = new SessionWatch();
-  readonly #coordinator: HandOverWork;
+  readonly #coordinator: HandoffCoordinator;
   /** The token of each service, cached because every handoff step needs it. */
   readonly #tokens = new Map<string, string>();
 
-  constructor(deps: SessionParts) {
+  constructor(deps: MachineSessionsDependencies) {
     this.#deps = deps;
-    this.#coordinator = new HandOverWork({
+    this.#coordinator = new HandoffCoordinator({
       token: (service) => this.#token(service),
       urls: (service) =>
         this.#records().flatMap((record) => (record.service === service ? addresses(record).url : [])),
@@ -58,11 +58,11 @@ export class MachineSessions {
       return { ...instance, session: { ...session, ...defined({ member }) } };
     });
     for (const table of Object.values(this.#deps.tables.all()))
-      if (isCopied(table)) this.#coordinator.giveWay(table.service, leavingMembers(table, seen));
+      if (isReplicated(table)) this.#coordinator.giveWay(table.service, drainingMembers(table, seen));
     return seen;
   }
 
-  activity(): Record<string, HandOverActivity> {
+  activity(): Record<string, HandoffActivity> {
     const services = Object.keys(this.#deps.tables.all());
     return Object.fromEntries(services.map((service) => [service, this.#coordinator.activity(service)]));
   }
@@ -74,11 +74,12 @@ export class MachineSessions {
   async tell(service: string, id: string): Promise<void> {
     const table = this.#deps.tables.get(service);
     const record = this.#deps.table.get(id);
-    if (isCopied(table) && record !== undefined) await this.#coordinator.tell(table, addresses(record).url);
+    if (isReplicated(table) && record !== undefined)
+      await this.#coordinator.tell(table, addresses(record).url);
   }
 
   /** Activates a table that needs no handoff. */
-  async publish(table: CopiedTable, reason: string): Promise<void> {
+  async publish(table: ReplicatedTable, reason: string): Promise<void> {
     const { tables } = this.#deps;
     this.#coordinator.interrupt(table.service);
     try {
@@ -93,10 +94,10 @@ export class MachineSessions {
   }
 
   /** @throws OperationError when no slot was moved; the next table unfreezes the slots that were frozen */
-  async handOver(order: HandOver): Promise<void> {
+  async handOver(order: HandoffStep): Promise<void> {
     const { service, epoch, reason } = order;
     const inForce = this.#deps.tables.get(service);
-    if (!isCopied(inForce) || inForce.epoch !== epoch - 1)
+    if (!isReplicated(inForce) || inForce.epoch !== epoch - 1)
       throw new OperationError(`the owner table of ${service} has changed meanwhile`);
     await this.#coordinator.handOver(order, inForce, this.#store(reason));
   }
@@ -110,10 +111,10 @@ export class MachineSessions {
    * their sessions.
    */
   async release(): Promise<void> {
-    const tables = Object.values(this.#deps.tables.all()).filter(isCopied);
+    const tables = Object.values(this.#deps.tables.all()).filter(isReplicated);
     const owned = tables.filter(({ members }) => members.length > 0);
     // If this fails, the instances just exit later, when their `stop` time is over.
-    const released = owned.map((table) => this.publish(tableOfNobody(table), 'the application ends'));
+    const released = owned.map((table) => this.publish(unownedTable(table), 'the application ends'));
     await Promise.allSettled(released);
   }
 
@@ -127,11 +128,11 @@ export class MachineSessions {
       );
   }
 
-  async #pollTarget(record: ProcessRecord): Promise<Listened> {
+  async #pollTarget(record: ProcessRecord): Promise<PollTarget> {
     const { id, url } = addresses(record);
     const { mark: life, service = '', identity } = record;
     const newest = (): number => this.#deps.tables.get(service)?.epoch ?? 0;
-    const starved = identity === undefined ? 0 : starvedMs(identity.pid);
+    const starved = identity === undefined ? 0 : runQueueWaitMs(identity.pid);
     return { id, life, url, token: await this.#token(service), newest, starved };
   }
 

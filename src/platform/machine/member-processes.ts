@@ -11,13 +11,13 @@ import { writeProxyFiles } from '../../database/replication/proxy-files.ts';
 import { ownBuild } from '../../base/own-build.ts';
 import { ownCompiledCode, ownProgram } from '../../base/own-program.ts';
 import { requireProgram } from '../../base/programs.ts';
-import type { DatabaseParts } from './database-parts.ts';
+import type { SupervisorDependencies } from './database-parts.ts';
 import { moveIdentity } from './database-layout.ts';
 import { logFile } from './machine-instances.ts';
 import { DATABASE, DATABASE_PROXY, type ProcessRecord } from './process-record.ts';
 import { leaseFolder, type StateFolder } from './state-folder.ts';
 
-export interface PreparedMembers {
+export interface ResolvedMembers {
   readonly topology: SeveralServers;
   readonly memory: number;
   readonly accounts: DatabaseAccounts;
@@ -43,9 +43,9 @@ const AGENTS = { replication: 'agent', galera: 'galera' } as const;
 const PROXY_REVISION = 2;
 
 export async function startAgent(
-  parts: DatabaseParts,
+  parts: SupervisorDependencies,
   member: MemberSettings,
-  prepared: PreparedMembers,
+  prepared: ResolvedMembers,
 ): Promise<void> {
   const { table, state, searchPath } = parts;
   const { id, port, agentPort, group } = member;
@@ -59,7 +59,7 @@ export async function startAgent(
       host: HOST,
       port,
       sessionPort: agentPort,
-      template: templateOf(id, prepared),
+      template: memberRevisionHash(id, prepared),
       ...defined({ groupPorts }),
     },
     {
@@ -96,7 +96,7 @@ export function memberFolder({ database, databaseMembers }: StateFolder, id: str
   return id === DATABASE ? database : join(databaseMembers, id);
 }
 
-export async function startProxy(parts: DatabaseParts, prepared: PreparedMembers): Promise<void> {
+export async function startProxy(parts: SupervisorDependencies, prepared: ResolvedMembers): Promise<void> {
   const { table, state, searchPath } = parts;
   const file = join(state.root, 'database-proxy.cfg');
   await writeProxyFiles(file, { ...prepared, host: HOST });
@@ -106,7 +106,7 @@ export async function startProxy(parts: DatabaseParts, prepared: PreparedMembers
       host: HOST,
       port: prepared.writePort,
       sessionPort: prepared.readPort,
-      template: templateOf(DATABASE_PROXY, prepared),
+      template: memberRevisionHash(DATABASE_PROXY, prepared),
     },
     {
       program: requireProgram('haproxy', searchPath),
@@ -119,14 +119,14 @@ export async function startProxy(parts: DatabaseParts, prepared: PreparedMembers
 }
 
 /** Returns whether a record is that of an agent or the proxy, rather than of a single server. */
-export function isOfAgent({ template = '' }: ProcessRecord): boolean {
+export function isAgentRecord({ template = '' }: ProcessRecord): boolean {
   return Object.values(AGENTS).some((kind) => template.startsWith(kind));
 }
 
 /**
  * Returns the revision hash of the settings that an agent or the proxy is started with. A change restarts the process.
  */
-export function templateOf(id: string, prepared: PreparedMembers): string {
+export function memberRevisionHash(id: string, prepared: ResolvedMembers): string {
   const { topology, members, memory, writesAlone, failoverTimeout } = prepared;
   // Replicas only have Galera ports until they have finished changing topology, so those ports are not hashed.
   const known = members.map(({ group, ...member }) => ({

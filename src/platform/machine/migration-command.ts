@@ -6,9 +6,9 @@ import type { App } from '../../app/model.ts';
 import { duration } from '../../base/format.ts';
 import { sleep } from '../../base/sleep.ts';
 import { GALERA_REFUSAL } from '../../database/tables/table-safety.ts';
-import { amongMigrators } from '../../migration/among-migrators.ts';
+import { withMigrationLocks } from '../../migration/among-migrators.ts';
 import type { ReportProgress } from '../../migration/progress.ts';
-import type { Surroundings } from './environment.ts';
+import type { MachineContext } from './environment.ts';
 import { lastText, sizeOf } from './log-file.ts';
 import { logFile } from './machine-instances.ts';
 import type { ProcessTable } from './process-table.ts';
@@ -35,7 +35,7 @@ export interface MigrationCommand {
 export async function migrationCommand(
   app: App,
   endpoints: Endpoints,
-  context: Surroundings,
+  context: MachineContext,
 ): Promise<MigrationCommand | undefined> {
   const { run, service: name = app.services[0]?.name } = app.migrations ?? {};
   const service = app.services.find((candidate) => candidate.name === name);
@@ -47,17 +47,17 @@ export async function migrationCommand(
   return { id, run, env, url };
 }
 
-export interface CommandPlace {
+export interface MigrationCommandContext {
   readonly table: ProcessTable;
   readonly folder: string;
   readonly logs: string;
 }
 
 /** How long the command may take to exit after SIGTERM, in ms. */
-const END_WITHIN = 10_000;
+const STOP_TIMEOUT_MS = 10_000;
 const POLL = 20;
 /** The amount of output that an error message shows, in bytes. */
-const SHOWN = 1_500;
+const SHOWN_OUTPUT_BYTES = 1_500;
 /** The interval between progress reports, in ms. */
 const REPORT_INTERVAL = 1_000;
 /** The longest last line in a progress report, in characters. */
@@ -80,14 +80,14 @@ export interface CommandRun {
  */
 export async function runMigrationCommand(
   command: MigrationCommand,
-  { table, folder, logs }: CommandPlace,
+  { table, folder, logs }: MigrationCommandContext,
   run: CommandRun,
 ): Promise<void> {
   const { signal, progress } = run;
   const output = logFile(logs, MIGRATIONS);
   await supervise(table, run, () => outputSince(output, 0));
   const before = await sizeOf(output);
-  const text = await amongMigrators({ url: command.url, signal, progress }, async () => {
+  const text = await withMigrationLocks({ url: command.url, signal, progress }, async () => {
     const { env } = command;
     await table.start(
       { id: MIGRATIONS, host: '', port: 0 },
@@ -104,9 +104,9 @@ export async function runMigrationCommand(
   throw new UserError(`${command.run}: ${text ?? 'ended'}; see: holdfast logs ${MIGRATIONS}\n${said}${hint}`);
 }
 
-export async function endMigrationCommand(table: ProcessTable): Promise<void> {
+export async function stopMigrationCommand(table: ProcessTable): Promise<void> {
   table.signal(MIGRATIONS, 'SIGTERM');
-  await table.untilEnded(MIGRATIONS, END_WITHIN, new AbortController().signal);
+  await table.untilEnded(MIGRATIONS, STOP_TIMEOUT_MS, new AbortController().signal);
 }
 
 /** Reports progress until the command exits, and stops it on timeout or abort. */
@@ -130,7 +130,7 @@ async function supervise(
     }
     await sleep(POLL);
   }
-  await endMigrationCommand(table);
+  await stopMigrationCommand(table);
 }
 
 function describeRunning(pid: number, elapsed: number, output: string): string {
@@ -150,5 +150,5 @@ function describeRunning(pid: number, elapsed: number, output: string): string {
 async function outputSince(log: string, before: number): Promise<string> {
   const size = await sizeOf(log);
   if (size === 0) return '';
-  return (await lastText(log, Math.min(SHOWN, size < before ? size : size - before))).trim();
+  return (await lastText(log, Math.min(SHOWN_OUTPUT_BYTES, size < before ? size : size - before))).trim();
 }

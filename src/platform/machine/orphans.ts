@@ -10,8 +10,8 @@ import { sleep } from '../../base/sleep.ts';
 import { isDatabaseServer } from './process-record.ts';
 import { type StateFolder } from './state-folder.ts';
 import { checkStateFolder } from './open-state-folder.ts';
-import { survivors } from './survivors.ts';
-import { realRoot, whoseProcess } from './whose-process.ts';
+import { ownRunningProcesses } from './survivors.ts';
+import { realRoot, ownerOfProcess } from './whose-process.ts';
 
 export interface Orphan extends ProcessIdentity {
   /** `login-2`, `database`, `router` or `controller`. */
@@ -28,10 +28,10 @@ const POLL = 50;
  */
 export async function findOrphans(state: StateFolder): Promise<Orphan[]> {
   await checkStateFolder(state);
-  const known = new Set((await survivors(state)).map(({ record }) => record.mark));
+  const known = new Set((await ownRunningProcesses(state)).map(({ record }) => record.mark));
   const found = findMarked('')
     .filter(
-      ({ pid, mark, leads }) => leads && !known.has(mark) && whoseProcess(pid, state, false) === 'removed',
+      ({ pid, mark, leads }) => leads && !known.has(mark) && ownerOfProcess(pid, state, false) === 'removed',
     )
     .map((process) => ({ ...process, id: process.mark.split('/')[1] ?? process.mark }));
   return found.length === 0 ? [] : [...removedControllers(state), ...found];
@@ -51,7 +51,7 @@ export async function refuseOrphans(state: StateFolder): Promise<void> {
  * Stops all orphans.
  * @throws UserError without stopping any if one is a database, because its data would be lost
  */
-export async function endOrphans(state: StateFolder, hurry: AbortSignal): Promise<Orphan[]> {
+export async function terminateOrphans(state: StateFolder, hurry: AbortSignal): Promise<Orphan[]> {
   const orphans = await findOrphans(state);
   if (orphans.some(({ id }) => isDatabaseServer(id))) await refuseOrphans(state);
   const limit = AbortSignal.any([hurry, AbortSignal.timeout(STOP_TIMEOUT)]);

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { defined } from '../../base/defined.ts';
 import { hostAndPort } from '../../base/host-and-port.ts';
 import { UserError } from '../../base/errors.ts';
-import type { App, ExternalDatabase, OwnDatabase } from '../../app/model.ts';
+import type { App, ExternalDatabase, ManagedDatabase } from '../../app/model.ts';
 import {
   adminUser,
   heartbeatUser,
@@ -23,14 +23,14 @@ import { connectionUrl, parseConnectionUrl } from '../../database/connection-url
 import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../database/galera/group-certificate.ts';
 import { requireGalera } from '../../database/galera/provider.ts';
 import { topologyOf } from '../../database/replication/lease.ts';
-import { leaseVerdict } from '../../database/replication/lease-verdict.ts';
+import { checkResize } from '../../database/replication/lease-verdict.ts';
 import { requireSameName } from '../../database/same-name.ts';
 import { readIfThere, writeFileSafely } from '../../base/files.ts';
 import { requireProgram } from '../../base/programs.ts';
-import type { Surroundings } from './environment.ts';
+import type { MachineContext } from './environment.ts';
 import { externalUrl, replicaUrlsOf } from './external-database.ts';
-import type { KeptPorts } from './kept-ports.ts';
-import type { PreparedDatabase } from './machine-database.ts';
+import type { SavedPorts } from './kept-ports.ts';
+import type { ResolvedDatabase } from './machine-database.ts';
 import { leaseIn } from './machine-record.ts';
 import { DATABASE, DATABASE_PROXY, isDatabaseServer, type ProcessRecord } from './process-record.ts';
 import type { ProcessView } from './process-table.ts';
@@ -40,7 +40,7 @@ import { identityFile, type StateFolder } from './state-folder.ts';
 const HOST = '127.0.0.1';
 
 export interface DatabaseForServices {
-  readonly database: PreparedDatabase;
+  readonly database: ResolvedDatabase;
   /** The DATABASE_URL of each service, and its DATABASE_READ_URL if there are replicas. */
   readonly urls: Readonly<Record<string, string>>;
   readonly readUrls?: Readonly<Record<string, string>>;
@@ -49,15 +49,15 @@ export interface DatabaseForServices {
   readonly replicas?: readonly string[];
 }
 
-export interface DatabasePreparation {
+export interface ResolveDatabaseInput {
   readonly app: App;
-  readonly context: Surroundings;
-  readonly ports: KeptPorts;
+  readonly context: MachineContext;
+  readonly ports: SavedPorts;
   readonly table: ProcessView;
 }
 
 /** @throws UserError when the file refers to something that the machine lacks */
-export async function prepareDatabase(preparation: DatabasePreparation): Promise<DatabaseForServices> {
+export async function resolveDatabase(preparation: ResolveDatabaseInput): Promise<DatabaseForServices> {
   const { app, context, table } = preparation;
   refuseLeftover(app, table);
   if (app.database === undefined) return { database: { topology: 'none' }, urls: {} };
@@ -70,7 +70,7 @@ export async function prepareDatabase(preparation: DatabasePreparation): Promise
     : severalServers(preparation, app.database);
 }
 
-function requireServer({ folder, shell }: Surroundings, { topology }: OwnDatabase): void {
+function requireServer({ folder, shell }: MachineContext, { topology }: ManagedDatabase): void {
   // The shell script that initializes MariaDB treats a backslash as an escape character.
   if (folder.includes('\\'))
     throw new UserError(`${folder}: MariaDB cannot be set up in a folder with \\ in its path; rename it`);
@@ -90,8 +90,8 @@ function requireServer({ folder, shell }: Surroundings, { topology }: OwnDatabas
 }
 
 async function singleServer(
-  { app, context, ports, table }: DatabasePreparation,
-  own: OwnDatabase,
+  { app, context, ports, table }: ResolveDatabaseInput,
+  own: ManagedDatabase,
 ): Promise<DatabaseForServices> {
   const accounts = await accountsOf(app, own, context.state);
   const port = await portOf(DATABASE, 'port', { ports, table });
@@ -106,21 +106,21 @@ async function singleServer(
  * A running cluster can switch over to a server that stays. Once it is stopped, a server that is to be removed may have
  * the latest writes.
  */
-async function refuseOlderData(state: StateFolder, own: OwnDatabase): Promise<void> {
+async function refuseOlderData(state: StateFolder, own: ManagedDatabase): Promise<void> {
   const facts = { wanted: serverIds(own), running: 'none', present: [], replicas: 0 } as const;
-  const { problem } = leaseVerdict({ ...facts, lease: await leaseIn(state) });
+  const { problem } = checkResize({ ...facts, lease: await leaseIn(state) });
   if (problem !== undefined) throw new UserError(`${problem}. Then change the file while the servers run.`);
 }
 
-function serverIds({ topology, instances }: OwnDatabase): string[] {
+function serverIds({ topology, instances }: ManagedDatabase): string[] {
   const length = topology === 'single' ? 1 : instances;
   return Array.from({ length }, (_, index) => (index === 0 ? DATABASE : `${DATABASE}-${index + 1}`));
 }
 
 /** Services get the proxy's addresses, which do not change with the primary. */
 async function severalServers(
-  { app, context, ports, table }: DatabasePreparation,
-  own: OwnDatabase,
+  { app, context, ports, table }: ResolveDatabaseInput,
+  own: ManagedDatabase,
 ): Promise<DatabaseForServices> {
   const kept = { ports, table };
   const isCluster = own.topology === 'galera' || topologyOf(await leaseIn(context.state)) === 'galera';
@@ -159,7 +159,11 @@ async function severalServers(
   };
 }
 
-async function accountsOf(app: App, { name }: OwnDatabase, state: StateFolder): Promise<DatabaseAccounts> {
+async function accountsOf(
+  app: App,
+  { name }: ManagedDatabase,
+  state: StateFolder,
+): Promise<DatabaseAccounts> {
   const [admin, migrator] = await Promise.all([account(state, adminUser), account(state, migratorUser)]);
   const services = await Promise.all(
     app.services.map((service) => account(state, serviceUser(service.name))),
@@ -181,7 +185,7 @@ export async function removeAccount({ generated }: StateFolder, service: string)
 async function portOf(
   id: string,
   which: 'port' | 'sessionPort',
-  { ports, table }: Pick<DatabasePreparation, 'ports' | 'table'>,
+  { ports, table }: Pick<ResolveDatabaseInput, 'ports' | 'table'>,
 ): Promise<number> {
   const record: Partial<ProcessRecord> = (table.isRunning(id) ? table.get(id) : undefined) ?? {};
   return record[which] ?? ports.port(which === 'port' ? id : `${id}-agent`, HOST);
@@ -190,7 +194,7 @@ async function portOf(
 /** Returns a server's Galera ports. */
 async function groupOf(
   id: string,
-  { ports, table }: Pick<DatabasePreparation, 'ports' | 'table'>,
+  { ports, table }: Pick<ResolveDatabaseInput, 'ports' | 'table'>,
 ): Promise<NonNullable<MemberSettings['group']>> {
   const known = (table.isRunning(id) ? table.get(id)?.groupPorts : undefined) ?? [];
   const groupPort = known[0] ?? (await ports.port(`${id}-group`, HOST));
@@ -236,7 +240,7 @@ function refuseLeftover(app: App, table: ProcessView): void {
 async function externalDatabase(
   app: App,
   external: ExternalDatabase,
-  context: Surroundings,
+  context: MachineContext,
 ): Promise<DatabaseForServices> {
   const url = await externalUrl(external, context);
   const { host, port } = parseConnectionUrl(url);

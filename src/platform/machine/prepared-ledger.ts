@@ -1,13 +1,13 @@
 /** Resolves an application's ledger on a machine: its port, its secrets, and the URL for the services. */
 import { join } from 'node:path';
 import type { App } from '../../app/model.ts';
-import type { KeptPorts } from './kept-ports.ts';
+import type { SavedPorts } from './kept-ports.ts';
 import { LEDGER } from './process-record.ts';
 import type { ProcessView } from './process-table.ts';
 import { generatedSecret } from './secret-store.ts';
 import type { StateFolder } from './state-folder.ts';
 
-export interface PreparedLedger {
+export interface ResolvedLedger {
   readonly app: string;
   readonly port: number;
   /** The LEDGER_URL of the services. It contains a secret. */
@@ -38,17 +38,17 @@ export function ledgerFiles({ generated, root }: StateFolder): LedgerFiles {
   };
 }
 
-interface Preparation {
+interface ResolveLedgerInput {
   readonly app: App;
   readonly context: { readonly state: StateFolder };
-  readonly ports: KeptPorts;
+  readonly ports: SavedPorts;
   readonly table: ProcessView;
 }
 
-export async function prepareLedger(
-  { app, context, ports, table }: Preparation,
+export async function resolveLedger(
+  { app, context, ports, table }: ResolveLedgerInput,
   databaseUrl: string | undefined,
-): Promise<PreparedLedger | undefined> {
+): Promise<ResolvedLedger | undefined> {
   if (app.ledger === undefined || databaseUrl === undefined) return undefined;
   const held = table.isRunning(LEDGER) ? table.get(LEDGER)?.port : undefined;
   const port = held ?? (await ports.port(LEDGER, LEDGER_HOST));

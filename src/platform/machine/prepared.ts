@@ -12,28 +12,28 @@ import type { MigrationSet } from '../../migration/migration-set.ts';
 import { lastContract } from '../../migration/release-phase.ts';
 import { readMigrations } from '../../migration/source.ts';
 import { ownBuild } from '../../base/own-build.ts';
-import type { Prepared, Standing } from '../platform.ts';
+import type { ResolvedApp, ActiveAppState } from '../platform.ts';
 import { machineRevisionHash } from '../revision-hash.ts';
 import { requireProgram } from '../../base/programs.ts';
-import type { Surroundings } from './environment.ts';
-import type { KeptPorts } from './kept-ports.ts';
+import type { MachineContext } from './environment.ts';
+import type { SavedPorts } from './kept-ports.ts';
 import { machineCertificate } from './machine-certificate.ts';
-import type { PreparedDatabase } from './machine-database.ts';
+import type { ResolvedDatabase } from './machine-database.ts';
 import { migrationCommand, type MigrationCommand } from './migration-command.ts';
-import { prepareDatabase } from './prepared-database.ts';
+import { resolveDatabase } from './prepared-database.ts';
 import { ROUTER } from './process-record.ts';
-import { prepareLedger, type PreparedLedger } from './prepared-ledger.ts';
+import { resolveLedger, type ResolvedLedger } from './prepared-ledger.ts';
 import type { ProcessView } from './process-table.ts';
 import { serviceEnvironment } from './service-environment.ts';
 import { takenPort } from './taken-port.ts';
 import { requireSafeTables } from './topology-tables.ts';
 
-export interface MachinePrepared extends Prepared {
-  readonly database: PreparedDatabase;
+export interface MachineResolvedApp extends ResolvedApp {
+  readonly database: ResolvedDatabase;
   /** The environment of each service's instances, without the variables that differ between instances. */
   readonly environments: Readonly<Record<string, Readonly<Record<string, string>>>>;
   readonly migrations?: MigrationSource;
-  readonly ledger?: PreparedLedger;
+  readonly ledger?: ResolvedLedger;
   /** The command that runs instead of migration files. */
   readonly migrationCommand?: MigrationCommand;
   readonly routerPort: number;
@@ -48,22 +48,22 @@ interface MigrationSource {
   readonly replicas: readonly string[];
 }
 
-export interface Preparation {
+export interface ResolveAppInput {
   readonly app: App;
   readonly restarts: Readonly<Record<string, number>>;
-  readonly context: Surroundings;
-  readonly ports: KeptPorts;
+  readonly context: MachineContext;
+  readonly ports: SavedPorts;
   readonly table: ProcessView;
   /** Given when the active application is resolved again. */
-  readonly standing?: Standing<MachinePrepared>;
+  readonly standing?: ActiveAppState<MachineResolvedApp>;
 }
 
 /** @throws UserError when the file refers to something that the machine lacks */
-export async function prepare(preparation: Preparation): Promise<MachinePrepared> {
+export async function resolveMachineApp(preparation: ResolveAppInput): Promise<MachineResolvedApp> {
   const { app, restarts, context } = preparation;
   requireCommands(app);
   requireProgram('haproxy', context.shell['PATH'] ?? '');
-  const routerPorts = await prepareRouterPorts(preparation);
+  const routerPorts = await resolveRouterPorts(preparation);
   const {
     database,
     urls,
@@ -71,9 +71,9 @@ export async function prepare(preparation: Preparation): Promise<MachinePrepared
     migratorUrl,
     migratorReadUrl,
     replicas = [],
-  } = await prepareDatabase(preparation);
+  } = await resolveDatabase(preparation);
   if (preparation.standing === undefined) await requireSafeTables(app, context);
-  const ledger = await prepareLedger(preparation, migratorUrl);
+  const ledger = await resolveLedger(preparation, migratorUrl);
   const common = { routerPort: routerPorts.routerPort, ledgerUrl: ledger?.url };
   const resolved = await Promise.all(
     app.services.map(async (service) => {
@@ -82,7 +82,7 @@ export async function prepare(preparation: Preparation): Promise<MachinePrepared
     }),
   );
   const environments = Object.fromEntries(resolved.map(({ service, all }) => [service.name, all]));
-  const migrations = await prepareMigrations(preparation, migratorUrl, replicas);
+  const migrations = await resolveMigrations(preparation, migratorUrl, replicas);
   const asMigrator = { ...common, databaseUrl: migratorUrl, readUrl: migratorReadUrl };
   const command = await migrationCommand(app, asMigrator, context);
   const migrationSet = migrations?.set.id ?? command?.id;
@@ -114,8 +114,8 @@ function requireCommands(app: App): void {
 }
 
 function contractOf(
-  { standing }: Preparation,
-  migrations: MachinePrepared['migrations'],
+  { standing }: ResolveAppInput,
+  migrations: MachineResolvedApp['migrations'],
 ): string | undefined {
   return standing ? standing.contract : lastContract(migrations?.set.files ?? [])?.version;
 }
@@ -124,19 +124,19 @@ function contractOf(
  * The active application keeps the files that were applied, or has none if they are unknown. The folder may hold other
  * files by now.
  */
-async function prepareMigrations(
-  { app, context, standing }: Preparation,
+async function resolveMigrations(
+  { app, context, standing }: ResolveAppInput,
   url: string | undefined,
   replicas: readonly string[],
-): Promise<MachinePrepared['migrations']> {
+): Promise<MachineResolvedApp['migrations']> {
   if (standing !== undefined) return standing.prepared?.migrations;
   if (app.migrations === undefined || app.migrations.run !== undefined || url === undefined) return undefined;
   return { set: await readMigrations(join(context.folder, app.migrations.path)), url, replicas };
 }
 
 /** Returns the router's HTTP and HTTPS ports. A running router keeps its automatically chosen ports. */
-async function prepareRouterPorts(
-  preparation: Preparation,
+async function resolveRouterPorts(
+  preparation: ResolveAppInput,
 ): Promise<{ routerPort: number; tlsPort?: number }> {
   const { app, table } = preparation;
   const running = table.isRunning(ROUTER) ? table.get(ROUTER) : undefined;
@@ -161,7 +161,7 @@ interface PortChoice {
 }
 
 async function routerPort(
-  { app, ports }: Preparation,
+  { app, ports }: ResolveAppInput,
   { name, wanted, key, held }: PortChoice,
 ): Promise<number> {
   const { host } = app.router;
@@ -175,7 +175,7 @@ async function routerPort(
 
 function structureOf(
   { router: { host, tls, trustedProxies }, routes, services: all }: App,
-  { routerPort: port, tlsPort }: Pick<MachinePrepared, 'routerPort' | 'tlsPort'>,
+  { routerPort: port, tlsPort }: Pick<MachineResolvedApp, 'routerPort' | 'tlsPort'>,
 ): string {
   const services = listeningServices({ services: all }).map(({ name, health, stateful }) => ({
     name,

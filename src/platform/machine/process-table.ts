@@ -20,7 +20,7 @@ import {
 import { readRecords, removeRecord, writeRecord, type ProcessRecord } from './process-record.ts';
 import { CLEAN_EXIT, describeExit } from './worker-exit.ts';
 
-export interface Command {
+export interface ProcessCommand {
   readonly program: string;
   readonly args: readonly string[];
   /** The whole environment of the process, except for its tag. */
@@ -88,7 +88,7 @@ export class ProcessTable {
   }
 
   /** Starts a process. Any earlier process with this id must have exited. */
-  async start(about: NewRecord, command: Command): Promise<void> {
+  async start(about: NewRecord, command: ProcessCommand): Promise<void> {
     const mark = `${this.#markPrefix}${about.id}/${randomBytes(9).toString('base64url')}`;
     const { failures = 0, exit } = this.#records.get(about.id) ?? {};
     await this.#save({ ...about, mark, startedAt: this.#now(), failures, ...defined({ lastExit: exit }) });
@@ -104,7 +104,7 @@ export class ProcessTable {
     }
   }
 
-  async #spawn(id: string, command: Command, mark: string): Promise<void> {
+  async #spawn(id: string, command: ProcessCommand, mark: string): Promise<void> {
     const log = await openLog(command.output);
     try {
       const child = spawn(command.program, command.args, {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { cpus } from 'node:os';
 import { test } from 'node:test';
-import { starvedMs } from './processor-wait.ts';
+import { runQueueWaitMs } from './processor-wait.ts';
 
 test('a process that waits for a CPU is distinguished from a stopped one, even as a child of a shell', async () => {
   const busy = 'while :; do :; done';
@@ -10,7 +10,7 @@ test('a process that waits for a CPU is distinguished from a stopped one, even a
     spawn('sh', ['-c', `(${busy}) & echo; wait`], { detached: true, stdio: ['ignore', 'pipe', 'ignore'] }),
   );
   const pids = shells.map(({ pid }) => pid ?? assert.fail());
-  const starved = (): number => pids.reduce((sum, pid) => sum + starvedMs(pid), 0);
+  const starved = (): number => pids.reduce((sum, pid) => sum + runQueueWaitMs(pid), 0);
   try {
     for (const { stdout } of shells) await new Promise((resolve) => stdout.once('data', resolve));
     const before = starved();
@@ -29,5 +29,5 @@ test('a process that waits for a CPU is distinguished from a stopped one, even a
 });
 
 test('a missing process has not waited', () => {
-  assert.equal(starvedMs(2 ** 22 + 1), 0);
+  assert.equal(runQueueWaitMs(2 ** 22 + 1), 0);
 });

@@ -7,11 +7,11 @@ import { readFileSync } from 'node:fs';
 /**
  * Returns the total run-queue wait of a process and its descendants, in ms. It is 0 if the kernel does not report it.
  */
-export function starvedMs(pid: number): number {
+export function runQueueWaitMs(pid: number): number {
   // The fields are CPU time and run-queue wait (both in ns), and the number of time slices.
   const [, waited = 0] = numbersIn(`/proc/${pid}/schedstat`);
   const children = numbersIn(`/proc/${pid}/task/${pid}/children`);
-  return children.reduce((sum, child) => sum + starvedMs(child), waited / 1e6);
+  return children.reduce((sum, child) => sum + runQueueWaitMs(child), waited / 1e6);
 }
 
 function numbersIn(file: string): number[] {

@@ -6,10 +6,10 @@ import { isProxied } from '../../routing/router/config/load-balancer.ts';
 import type { RouterSpec, ServerSpec } from '../../routing/router/config/router-spec.ts';
 import type { InstanceObservation } from '../observation.ts';
 import { inUrl } from '../../base/host-and-port.ts';
-import type { MachinePrepared } from './prepared.ts';
+import type { MachineResolvedApp } from './prepared.ts';
 
 /** The fields of a resolved application that the router depends on. */
-export type RoutedApp = Pick<MachinePrepared, 'app' | 'routerPort' | 'tlsPort' | 'structure'>;
+export type RoutedApp = Pick<MachineResolvedApp, 'app' | 'routerPort' | 'tlsPort' | 'structure'>;
 
 /** Returns the whole configuration, with the instances that may receive requests. */
 export function routerSpec(

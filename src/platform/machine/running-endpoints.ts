@@ -2,12 +2,12 @@
 import type { App } from '../../app/model.ts';
 import { connectionUrl, parseConnectionUrl } from '../../database/connection-url.ts';
 import { readIfThere } from '../../base/files.ts';
-import { keptPorts } from './kept-ports.ts';
+import { readSavedPorts } from './kept-ports.ts';
 import { ledgerFiles, ledgerUrl } from './prepared-ledger.ts';
 import { DATABASE_PROXY, LEDGER, ROUTER, type ProcessRecord } from './process-record.ts';
 import type { Endpoints } from './service-environment.ts';
 import type { StateFolder } from './state-folder.ts';
-import { survivors } from './survivors.ts';
+import { ownRunningProcesses } from './survivors.ts';
 
 /** @param databaseUrl the URL for writes; the URL for reads uses the same account */
 export async function runningEndpoints(
@@ -16,7 +16,7 @@ export async function runningEndpoints(
   databaseUrl: string | undefined,
 ): Promise<Endpoints> {
   const running = new Map<string, ProcessRecord>(
-    (await survivors(state)).map(({ record }) => [record.id, record]),
+    (await ownRunningProcesses(state)).map(({ record }) => [record.id, record]),
   );
   const readPort = running.get(DATABASE_PROXY)?.sessionPort;
   return {
@@ -32,7 +32,7 @@ export async function runningEndpoints(
 
 /** A restarting ledger comes back on its saved port, and its client retries until then. */
 async function ledgerEndpoint(state: StateFolder, running: number | undefined): Promise<string | undefined> {
-  const port = running ?? (await keptPorts(state.ports))[LEDGER];
+  const port = running ?? (await readSavedPorts(state.ports))[LEDGER];
   const token = await readIfThere(ledgerFiles(state).token);
   return port === undefined || token === undefined ? undefined : ledgerUrl(port, token);
 }

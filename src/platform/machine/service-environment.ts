@@ -5,7 +5,7 @@ import { inUrl } from '../../base/host-and-port.ts';
 import type { App, Service } from '../../app/model.ts';
 import { parseConnectionUrl } from '../../database/connection-url.ts';
 import { sessionVariables } from '../../protocol/session-variables.ts';
-import { baseEnvironment, resolveEnvironment, type Surroundings } from './environment.ts';
+import { baseEnvironment, resolveEnvironment, type MachineContext } from './environment.ts';
 import { sessionTokenFile } from './session-token.ts';
 import type { StateFolder } from './state-folder.ts';
 
@@ -29,7 +29,7 @@ export async function serviceEnvironment(
   app: App,
   service: Service,
   { routerPort, databaseUrl, readUrl, ledgerUrl }: Endpoints,
-  context: Surroundings,
+  context: MachineContext,
 ): Promise<ServiceEnvironment> {
   const significant = {
     // The file may override it.

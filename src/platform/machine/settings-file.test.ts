@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { App } from '../../app/model.ts';
-import { fileSettings } from './settings-file.ts';
+import { fileStateStore } from './settings-file.ts';
 import type { StateFolder } from './state-folder.ts';
 
 const inForce = { name: 'shop' } as App;
@@ -15,7 +15,7 @@ test('saved state is loaded, but an application in another model version is igno
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-settings-'));
   resources.defer(() => rm(folder, { recursive: true }));
   const settings = join(folder, 'settings.json');
-  const store = fileSettings({ settings } as StateFolder);
+  const store = fileStateStore({ settings } as StateFolder);
   assert.deepEqual(await store.load(), { scale: {}, restarts: {} });
   await store.save({ ...kept, inForce });
   assert.deepEqual(await store.load(), { ...kept, inForce });

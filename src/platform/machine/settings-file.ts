@@ -1,6 +1,6 @@
 /** Persists the controller's state in a file in the state folder. */
 import { OperationError } from '../../base/errors.ts';
-import type { Settings, SettingsStore } from '../platform.ts';
+import type { ControllerState, ControllerStateStore } from '../platform.ts';
 import { readIfThere, writeJson } from '../../base/files.ts';
 import type { StateFolder } from './state-folder.ts';
 
@@ -10,11 +10,11 @@ import type { StateFolder } from './state-folder.ts';
  */
 const SHAPE = 3;
 
-interface Stored extends Settings {
+interface Stored extends ControllerState {
   readonly shape?: number;
 }
 
-export function fileSettings(state: StateFolder): SettingsStore {
+export function fileStateStore(state: StateFolder): ControllerStateStore {
   return {
     async load() {
       const text = await readIfThere(state.settings);

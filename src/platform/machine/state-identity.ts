@@ -24,7 +24,7 @@ const identitySchema = z.object({
 export type StateIdentity = z.infer<typeof identitySchema>;
 
 /** Returns the recorded identity, or undefined if none has been recorded yet. */
-export async function notedIdentity(state: StateFolder): Promise<StateIdentity | undefined> {
+export async function recordedIdentity(state: StateFolder): Promise<StateIdentity | undefined> {
   const text = await readIfThere(identityFile(state));
   if (text === undefined) return undefined;
   try {
@@ -35,15 +35,15 @@ export async function notedIdentity(state: StateFolder): Promise<StateIdentity |
   }
 }
 
-export async function noteIdentity(state: StateFolder): Promise<void> {
-  await writeJson(identityFile(state), await seenIdentity(state));
+export async function recordIdentity(state: StateFolder): Promise<void> {
+  await writeJson(identityFile(state), await currentIdentity(state));
 }
 
 /** Returns whether the recorded identity is that of another folder. */
 export async function isCopy(state: StateFolder): Promise<boolean> {
-  const noted = await notedIdentity(state);
+  const noted = await recordedIdentity(state);
   if (noted === undefined) return false;
-  const { device, inode, boot } = await seenIdentity(state);
+  const { device, inode, boot } = await currentIdentity(state);
   return noted.inode !== inode || (noted.boot === boot && noted.device !== device);
 }
 
@@ -70,7 +70,7 @@ export async function refuseLinkedCopy(state: StateFolder): Promise<void> {
     );
 }
 
-async function seenIdentity(state: StateFolder): Promise<StateIdentity> {
+async function currentIdentity(state: StateFolder): Promise<StateIdentity> {
   const { dev, ino } = await stat(state.root, { bigint: true });
   return {
     device: String(dev),

@@ -1,14 +1,14 @@
 /** Gathers and checks what a new controller needs while the one that it replaces is still running. */
 import { delimiter } from 'node:path';
 import type { App } from '../../app/model.ts';
-import type { Surroundings } from './environment.ts';
-import { KeptPorts } from './kept-ports.ts';
+import type { MachineContext } from './environment.ts';
+import { SavedPorts } from './kept-ports.ts';
 import { environmentOf, type StartedProcess } from './lock-holder.ts';
-import { prepare } from './prepared.ts';
+import { resolveMachineApp } from './prepared.ts';
 import type { ProcessView } from './process-table.ts';
-import { fileSettings } from './settings-file.ts';
+import { fileStateStore } from './settings-file.ts';
 import { scopeOf, type StateFolder } from './state-folder.ts';
-import { survivors } from './survivors.ts';
+import { ownRunningProcesses } from './survivors.ts';
 
 /**
  * Returns the old controller's environment, so that an upgrade from another shell does not change `NODE_ENV` or `TZ`
@@ -16,7 +16,7 @@ import { survivors } from './survivors.ts';
  */
 export async function inheritedShell(
   old: StartedProcess,
-  { state, shell }: Surroundings,
+  { state, shell }: MachineContext,
 ): Promise<Record<string, string>> {
   const folders = [old.env['PATH'], shell['PATH']].flatMap((path) => path?.split(delimiter) ?? []);
   return { ...old.env, PATH: [...new Set(folders)].join(delimiter), ...(await valuesInUse(state)) };
@@ -24,8 +24,10 @@ export async function inheritedShell(
 
 /** Returns the `from` values by shell variable. The newest instance has the latest value. */
 async function valuesInUse(state: StateFolder): Promise<Record<string, string>> {
-  const { inForce } = await fileSettings(state).load();
-  const running = (await survivors(state)).toSorted((a, b) => a.record.startedAt - b.record.startedAt);
+  const { inForce } = await fileStateStore(state).load();
+  const running = (await ownRunningProcesses(state)).toSorted(
+    (a, b) => a.record.startedAt - b.record.startedAt,
+  );
   const external = inForce?.database?.topology === 'external' ? { DATABASE_URL: inForce.database.url } : {};
   const pairs = running.flatMap(({ record, pid }) => {
     const service = inForce?.services.find(({ name }) => name === record.service);
@@ -43,13 +45,19 @@ async function valuesInUse(state: StateFolder): Promise<Record<string, string>> 
  * Resolves the application as the new controller will, without touching any process.
  * @throws UserError when it could not start
  */
-export async function requireStartable(app: App, context: Surroundings): Promise<void> {
+export async function requireStartable(app: App, context: MachineContext): Promise<void> {
   const { state } = context;
-  const records = new Map((await survivors(state)).map(({ record }) => [record.id, record]));
+  const records = new Map((await ownRunningProcesses(state)).map(({ record }) => [record.id, record]));
   const table: ProcessView = {
     all: () => [...records.values()],
     get: (id) => records.get(id),
     isRunning: (id) => records.has(id),
   };
-  await prepare({ app, restarts: {}, context, ports: new KeptPorts(state.ports, scopeOf(state)), table });
+  await resolveMachineApp({
+    app,
+    restarts: {},
+    context,
+    ports: new SavedPorts(state.ports, scopeOf(state)),
+    table,
+  });
 }

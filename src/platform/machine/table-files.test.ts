@@ -3,29 +3,29 @@ import { appendFile, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { afterHandOver } from '../../routing/hand-over/after-hand-over.ts';
-import { toldTable, type CopiedTable } from '../../routing/hand-over/copied-table.ts';
-import { draftOf, followingTable } from '../../routing/hand-over/following-table.ts';
+import { tableAfterHandoff } from '../../routing/hand-over/after-hand-over.ts';
+import { toWireTable, type ReplicatedTable } from '../../routing/hand-over/copied-table.ts';
+import { draftOf, tableFromDraft } from '../../routing/hand-over/following-table.ts';
 import type { Member } from '../../protocol/told-table.ts';
-import { ToldTexts } from '../../protocol/told-texts.ts';
+import { TableEncodings } from '../../protocol/told-texts.ts';
 import { TableFiles } from './table-files.ts';
 
 const [A, B] = ['a', 'b'].map((id): Member => ({ id, incarnation: `${id}/1`, url: id, http: id }));
 
 /** Returns the first table, and those that follow as one slot at a time is handed off. */
-function tables(count: number): CopiedTable[] {
+function tables(count: number): ReplicatedTable[] {
   assert.ok(A !== undefined && B !== undefined);
   const draft = draftOf(undefined, [A, B]);
   draft.owners.fill(0);
   draft.seconds.fill(1);
-  const found = [followingTable(undefined, draft, { service: 'login' })];
+  const found = [tableFromDraft(undefined, draft, { service: 'login' })];
   for (let slot = 0; found.length < count; slot += 1)
-    found.push(afterHandOver(found.at(-1) ?? assert.fail(), { to: B, as: 'owner' }, [slot]));
+    found.push(tableAfterHandoff(found.at(-1) ?? assert.fail(), { to: B, as: 'owner' }, [slot]));
   return found;
 }
 
-async function publish(files: TableFiles, table: CopiedTable): Promise<void> {
-  await files.publish(table, `epoch ${table.epoch}`, new ToldTexts(toldTable(table)).changes);
+async function publish(files: TableFiles, table: ReplicatedTable): Promise<void> {
+  await files.publish(table, `epoch ${table.epoch}`, new TableEncodings(toWireTable(table)).changes);
 }
 
 async function reopened(folder: string): Promise<TableFiles> {
@@ -35,7 +35,7 @@ async function reopened(folder: string): Promise<TableFiles> {
 }
 
 /** Returns a folder with these tables, as a killed controller would leave them. */
-async function killed(published: readonly CopiedTable[]): Promise<AsyncDisposable & { folder: string }> {
+async function killed(published: readonly ReplicatedTable[]): Promise<AsyncDisposable & { folder: string }> {
   const folder = await mkdtemp(join(tmpdir(), 'table-files-'));
   const files = await reopened(folder);
   for (const table of published) await publish(files, table);

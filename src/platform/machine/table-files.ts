@@ -13,11 +13,11 @@ import { readIfThere, writeJson } from '../../base/files.ts';
 import { TableJournal } from './table-journal.ts';
 
 /** The history is computed after this delay, by which time the table has been sent to everything that waits for it. */
-const TOLD_AFTER_MS = 250;
+const HISTORY_DELAY_MS = 250;
 
 const SUFFIX = '.table.json';
 
-interface Kept {
+interface StoredTable {
   readonly table: OwnerTable;
   /** The changes before `latest`, newest first. */
   readonly history: readonly TableChange[];
@@ -29,7 +29,7 @@ type Why = Pick<TableChange, 'at' | 'reason'>;
 
 export class TableFiles {
   readonly #folder: string;
-  readonly #kept = new Map<string, Kept>();
+  readonly #kept = new Map<string, StoredTable>();
   readonly #journals = new Map<string, TableJournal>();
   /** Serializes publishing. */
   #publishing: Promise<void> = Promise.resolve();
@@ -44,7 +44,7 @@ export class TableFiles {
       const text = await readIfThere(join(this.#folder, name));
       const { history, ...encoded } = (JSON.parse(text ?? '') ?? {}) as { history?: unknown };
       const table = decodeStored(encoded);
-      let kept: Kept = { table, history: parseHistory(history ?? []) };
+      let kept: StoredTable = { table, history: parseHistory(history ?? []) };
       for (const { table: next, ...why } of await this.#journal(table.service).read(table))
         kept = { table: next, history: withChange(kept.history, kept.table, next, why) };
       this.#kept.set(table.service, kept);
@@ -93,7 +93,7 @@ export class TableFiles {
     const journal = this.#journal(service);
     if (changes !== undefined && (await journal.add(changes, why))) {
       this.#kept.set(service, { table, history: earlier, latest: { before: known, why } });
-      setTimeout(() => this.history(service), TOLD_AFTER_MS).unref();
+      setTimeout(() => this.history(service), HISTORY_DELAY_MS).unref();
       return;
     }
     const history = withChange(earlier, known, table, why);

@@ -4,7 +4,12 @@
  * or leave a partial one, which is ignored. An existing journal is only read, and the first new table starts a new one.
  */
 import { appendFile } from 'node:fs/promises';
-import { copiedTable, isCopied, toldTable, type CopiedTable } from '../../routing/hand-over/copied-table.ts';
+import {
+  fromWireTable,
+  isReplicated,
+  toWireTable,
+  type ReplicatedTable,
+} from '../../routing/hand-over/copied-table.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import type { TableChange } from '../../routing/table-history.ts';
 import { applyChanges } from '../../protocol/table-changes.ts';
@@ -25,10 +30,10 @@ export class TableJournal {
   }
 
   /** Returns the tables that follow the fully written table `whole`. */
-  async read(whole: OwnerTable): Promise<(Why & { readonly table: CopiedTable })[]> {
-    const found: (Why & { readonly table: CopiedTable })[] = [];
-    if (!isCopied(whole)) return found;
-    let known = toldTable(whole);
+  async read(whole: OwnerTable): Promise<(Why & { readonly table: ReplicatedTable })[]> {
+    const found: (Why & { readonly table: ReplicatedTable })[] = [];
+    if (!isReplicated(whole)) return found;
+    let known = toWireTable(whole);
     for (const line of ((await readIfThere(this.#path)) ?? '').split('\n')) {
       const entry = parse(line);
       if (entry === undefined) break;
@@ -36,7 +41,7 @@ export class TableJournal {
       const next = applyChanges(known, table);
       // Lines older than the full table remain if a controller died right after writing it.
       if (next === undefined) continue;
-      found.push({ at, reason, table: copiedTable(next) });
+      found.push({ at, reason, table: fromWireTable(next) });
       known = next;
     }
     return found;

@@ -14,6 +14,6 @@ export async function takenPort(host: string, ports: readonly number[]): Promise
 }
 
 /** Returns whether the process exited before it was ever ready, which is the symptom of a port conflict. */
-export function endedUnheard(record: ProcessRecord | undefined): record is ProcessRecord {
+export function exitedBeforeReady(record: ProcessRecord | undefined): record is ProcessRecord {
   return record?.exitedAt !== undefined && record.readyAt === undefined;
 }

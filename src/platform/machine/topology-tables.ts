@@ -10,7 +10,7 @@ import { NO_LEASE, topologyOf } from '../../database/replication/lease.ts';
 import { serverPaths } from '../../database/single-server.ts';
 import { storedTables } from '../../database/tables/stored-tables.ts';
 import { changeRefusal } from '../../database/tables/table-safety.ts';
-import type { Surroundings } from './environment.ts';
+import type { MachineContext } from './environment.ts';
 import { memberFolder } from './member-processes.ts';
 import { DATABASE } from './process-record.ts';
 import { leaseFolder, type StateFolder } from './state-folder.ts';
@@ -19,7 +19,7 @@ import { leaseFolder, type StateFolder } from './state-folder.ts';
  * Data that already has the desired topology is never rejected.
  * @throws UserError that lists each table and its fix
  */
-export async function requireSafeTables({ database }: App, { state, shell }: Surroundings): Promise<void> {
+export async function requireSafeTables({ database }: App, { state, shell }: MachineContext): Promise<void> {
   if (!hasSeveralServers(database)) return;
   const { present, data } = await presentData(state);
   if (present === undefined || present === database.topology || !existsSync(data)) return;

@@ -11,7 +11,7 @@ import type { StateFolder } from './state-folder.ts';
  * The process belongs to this state folder, to a deleted one at the same path, or to another one, or it cannot be
  * inspected.
  */
-export type Whose = 'here' | 'removed' | 'elsewhere' | 'unknown';
+export type ProcessOwner = 'here' | 'removed' | 'elsewhere' | 'unknown';
 
 /** A process's working directory, or the folder of its log file. */
 export interface UsedFolder {
@@ -23,7 +23,7 @@ export interface UsedFolder {
 }
 
 /** Decides ownership from the folders that a process uses, for a state folder at `root`. */
-export function whoseBy(used: readonly UsedFolder[], root: string, hasRecord: boolean): Whose {
+export function ownerByFolders(used: readonly UsedFolder[], root: string, hasRecord: boolean): ProcessOwner {
   if (used.some((folder) => folder.is === 'state')) return 'here';
   const homes = used.flatMap((folder) => homeOf(folder));
   const inApplication = used.some((folder) => folder.is === 'application');
@@ -41,13 +41,13 @@ function homeOf({ path, isRemoved }: UsedFolder): { path: string; isRemoved: boo
 }
 
 /** Returns the owner of the process `pid`. `hasRecord` says whether this state folder has a record of it. */
-export function whoseProcess(pid: number, state: StateFolder, hasRecord: boolean): Whose {
+export function ownerOfProcess(pid: number, state: StateFolder, hasRecord: boolean): ProcessOwner {
   const own = ownFolders(state);
   const used = [
     ...usedFolder(`/proc/${pid}/cwd`, own, (path) => path),
     ...[1, 2].flatMap((output) => usedFolder(`/proc/${pid}/fd/${output}`, own, dirname)),
   ];
-  return whoseBy(used, realRoot(state), hasRecord);
+  return ownerByFolders(used, realRoot(state), hasRecord);
 }
 
 /** Returns a state folder's path with the symbolic links in its parents resolved, even if it does not exist. */

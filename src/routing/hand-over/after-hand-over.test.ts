@@ -4,16 +4,16 @@ import * as fc from 'fast-check';
 import type { Member } from '../../protocol/told-table.ts';
 import { NOBODY } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
-import { afterHandOver } from './after-hand-over.ts';
+import { tableAfterHandoff } from './after-hand-over.ts';
 import { assignmentOf } from '../../../test/routing/assignment.ts';
-import type { CopiedTable } from './copied-table.ts';
-import { draftOf, followingTable } from './following-table.ts';
+import type { ReplicatedTable } from './copied-table.ts';
+import { draftOf, tableFromDraft } from './following-table.ts';
 import { inSoak } from '../../../test/support/soak.ts';
 
 const MEMBERS = ['a', 'b', 'c', 'd'].map((id): Member => ({ id, incarnation: `${id}/1`, url: id, http: id }));
 
 /** The first slots have different owners from all the rest, so that a member can lose its last slot. */
-function firstTable(seats: readonly (readonly [number, number])[]): CopiedTable {
+function firstTable(seats: readonly (readonly [number, number])[]): ReplicatedTable {
   const draft = draftOf(undefined, MEMBERS);
   draft.owners.fill(0);
   draft.seconds.fill(1);
@@ -21,11 +21,11 @@ function firstTable(seats: readonly (readonly [number, number])[]): CopiedTable 
     draft.owners[slot] = owner;
     draft.seconds[slot] = second === owner ? NOBODY : second;
   });
-  return followingTable(undefined, draft, { service: 'login' });
+  return tableFromDraft(undefined, draft, { service: 'login' });
 }
 
 /** Builds the successor with the assignment of `next` from scratch, without knowing what changed. */
-function madeAnew(before: CopiedTable, next: CopiedTable): CopiedTable {
+function madeAnew(before: ReplicatedTable, next: ReplicatedTable): ReplicatedTable {
   const draft = draftOf(before, MEMBERS);
   const place = (incarnation: string | undefined): number =>
     incarnation === undefined ? NOBODY : draft.members.findIndex((one) => one.incarnation === incarnation);
@@ -34,7 +34,7 @@ function madeAnew(before: CopiedTable, next: CopiedTable): CopiedTable {
     draft.owners[slot] = place(owner);
     draft.seconds[slot] = place(second);
   }
-  return followingTable(before, draft, { service: 'login' });
+  return tableFromDraft(before, draft, { service: 'login' });
 }
 
 const place = fc.nat(MEMBERS.length - 1);
@@ -52,7 +52,7 @@ test('the table after a handoff equals one built from the resulting assignment',
           const taker = MEMBERS[to] ?? assert.fail();
           // A slot is never handed off to its own owner.
           const given = slots.filter((slot) => assignmentOf(table, slot).owner !== taker.incarnation);
-          const next = afterHandOver(table, { to: taker, as }, given);
+          const next = tableAfterHandoff(table, { to: taker, as }, given);
           for (const slot of given) assert.equal(assignmentOf(next, slot)[as], taker.incarnation);
           assert.deepEqual(next, madeAnew(table, next));
           table = next;

@@ -3,33 +3,41 @@
  * slots are touched unless a member joins or drops out.
  */
 import { NOBODY } from '../owner-table.ts';
-import type { CopiedTable } from './copied-table.ts';
-import { draftOf, followingTable, placesAt } from './following-table.ts';
-import type { HandOver } from './next-change.ts';
+import type { ReplicatedTable } from './copied-table.ts';
+import { draftOf, tableFromDraft, ownersAt } from './following-table.ts';
+import type { HandoffStep } from './next-change.ts';
 
-type Given = Pick<HandOver, 'to' | 'as'>;
+type HandoffTarget = Pick<HandoffStep, 'to' | 'as'>;
 
 /**
  * Returns the table after `to` has received these slots' sessions. One member that has all the sessions always remains
  * an owner or backup owner.
  */
-export function afterHandOver(inForce: CopiedTable, given: Given, slots: readonly number[]): CopiedTable {
+export function tableAfterHandoff(
+  inForce: ReplicatedTable,
+  given: HandoffTarget,
+  slots: readonly number[],
+): ReplicatedTable {
   return editedTable(inForce, given, slots) ?? newTable(inForce, given, slots);
 }
 
 /** Rebuilds the table, which adds new members and drops those without slots. */
-function newTable(inForce: CopiedTable, { to, as }: Given, slots: readonly number[]): CopiedTable {
+function newTable(
+  inForce: ReplicatedTable,
+  { to, as }: HandoffTarget,
+  slots: readonly number[],
+): ReplicatedTable {
   const draft = draftOf(inForce, [to]);
   const { owners, seconds, members } = draft;
   const taker = members.findIndex(({ incarnation }) => incarnation === to.incarnation);
-  for (const slot of slots) [owners[slot], seconds[slot]] = seatsAfter(placesAt(draft, slot), taker, as);
-  return followingTable(inForce, draft, { service: inForce.service });
+  for (const slot of slots) [owners[slot], seconds[slot]] = rolesAfter(ownersAt(draft, slot), taker, as);
+  return tableFromDraft(inForce, draft, { service: inForce.service });
 }
 
-function seatsAfter(
-  { owner, second }: ReturnType<typeof placesAt>,
+function rolesAfter(
+  { owner, second }: ReturnType<typeof ownersAt>,
   taker: number,
-  as: Given['as'],
+  as: HandoffTarget['as'],
 ): [owner: number, second: number] {
   if (as === 'second') return [owner, taker];
   return [taker, second === NOBODY || second === taker ? owner : second];
@@ -37,10 +45,10 @@ function seatsAfter(
 
 /** Edits a copy of the table. Returns undefined if the set of members changes. */
 function editedTable(
-  inForce: CopiedTable,
-  { to, as }: Given,
+  inForce: ReplicatedTable,
+  { to, as }: HandoffTarget,
   slots: readonly number[],
-): CopiedTable | undefined {
+): ReplicatedTable | undefined {
   const taker = inForce.members.findIndex(({ incarnation }) => incarnation === to.incarnation);
   if (taker === -1) return undefined;
   const epoch = inForce.epoch + 1;
@@ -62,7 +70,7 @@ function editedTable(
       if (place === owner) return ownerSince[slot] ?? 0;
       return place === second ? (secondSince[slot] ?? 0) : epoch;
     };
-    const [newOwner, newSecond] = seatsAfter({ owner, second }, taker, as);
+    const [newOwner, newSecond] = rolesAfter({ owner, second }, taker, as);
     before.add(owner).add(second);
     if (newOwner === owner && newSecond === second) continue;
     next.slots[slot] = newOwner;
@@ -77,6 +85,6 @@ function editedTable(
 }
 
 /** Returns a table without owners, for when the application shuts down and its sessions end. */
-export function tableOfNobody(inForce: CopiedTable): CopiedTable {
-  return followingTable(inForce, draftOf(undefined, []), { service: inForce.service });
+export function unownedTable(inForce: ReplicatedTable): ReplicatedTable {
+  return tableFromDraft(inForce, draftOf(undefined, []), { service: inForce.service });
 }

@@ -6,7 +6,7 @@ import { decodeStoredText, decodeTableText } from '../router/published-structure
 import { NOBODY } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
 import { encodeCompact } from './compact-table.ts';
-import type { CopiedTable } from './copied-table.ts';
+import type { ReplicatedTable } from './copied-table.ts';
 import { inSoak } from '../../../test/support/soak.ts';
 
 /** Returns a seeded pseudo-random generator (the linear congruential generator from Numerical Recipes). */
@@ -18,7 +18,7 @@ function numbers(seed: number): (below: number) => number {
   };
 }
 
-function anyTable(instances: number, epochs: number, seed: number): CopiedTable {
+function anyTable(instances: number, epochs: number, seed: number): ReplicatedTable {
   const next = numbers(seed);
   const ids = Array.from({ length: instances }, (_, n) => `community-login-7d9f8b6c5d-${n}`).toSorted();
   const epoch = (): Uint32Array => new Uint32Array(SLOTS).map(() => next(epochs));

@@ -8,7 +8,7 @@ import { OperationError } from '../../base/errors.ts';
 import type { Member } from '../../protocol/told-table.ts';
 import { decodeTable, encodeTable, NOBODY, type EncodedTable } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
-import type { CopiedTable } from './copied-table.ts';
+import type { ReplicatedTable } from './copied-table.ts';
 
 export interface CompactTable extends EncodedTable {
   readonly copies: {
@@ -30,7 +30,7 @@ const NUMBERS = [
 ] as const;
 const PLANES = NUMBERS.reduce((sum, { bytes }) => sum + bytes, 0);
 
-export function encodeCompact(table: CopiedTable): CompactTable {
+export function encodeCompact(table: ReplicatedTable): CompactTable {
   const planes = new Uint8Array(PLANES * SLOTS);
   let plane = 0;
   for (const { of, bytes } of NUMBERS)
@@ -59,7 +59,7 @@ function readPlane(numbers: Uint16Array | Uint32Array, plane: Uint8Array, shift:
 }
 
 /** @throws OperationError when `value` is not a table in this encoding */
-export function decodeCompact(value: unknown): CopiedTable {
+export function decodeCompact(value: unknown): ReplicatedTable {
   const { copies, ...plain } = value as CompactTable;
   if (!Array.isArray(copies.gone)) throw damaged('the list of exited instances is missing');
   const table = decodeTable(plain);

@@ -4,10 +4,10 @@
  * information about a slot is newer (docs/session-handoff.md). Members are identified by run id, because a restarted instance
  * has lost all its sessions even though it keeps its id.
  */
-import type { Member, ToldTable } from '../../protocol/told-table.ts';
+import type { Member, HandoffTable } from '../../protocol/told-table.ts';
 import type { OwnerTable } from '../owner-table.ts';
 
-export interface CopiedTable extends OwnerTable {
+export interface ReplicatedTable extends OwnerTable {
   /** All members, in the same order as their ids in `owners`. */
   readonly members: readonly Member[];
   /** The run ids that are known to have exited, oldest first. */
@@ -24,16 +24,16 @@ export interface CopiedTable extends OwnerTable {
   readonly secondSince: Uint32Array;
 }
 
-export function isCopied(table: OwnerTable | undefined): table is CopiedTable {
+export function isReplicated(table: OwnerTable | undefined): table is ReplicatedTable {
   return table !== undefined && 'seconds' in table;
 }
 
 /** Converts a table to the form that instances receive. */
-export function toldTable({ slots, gone, ...table }: CopiedTable): ToldTable {
+export function toWireTable({ slots, gone, ...table }: ReplicatedTable): HandoffTable {
   return { ...table, owners: slots, gone: new Set(gone) };
 }
 
 /** Converts a table from the form that instances receive. */
-export function copiedTable({ owners, gone, ...table }: ToldTable): CopiedTable {
+export function fromWireTable({ owners, gone, ...table }: HandoffTable): ReplicatedTable {
   return { ...table, owners: table.members.map(({ id }) => id), slots: owners, gone: [...gone] };
 }

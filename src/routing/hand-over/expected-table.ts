@@ -1,8 +1,8 @@
 /** Predicts the table that a service with handoff converges to if nothing else happens. Pure. */
-import type { CopiedTable } from './copied-table.ts';
-import { afterHandOver } from './after-hand-over.ts';
+import type { ReplicatedTable } from './copied-table.ts';
+import { tableAfterHandoff } from './after-hand-over.ts';
 import { nextChange } from './next-change.ts';
-import { STEP_SIZES } from './slots-at-a-time.ts';
+import { BATCH_LIMITS } from './slots-at-a-time.ts';
 import type { Participant } from './situation.ts';
 
 /** An upper bound for reaching even shares, since each change exhausts a source or fills a target. */
@@ -12,7 +12,7 @@ const MOST_CHANGES = 5_000;
  * Returns the table once the owners have settled. Session replicas may still move after that.
  * @param ids the desired members; any others in the table are drained
  */
-export function expectedTable(inForce: CopiedTable, ids: readonly string[]): CopiedTable {
+export function expectedTable(inForce: ReplicatedTable, ids: readonly string[]): ReplicatedTable {
   const wanted = new Set(ids);
   const named = new Set(inForce.owners);
   const unknown = ids.filter((id) => !named.has(id));
@@ -40,11 +40,11 @@ export function expectedTable(inForce: CopiedTable, ids: readonly string[]): Cop
       isBusy: false,
       isFrozen: false,
       postponed: new Set(),
-      stepSizes: STEP_SIZES.cluster,
+      stepSizes: BATCH_LIMITS.cluster,
       after: table.epoch,
     });
     if (change?.kind !== 'hand-over' || change.as === 'second') return table;
-    table = afterHandOver(table, change, change.slots);
+    table = tableAfterHandoff(table, change, change.slots);
   }
   return table;
 }

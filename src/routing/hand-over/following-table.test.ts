@@ -3,30 +3,30 @@ import { test } from 'node:test';
 import { applyChanges, encodeChanges } from '../../protocol/table-changes.ts';
 import type { Member } from '../../protocol/told-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
-import { afterHandOver } from './after-hand-over.ts';
-import { copiedTable, toldTable, type CopiedTable } from './copied-table.ts';
-import { draftOf, followingTable } from './following-table.ts';
+import { tableAfterHandoff } from './after-hand-over.ts';
+import { fromWireTable, toWireTable, type ReplicatedTable } from './copied-table.ts';
+import { draftOf, tableFromDraft } from './following-table.ts';
 
 const SERVICE = { service: 'login' };
 const [A, B, C] = ['a', 'b', 'c'].map((id): Member => ({ id, incarnation: `${id}/1`, url: id, http: id }));
 
-function firstTable(): CopiedTable {
+function firstTable(): ReplicatedTable {
   assert.ok(A !== undefined && B !== undefined);
   const draft = draftOf(undefined, [A, B]);
   draft.owners.fill(0);
   draft.seconds.fill(1);
-  return followingTable(undefined, draft, SERVICE);
+  return tableFromDraft(undefined, draft, SERVICE);
 }
 
-function given(table: CopiedTable, slots: readonly number[]): CopiedTable {
+function given(table: ReplicatedTable, slots: readonly number[]): ReplicatedTable {
   assert.ok(C !== undefined);
-  return afterHandOver(table, { to: C, as: 'owner' }, slots);
+  return tableAfterHandoff(table, { to: C, as: 'owner' }, slots);
 }
 
 /** Returns the table that an instance derives from `known` and the delta of `table`. */
-function told(known: CopiedTable, table: CopiedTable): CopiedTable {
-  const next = applyChanges(toldTable(known), encodeChanges(toldTable(table), known.epoch - 1, SLOTS));
-  return copiedTable(next ?? assert.fail());
+function told(known: ReplicatedTable, table: ReplicatedTable): ReplicatedTable {
+  const next = applyChanges(toWireTable(known), encodeChanges(toWireTable(table), known.epoch - 1, SLOTS));
+  return fromWireTable(next ?? assert.fail());
 }
 
 test('applying a delta yields the table, even when members join or drop out', () => {
@@ -34,14 +34,14 @@ test('applying a delta yields the table, even when members join or drop out', ()
   const second = given(first, [3, 4, 9]);
   const third = given(second, [5]);
   assert.deepEqual(told(first, third), third);
-  const without = followingTable(third, draftOf(first, []), SERVICE);
+  const without = tableFromDraft(third, draftOf(first, []), SERVICE);
   assert.deepEqual(told(second, without), without);
 });
 
 test('the same holds after tables that instances know but that are no longer stored', () => {
   const first = firstTable();
   const lost = given(given(first, [3, 4, 9]), [5]);
-  const next = followingTable(first, draftOf(first, []), { ...SERVICE, after: lost.epoch });
+  const next = tableFromDraft(first, draftOf(first, []), { ...SERVICE, after: lost.epoch });
   assert.equal(next.epoch, lost.epoch + 1);
   assert.deepEqual(told(lost, next), next);
 });

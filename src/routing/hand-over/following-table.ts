@@ -2,10 +2,10 @@
 import type { Member } from '../../protocol/told-table.ts';
 import { NOBODY } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
-import type { CopiedTable } from './copied-table.ts';
+import type { ReplicatedTable } from './copied-table.ts';
 
 /** A mutable assignment of slots. The members of the previous table come first and keep their indexes. */
-export interface Draft {
+export interface TableDraft {
   readonly members: readonly Member[];
   /** For each slot, an index into `members`, or `NOBODY`. */
   readonly owners: Uint16Array;
@@ -13,7 +13,7 @@ export interface Draft {
 }
 
 /** Returns the indexes of a slot's owner and backup owner. Each may be `NOBODY`. */
-export function placesAt({ owners, seconds }: Draft, slot: number): { owner: number; second: number } {
+export function ownersAt({ owners, seconds }: TableDraft, slot: number): { owner: number; second: number } {
   return { owner: owners[slot] ?? NOBODY, second: seconds[slot] ?? NOBODY };
 }
 
@@ -21,7 +21,7 @@ export function placesAt({ owners, seconds }: Draft, slot: number): { owner: num
  * Returns a draft that equals the table.
  * @param more additional members that may be given slots
  */
-export function draftOf(table: CopiedTable | undefined, more: readonly Member[]): Draft {
+export function draftOf(table: ReplicatedTable | undefined, more: readonly Member[]): TableDraft {
   const named = new Set(table?.members.map(({ incarnation }) => incarnation));
   return {
     members: [...(table?.members ?? []), ...more.filter(({ incarnation }) => !named.has(incarnation))],
@@ -31,7 +31,7 @@ export function draftOf(table: CopiedTable | undefined, more: readonly Member[])
 }
 
 /** The inputs of the next table other than the assignment. */
-export interface Following {
+export interface NextTableInput {
   readonly service: string;
   /** The run ids that have exited since the previous table. */
   readonly gone?: readonly string[];
@@ -43,11 +43,11 @@ export interface Following {
 const GONE_KEPT = 200;
 
 /** Returns the table that follows `previous`, from which `draft` was made. It only lists members that have a slot. */
-export function followingTable(
-  previous: CopiedTable | undefined,
-  draft: Draft,
-  { service, gone = [], after = 0 }: Following,
-): CopiedTable {
+export function tableFromDraft(
+  previous: ReplicatedTable | undefined,
+  draft: TableDraft,
+  { service, gone = [], after = 0 }: NextTableInput,
+): ReplicatedTable {
   const before = previous ?? NO_TABLE;
   const epoch = Math.max(before.epoch, after) + 1;
   const { members, places } = namedMembers(draft);
@@ -66,9 +66,9 @@ export function followingTable(
 /** Computes the terms and the `since` epochs, without allocating anything for a single slot. */
 function epochsOf(
   before: typeof NO_TABLE,
-  draft: Draft,
+  draft: TableDraft,
   epoch: number,
-): Pick<CopiedTable, 'terms' | 'ownerSince' | 'secondSince'> {
+): Pick<ReplicatedTable, 'terms' | 'ownerSince' | 'secondSince'> {
   const terms = new Uint32Array(SLOTS).fill(epoch);
   const ownerSince = new Uint32Array(SLOTS).fill(epoch);
   const secondSince = new Uint32Array(SLOTS).fill(epoch);
@@ -81,7 +81,7 @@ function epochsOf(
 }
 
 /** Keeps the term of each slot whose owner and backup owner are unchanged. */
-function keepTerms(terms: Uint32Array, { owners, seconds }: Draft, before: typeof NO_TABLE): void {
+function keepTerms(terms: Uint32Array, { owners, seconds }: TableDraft, before: typeof NO_TABLE): void {
   const { slots: ownersBefore, seconds: secondsBefore, terms: termsBefore } = before;
   for (let slot = 0; slot < termsBefore.length; slot += 1)
     if (owners[slot] === ownersBefore[slot] && seconds[slot] === secondsBefore[slot])
@@ -114,7 +114,7 @@ const UNKNOWN = NOBODY - 1;
  * optimized.
  */
 const NO_TABLE: Pick<
-  CopiedTable,
+  ReplicatedTable,
   'epoch' | 'gone' | 'slots' | 'seconds' | 'terms' | 'ownerSince' | 'secondSince'
 > = {
   epoch: 0,
@@ -131,7 +131,7 @@ function mark(used: Uint8Array, places: Uint16Array): void {
 }
 
 /** Returns the members that have a slot, sorted by id, and a map from their draft indexes to their new indexes. */
-function namedMembers({ members, owners, seconds }: Draft): { members: Member[]; places: Uint16Array } {
+function namedMembers({ members, owners, seconds }: TableDraft): { members: Member[]; places: Uint16Array } {
   const used = new Uint8Array(NOBODY + 1);
   mark(used, owners);
   mark(used, seconds);

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { decodeToldTable, encodeToldTable } from '../../protocol/table-form.ts';
+import { decodeHandoffTable, encodeHandoffTable } from '../../protocol/table-form.ts';
 import { NOBODY, slotCounts } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
 import { inSoak } from '../../../test/support/soak.ts';
 import { assignmentOf, type Assignment } from '../../../test/routing/assignment.ts';
-import { toldTable, type CopiedTable } from './copied-table.ts';
+import { toWireTable, type ReplicatedTable } from './copied-table.ts';
 import { decodeStored, encodeStored } from './stored-table.ts';
-import { afterHandOver } from './after-hand-over.ts';
-import { nextChange, type Change } from './next-change.ts';
-import type { Participant, Situation } from './situation.ts';
+import { tableAfterHandoff } from './after-hand-over.ts';
+import { nextChange, type HandoffChange } from './next-change.ts';
+import type { Participant, HandoffState } from './situation.ts';
 
 type States = ReadonlyMap<string, Participant>;
 
@@ -26,10 +26,10 @@ function states(...all: readonly Participant[]): Map<string, Participant> {
 const members = (...ids: string[]): Map<string, Participant> => states(...ids.map((id) => participant(id)));
 
 function situation(
-  inForce: CopiedTable | undefined,
+  inForce: ReplicatedTable | undefined,
   participants: States,
-  more: Partial<Situation> = {},
-): Situation {
+  more: Partial<HandoffState> = {},
+): HandoffState {
   return {
     service: 'login',
     inForce,
@@ -44,19 +44,19 @@ function situation(
 }
 
 /** A handoff may stop after its first batch. */
-function applied(change: Change, inForce: CopiedTable | undefined): CopiedTable {
+function applied(change: HandoffChange, inForce: ReplicatedTable | undefined): ReplicatedTable {
   if (change.kind === 'publish') return change.table;
   assert.ok(inForce !== undefined);
   assert.equal(change.epoch, inForce.epoch + 1);
-  return afterHandOver(inForce, change, change.slots.slice(0, change.atATime));
+  return tableAfterHandoff(inForce, change, change.slots.slice(0, change.atATime));
 }
 
 /** Applies and checks every change that is due. */
 function settle(
-  inForce: CopiedTable | undefined,
+  inForce: ReplicatedTable | undefined,
   participants: States,
-): { table: CopiedTable; changes: Change[] } {
-  const changes: Change[] = [];
+): { table: ReplicatedTable; changes: HandoffChange[] } {
+  const changes: HandoffChange[] = [];
   let table = inForce;
   for (;;) {
     const change = nextChange(situation(table, participants));
@@ -72,8 +72,8 @@ function settle(
 }
 
 function checkChange(
-  change: Change,
-  { before, after }: { before: CopiedTable | undefined; after: CopiedTable },
+  change: HandoffChange,
+  { before, after }: { before: ReplicatedTable | undefined; after: ReplicatedTable },
   participants: States,
 ): void {
   assert.equal(after.epoch, (before?.epoch ?? 0) + 1);
@@ -93,13 +93,16 @@ function checkChange(
   }
 }
 
-function checkSince(slot: number, { before, after }: { before: CopiedTable; after: CopiedTable }): void {
+function checkSince(
+  slot: number,
+  { before, after }: { before: ReplicatedTable; after: ReplicatedTable },
+): void {
   const { owner } = assignmentOf(after, slot);
   if (owner !== undefined && owner === assignmentOf(before, slot).second)
     assert.equal(after.ownerSince[slot], before.secondSince[slot]);
 }
 
-function assignmentBefore(before: CopiedTable | undefined, slot: number): Assignment {
+function assignmentBefore(before: ReplicatedTable | undefined, slot: number): Assignment {
   return before === undefined ? NONE : assignmentOf(before, slot);
 }
 
@@ -122,7 +125,7 @@ function checkPublished(now: Assignment, was: Assignment, isHeard: IsHeard): voi
   else if (isHeard(was.second)) assert.equal(now.owner, was.second, 'the copy was not used');
 }
 
-function checkAtRest(table: CopiedTable, participants: States): void {
+function checkAtRest(table: ReplicatedTable, participants: States): void {
   const ids = [...participants].filter(([, { state }]) => state === 'member').map(([id]) => id);
   assert.deepEqual(
     table.members.map(({ incarnation }) => incarnation),
@@ -154,7 +157,7 @@ test('the first table has an owner and a backup owner for every slot', () => {
 test('a table survives the storage and wire encodings', () => {
   const { table } = settle(undefined, members('a', 'b', 'c'));
   assert.deepEqual(decodeStored(JSON.parse(JSON.stringify(encodeStored(table)))), table);
-  const told = decodeToldTable(encodeToldTable(toldTable(table)));
+  const told = decodeHandoffTable(encodeHandoffTable(toWireTable(table)));
   assert.deepEqual(told.owners, table.slots);
   assert.deepEqual(told.members, table.members);
 });
@@ -172,7 +175,7 @@ test('a dead instance is replaced by its backup owners, evenly and in one table'
 
 const on = (node: string, ...ids: string[]): Participant[] => ids.map((id) => ({ ...participant(id), node }));
 
-function slotsOnOneNode(table: CopiedTable, participants: States): number {
+function slotsOnOneNode(table: ReplicatedTable, participants: States): number {
   const nodeOf = (incarnation = ''): string | undefined => participants.get(incarnation)?.node;
   let found = 0;
   for (let slot = 0; slot < SLOTS; slot += 1) {

@@ -9,15 +9,15 @@
 import type { Member } from '../../protocol/told-table.ts';
 import { NOBODY } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
-import { followingTable } from './following-table.ts';
-import { replaceLost, type Publish } from './replace-lost.ts';
-import { bestSeconds } from './second-owners.ts';
+import { tableFromDraft } from './following-table.ts';
+import { replaceLost, type PublishChange } from './replace-lost.ts';
+import { bestBackupOwners } from './second-owners.ts';
 import { chooseMove, countsOf, evenShares } from './shares.ts';
-import { isHeard, whereaboutsOf, viewOf, type Situation, type View } from './situation.ts';
-import { slotsAtATime } from './slots-at-a-time.ts';
+import { isResponding, placementsOf, viewOf, type HandoffState, type HandoffView } from './situation.ts';
+import { batchSize } from './slots-at-a-time.ts';
 
 /** Asks the owner `from` to send slots to `to`, for the epoch after the active one. */
-export interface HandOver {
+export interface HandoffStep {
   readonly kind: 'hand-over';
   readonly service: string;
   readonly epoch: number;
@@ -32,17 +32,19 @@ export interface HandOver {
   readonly reason: string;
 }
 
-export type Change = Publish | HandOver;
+export type HandoffChange = PublishChange | HandoffStep;
 
 /** Returns the next change, or undefined if the table is settled or nothing can be done now. */
-export function nextChange(situation: Situation): Change | undefined {
+export function nextChange(situation: HandoffState): HandoffChange | undefined {
   const view = viewOf(situation);
   const lost = replaceLost(view);
   if (lost !== undefined || situation.isBusy) return lost;
-  const first = callOff(view) ?? handOver(view, 'leaving');
+  const first = cancelUnfinished(view) ?? moveOwners(view, 'leaving');
   if (first !== undefined) return first;
-  const best = bestSeconds(view.draft, view.able, whereaboutsOf(view));
-  return moveCopies(view, best, 'leaving') ?? handOver(view, 'anybody') ?? moveCopies(view, best, 'anybody');
+  const best = bestBackupOwners(view.draft, view.able, placementsOf(view));
+  return (
+    moveReplicas(view, best, 'leaving') ?? moveOwners(view, 'anybody') ?? moveReplicas(view, best, 'anybody')
+  );
 }
 
 /** Slots move off draining instances first, because their time is limited. */
@@ -52,21 +54,21 @@ type From = 'leaving' | 'anybody';
  * Cancels an unfinished handoff with a table in which nothing moves. That uses up the epoch for which slots were
  * frozen.
  */
-function callOff({ situation, draft }: View): Publish | undefined {
+function cancelUnfinished({ situation, draft }: HandoffView): PublishChange | undefined {
   const { inForce, isFrozen, service, after } = situation;
   if (inForce === undefined || !(isFrozen || after > inForce.epoch)) return undefined;
-  const table = followingTable(inForce, draft, { service, after });
+  const table = tableFromDraft(inForce, draft, { service, after });
   return { kind: 'publish', table, reason: 'a hand-over was left half done' };
 }
 
 /** Moves slots from one owner to another. */
-function handOver(view: View, from: From): HandOver | undefined {
+function moveOwners(view: HandoffView, from: From): HandoffStep | undefined {
   const { draft, able, participants, situation } = view;
   const { postponed } = situation;
   if (able.length === 0) return undefined;
   const shares = evenShares(draft, able);
   const givers = [...participants.keys()].filter(
-    (place) => isHeard(view, place) && (from === 'anybody' || isLeaving(view, place)),
+    (place) => isResponding(view, place) && (from === 'anybody' || isLeaving(view, place)),
   );
   const move = chooseMove(draft, shares, { givers, postponed });
   if (move === undefined) return undefined;
@@ -74,18 +76,18 @@ function handOver(view: View, from: From): HandOver | undefined {
   return requestOf(view, { ...move, as: 'owner', reason });
 }
 
-function isLeaving({ participants }: View, place: number): boolean {
+function isLeaving({ participants }: HandoffView, place: number): boolean {
   return participants[place]?.state === 'leaving';
 }
 
 /** Moves session replicas from one backup owner to another. */
-function moveCopies(view: View, best: Uint16Array, whose: From): Change | undefined {
+function moveReplicas(view: HandoffView, best: Uint16Array, whose: From): HandoffChange | undefined {
   const { draft, situation } = view;
   const { inForce, service } = situation;
   const { owners, seconds } = draft;
   const moves = new Map<number, number[]>();
   const dropped: number[] = [];
-  for (const slot of slotsToCopy(view, best, whose)) {
+  for (const slot of slotsToReplicate(view, best, whose)) {
     const [owner = NOBODY, to = NOBODY] = [owners[slot], best[slot]];
     if (to === NOBODY) dropped.push(slot);
     else gather(moves, owner * (NOBODY + 1) + to, slot);
@@ -100,7 +102,7 @@ function moveCopies(view: View, best: Uint16Array, whose: From): Change | undefi
   for (const slot of dropped) seconds[slot] = NOBODY;
   return {
     kind: 'publish',
-    table: followingTable(inForce, draft, { service }),
+    table: tableFromDraft(inForce, draft, { service }),
     reason: 'nobody is left to have a copy',
   };
 }
@@ -109,14 +111,14 @@ function moveCopies(view: View, best: Uint16Array, whose: From): Change | undefi
  * Returns the slots whose replica is not on the best backup owner. A missing replica is as urgent as one on a draining
  * instance.
  */
-function slotsToCopy(view: View, best: Uint16Array, whose: From): number[] {
+function slotsToReplicate(view: HandoffView, best: Uint16Array, whose: From): number[] {
   const { owners, seconds } = view.draft;
   const isDue = (second: number): boolean =>
     whose === 'anybody' || second === NOBODY || isLeaving(view, second);
   const found: number[] = [];
   for (let slot = 0; slot < SLOTS; slot += 1) {
     const [owner = NOBODY, second = NOBODY] = [owners[slot], seconds[slot]];
-    if (best[slot] !== second && isDue(second) && isHeard(view, owner)) found.push(slot);
+    if (best[slot] !== second && isDue(second) && isResponding(view, owner)) found.push(slot);
   }
   return found;
 }
@@ -128,13 +130,13 @@ function gather(moves: Map<number, number[]>, pair: number, slot: number): void 
 }
 
 function requestOf(
-  { draft, participants, situation }: View,
-  move: Pick<HandOver, 'as' | 'slots' | 'reason'> & { readonly from: number; readonly to: number },
-): HandOver | undefined {
+  { draft, participants, situation }: HandoffView,
+  move: Pick<HandoffStep, 'as' | 'slots' | 'reason'> & { readonly from: number; readonly to: number },
+): HandoffStep | undefined {
   const [from, to] = [draft.members[move.from], draft.members[move.to]];
   const { service, inForce, stepSizes } = situation;
   if (from === undefined || to === undefined || inForce === undefined) return undefined;
   const owned = countsOf(draft.owners, draft.members.length)[move.from] ?? 0;
-  const atATime = slotsAtATime({ owned, sessions: participants[move.from]?.sessions }, stepSizes);
+  const atATime = batchSize({ owned, sessions: participants[move.from]?.sessions }, stepSizes);
   return { kind: 'hand-over', service, epoch: inForce.epoch + 1, ...move, from, to, atATime };
 }

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { errorCode, OperationError } from '../../base/errors.ts';
 import type { Member } from '../../protocol/told-table.ts';
-import { isAboutEpoch, type ToldTexts } from '../../protocol/told-texts.ts';
+import { isAboutEpoch, type TableEncodings } from '../../protocol/told-texts.ts';
 
 /**
  * This equals the time after which an instance counts as unresponsive, so that a late response is not cut off before
@@ -11,9 +11,9 @@ import { isAboutEpoch, type ToldTexts } from '../../protocol/told-texts.ts';
 const STATE_TIMEOUT_MS = 3_000;
 const TABLE_TIMEOUT_MS = 1_000;
 /** This covers two waits of 5 s at the owner, plus the transfer. */
-const HAND_OVER_TIMEOUT_MS = 15_000;
+const HANDOFF_TIMEOUT_MS = 15_000;
 
-const stateAnswer = z.object({
+const stateResponse = z.object({
   instance: z.string(),
   incarnation: z.string().min(1),
   /** Whether it has been told to stop. */
@@ -29,12 +29,12 @@ const stateAnswer = z.object({
 });
 
 /** The state that an instance reports. The last three fields count sessions, and the other counts are of slots. */
-export type ParticipantAnswer = z.infer<typeof stateAnswer>;
+export type ParticipantState = z.infer<typeof stateResponse>;
 
 const shownTable = z.object({ epoch: z.int() });
-const handOverAnswer = z.object({ slots: z.array(z.int()) });
+const handoffResponse = z.object({ slots: z.array(z.int()) });
 
-export interface HandOverOrder {
+export interface HandoffRequest {
   readonly epoch: number;
   readonly slots: readonly number[];
   readonly to: Pick<Member, 'incarnation' | 'url'>;
@@ -42,17 +42,27 @@ export interface HandOverOrder {
 }
 
 /** @throws OperationError when the request fails or the response is invalid */
-export async function askState(url: string, token: string): Promise<ParticipantAnswer> {
-  const answer = await ask({ url: `${url}/state`, token, method: 'GET', timeoutMs: STATE_TIMEOUT_MS });
-  return stateAnswer.parse(answer);
+export async function fetchParticipantState(url: string, token: string): Promise<ParticipantState> {
+  const answer = await requestJson({
+    url: `${url}/state`,
+    token,
+    method: 'GET',
+    timeoutMs: STATE_TIMEOUT_MS,
+  });
+  return stateResponse.parse(answer);
 }
 
 /**
  * Returns the epoch of the table that an instance actually holds.
  * @throws OperationError when it has none
  */
-export async function askTableEpoch(url: string, token: string): Promise<number> {
-  const answer = await ask({ url: `${url}/table`, token, method: 'GET', timeoutMs: TABLE_TIMEOUT_MS });
+export async function fetchTableEpoch(url: string, token: string): Promise<number> {
+  const answer = await requestJson({
+    url: `${url}/table`,
+    token,
+    method: 'GET',
+    timeoutMs: TABLE_TIMEOUT_MS,
+  });
   return shownTable.parse(answer).epoch;
 }
 
@@ -60,8 +70,8 @@ export async function askTableEpoch(url: string, token: string): Promise<number>
  * Sends the delta, or the full table if the instance needs it.
  * @throws OperationError when the table is not accepted
  */
-export async function tellTable(url: string, token: string, table: ToldTexts): Promise<void> {
-  const tell = (body: string): Promise<Answer> =>
+export async function sendTable(url: string, token: string, table: TableEncodings): Promise<void> {
+  const tell = (body: string): Promise<ProtocolResponse> =>
     send({ url: `${url}/table`, token, method: 'PUT', body, timeoutMs: TABLE_TIMEOUT_MS });
   const { changes } = table;
   const answer = changes === undefined ? undefined : await tell(changes);
@@ -74,20 +84,21 @@ export async function tellTable(url: string, token: string, table: ToldTexts): P
  * Returns the slots that the owner confirms the target has received.
  * @throws OperationError
  */
-export async function askHandOver(url: string, token: string, order: HandOverOrder): Promise<number[]> {
+export async function requestHandoff(url: string, token: string, order: HandoffRequest): Promise<number[]> {
   const body = JSON.stringify(order);
-  const timeoutMs = HAND_OVER_TIMEOUT_MS;
-  return handOverAnswer.parse(await ask({ url: `${url}/hand-over`, token, method: 'POST', body, timeoutMs }))
-    .slots;
+  const timeoutMs = HANDOFF_TIMEOUT_MS;
+  return handoffResponse.parse(
+    await requestJson({ url: `${url}/hand-over`, token, method: 'POST', body, timeoutMs }),
+  ).slots;
 }
 
 /** Returns whether a request failed because the connection was refused. */
-export function isRefusal(error: unknown): boolean {
+export function isConnectionRefused(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
-  return errorCode(error) === 'ECONNREFUSED' || isRefusal(error.cause);
+  return errorCode(error) === 'ECONNREFUSED' || isConnectionRefused(error.cause);
 }
 
-interface Question {
+interface ProtocolRequest {
   readonly url: string;
   readonly token: string;
   readonly method: 'GET' | 'PUT' | 'POST';
@@ -95,12 +106,12 @@ interface Question {
   readonly timeoutMs: number;
 }
 
-interface Answer {
+interface ProtocolResponse {
   readonly status: number;
   readonly text: string;
 }
 
-async function ask(question: Question): Promise<unknown> {
+async function requestJson(question: ProtocolRequest): Promise<unknown> {
   const { status, text } = await send(question);
   const { method, url } = question;
   if (status !== 200) throw new OperationError(`${method} ${url} answers ${status}: ${text.slice(0, 200)}`);
@@ -111,7 +122,7 @@ async function ask(question: Question): Promise<unknown> {
   }
 }
 
-async function send({ url, token, method, body, timeoutMs }: Question): Promise<Answer> {
+async function send({ url, token, method, body, timeoutMs }: ProtocolRequest): Promise<ProtocolResponse> {
   const headers = { authorization: `Bearer ${token}` };
   const signal = AbortSignal.timeout(timeoutMs);
   try {

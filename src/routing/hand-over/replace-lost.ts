@@ -5,15 +5,15 @@
 import { listed } from '../../base/format.ts';
 import type { Member } from '../../protocol/told-table.ts';
 import { NOBODY } from '../owner-table.ts';
-import type { CopiedTable } from './copied-table.ts';
-import { followingTable, placesAt, type Draft } from './following-table.ts';
-import { bestSeconds } from './second-owners.ts';
+import type { ReplicatedTable } from './copied-table.ts';
+import { tableFromDraft, ownersAt, type TableDraft } from './following-table.ts';
+import { bestBackupOwners } from './second-owners.ts';
 import { fill } from './shares.ts';
-import { isHeard, whereaboutsOf, type Participant, type View } from './situation.ts';
+import { isResponding, placementsOf, type Participant, type HandoffView } from './situation.ts';
 
-export interface Publish {
+export interface PublishChange {
   readonly kind: 'publish';
-  readonly table: CopiedTable;
+  readonly table: ReplicatedTable;
   readonly reason: string;
   /** Set when both the owner and the backup owner of some slots have died. */
   readonly losesSessions?: true;
@@ -23,20 +23,20 @@ export interface Publish {
  * Returns the first table, or a table without the lost members, in which backup owners are promoted and new ones are
  * chosen.
  */
-export function replaceLost(view: View): Publish | undefined {
+export function replaceLost(view: HandoffView): PublishChange | undefined {
   const { draft, able, participants, situation } = view;
   const { inForce, service, after } = situation;
   const empty = dropLost(view);
   if (empty === undefined) return undefined;
   if (empty.length > 0) fill(draft.owners, able, empty);
   // A sole survivor has no possible backup owner, so the search is skipped while users wait.
-  if (able.length > 1) addSeconds(draft, bestSeconds(draft, able, whereaboutsOf(view)));
+  if (able.length > 1) addBackupOwners(draft, bestBackupOwners(draft, able, placementsOf(view)));
   const gone = draft.members.filter((_, place) => participants[place] === undefined);
   const withoutCopy =
     inForce === undefined ? 0 : empty.filter((slot) => inForce.slots[slot] !== NOBODY).length;
   return {
     kind: 'publish',
-    table: followingTable(inForce, draft, {
+    table: tableFromDraft(inForce, draft, {
       service,
       gone: gone.map(({ incarnation }) => incarnation),
       after,
@@ -46,7 +46,7 @@ export function replaceLost(view: View): Publish | undefined {
   };
 }
 
-function addSeconds({ owners, seconds }: Draft, best: Uint16Array): void {
+function addBackupOwners({ owners, seconds }: TableDraft, best: Uint16Array): void {
   const nobody = NOBODY;
   for (let slot = 0; slot < seconds.length; slot += 1)
     if (seconds[slot] === nobody && owners[slot] !== nobody) seconds[slot] = best[slot] ?? nobody;
@@ -56,12 +56,12 @@ function addSeconds({ owners, seconds }: Draft, best: Uint16Array): void {
  * Removes the lost members from the draft. Returns the slots that are left without an owner, or undefined if no member
  * is lost.
  */
-function dropLost(view: View): number[] | undefined {
+function dropLost(view: HandoffView): number[] | undefined {
   const { owners, seconds } = view.draft;
-  const [heard, living] = standings(view);
+  const [heard, living] = livenessFlags(view);
   const empty: number[] = [];
   let isLost = false;
-  for (const slot of slotsToJudge(view.draft, heard, living)) {
+  for (const slot of suspectSlots(view.draft, heard, living)) {
     const replaced = replacement(view, slot);
     if (replaced === 'nobody') continue;
     isLost = true;
@@ -73,7 +73,7 @@ function dropLost(view: View): number[] | undefined {
 }
 
 /** Returns the slots that may have lost a member. This loop runs at every reconciliation and usually finds none. */
-function slotsToJudge({ owners, seconds }: Draft, heard: Uint8Array, living: Uint8Array): number[] {
+function suspectSlots({ owners, seconds }: TableDraft, heard: Uint8Array, living: Uint8Array): number[] {
   const found: number[] = [];
   for (let slot = 0; slot < owners.length; slot += 1)
     if (heard[owners[slot] ?? 0] !== 1 || living[seconds[slot] ?? 0] !== 1) found.push(slot);
@@ -83,11 +83,11 @@ function slotsToJudge({ owners, seconds }: Draft, heard: Uint8Array, living: Uin
 /**
  * Returns two flags for each member index: whether it responds, and whether it may be alive. `NOBODY` counts as alive.
  */
-function standings(view: View): [heard: Uint8Array, living: Uint8Array] {
+function livenessFlags(view: HandoffView): [heard: Uint8Array, living: Uint8Array] {
   const heard = new Uint8Array(NOBODY + 1);
   const living = new Uint8Array(NOBODY + 1);
   view.participants.forEach((participant, place) => {
-    heard[place] = Number(isHeard(view, place));
+    heard[place] = Number(isResponding(view, place));
     living[place] = Number(participant !== undefined);
   });
   living[NOBODY] = 1;
@@ -98,18 +98,18 @@ function standings(view: View): [heard: Uint8Array, living: Uint8Array] {
  * Returns the new owner of a slot that has lost a member, or `NOBODY` if any instance with room should get it. The
  * string `nobody` means that no member is lost.
  */
-function replacement(view: View, slot: number): number | 'nobody' {
+function replacement(view: HandoffView, slot: number): number | 'nobody' {
   const { draft, participants, able } = view;
-  const { owner, second } = placesAt(draft, slot);
-  if (isHeard(view, owner)) return second === NOBODY || participants[second] ? 'nobody' : owner;
-  if (isHeard(view, second)) return isLeftToOwner(view, slot) ? 'nobody' : second;
+  const { owner, second } = ownersAt(draft, slot);
+  if (isResponding(view, owner)) return second === NOBODY || participants[second] ? 'nobody' : owner;
+  if (isResponding(view, second)) return isLeftToOwner(view, slot) ? 'nobody' : second;
   const mayLive = participants[owner] !== undefined || participants[second] !== undefined;
   return mayLive || able.length === 0 ? 'nobody' : NOBODY;
 }
 
 /** An unresponsive owner may be alive, and may hold the only complete copy of the slot's sessions. */
-function isLeftToOwner({ draft, participants, situation }: View, slot: number): boolean {
-  const { owner, second } = placesAt(draft, slot);
+function isLeftToOwner({ draft, participants, situation }: HandoffView, slot: number): boolean {
+  const { owner, second } = ownersAt(draft, slot);
   const since = situation.inForce?.secondSince[slot] ?? 0;
   return participants[owner] !== undefined && !hasEverything(participants[second], slot, since);
 }
@@ -122,7 +122,11 @@ function hasEverything(participant: Participant | undefined, slot: number, since
   return participant !== undefined && participant.epoch >= since && !participant.lacking.has(slot);
 }
 
-function lostReason({ draft, participants, situation }: View, gone: readonly Member[], lost: number): string {
+function lostReason(
+  { draft, participants, situation }: HandoffView,
+  gone: readonly Member[],
+  lost: number,
+): string {
   if ((situation.inForce?.members.length ?? 0) === 0) return 'the first owners';
   const silent = draft.members.filter((_, place) => participants[place]?.state === 'silent');
   const words =

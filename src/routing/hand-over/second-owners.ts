@@ -5,8 +5,8 @@
  */
 import { NOBODY } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
-import type { Draft } from './following-table.ts';
-import type { Whereabouts } from './situation.ts';
+import type { TableDraft } from './following-table.ts';
+import type { InstancePlacement } from './situation.ts';
 
 /**
  * Returns the best backup owner of every slot, as an index into the draft's members or `NOBODY`. Within each owner's
@@ -14,10 +14,10 @@ import type { Whereabouts } from './situation.ts';
  * @param candidates the indexes of the possible backup owners, in id order
  * @param places the node and zone of each member, by index
  */
-export function bestSeconds(
-  { owners, seconds, members }: Draft,
+export function bestBackupOwners(
+  { owners, seconds, members }: TableDraft,
   candidates: readonly number[],
-  places: readonly Whereabouts[],
+  places: readonly InstancePlacement[],
 ): Uint16Array {
   const best = new Uint16Array(SLOTS).fill(NOBODY);
   const slotsOf = members.map((): number[] => []);
@@ -40,7 +40,7 @@ export function bestSeconds(
 function apartFrom(
   owner: number,
   candidates: readonly number[],
-  places: readonly Whereabouts[],
+  places: readonly InstancePlacement[],
 ): readonly number[] {
   const others = candidates.filter((index) => index !== owner);
   const apart = (['zone', 'node'] as const)

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { SessionWatch, type Heard, type Listened } from './session-watch.ts';
+import { SessionWatch, type PollResult, type PollTarget } from './session-watch.ts';
 
 const STATE = {
   instance: 'login-1',
@@ -17,7 +17,7 @@ const STATE = {
   pending: 0,
 };
 
-async function instance(answer: RequestListener): Promise<AsyncDisposable & { listened: Listened }> {
+async function instance(answer: RequestListener): Promise<AsyncDisposable & { listened: PollTarget }> {
   const server = createServer(answer).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
@@ -44,14 +44,14 @@ function clock(): { now: () => number; at: number } {
 }
 
 /** Returns the first response that arrives within a poll's waiting time. */
-async function hearAnswer(watch: SessionWatch, listened: Listened): Promise<Heard | undefined> {
+async function hearAnswer(watch: SessionWatch, listened: PollTarget): Promise<PollResult | undefined> {
   for (;;) {
     const heard = await hear(watch, listened);
     if (heard?.answer !== undefined) return heard;
   }
 }
 
-async function hear(watch: SessionWatch, listened: Listened): Promise<Heard | undefined> {
+async function hear(watch: SessionWatch, listened: PollTarget): Promise<PollResult | undefined> {
   return (await watch.listen([listened])).get(listened.id);
 }
 

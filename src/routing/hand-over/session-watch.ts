@@ -7,10 +7,15 @@
  */
 import { OperationError } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
-import { askState, askTableEpoch, isRefusal, type ParticipantAnswer } from './participant-client.ts';
+import {
+  fetchParticipantState,
+  fetchTableEpoch,
+  isConnectionRefused,
+  type ParticipantState,
+} from './participant-client.ts';
 
 /** An instance to poll. */
-export interface Listened {
+export interface PollTarget {
   /** The instance id. */
   readonly id: string;
   /** The run id. */
@@ -26,7 +31,7 @@ export interface Listened {
   readonly starved?: number;
 }
 
-export interface Heard {
+export interface PollResult {
   /** Whether it has given no valid response for so long that it may be gone. */
   readonly isSilent: boolean;
   /** How long it has been unresponsive, in ms. */
@@ -34,26 +39,26 @@ export interface Heard {
   /** Set if its last poll was refused, which means that nothing was listening. */
   readonly isRefused?: true;
   /** Its last response in this run. */
-  readonly answer?: ParticipantAnswer;
+  readonly answer?: ParticipantState;
 }
 
 /** How long a poll waits for responses, in ms. A later response counts for the next poll. */
-const PATIENCE_MS = 200;
+const RESPONSE_WAIT_MS = 200;
 /**
  * The most that the time between two polls counts for, in ms. An unresponsive instance has therefore missed several
  * polls.
  */
 const COUNTED_MS = 1_000;
 /** An instance is unresponsive after this many ms without a response. */
-const SILENT_AFTER_MS = 3_000;
+const UNRESPONSIVE_AFTER_MS = 3_000;
 /** The most CPU starvation that is excused, in ms. An instance that never gets CPU is of no use. */
 const EXCUSED_MS = 12_000;
 /** An instance that stays at an old epoch for this many ms has been sent newer tables many times. */
 const STUCK_AFTER_MS = 20_000;
 
-interface Ear {
+interface PollState {
   readonly life: string;
-  answer: ParticipantAnswer | undefined;
+  answer: ParticipantState | undefined;
   /** When it last responded or was first polled. Times here are in ms of this watch's active polling. */
   respondedAt: number;
   /** Its `starved` value at the last poll, in ms. */
@@ -69,7 +74,7 @@ interface Ear {
 }
 
 export class SessionWatch {
-  readonly #states = new Map<string, Ear>();
+  readonly #states = new Map<string, PollState>();
   readonly #now: () => number;
   #polledAt: number;
   /** The total time of active polling, in ms. */
@@ -81,7 +86,7 @@ export class SessionWatch {
   }
 
   /** Polls all instances and returns the result for each, by id. */
-  async listen(instances: readonly Listened[]): Promise<ReadonlyMap<string, Heard>> {
+  async listen(instances: readonly PollTarget[]): Promise<ReadonlyMap<string, PollResult>> {
     this.#forgetOthers(instances);
     const passed = this.#advanceClock();
     if (instances.length === 0) return new Map();
@@ -91,19 +96,19 @@ export class SessionWatch {
       return (state.asking ??= this.#pollOne(state, instance));
     });
     const enough = new AbortController();
-    const patience = sleep(PATIENCE_MS, enough.signal);
+    const patience = sleep(RESPONSE_WAIT_MS, enough.signal);
     await Promise.race([Promise.all(asked), patience]);
     enough.abort();
     return new Map(instances.map(({ id }) => [id, this.#resultOf(id)]));
   }
 
-  #resultOf(id: string): Heard {
+  #resultOf(id: string): PollResult {
     const state = this.#states.get(id);
     if (state === undefined) return { isSilent: false };
     const { answer, isRefused, respondedAt, excused, behind } = state;
     const now = this.#polledMs;
     const isStuck = behind !== undefined && now - behind.since > STUCK_AFTER_MS;
-    const isSilent = isStuck || now - respondedAt - Math.min(excused, EXCUSED_MS) > SILENT_AFTER_MS;
+    const isSilent = isStuck || now - respondedAt - Math.min(excused, EXCUSED_MS) > UNRESPONSIVE_AFTER_MS;
     state.silentSince = isSilent ? (state.silentSince ?? now) : undefined;
     return {
       isSilent,
@@ -122,16 +127,16 @@ export class SessionWatch {
     return passed;
   }
 
-  #stateOf({ id, life, starved = 0 }: Listened): Ear {
+  #stateOf({ id, life, starved = 0 }: PollTarget): PollState {
     const known = this.#states.get(id);
-    const state = known?.life === life ? known : newEar(life, { now: this.#polledMs, starved });
+    const state = known?.life === life ? known : newPollState(life, { now: this.#polledMs, starved });
     this.#states.set(id, state);
     return state;
   }
 
-  async #pollOne(state: Ear, { url, token, newest: newestNow }: Listened): Promise<void> {
+  async #pollOne(state: PollState, { url, token, newest: newestNow }: PollTarget): Promise<void> {
     try {
-      const answer = await askState(url, token);
+      const answer = await fetchParticipantState(url, token);
       const newest = newestNow();
       if (answer.epoch > Math.max(newest, state.answer?.epoch ?? 0)) await assertKnown(answer, url, token);
       const now = this.#polledMs;
@@ -142,24 +147,27 @@ export class SessionWatch {
       state.isRefused = false;
     } catch (error) {
       // The failure itself needs no record, because `respondedAt` does not advance.
-      state.isRefused = isRefusal(error);
+      state.isRefused = isConnectionRefused(error);
     } finally {
       state.asking = undefined;
     }
   }
 
-  #forgetOthers(instances: readonly Listened[]): void {
+  #forgetOthers(instances: readonly PollTarget[]): void {
     const ids = new Set(instances.map(({ id }) => id));
     for (const id of this.#states.keys()) if (!ids.has(id)) this.#states.delete(id);
   }
 }
 
-function excuse(state: Ear, starved: number, passed: number): void {
+function excuse(state: PollState, starved: number, passed: number): void {
   state.excused += Math.min(Math.max(0, starved - state.starved), passed);
   state.starved = starved;
 }
 
-function newEar(life: string, { now, starved }: { readonly now: number; readonly starved: number }): Ear {
+function newPollState(
+  life: string,
+  { now, starved }: { readonly now: number; readonly starved: number },
+): PollState {
   return {
     life,
     answer: undefined,
@@ -177,21 +185,17 @@ function newEar(life: string, { now, starved }: { readonly now: number; readonly
  * An instance may really have a newer table if ours was lost, but then it must be able to show it.
  * @throws OperationError if it cannot
  */
-async function assertKnown(
-  { epoch, instance }: ParticipantAnswer,
-  url: string,
-  token: string,
-): Promise<void> {
-  const shown = await askTableEpoch(url, token);
+async function assertKnown({ epoch, instance }: ParticipantState, url: string, token: string): Promise<void> {
+  const shown = await fetchTableEpoch(url, token);
   if (shown < epoch)
     throw new OperationError(`${instance} reports epoch ${epoch}, but has a table of epoch ${shown}`);
 }
 
 function behindOf(
-  { behind }: Ear,
-  { epoch }: ParticipantAnswer,
+  { behind }: PollState,
+  { epoch }: ParticipantState,
   { newest, now }: { readonly newest: number; readonly now: number },
-): Ear['behind'] {
+): PollState['behind'] {
   if (epoch >= newest) return undefined;
   return behind?.epoch === epoch ? behind : { epoch, since: now };
 }

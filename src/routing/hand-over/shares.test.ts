@@ -3,18 +3,18 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { NOBODY } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
-import { draftOf, type Draft } from './following-table.ts';
+import { draftOf, type TableDraft } from './following-table.ts';
 import { chooseMove, evenShares, fill } from './shares.ts';
 import { inSoak } from '../../../test/support/soak.ts';
 
-function draftFor(names: number): Draft {
+function draftFor(names: number): TableDraft {
   const members = Array.from({ length: names }, (_, n) => {
     return { id: `i${n}`, incarnation: `i${n}/1`, url: '', http: '' };
   });
   return draftOf(undefined, members);
 }
 
-function counts({ owners, members }: Draft): number[] {
+function counts({ owners, members }: TableDraft): number[] {
   return members.map((_, place) => owners.filter((owner) => owner === place).length);
 }
 

@@ -4,11 +4,11 @@
  * draft.
  */
 import { SLOTS } from '../../protocol/slot.ts';
-import { dealOut, shortestStretches, stretchesOf } from '../tables/stretches.ts';
-import type { Draft } from './following-table.ts';
+import { assignFreeSlots, slotsOfShortestRanges, rangesOf } from '../tables/stretches.ts';
+import type { TableDraft } from './following-table.ts';
 
 /** Returns the number of slots that each member should own. It is 0 for members that are not in `able`. */
-export function evenShares({ owners, members }: Draft, able: readonly number[]): Uint32Array {
+export function evenShares({ owners, members }: TableDraft, able: readonly number[]): Uint32Array {
   const counts = countsOf(owners, members.length);
   const shares = new Uint32Array(members.length);
   const spare = SLOTS % able.length;
@@ -33,16 +33,16 @@ export function fill(owners: Uint16Array, able: readonly number[], empty: readon
       left -= 1;
     }
   }
-  dealOut(owners, stretchesOf(empty), room);
+  assignFreeSlots(owners, rangesOf(empty), room);
 }
 
-export interface Choice {
+export interface MoveConstraints {
   /** The indexes of the members that can be asked to hand slots off. */
   readonly givers: readonly number[];
   readonly postponed: ReadonlySet<number>;
 }
 
-export interface Move {
+export interface SlotTransfer {
   readonly from: number;
   readonly to: number;
   /** At least one slot, in ascending order. */
@@ -50,7 +50,11 @@ export interface Move {
 }
 
 /** Returns the next move, from the member with the largest surplus to the one with the largest deficit. */
-export function chooseMove(draft: Draft, shares: Uint32Array, choice: Choice): Move | undefined {
+export function chooseMove(
+  draft: TableDraft,
+  shares: Uint32Array,
+  choice: MoveConstraints,
+): SlotTransfer | undefined {
   const counts = countsOf(draft.owners, draft.members.length);
   const surplus = (place: number): number => (counts[place] ?? 0) - (shares[place] ?? 0);
   const taker = [...shares.keys()].reduce((a, b) => (surplus(b) < surplus(a) ? b : a), 0);
@@ -67,7 +71,7 @@ export function chooseMove(draft: Draft, shares: Uint32Array, choice: Choice): M
 
 /** Prefers slots whose replica is not on the target, because those keep their backup owner. */
 function slotsToMove(
-  { owners, seconds }: Draft,
+  { owners, seconds }: TableDraft,
   { from, to, postponed }: { from: number; to: number; postponed: ReadonlySet<number> },
   count: number,
 ): number[] {
@@ -77,7 +81,10 @@ function slotsToMove(
     if (owners[slot] !== from || postponed.has(slot)) continue;
     (seconds[slot] === to ? worse : better).push(slot);
   }
-  const chosen = [...shortestStretches(better, count), ...shortestStretches(worse, count - better.length)];
+  const chosen = [
+    ...slotsOfShortestRanges(better, count),
+    ...slotsOfShortestRanges(worse, count - better.length),
+  ];
   return chosen.toSorted((a, b) => a - b);
 }
 

@@ -1,11 +1,11 @@
 /** The input of the handoff planner: a service's table and the state of its instances. */
 import type { Member } from '../../protocol/told-table.ts';
-import type { CopiedTable } from './copied-table.ts';
-import type { StepSizes } from './slots-at-a-time.ts';
-import { draftOf, type Draft } from './following-table.ts';
+import type { ReplicatedTable } from './copied-table.ts';
+import type { BatchLimits } from './slots-at-a-time.ts';
+import { draftOf, type TableDraft } from './following-table.ts';
 
 /** Where an instance runs. The fields are absent if they make no difference. */
-export interface Whereabouts {
+export interface InstancePlacement {
   /** A slot's owner and backup owner are placed on different nodes if possible. */
   readonly node?: string;
   /** They are also placed in different zones if possible. */
@@ -13,7 +13,7 @@ export interface Whereabouts {
 }
 
 /** An instance that is not known to have exited. */
-export interface Participant extends Whereabouts {
+export interface Participant extends InstancePlacement {
   readonly member: Member;
   /**
    * Its role in planning:
@@ -30,9 +30,9 @@ export interface Participant extends Whereabouts {
   readonly sessions?: number;
 }
 
-export interface Situation {
+export interface HandoffState {
   readonly service: string;
-  readonly inForce: CopiedTable | undefined;
+  readonly inForce: ReplicatedTable | undefined;
   /** The instances by run id. A member of the table that is missing here has exited. */
   readonly participants: ReadonlyMap<string, Participant>;
   /** Whether a handoff is in progress. */
@@ -42,22 +42,22 @@ export interface Situation {
   /** Slots that were recently too busy to move. */
   readonly postponed: ReadonlySet<number>;
   /** The limits of the batch size. */
-  readonly stepSizes: StepSizes;
+  readonly stepSizes: BatchLimits;
   /** The highest epoch that any instance knows. */
   readonly after: number;
 }
 
 /** The planner's input, indexed like a draft of the active table. */
-export interface View {
-  readonly situation: Situation;
-  readonly draft: Draft;
+export interface HandoffView {
+  readonly situation: HandoffState;
+  readonly draft: TableDraft;
   /** The instances by member index. Undefined means that the member has exited. */
   readonly participants: readonly (Participant | undefined)[];
   /** The indexes of the members that may own slots, in id order. */
   readonly able: readonly number[];
 }
 
-export function viewOf(situation: Situation): View {
+export function viewOf(situation: HandoffState): HandoffView {
   const { inForce, participants: all } = situation;
   const draft = draftOf(
     inForce,
@@ -72,11 +72,11 @@ export function viewOf(situation: Situation): View {
   return { situation, draft, participants, able };
 }
 
-export function whereaboutsOf({ participants }: View): Whereabouts[] {
+export function placementsOf({ participants }: HandoffView): InstancePlacement[] {
   return participants.map((participant) => participant ?? {});
 }
 
-export function isHeard({ participants }: View, place: number): boolean {
+export function isResponding({ participants }: HandoffView, place: number): boolean {
   const state = participants[place]?.state;
   return state === 'member' || state === 'leaving';
 }

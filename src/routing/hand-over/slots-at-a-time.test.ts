@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { slotsAtATime, STEP_SIZES, type StepSizes } from './slots-at-a-time.ts';
+import { batchSize, BATCH_LIMITS, type BatchLimits } from './slots-at-a-time.ts';
 
-const sizes = (place: StepSizes): number[] =>
-  [0, 10, 60, 200, 400, 1_000_000].map((sessions) => slotsAtATime({ owned: 13_107, sessions }, place));
+const sizes = (place: BatchLimits): number[] =>
+  [0, 10, 60, 200, 400, 1_000_000].map((sessions) => batchSize({ owned: 13_107, sessions }, place));
 
 test('the fewer sessions an instance has, the larger the batch', () => {
-  assert.deepEqual(sizes(STEP_SIZES.machine), [8_193, 8_193, 6_990, 2_097, 1_048, 1_024]);
+  assert.deepEqual(sizes(BATCH_LIMITS.machine), [8_193, 8_193, 6_990, 2_097, 1_048, 1_024]);
 });
 
 test('on a cluster an instance with few sessions hands off all its slots in one batch', () => {
-  assert.deepEqual(sizes(STEP_SIZES.cluster), [65_537, 41_942, 8_193, 8_193, 8_193, 8_193]);
+  assert.deepEqual(sizes(BATCH_LIMITS.cluster), [65_537, 41_942, 8_193, 8_193, 8_193, 8_193]);
 });
 
 test('an instance that has not reported its session count uses small batches', () => {
-  assert.equal(slotsAtATime({ owned: 13_107, sessions: undefined }, STEP_SIZES.machine), 1_024);
+  assert.equal(batchSize({ owned: 13_107, sessions: undefined }, BATCH_LIMITS.machine), 1_024);
 });

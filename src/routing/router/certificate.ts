@@ -31,11 +31,11 @@ const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[\s\S]+?-----END \1-----/g;
 export function readCertificate(chain: string, key: string, source: string): Certificate {
   const blocks = blocksOf(chain).filter((block) => block.includes('CERTIFICATE'));
   const [leaf = ''] = blocks;
-  const certificate = judged(() => new X509Certificate(leaf));
+  const certificate = orUndefined(() => new X509Certificate(leaf));
   if (certificate === undefined)
     throw new UserError(`${source}: ${CERTIFICATE_KEY} is not a certificate in PEM`);
   const [keyBlock = ''] = blocksOf(key).filter((block) => block.includes('PRIVATE KEY'));
-  const privateKey = judged(() => createPrivateKey(keyBlock));
+  const privateKey = orUndefined(() => createPrivateKey(keyBlock));
   if (privateKey === undefined)
     throw new UserError(`${source}: ${PRIVATE_KEY} is not a private key in PEM without a password`);
   if (!fits(certificate, privateKey))
@@ -63,7 +63,7 @@ export function expiryWarning({ expires }: Certificate, now: number): string | u
 }
 
 function fits(certificate: X509Certificate, key: KeyObject): boolean {
-  return judged(() => certificate.checkPrivateKey(key)) ?? false;
+  return orUndefined(() => certificate.checkPrivateKey(key)) ?? false;
 }
 
 /** Extracts the PEM blocks and removes empty lines, which would end an HAProxy command. */
@@ -72,7 +72,7 @@ function blocksOf(text: string): string[] {
 }
 
 /** OpenSSL's error is dropped, because it may quote part of the input. */
-function judged<T>(read: () => T): T | undefined {
+function orUndefined<T>(read: () => T): T | undefined {
   try {
     return read();
   } catch {

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { dirname } from 'node:path';
 import { errorCode, OperationError, UserError } from '../../base/errors.ts';
-import { ALONE } from './config/haproxy-config.ts';
+import { LOCAL_PEER } from './config/haproxy-config.ts';
 
 /** A check only parses the file and its maps, which takes a fraction of a second. */
 const CHECK_TIMEOUT_MS = 10_000;
@@ -17,7 +17,7 @@ export async function checkConfig(
   file: string,
   binary: string,
   signal?: AbortSignal,
-  self: string = ALONE,
+  self: string = LOCAL_PEER,
 ): Promise<void> {
   const options = {
     cwd: dirname(file),

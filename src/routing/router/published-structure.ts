@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import { OperationError } from '../../base/errors.ts';
-import { type CopiedTable } from '../hand-over/copied-table.ts';
+import { type ReplicatedTable } from '../hand-over/copied-table.ts';
 import { decodeStored } from '../hand-over/stored-table.ts';
 import { decodeTable, type OwnerTable } from '../owner-table.ts';
 
@@ -73,7 +73,7 @@ export function decodeTableText(text: string): OwnerTable {
  * Like `decodeTableText`, but includes the backup owners of a service with handoff.
  * @throws OperationError
  */
-export function decodeStoredText(text: string): OwnerTable | CopiedTable {
+export function decodeStoredText(text: string): OwnerTable | ReplicatedTable {
   return decodeStored(json(text));
 }
 

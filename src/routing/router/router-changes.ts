@@ -26,7 +26,7 @@ const SIGNAL_LOST_AFTER = 3_000;
  * How long a reload waits until HAProxy can preserve its stick tables, in ms. HAProxy needs 5 s after a start without
  * peers, and twice that after reloading a worker that had not synced.
  */
-const PINS_TIMEOUT = 12_000;
+const STICK_TABLE_WAIT_MS = 12_000;
 const POLL = 20;
 
 /** A change that needs no reload. Before `add`, the caller must write the configuration with the new server. */
@@ -45,7 +45,7 @@ export interface RouterStructure {
   readonly certificate: string | undefined;
 }
 
-export interface RouterChangesParts {
+export interface RouterChangesDependencies {
   readonly files: RouterFiles;
   readonly haproxy: HaproxyRouter;
   /** Returns the path of the HAProxy binary. */
@@ -56,10 +56,10 @@ export interface RouterChangesParts {
 }
 
 export class RouterChanges {
-  readonly #deps: RouterChangesParts;
+  readonly #deps: RouterChangesDependencies;
   #certificate: string | undefined;
 
-  constructor(deps: RouterChangesParts) {
+  constructor(deps: RouterChangesDependencies) {
     this.#deps = deps;
   }
 
@@ -122,8 +122,8 @@ export class RouterChanges {
    * @param dueSince a `performance.now()` time
    */
   async mayReload(dueSince: number, signal?: AbortSignal): Promise<boolean> {
-    if (performance.now() - dueSince >= PINS_TIMEOUT) return true;
-    return answers(() => this.#deps.haproxy.pinsSurviveReload(signal));
+    if (performance.now() - dueSince >= STICK_TABLE_WAIT_MS) return true;
+    return falseIfUnreachable(() => this.#deps.haproxy.pinsSurviveReload(signal));
   }
 
   /**
@@ -137,7 +137,9 @@ export class RouterChanges {
     await this.writeStructure(structure);
     const limit = AbortSignal.timeout(RELOAD_TIMEOUT);
     let lostAt = Number.NEGATIVE_INFINITY;
-    while (!(await answers(async () => (await haproxy.observe(signal)).generation === generation))) {
+    while (
+      !(await falseIfUnreachable(async () => (await haproxy.observe(signal)).generation === generation))
+    ) {
       if (limit.aborted)
         throw new OperationError(
           `HAProxy has not loaded its new configuration within ${RELOAD_TIMEOUT / 1000} s`,
@@ -152,7 +154,7 @@ export class RouterChanges {
 }
 
 /** Returns false while HAProxy does not respond. */
-async function answers(question: () => Promise<boolean>): Promise<boolean> {
+async function falseIfUnreachable(question: () => Promise<boolean>): Promise<boolean> {
   try {
     return await question();
   } catch (error) {

@@ -6,7 +6,7 @@ import type { OwnerTable } from '../owner-table.ts';
 import { changesFile, EPOCH_ENTRY, freedFile, freedList, mapFile, ownerMap } from './config/router-maps.ts';
 import { CERTIFICATE_FILE } from './config/router-tls.ts';
 import { INSTANCE_SCRIPT, INSTANCE_SCRIPT_FILE } from './config/wait-for-instance.ts';
-import { PINS_SCRIPT, PINS_SCRIPT_FILE } from './config/wait-for-pins.ts';
+import { SYNC_SCRIPT, SYNC_SCRIPT_FILE } from './config/wait-for-pins.ts';
 
 export class RouterFiles {
   readonly #folder: string;
@@ -38,7 +38,7 @@ export class RouterFiles {
 
   /** Writes the Lua scripts that the configuration loads. */
   async writeScripts(): Promise<void> {
-    await this.#write(join(this.#folder, PINS_SCRIPT_FILE), PINS_SCRIPT);
+    await this.#write(join(this.#folder, SYNC_SCRIPT_FILE), SYNC_SCRIPT);
     await this.#write(join(this.#folder, INSTANCE_SCRIPT_FILE), INSTANCE_SCRIPT);
   }
 

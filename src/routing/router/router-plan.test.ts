@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { planServers, type WantedServer } from './router-plan.ts';
+import { planServers, type DesiredBackendServer } from './router-plan.ts';
 
 const SERVER = { name: 'a', host: '10.0.0.1', port: 8080, process: 1 };
 const PLACES = {
@@ -12,7 +12,7 @@ const PLACES = {
 };
 
 /** Returns the plan for each of `PLACES`, in order. */
-function plans(state: WantedServer['state'] | undefined, isStateful: boolean): string[] {
+function plans(state: DesiredBackendServer['state'] | undefined, isStateful: boolean): string[] {
   return Object.values(PLACES).map((present) => {
     const wanted = state === undefined ? [] : [{ ...SERVER, state }];
     const plan = planServers({ wanted, present, isStateful, isSame: (a, b) => a.process === b.process });

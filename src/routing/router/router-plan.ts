@@ -4,7 +4,7 @@
  */
 import type { ServerSpec } from './config/router-spec.ts';
 
-export interface WantedServer extends Pick<ServerSpec, 'name' | 'host' | 'port'> {
+export interface DesiredBackendServer extends Pick<ServerSpec, 'name' | 'host' | 'port'> {
   /** `unchanged` leaves an existing server as it is, and does not add a missing one. */
   readonly state: ServerSpec['state'] | 'unchanged';
 }
@@ -33,7 +33,7 @@ export interface ServerPlan<Wanted, Present> {
 }
 
 /** If a different process now has a server's name, the server is removed. A later plan adds the new one. */
-export function planServers<Wanted extends WantedServer, Present extends PresentServer>({
+export function planServers<Wanted extends DesiredBackendServer, Present extends PresentServer>({
   wanted,
   present,
   isStateful,
@@ -51,7 +51,7 @@ export function planServers<Wanted extends WantedServer, Present extends Present
 }
 
 function changeOf(
-  server: WantedServer,
+  server: DesiredBackendServer,
   place: PresentServer | undefined,
   isStateful: boolean,
 ): 'add' | 'drain' | 'undrain' | undefined {
@@ -61,6 +61,6 @@ function changeOf(
   return place.draining ? 'undrain' : undefined;
 }
 
-export function hasSameAddress(server: WantedServer, place: PresentServer): boolean {
+export function hasSameAddress(server: DesiredBackendServer, place: PresentServer): boolean {
   return server.host === place.host && server.port === place.port;
 }

@@ -47,7 +47,7 @@ export const pinState = z.object({ instance: z.string().nullable() });
 
 export type RoutedServerState = z.infer<typeof routedServer>;
 export type RouterState = z.infer<typeof routerState>;
-export type InstanceState = z.infer<typeof instanceState>;
+export type RoutedInstanceState = z.infer<typeof instanceState>;
 
 /** The header that carries the token of the state API. */
 export const TOKEN_HEADER = 'x-holdfast-token';

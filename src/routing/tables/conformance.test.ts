@@ -9,20 +9,23 @@ import * as fc from 'fast-check';
 import { movedSlots, NOBODY, ownerOfSlot, slotCounts, type OwnerTable } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
 import { OWNER_TABLES } from './make-table.ts';
-import { alike, GREATEST_WEIGHT, type MakeTable, type Member } from './member.ts';
+import { equallyWeighted, MAX_WEIGHT, type MakeTable, type WeightedMember } from './member.ts';
 
 /** Each history has about ten changes. */
 const HISTORIES = Number(process.env['HOLDFAST_TABLE_HISTORIES'] ?? 4);
 const SEED = 5;
 
 interface Change {
-  readonly before: readonly Member[];
-  readonly after: readonly Member[];
+  readonly before: readonly WeightedMember[];
+  readonly after: readonly WeightedMember[];
 }
 
 interface Bounds {
   /** The fewest and the most slots that a member may have. */
-  readonly share: (member: Member, members: readonly Member[]) => readonly [least: number, most: number];
+  readonly share: (
+    member: WeightedMember,
+    members: readonly WeightedMember[],
+  ) => readonly [least: number, most: number];
   /**
    * The allowed number of unnecessary moves. A move is necessary if it is from a member that was removed or lost
    * relative weight, or to one that was added or gained it.
@@ -30,8 +33,9 @@ interface Bounds {
   readonly extraMoves: (change: Change) => number;
 }
 
-const sumOf = (members: readonly Member[]): number => members.reduce((sum, { weight }) => sum + weight, 0);
-const exactShare = ({ weight }: Member, members: readonly Member[]): number =>
+const sumOf = (members: readonly WeightedMember[]): number =>
+  members.reduce((sum, { weight }) => sum + weight, 0);
+const exactShare = ({ weight }: WeightedMember, members: readonly WeightedMember[]): number =>
   (SLOTS * weight) / sumOf(members);
 
 /** The bounds are exceeded with a probability of e^-14, about one in a million. */
@@ -44,11 +48,11 @@ function binomial(expected: number): readonly [number, number] {
 }
 
 /** Each hash gives four points. */
-const pointsOf = (member: Member, members: readonly Member[]): number =>
+const pointsOf = (member: WeightedMember, members: readonly WeightedMember[]): number =>
   4 * Math.floor((40 * members.length * member.weight) / sumOf(members));
 
 /** A share is a sum of `points` nearly exponential gaps (the sub-gamma bound), plus the rounding to slots in each. */
-function gaps(member: Member, members: readonly Member[]): readonly [number, number] {
+function gaps(member: WeightedMember, members: readonly WeightedMember[]): readonly [number, number] {
   const points = pointsOf(member, members);
   if (points === 0) return [0, 0];
   const all = members.reduce((sum, one) => sum + pointsOf(one, members), 0);
@@ -100,7 +104,7 @@ const BOUNDS: Readonly<Record<keyof typeof OWNER_TABLES, Bounds>> = {
 };
 
 /** Returns the ids of `members` that are missing from `others` or have less weight there. */
-function idsAbove(members: readonly Member[], others: readonly Member[]): Set<string> {
+function idsAbove(members: readonly WeightedMember[], others: readonly WeightedMember[]): Set<string> {
   const there = new Map(others.map(({ id, weight }) => [id, weight]));
   return new Set(members.filter(({ id, weight }) => (there.get(id) ?? 0) < weight).map(({ id }) => id));
 }
@@ -122,10 +126,10 @@ function needlessMoves(before: OwnerTable, after: OwnerTable, change: Change): n
   return needless;
 }
 
-const weights = { equal: fc.constant(1), different: fc.integer({ min: 1, max: GREATEST_WEIGHT }) };
+const weights = { equal: fc.constant(1), different: fc.integer({ min: 1, max: MAX_WEIGHT }) };
 
 /** Generates the steps of a history: a member is added, removed or reweighted. */
-const steps = (weight: fc.Arbitrary<number>): fc.Arbitrary<readonly (readonly Member[])[]> =>
+const steps = (weight: fc.Arbitrary<number>): fc.Arbitrary<readonly (readonly WeightedMember[])[]> =>
   fc
     .record({
       first: fc.array(weight, { minLength: 1, maxLength: 40 }),
@@ -135,7 +139,7 @@ const steps = (weight: fc.Arbitrary<number>): fc.Arbitrary<readonly (readonly Me
       ),
     })
     .map(({ first, changes }) => {
-      let members = first.map((weight, n): Member => ({ id: `login-${n}`, weight }));
+      let members = first.map((weight, n): WeightedMember => ({ id: `login-${n}`, weight }));
       const history = [members];
       changes.forEach(({ kind, which, weight }, n) => {
         const at = which % members.length;
@@ -147,7 +151,7 @@ const steps = (weight: fc.Arbitrary<number>): fc.Arbitrary<readonly (readonly Me
       return history;
     });
 
-function checkTable(table: OwnerTable, members: readonly Member[], bounds: Bounds): void {
+function checkTable(table: OwnerTable, members: readonly WeightedMember[], bounds: Bounds): void {
   assert.deepEqual(new Set(table.owners), new Set(members.map(({ id }) => id)));
   assert.equal(table.slots.includes(NOBODY), false, 'a slot that nobody owns');
   const counts = slotCounts(table);
@@ -158,9 +162,13 @@ function checkTable(table: OwnerTable, members: readonly Member[], bounds: Bound
   }
 }
 
-function checkHistory(make: MakeTable, bounds: Bounds, history: readonly (readonly Member[])[]): void {
+function checkHistory(
+  make: MakeTable,
+  bounds: Bounds,
+  history: readonly (readonly WeightedMember[])[],
+): void {
   let table: OwnerTable | undefined;
-  let before: readonly Member[] = [];
+  let before: readonly WeightedMember[] = [];
   for (const after of history) {
     const next = make(table, 'login', after);
     checkTable(next, after, bounds);
@@ -192,7 +200,7 @@ for (const [name, make] of Object.entries(OWNER_TABLES) as [keyof typeof OWNER_T
     }
 
     test('without members no slot has an owner, and the next members share all of them', () => {
-      const before = make(undefined, 'login', alike(names(2)));
+      const before = make(undefined, 'login', equallyWeighted(names(2)));
       const empty = make(before, 'login', []);
       assert.equal(
         empty.slots.every((owner) => owner === NOBODY),
@@ -200,22 +208,22 @@ for (const [name, make] of Object.entries(OWNER_TABLES) as [keyof typeof OWNER_T
       );
       assert.equal(empty.epoch, 2);
       assert.equal(make(empty, 'login', []), empty);
-      const after = make(empty, 'login', alike(names(2)));
+      const after = make(empty, 'login', equallyWeighted(names(2)));
       assert.equal(after.epoch, 3);
-      checkTable(after, alike(names(2)), BOUNDS[name]);
+      checkTable(after, equallyWeighted(names(2)), BOUNDS[name]);
     });
 
     test('the epoch begins at 1, grows by one with a change, and without one the very same table comes back', () => {
-      const first = make(undefined, 'login', alike(names(3)));
+      const first = make(undefined, 'login', equallyWeighted(names(3)));
       assert.equal(first.epoch, 1);
-      assert.equal(make(first, 'login', alike(names(3).toReversed())), first);
-      assert.equal(make(first, 'login', alike(names(4))).epoch, 2);
+      assert.equal(make(first, 'login', equallyWeighted(names(3).toReversed())), first);
+      assert.equal(make(first, 'login', equallyWeighted(names(4))).epoch, 2);
       const renumbered: OwnerTable = {
         ...first,
         owners: first.owners.toReversed(),
         slots: first.slots.map((owner) => 2 - owner),
       };
-      assert.equal(make(renumbered, 'login', alike(names(3))), renumbered);
+      assert.equal(make(renumbered, 'login', equallyWeighted(names(3))), renumbered);
     });
 
     test('a weight out of bounds, two weights of one member and too many members are refused', () => {
@@ -226,15 +234,15 @@ for (const [name, make] of Object.entries(OWNER_TABLES) as [keyof typeof OWNER_T
         { id: 'a', weight: 2 },
       ];
       assert.throws(() => make(undefined, 'login', twice), RangeError);
-      assert.throws(() => make(undefined, 'login', alike(names(NOBODY))), RangeError);
+      assert.throws(() => make(undefined, 'login', equallyWeighted(names(NOBODY))), RangeError);
     });
   });
 }
 
 test('all algorithms except steady are independent of history', () => {
-  const members = alike(names(20));
+  const members = equallyWeighted(names(20));
   for (const make of [OWNER_TABLES.maglev, OWNER_TABLES.ring, OWNER_TABLES.rendezvous]) {
-    const later = make(make(undefined, 'login', alike(names(33))), 'login', members);
+    const later = make(make(undefined, 'login', equallyWeighted(names(33))), 'login', members);
     assert.equal(movedSlots(make(undefined, 'login', members), later), 0);
   }
 });
@@ -244,7 +252,7 @@ function spread(make: MakeTable, count: number, sets: number): number {
   let sum = 0;
   for (let set = 0; set < sets; set += 1) {
     const ids = Array.from({ length: count }, (_, n) => `set-${set}-${n}`);
-    for (const slots of slotCounts(make(undefined, 'login', alike(ids))))
+    for (const slots of slotCounts(make(undefined, 'login', equallyWeighted(ids))))
       sum += ((slots * count) / SLOTS - 1) ** 2;
   }
   return sum / (sets * count);
@@ -265,7 +273,8 @@ test('the shares of the ring spread as 160 random points a member do', () => {
 
 test('when a slot’s owner is removed in rendezvous, its second choice gets the slot', () => {
   const members = [3, 1, 7, 1, 2, 100].map((weight, n) => ({ id: `login-${n}`, weight }));
-  const table = (among: readonly Member[]): OwnerTable => OWNER_TABLES.rendezvous(undefined, 'login', among);
+  const table = (among: readonly WeightedMember[]): OwnerTable =>
+    OWNER_TABLES.rendezvous(undefined, 'login', among);
   const duels = members.flatMap((a, n) => members.slice(n + 1).map((b) => table([a, b])));
   const all = table(members);
   const without = new Map(members.map((gone) => [gone.id, table(members.filter((m) => m !== gone))]));
@@ -292,10 +301,10 @@ test('the suite catches a table that is rebuilt from scratch, one that ignores a
   const { rendezvous, steady } = OWNER_TABLES;
   const anew: MakeTable = (_, service, members) => steady(undefined, service, members);
   const unweighted: MakeTable = (previous, service, members) =>
-    rendezvous(previous, service, alike(members.map(({ id }) => id)));
+    rendezvous(previous, service, equallyWeighted(members.map(({ id }) => id)));
   const asGiven: MakeTable = (previous, service, members) => {
     const ids = [...new Set(members.map(({ id }) => id))];
-    const renamed = rendezvous(previous, service, alike(ids.map((_, n) => `login-${n}`)));
+    const renamed = rendezvous(previous, service, equallyWeighted(ids.map((_, n) => `login-${n}`)));
     return { ...renamed, owners: renamed.owners.map((owner) => ids[Number(owner.slice(6))] ?? '') };
   };
   fails(anew, BOUNDS.steady, 'equal');

@@ -9,7 +9,7 @@
  */
 import { NOBODY, type OwnerTable } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
-import { following, inOrder, type Member } from './member.ts';
+import { nextTable, inOrder, type WeightedMember } from './member.ts';
 import { xxh64 } from './xxh64.ts';
 
 /** The start and step of a member's preference order, and its weight. */
@@ -23,7 +23,7 @@ export interface Preference {
 export function maglevTable(
   previous: OwnerTable | undefined,
   service: string,
-  members: readonly Member[],
+  members: readonly WeightedMember[],
 ): OwnerTable {
   const ordered = inOrder(members);
   const slots = populate(
@@ -31,11 +31,11 @@ export function maglevTable(
     SLOTS,
   );
   const owners = ordered.map(({ id }) => id);
-  return following(previous, service, owners, slots);
+  return nextTable(previous, service, owners, slots);
 }
 
 /** @param size the number of slots, which must be prime */
-export function preferenceOf({ id, weight }: Member, size: number): Preference {
+export function preferenceOf({ id, weight }: WeightedMember, size: number): Preference {
   const name = Buffer.from(id, 'utf8');
   return {
     offset: Number(xxh64(name, 0n) % BigInt(size)),

@@ -3,7 +3,7 @@ import { defined } from '../../base/defined.ts';
 import type { TableKind } from '../../app/model.ts';
 import type { OwnerTable } from '../owner-table.ts';
 import { maglevTable } from './maglev.ts';
-import type { MakeTable, Member } from './member.ts';
+import type { MakeTable, WeightedMember } from './member.ts';
 import { rendezvousTable } from './rendezvous.ts';
 import { ringTable } from './ring.ts';
 import { steadyTable } from './steady.ts';
@@ -26,7 +26,7 @@ export function makeTable(
   kind: TableKind,
   previous: OwnerTable | undefined,
   service: string,
-  members: readonly Member[],
+  members: readonly WeightedMember[],
 ): OwnerTable {
   const made = OWNER_TABLES[kind](previous, service, members);
   if (made === previous && kindOf(previous) === kind) return previous;

@@ -6,10 +6,10 @@
 import { movedSlots, NOBODY, type OwnerTable } from '../owner-table.ts';
 
 /** The largest weight of a member. */
-export const GREATEST_WEIGHT = 100;
+export const MAX_WEIGHT = 100;
 
 /** An instance that may own slots. */
-export interface Member {
+export interface WeightedMember {
   /** The instance id. */
   readonly id: string;
   /** An integer from 1 to 100. A member's share of the slots is its weight divided by the sum of all weights. */
@@ -24,11 +24,11 @@ export interface Member {
 export type MakeTable = (
   previous: OwnerTable | undefined,
   service: string,
-  members: readonly Member[],
+  members: readonly WeightedMember[],
 ) => OwnerTable;
 
 /** Returns members with equal weights. */
-export function alike(ids: readonly string[]): Member[] {
+export function equallyWeighted(ids: readonly string[]): WeightedMember[] {
   return ids.map((id) => ({ id, weight: 1 }));
 }
 
@@ -36,14 +36,12 @@ export function alike(ids: readonly string[]): Member[] {
  * Returns the members in id order, without duplicates.
  * @throws RangeError like `MakeTable`
  */
-export function inOrder(members: readonly Member[]): Member[] {
-  const byId = new Map<string, Member>();
+export function inOrder(members: readonly WeightedMember[]): WeightedMember[] {
+  const byId = new Map<string, WeightedMember>();
   for (const member of members) {
     const { id, weight } = member;
-    if (!Number.isInteger(weight) || weight < 1 || weight > GREATEST_WEIGHT)
-      throw new RangeError(
-        `the weight of ${id} is ${weight}, not a whole number from 1 to ${GREATEST_WEIGHT}`,
-      );
+    if (!Number.isInteger(weight) || weight < 1 || weight > MAX_WEIGHT)
+      throw new RangeError(`the weight of ${id} is ${weight}, not a whole number from 1 to ${MAX_WEIGHT}`);
     if ((byId.get(id)?.weight ?? weight) !== weight) throw new RangeError(`${id} is given with two weights`);
     byId.set(id, member);
   }
@@ -52,7 +50,7 @@ export function inOrder(members: readonly Member[]): Member[] {
 }
 
 /** Returns the successor of `previous` with these slots, or `previous` itself if they are equal. */
-export function following(
+export function nextTable(
   previous: OwnerTable | undefined,
   service: string,
   owners: readonly string[],

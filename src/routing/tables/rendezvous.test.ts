@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { decodeTable, encodeTable, movedSlots, type OwnerTable } from '../owner-table.ts';
-import type { Member } from './member.ts';
+import type { WeightedMember } from './member.ts';
 import { rendezvousTable } from './rendezvous.ts';
 import { inSoak } from '../../../test/support/soak.ts';
 
@@ -12,7 +12,7 @@ const histories = fc.array(fc.array(fc.constantFrom(0, 1, 1, 3, 100), { minLengt
   maxLength: 6,
 });
 
-function membersOf(weights: readonly number[]): Member[] {
+function membersOf(weights: readonly number[]): WeightedMember[] {
   return weights.map((weight, n) => ({ id: `login-${n}`, weight })).filter(({ weight }) => weight > 0);
 }
 

@@ -12,7 +12,7 @@
  */
 import { NOBODY, type OwnerTable } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
-import { following, inOrder, type Member } from './member.ts';
+import { nextTable, inOrder, type WeightedMember } from './member.ts';
 import { xxh64 } from './xxh64.ts';
 
 /** The members with one weight, in id order: their indexes in the table, and the 64-bit hashes of their names. */
@@ -27,19 +27,19 @@ interface WeightClass {
 export function rendezvousTable(
   previous: OwnerTable | undefined,
   service: string,
-  members: readonly Member[],
+  members: readonly WeightedMember[],
 ): OwnerTable {
   const ordered = inOrder(members);
   const known = previous?.kind === 'rendezvous' ? previous : undefined;
   const owners = ordered.map(({ id }) => id);
-  const table = following(known, service, owners, slotsOf(ordered, known));
+  const table = nextTable(known, service, owners, slotsOf(ordered, known));
   return table === known
     ? known
     : { ...table, ...kindAndWeights(ordered), epoch: (previous?.epoch ?? 0) + 1 };
 }
 
 /** @param known the active table, if it is also a rendezvous table */
-function slotsOf(members: readonly Member[], known: OwnerTable | undefined): Uint16Array {
+function slotsOf(members: readonly WeightedMember[], known: OwnerTable | undefined): Uint16Array {
   const slots = new Uint16Array(SLOTS).fill(NOBODY);
   if (members.length === 0) return slots;
   const kept = keptOwners(known, members);
@@ -59,13 +59,13 @@ function slotsOf(members: readonly Member[], known: OwnerTable | undefined): Uin
 }
 
 /** Returns what the next table needs to know besides the owners. */
-function kindAndWeights(members: readonly Member[]): Pick<OwnerTable, 'kind' | 'weights'> {
+function kindAndWeights(members: readonly WeightedMember[]): Pick<OwnerTable, 'kind' | 'weights'> {
   const weights = members.map(({ weight }) => weight);
   return { kind: 'rendezvous', ...(weights.every((weight) => weight === 1) ? {} : { weights }) };
 }
 
 /** Maps each owner index of the active table to its new index, or to `NOBODY` if it was removed or reweighted. */
-function keptOwners(table: OwnerTable | undefined, members: readonly Member[]): number[] {
+function keptOwners(table: OwnerTable | undefined, members: readonly WeightedMember[]): number[] {
   const indexes = new Map(members.map(({ id }, index) => [id, index]));
   return (table?.owners ?? []).map((id, place) => {
     const index = indexes.get(id) ?? NOBODY;
@@ -74,14 +74,18 @@ function keptOwners(table: OwnerTable | undefined, members: readonly Member[]): 
 }
 
 /** Groups members by weight, largest first. */
-function weightClasses(members: readonly Member[], indexes: readonly number[]): WeightClass[] {
+function weightClasses(members: readonly WeightedMember[], indexes: readonly number[]): WeightClass[] {
   const byWeight = Map.groupBy(indexes, (index) => members[index]?.weight ?? 1);
   return [...byWeight]
     .toSorted(([a], [b]) => b - a)
     .map(([weight, alike]) => weightClass(members, alike, weight));
 }
 
-function weightClass(members: readonly Member[], alike: readonly number[], weight: number): WeightClass {
+function weightClass(
+  members: readonly WeightedMember[],
+  alike: readonly number[],
+  weight: number,
+): WeightClass {
   const indexes = Uint16Array.from(alike);
   const names = Array.from(indexes, (index) => xxh64(Buffer.from(members[index]?.id ?? '', 'utf8'), 0n));
   return {

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { ownerOfSlot } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
-import { alike, inOrder } from './member.ts';
+import { equallyWeighted, inOrder } from './member.ts';
 import { ringPoints, ringTable } from './ring.ts';
 
 interface Ring {
@@ -50,7 +50,7 @@ test('a slot belongs to the first point at or after its position, wrapping aroun
 
 test('a member of average weight has 160 points, however many there are', () => {
   for (const count of [1, 2, 3, 7, 49, 200]) {
-    const members = alike(Array.from({ length: count }, (_, n) => `login-${n}`));
+    const members = equallyWeighted(Array.from({ length: count }, (_, n) => `login-${n}`));
     assert.equal(ringPoints(members).length, 160 * count);
   }
 });

@@ -9,7 +9,7 @@
 import { hash } from 'node:crypto';
 import { NOBODY, type OwnerTable } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
-import { following, inOrder, type Member } from './member.ts';
+import { nextTable, inOrder, type WeightedMember } from './member.ts';
 
 const HASHES_PER_MEMBER = 40;
 const POINTS_PER_HASH = 4;
@@ -24,7 +24,7 @@ const INDEXES = 2 ** 16;
 export function ringTable(
   previous: OwnerTable | undefined,
   service: string,
-  members: readonly Member[],
+  members: readonly WeightedMember[],
 ): OwnerTable {
   const ordered = inOrder(members);
   const points = ringPoints(ordered);
@@ -35,14 +35,14 @@ export function ringTable(
     slots[slot] = (points[next === points.length ? 0 : next] ?? 0) % INDEXES;
   }
   const owners = ordered.map(({ id }) => id);
-  return following(previous, service, owners, slots);
+  return nextTable(previous, service, owners, slots);
 }
 
 /**
  * Returns all points in ascending order, each as point x 2^16 + member index. If two members share a point, the first
  * one gets it.
  */
-export function ringPoints(members: readonly Member[]): Float64Array {
+export function ringPoints(members: readonly WeightedMember[]): Float64Array {
   const sum = members.reduce((total, { weight }) => total + weight, 0);
   // libketama computes this with 32-bit floats, and may be one lower when the result is an integer.
   const hashes = members.map(({ weight }) => Math.floor((HASHES_PER_MEMBER * members.length * weight) / sum));

@@ -3,13 +3,13 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { movedSlots, NOBODY, slotCounts, type OwnerTable } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
-import { alike, type MakeTable, type Member } from './member.ts';
+import { equallyWeighted, type MakeTable, type WeightedMember } from './member.ts';
 import { steadyTable } from './steady.ts';
 import { inSoak } from '../../../test/support/soak.ts';
 
 const names = (count: number): string[] => Array.from({ length: count }, (_, n) => `login-${n + 1}`);
 
-const held = (table: OwnerTable | undefined, { id }: Member): number =>
+const held = (table: OwnerTable | undefined, { id }: WeightedMember): number =>
   table === undefined ? 0 : (slotCounts(table)[table.owners.indexOf(id)] ?? 0);
 
 /** Returns all ways to choose `count` of `items`. */
@@ -21,7 +21,7 @@ function choices<Item>(items: readonly Item[], count: number): Item[][] {
 }
 
 /** Returns the fewest moves that reach exact shares: the surplus and unowned slots, for the best way of rounding. */
-function fewestMoves(before: OwnerTable | undefined, members: readonly Member[]): number {
+function fewestMoves(before: OwnerTable | undefined, members: readonly WeightedMember[]): number {
   const sum = members.reduce((total, { weight }) => total + weight, 0);
   const lower = members.map(({ weight }) => Math.floor((SLOTS * weight) / sum));
   const uneven = [...members.keys()].filter((n) => (SLOTS * (members[n]?.weight ?? 0)) % sum > 0);
@@ -38,7 +38,11 @@ function fewestMoves(before: OwnerTable | undefined, members: readonly Member[])
 }
 
 /** Lists what is wrong with `after` as the next table. */
-function violations(before: OwnerTable | undefined, after: OwnerTable, members: readonly Member[]): string[] {
+function violations(
+  before: OwnerTable | undefined,
+  after: OwnerTable,
+  members: readonly WeightedMember[],
+): string[] {
   const sum = members.reduce((total, { weight }) => total + weight, 0);
   const found: string[] = [];
   if (after.owners.some((owner) => !members.some(({ id }) => id === owner)))
@@ -50,7 +54,7 @@ function violations(before: OwnerTable | undefined, after: OwnerTable, members: 
   return found;
 }
 
-function violationsOfHistory(make: MakeTable, history: readonly (readonly Member[])[]): string[] {
+function violationsOfHistory(make: MakeTable, history: readonly (readonly WeightedMember[])[]): string[] {
   let table: OwnerTable | undefined;
   return history.flatMap((members) => {
     const next = make(table, 'login', members);
@@ -66,7 +70,7 @@ const weighted = fc.uniqueArray(fc.record({ id: ids, weight: fc.integer({ min: 1
   minLength: 1,
   maxLength: 9,
 });
-const equal = fc.uniqueArray(ids, { minLength: 1, maxLength: 9 }).map(alike);
+const equal = fc.uniqueArray(ids, { minLength: 1, maxLength: 9 }).map(equallyWeighted);
 
 for (const [kind, members] of Object.entries({ equal, different: weighted })) {
   test(`with ${kind} weights every share is exact after any history, by the fewest moves`, () => {
@@ -85,9 +89,9 @@ function stretches({ slots }: OwnerTable): number {
 }
 
 test('each member has one range in the first table, and a new member gets at most one range from each', () => {
-  const before = steadyTable(undefined, 'login', alike(names(5)));
+  const before = steadyTable(undefined, 'login', equallyWeighted(names(5)));
   assert.equal(stretches(before), 5);
-  assert.ok(stretches(steadyTable(before, 'login', alike(names(6)))) <= 5 + 5);
+  assert.ok(stretches(steadyTable(before, 'login', equallyWeighted(names(6)))) <= 5 + 5);
 });
 
 test('the table stays in few ranges however often instances come and go', () => {
@@ -98,7 +102,7 @@ test('the table stays in few ranges however often instances come and go', () => 
       history.forEach((count, n) => {
         // A rolling release replaces all instances, one at a time.
         const ids = names(10).map((id, index) => (isReplaced && index < n % 10 ? `${id}-new` : id));
-        table = steadyTable(table, 'login', alike(ids.slice(0, count)));
+        table = steadyTable(table, 'login', equallyWeighted(ids.slice(0, count)));
       });
       assert.ok(table !== undefined && stretches(table) < 600, `${table && stretches(table)} stretches`);
     }),
@@ -130,7 +134,7 @@ test('the checker catches a table that is rebuilt each time, and one that is lef
   };
   const forgetful: MakeTable = (previous, service, members) =>
     previous === undefined ? steadyTable(previous, service, members) : previous;
-  const history = [names(3), names(4), names(2)].map(alike);
+  const history = [names(3), names(4), names(2)].map(equallyWeighted);
   assert.deepEqual(new Set(violationsOfHistory(anew, history)), new Set(['more moves than needed']));
   assert.ok(violationsOfHistory(lazy, history).includes('not the exact share'));
   assert.ok(violationsOfHistory(forgetful, history).includes('a slot belongs to somebody who left'));

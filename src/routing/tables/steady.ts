@@ -8,15 +8,15 @@
  */
 import { NOBODY, slotCounts, type OwnerTable } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
-import { eachStretch, type Stretch } from '../stretch.ts';
-import { following, inOrder, type Member } from './member.ts';
-import { dealOut, shortest } from './stretches.ts';
+import { eachRange, type SlotRange } from '../stretch.ts';
+import { nextTable, inOrder, type WeightedMember } from './member.ts';
+import { assignFreeSlots, shortestRanges } from './stretches.ts';
 
 /** The only `MakeTable` whose result depends on `previous`. */
 export function steadyTable(
   previous: OwnerTable | undefined,
   service: string,
-  members: readonly Member[],
+  members: readonly WeightedMember[],
 ): OwnerTable {
   const ordered = inOrder(members);
   const owners = ordered.map(({ id }) => id);
@@ -25,8 +25,8 @@ export function steadyTable(
   const shares = sharesOf(ordered, counts);
   release(slots, counts, shares);
   const room = shares.map((share, owner) => Math.max(0, share - (counts[owner] ?? 0)));
-  dealOut(slots, freeSlots(slots), room);
-  return following(previous, service, owners, slots);
+  assignFreeSlots(slots, freeSlots(slots), room);
+  return nextTable(previous, service, owners, slots);
 }
 
 /** Returns the active slots as indexes into the new owners, with `NOBODY` where the owner is no longer a member. */
@@ -35,12 +35,12 @@ function keptSlots(previous: OwnerTable | undefined, owners: readonly string[]):
   if (previous === undefined) return slots;
   const place = new Map(owners.map((owner, index) => [owner, index]));
   const translated = previous.owners.map((owner) => place.get(owner) ?? NOBODY);
-  eachStretch(previous.slots, (owner, from, to) => slots.fill(translated[owner] ?? NOBODY, from, to));
+  eachRange(previous.slots, (owner, from, to) => slots.fill(translated[owner] ?? NOBODY, from, to));
   return slots;
 }
 
 /** Returns each member's number of slots, as integers that add up to the total. */
-function sharesOf(members: readonly Member[], counts: readonly number[]): Uint32Array {
+function sharesOf(members: readonly WeightedMember[], counts: readonly number[]): Uint32Array {
   const sum = members.reduce((total, { weight }) => total + weight, 0);
   const shares = Uint32Array.from(members, ({ weight }) => Math.floor((SLOTS * weight) / sum));
   const rest = shares.reduce((left, share) => left - share, SLOTS);
@@ -63,16 +63,16 @@ function sharesOf(members: readonly Member[], counts: readonly number[]): Uint32
 function release(slots: Uint16Array, counts: readonly number[], shares: Uint32Array): void {
   const surplus = Array.from(counts, (count, owner) => count - (shares[owner] ?? 0));
   if (surplus.every((count) => count <= 0)) return;
-  const held = surplus.map((): Stretch[] => []);
-  eachStretch(slots, (owner, from, to) => held[owner]?.push({ from, to }));
+  const held = surplus.map((): SlotRange[] => []);
+  eachRange(slots, (owner, from, to) => held[owner]?.push({ from, to }));
   surplus.forEach((count, owner) => {
-    for (const { from, to } of shortest(held[owner] ?? [], count)) slots.fill(NOBODY, from, to);
+    for (const { from, to } of shortestRanges(held[owner] ?? [], count)) slots.fill(NOBODY, from, to);
   });
 }
 
-function freeSlots(slots: Uint16Array): Stretch[] {
-  const free: Stretch[] = [];
-  eachStretch(slots, (owner, from, to) => {
+function freeSlots(slots: Uint16Array): SlotRange[] {
+  const free: SlotRange[] = [];
+  eachRange(slots, (owner, from, to) => {
     if (owner === NOBODY) free.push({ from, to });
   });
   return free;

@@ -4,19 +4,19 @@
  * because a hash assigns them to slots.
  */
 import { NOBODY } from '../owner-table.ts';
-import { slotsOf, type Stretch } from '../stretch.ts';
+import { slotsOf, type SlotRange } from '../stretch.ts';
 
 /**
  * Picks `count` of these ascending slots, or all if there are no more. It takes the shortest ranges, so that few ranges
  * remain, and the tail of the last one.
  */
-export function shortestStretches(slots: readonly number[], count: number): number[] {
-  return count >= slots.length ? [...slots] : slotsOf(shortest(stretchesOf(slots), count));
+export function slotsOfShortestRanges(slots: readonly number[], count: number): number[] {
+  return count >= slots.length ? [...slots] : slotsOf(shortestRanges(rangesOf(slots), count));
 }
 
 /** Like `slotsOfShortestRanges`, for slots that are given as ranges. */
-export function shortest(stretches: readonly Stretch[], count: number): Stretch[] {
-  const taken: Stretch[] = [];
+export function shortestRanges(stretches: readonly SlotRange[], count: number): SlotRange[] {
+  const taken: SlotRange[] = [];
   let rest = count;
   for (const { from, to } of stretches.toSorted((a, b) => a.to - a.from - (b.to - b.from))) {
     if (rest <= 0) break;
@@ -27,7 +27,7 @@ export function shortest(stretches: readonly Stretch[], count: number): Stretch[
 }
 
 /** @param slots in ascending order */
-export function stretchesOf(slots: readonly number[]): Stretch[] {
+export function rangesOf(slots: readonly number[]): SlotRange[] {
   const found: { readonly from: number; to: number }[] = [];
   for (const slot of slots) {
     const last = found.at(-1);
@@ -42,7 +42,7 @@ export function stretchesOf(slots: readonly number[]): Stretch[] {
  * otherwise the first one with room.
  * @param room the number of slots that each owner may get; it is decremented
  */
-export function dealOut(slots: Uint16Array, free: readonly Stretch[], room: Uint32Array): void {
+export function assignFreeSlots(slots: Uint16Array, free: readonly SlotRange[], room: Uint32Array): void {
   let next = 0;
   for (const { from, to } of free)
     for (let slot = from; slot < to;) {

@@ -1,13 +1,13 @@
 /** Checks a running instance, in any language, against the rules of docs/session-handoff.md. */
 import { OperationError, UserError } from '../../base/errors.ts';
 import { firstRules, tableRules } from './interface-rules.ts';
-import { OtherInstance } from './other-instance.ts';
+import { CheckPeer } from './other-instance.ts';
 import { requestRules } from './request-rules.ts';
-import type { Rule } from './rule.ts';
+import type { ProtocolRule } from './rule.ts';
 import { sessionRules } from './session-rules.ts';
-import { ask, readState, RuleBroken, Stage, type CheckedInstance } from './stage.ts';
+import { ask, readState, RuleBroken, CheckHarness, type CheckedInstance } from './stage.ts';
 
-export interface Verdict extends Pick<Rule, 'id' | 'rule' | 'section'> {
+export interface RuleVerdict extends Pick<ProtocolRule, 'id' | 'rule' | 'section'> {
   /** `skipped` means that the rule needs user requests, and none was given. */
   readonly result: 'kept' | 'broken' | 'skipped';
   /** What was observed instead. */
@@ -25,7 +25,7 @@ export async function* checkInstance(
   checked: CheckedInstance,
   host: string,
   signal: AbortSignal,
-): AsyncGenerator<Verdict> {
+): AsyncGenerator<RuleVerdict> {
   const state = readState(
     await ask(checked, 'GET', '/state').catch((cause: unknown) => {
       throw new OperationError(`no instance responds at ${checked.url}`, { cause });
@@ -35,15 +35,18 @@ export async function* checkInstance(
     throw new UserError(
       `the instance at ${checked.url} already has a table, so it is in use: start a separate one for the check, without a controller`,
     );
-  await using other = await OtherInstance.start(host, checked.token);
-  const stage = new Stage(checked, other, state);
+  await using other = await CheckPeer.start(host, checked.token);
+  const stage = new CheckHarness(checked, other, state);
   for (const rule of RULES) {
     if (signal.aborted) return;
     yield await verdictOf(rule, stage);
   }
 }
 
-async function verdictOf({ id, rule, section, needsUsers, check }: Rule, stage: Stage): Promise<Verdict> {
+async function verdictOf(
+  { id, rule, section, needsUsers, check }: ProtocolRule,
+  stage: CheckHarness,
+): Promise<RuleVerdict> {
   const about = { id, rule, section };
   if (needsUsers === true && stage.checked.users === undefined) return { ...about, result: 'skipped' };
   const known = stage.other.problems.length;

@@ -1,6 +1,6 @@
 /** The rules about the API's format and about tables. */
-import { encodeToldTable, decodeToldTable } from '../../protocol/table-form.ts';
-import type { Rule } from './rule.ts';
+import { encodeHandoffTable, decodeHandoffTable } from '../../protocol/table-form.ts';
+import type { ProtocolRule } from './rule.ts';
 import { ask, expect, expectSame, lines } from './stage.ts';
 
 const INTERFACE = 'The instance API';
@@ -8,7 +8,7 @@ const TABLE = 'PUT /table and GET /table';
 const STATE = 'GET /state';
 
 /** The rules that apply before the first table. */
-export const firstRules: readonly Rule[] = [
+export const firstRules: readonly ProtocolRule[] = [
   {
     id: 'token',
     rule: 'returns 401 to a request without the token',
@@ -53,7 +53,7 @@ export const firstRules: readonly Rule[] = [
   },
 ];
 
-export const tableRules: readonly Rule[] = [
+export const tableRules: readonly ProtocolRule[] = [
   {
     id: 'table',
     rule: 'accepts a table, even twice, and owns the assigned slots',
@@ -86,7 +86,7 @@ export const tableRules: readonly Rule[] = [
       const answer = await stage.ask('GET', '/table');
       expect(answer, 200, { epoch: stage.epoch });
       const [shown, told] = [answer.text, stage.other.table.text].map(
-        (text) => encodeToldTable(decodeToldTable(JSON.parse(text))).slots,
+        (text) => encodeHandoffTable(decodeHandoffTable(JSON.parse(text))).slots,
       );
       if (shown !== told) expectSame('slots', 'those of the table', 'others');
     },

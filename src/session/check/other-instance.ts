@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { jsonLines, readText } from '../body.ts';
-import type { CarriedSession, Copy } from '../carried.ts';
+import type { CarriedSession, ReplicationMessage } from '../carried.ts';
 import type { Member } from '../../protocol/told-table.ts';
 import { readCopy, readImport } from '../wire.ts';
 
@@ -27,7 +27,7 @@ interface Answer {
   readonly body: unknown;
 }
 
-export class OtherInstance implements AsyncDisposable {
+export class CheckPeer implements AsyncDisposable {
   readonly member: Member;
   readonly imported = new Map<string, CarriedSession>();
   readonly forwarded: Forwarded[] = [];
@@ -53,10 +53,10 @@ export class OtherInstance implements AsyncDisposable {
   }
 
   /** @param host the address at which the checked instance can reach this one */
-  static async start(host: string, token: string): Promise<OtherInstance> {
+  static async start(host: string, token: string): Promise<CheckPeer> {
     const server = createServer().listen(0, host);
     await once(server, 'listening');
-    return new OtherInstance(server, host, token);
+    return new CheckPeer(server, host, token);
   }
 
   /** Returns the JSON of a replicated session, once the slot's full copy is complete. */
@@ -124,7 +124,7 @@ export class OtherInstance implements AsyncDisposable {
     return { status: 200, body: 'forwarded' };
   }
 
-  #takeCopy({ sequence, entries }: Copy): Answer {
+  #takeCopy({ sequence, entries }: ReplicationMessage): Answer {
     if (sequence <= (this.sequences.at(-1) ?? 0)) return { status: 409, body: { epoch: this.table.epoch } };
     this.sequences.push(sequence);
     const refused = new Map<number, number>();
@@ -132,7 +132,7 @@ export class OtherInstance implements AsyncDisposable {
     return { status: 200, body: { epoch: this.table.epoch, refused: Object.fromEntries(refused) } };
   }
 
-  #takeEntry(entry: Copy['entries'][number], refused: Map<number, number>): void {
+  #takeEntry(entry: ReplicationMessage['entries'][number], refused: Map<number, number>): void {
     switch (entry.type) {
       case 'whole':
         for (const slot of entry.slots) this.#copied.set(slot, { isComplete: false, sessions: new Map() });

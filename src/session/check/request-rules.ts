@@ -1,7 +1,7 @@
 /** The rules about user requests: acknowledged writes are kept, and only one instance serves a user. */
 import { sleep } from '../../base/sleep.ts';
-import type { Rule } from './rule.ts';
-import { expectSame, RuleBroken, until, type Answer, type Stage } from './stage.ts';
+import type { ProtocolRule } from './rule.ts';
+import { expectSame, RuleBroken, until, type CheckResponse, type CheckHarness } from './stage.ts';
 
 /**
  * A request without a response after this many ms counts as waiting. A slow instance therefore never fails the check.
@@ -9,7 +9,7 @@ import { expectSame, RuleBroken, until, type Answer, type Stage } from './stage.
 const WAITS_FOR = 1_000;
 
 /** Sends a request that changes a session. It never rejects, because the result is awaited only later. */
-function write({ checked }: Stage, user: string): Promise<Answer> {
+function write({ checked }: CheckHarness, user: string): Promise<CheckResponse> {
   if (checked.users === undefined) throw new Error('no request of a user is known');
   return checked.users.write(user).catch((error: unknown) => {
     const text = error instanceof Error ? error.message : String(error);
@@ -17,18 +17,18 @@ function write({ checked }: Stage, user: string): Promise<Answer> {
   });
 }
 
-function expectDone({ status, text }: Answer): void {
+function expectDone({ status, text }: CheckResponse): void {
   if (status < 200 || status > 299)
     throw new RuleBroken(`2xx expected, ${status} found: ${text.slice(0, 200)}`);
 }
 
-async function expectWaiting(request: Promise<Answer>, why: string): Promise<void> {
+async function expectWaiting(request: Promise<CheckResponse>, why: string): Promise<void> {
   const answer = await Promise.race([request, sleep(WAITS_FOR)]);
   if (answer !== undefined)
     throw new RuleBroken(`${why}, but the request completed immediately with ${answer.status}`);
 }
 
-export const requestRules: readonly Rule[] = [
+export const requestRules: readonly ProtocolRule[] = [
   {
     id: 'acknowledged',
     rule: 'acknowledges a write only once the backup owner has it',

@@ -1,7 +1,7 @@
-import type { Stage } from './stage.ts';
+import type { CheckHarness } from './stage.ts';
 
 /** One requirement of docs/session-handoff.md. Rules are checked in order, on the same instance. */
-export interface Rule {
+export interface ProtocolRule {
   /** A stable identifier for programs. */
   readonly id: string;
   /** What a conforming instance does, as a sentence without its subject or full stop. */
@@ -11,5 +11,5 @@ export interface Rule {
   /** Whether the check needs user requests, which are optional. */
   readonly needsUsers?: boolean;
   /** @throws RuleBroken */
-  readonly check: (stage: Stage) => Promise<void>;
+  readonly check: (stage: CheckHarness) => Promise<void>;
 }

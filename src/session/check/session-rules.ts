@@ -1,18 +1,18 @@
 /** The rules about handoffs, imports and copies. */
 import { slotOf } from '../../protocol/slot.ts';
-import type { Rule } from './rule.ts';
-import { expect, expectSame, until, type Stage } from './stage.ts';
+import type { ProtocolRule } from './rule.ts';
+import { expect, expectSame, until, type CheckHarness } from './stage.ts';
 
 const TABLE = 'PUT /table and GET /table';
 const HAND_OVER = 'POST /hand-over';
 const IMPORT = 'POST /import';
 const COPY = 'POST /copy';
 
-function expectValue(stage: Stage, found: unknown): void {
+function expectValue(stage: CheckHarness, found: unknown): void {
   expectSame('the session', JSON.parse(stage.checked.value), found);
 }
 
-export const sessionRules: readonly Rule[] = [
+export const sessionRules: readonly ProtocolRule[] = [
   {
     id: 'import',
     rule: 'stores imported sessions, and hands them off unchanged',

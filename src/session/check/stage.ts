@@ -4,9 +4,9 @@ import { z } from 'zod';
 import { OperationError } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import { SLOTS, slotOf } from '../../protocol/slot.ts';
-import { encodeToldTable } from '../../protocol/table-form.ts';
-import { NOBODY, type Member, type ToldTable } from '../../protocol/told-table.ts';
-import type { OtherInstance } from './other-instance.ts';
+import { encodeHandoffTable } from '../../protocol/table-form.ts';
+import { NOBODY, type Member, type HandoffTable } from '../../protocol/told-table.ts';
+import type { CheckPeer } from './other-instance.ts';
 
 /**
  * The timeout for a response or an expected event, in ms. It is generous, so that a busy machine does not fail a check.
@@ -37,7 +37,7 @@ const stateSchema = z.object({
 
 export type InstanceState = z.infer<typeof stateSchema>;
 
-export interface Answer {
+export interface CheckResponse {
   readonly status: number;
   readonly text: string;
   readonly retryAfter: string | null;
@@ -55,11 +55,11 @@ export interface CheckedInstance {
 
 export interface UserRequests {
   readonly url: string;
-  write(user: string): Promise<Answer>;
+  write(user: string): Promise<CheckResponse>;
 }
 
 /** The members of every slot in a table. */
-export interface Seats {
+export interface SlotMembers {
   readonly owner?: Member | undefined;
   readonly second?: Member | undefined;
   /** The instances that are known to have exited. */
@@ -74,9 +74,9 @@ interface Row {
   readonly secondSince: number;
 }
 
-export class Stage {
+export class CheckHarness {
   readonly checked: CheckedInstance;
-  readonly other: OtherInstance;
+  readonly other: CheckPeer;
   /** The checked instance, as tables name it. */
   readonly self: Member;
   epoch = 0;
@@ -84,7 +84,7 @@ export class Stage {
   readonly #formatVersion: number;
   #users = 0;
 
-  constructor(checked: CheckedInstance, other: OtherInstance, state: InstanceState) {
+  constructor(checked: CheckedInstance, other: CheckPeer, state: InstanceState) {
     const { instance: id, incarnation, formatVersion } = state;
     this.#formatVersion = formatVersion;
     this.checked = checked;
@@ -99,13 +99,13 @@ export class Stage {
   }
 
   /** Sends the next table, which the instance must accept. */
-  async publish(seats: Seats): Promise<void> {
+  async publish(seats: SlotMembers): Promise<void> {
     const answer = await this.ask('PUT', '/table', this.next(seats));
     expect(answer, 200, { epoch: this.epoch });
   }
 
   /** Builds the next table, and gives it only to the peer. */
-  next({ owner, second, gone = [] }: Seats): string {
+  next({ owner, second, gone = [] }: SlotMembers): string {
     this.epoch += 1;
     const before = this.#row;
     const since = (member: Member | undefined): number => {
@@ -115,7 +115,7 @@ export class Stage {
     };
     if (owner !== before.owner || second !== before.second)
       this.#row = { owner, second, term: this.epoch, ownerSince: since(owner), secondSince: since(second) };
-    const text = JSON.stringify(encodeToldTable(this.#table(gone)));
+    const text = JSON.stringify(encodeHandoffTable(this.#table(gone)));
     this.other.table = { epoch: this.epoch, text };
     return text;
   }
@@ -142,12 +142,12 @@ export class Stage {
     return readState(await this.ask('GET', '/state'));
   }
 
-  ask(method: string, path: string, body?: string): Promise<Answer> {
+  ask(method: string, path: string, body?: string): Promise<CheckResponse> {
     return ask(this.checked, method, path, body);
   }
 
   /** Requests the handoff of a slot to the peer, by default for the next table. */
-  handOver(slot: number, as: 'owner' | 'second' = 'owner', epoch = this.epoch + 1): Promise<Answer> {
+  handOver(slot: number, as: 'owner' | 'second' = 'owner', epoch = this.epoch + 1): Promise<CheckResponse> {
     const { incarnation, url } = this.other.member;
     return this.ask(
       'POST',
@@ -160,7 +160,7 @@ export class Stage {
   import(
     keys: readonly string[],
     about: { epoch?: number; to?: string; said?: number } = {},
-  ): Promise<Answer> {
+  ): Promise<CheckResponse> {
     const { epoch = this.epoch + 1, to = this.self.incarnation, said = keys.length } = about;
     const slots = [...new Set(keys.map(slotOf))];
     const head = { from: this.other.member.incarnation, to, epoch, slots };
@@ -175,7 +175,7 @@ export class Stage {
   copy(
     head: { sequence: number; to?: string; from?: string },
     ...entries: readonly object[]
-  ): Promise<Answer> {
+  ): Promise<CheckResponse> {
     const { incarnation: from } = this.other.member;
     const first = { from, to: this.self.incarnation, epoch: this.epoch, ...head };
     return this.ask('POST', '/copy', lines(first, ...entries));
@@ -186,7 +186,7 @@ export class Stage {
     return { slot: slotOf(key), key, formatVersion: this.#formatVersion, unused: 0, value };
   }
 
-  #table(gone: readonly Member[]): ToldTable {
+  #table(gone: readonly Member[]): HandoffTable {
     const { owner, second, term, ownerSince, secondSince } = this.#row;
     const members = [owner?.id === this.self.id ? owner : this.self, this.other.member];
     const place = (member: Member | undefined): number =>
@@ -211,12 +211,12 @@ export async function ask(
   method: string,
   path: string,
   body?: string,
-): Promise<Answer> {
+): Promise<CheckResponse> {
   const headers = { authorization: `Bearer ${token}` };
   return answerOf(`${url}${path}`, { method, headers, ...(body === undefined ? {} : { body }) });
 }
 
-export async function answerOf(url: string, init: RequestInit): Promise<Answer> {
+export async function answerOf(url: string, init: RequestInit): Promise<CheckResponse> {
   const response = await fetch(url, {
     ...init,
     redirect: 'manual',
@@ -227,7 +227,7 @@ export async function answerOf(url: string, init: RequestInit): Promise<Answer> 
 }
 
 /** @throws RuleBroken naming each invalid field */
-export function readState(answer: Answer): InstanceState {
+export function readState(answer: CheckResponse): InstanceState {
   expect(answer, 200);
   const found = stateSchema.safeParse(parsed(answer.text));
   if (found.success) return found.data;
@@ -236,7 +236,11 @@ export function readState(answer: Answer): InstanceState {
 }
 
 /** @throws RuleBroken unless the response has this status, and these fields in its body */
-export function expect(answer: Answer, status: number, fields: Readonly<Record<string, unknown>> = {}): void {
+export function expect(
+  answer: CheckResponse,
+  status: number,
+  fields: Readonly<Record<string, unknown>> = {},
+): void {
   if (answer.status !== status)
     throw new RuleBroken(`${status} expected, ${answer.status} found: ${shown(answer.text)}`);
   const body = parsed(answer.text) as Readonly<Record<string, unknown>> | undefined;

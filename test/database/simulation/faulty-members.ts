@@ -1,5 +1,5 @@
 /** Deliberately broken members. Each function breaks them in one way for the lifetime of its thread. */
-import { LedProxies } from '../../../src/database/agent/led-proxies.ts';
+import { ProxyRoutes } from '../../../src/database/agent/led-proxies.ts';
 import { LeaseKeeper } from '../../../src/database/replication/lease-keeper.ts';
 import { believeOwnVolume } from '../variants/believing.ts';
 import { SimulatedMariadb } from './simulated-mariadb.ts';
@@ -40,7 +40,7 @@ export const FAULTY: Readonly<Record<string, { readonly makeFaulty: Break; reado
   },
   'a primary that becomes a replica while clients are led to it': {
     seed: 13,
-    makeFaulty: replacing(LedProxies.prototype, 'withdrawn', {
+    makeFaulty: replacing(ProxyRoutes.prototype, 'withdrawn', {
       value: () => Promise.resolve(),
     }),
   },

@@ -1,8 +1,8 @@
 /** A member's agent, with the real decision code and simulated surroundings. */
-import { LedProxies } from '../../../src/database/agent/led-proxies.ts';
+import { ProxyRoutes } from '../../../src/database/agent/led-proxies.ts';
 import { LeaseKeeper } from '../../../src/database/replication/lease-keeper.ts';
 import type { LeaseStore } from '../../../src/database/replication/lease-store.ts';
-import { Member } from '../../../src/database/replication/member.ts';
+import { ReplicationMember } from '../../../src/database/replication/member.ts';
 import type {
   MemberAddress,
   MemberServer,
@@ -35,9 +35,9 @@ export class SimulatedAgent {
   process = new SimulatedProcess();
   data = new SimulatedData();
   server: SimulatedMariadb | undefined;
-  #member: Member | undefined;
+  #member: ReplicationMember | undefined;
   #keeper: LeaseKeeper | undefined;
-  #proxies: LedProxies | undefined;
+  #proxies: ProxyRoutes | undefined;
 
   constructor(number: number, about: AgentSurroundings) {
     this.number = number;
@@ -64,7 +64,7 @@ export class SimulatedAgent {
     const { time } = this.#about;
     time.as(this.process, () => {
       const started = time.now;
-      const proxies = new LedProxies(() => time.now - started);
+      const proxies = new ProxyRoutes(() => time.now - started);
       this.#proxies = proxies;
       this.#member = this.#makeMember(proxies);
       void this.#member.run(new AbortController().signal);
@@ -77,7 +77,7 @@ export class SimulatedAgent {
     this.server?.kill();
   }
 
-  #makeMember(proxies: LedProxies): Member {
+  #makeMember(proxies: ProxyRoutes): ReplicationMember {
     const { time, store, agents, isOneMachine, isReached, say } = this.#about;
     const { process } = this;
     const others = agents.filter((agent) => agent !== this);
@@ -91,7 +91,7 @@ export class SimulatedAgent {
       baseTimeout: DEFAULT_TIMEOUT,
       topology: 'replication',
     });
-    return new Member({
+    return new ReplicationMember({
       self: this.address,
       others: others.map(({ address }) => address),
       writesAlone: false,

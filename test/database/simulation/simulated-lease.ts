@@ -2,7 +2,7 @@
  * A simulated lease store. It may be unreachable for some members, and a response may be lost although the write
  * succeeded.
  */
-import { NO_LEASE, type Lease } from '../../../src/database/replication/lease.ts';
+import { NO_LEASE, type DatabaseLease } from '../../../src/database/replication/lease.ts';
 import type { LeaseStore } from '../../../src/database/replication/lease-store.ts';
 import type { Random } from '../../support/random.ts';
 import type { VirtualTime } from '../../simulation/virtual-time.ts';
@@ -13,7 +13,7 @@ const LOST = 0.002;
 const NEWS = 200;
 
 export class SimulatedLease {
-  lease: Lease = NO_LEASE;
+  lease: DatabaseLease = NO_LEASE;
   /** Members that can't reach it. */
   readonly unreached = new Set<number>();
   readonly #time: VirtualTime;
@@ -44,11 +44,11 @@ export class SimulatedLease {
     };
   }
 
-  change(change: Partial<Lease>): void {
+  change(change: Partial<DatabaseLease>): void {
     this.replace({ ...this.lease, version: this.lease.version + 1, ...change });
   }
 
-  replace(lease: Lease): void {
+  replace(lease: DatabaseLease): void {
     this.lease = lease;
     for (const tell of this.#waiting.splice(0)) tell();
   }

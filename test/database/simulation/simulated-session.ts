@@ -1,10 +1,10 @@
 /** A simulated server's responses to a member's SQL. An unknown statement is a bug in the test. */
-import type { Row } from '../../../src/database/replication/server-session.ts';
+import type { ServerRow } from '../../../src/database/replication/server-session.ts';
 import { positionOf } from './simulated-data.ts';
 import type { SimulatedMariadb } from './simulated-mariadb.ts';
 import type { VirtualTime } from '../../simulation/virtual-time.ts';
 
-type Answer = (rows: readonly Row[]) => void;
+type Answer = (rows: readonly ServerRow[]) => void;
 type Values = readonly (string | number)[];
 
 let connections = 1_000_000;
@@ -33,9 +33,9 @@ export class SimulatedSession {
     sessions.set(server, all.set(this.connection, this));
   }
 
-  async rows(sql: string, values: Values = []): Promise<readonly Row[]> {
+  async rows(sql: string, values: Values = []): Promise<readonly ServerRow[]> {
     if (!this.#isOpen || !this.#server.isAlive) throw new Error('the connection is closed');
-    return new Promise<readonly Row[]>((resolve, reject) => {
+    return new Promise<readonly ServerRow[]>((resolve, reject) => {
       const refuse = (why: string): void => {
         this.close();
         reject(new Error(why));
@@ -251,7 +251,7 @@ function endConnection(server: SimulatedMariadb, connection: number): void {
   server.endConnection(connection);
 }
 
-function statusOf(server: SimulatedMariadb): readonly Row[] {
+function statusOf(server: SimulatedMariadb): readonly ServerRow[] {
   const { upstream, receives, applies, receiveError, applyError, received } = server;
   if (upstream === undefined) return [];
   const [host = '', port = ''] = upstream.place.split(' ');

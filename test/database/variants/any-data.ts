@@ -1,6 +1,6 @@
 /** A broken agent: after all servers were killed, the one with the fewest writes bootstraps. */
 import { GaleraServer } from '../../../src/database/galera/galera-server.ts';
-import type { Position } from '../../../src/database/galera/position.ts';
+import type { GaleraPosition } from '../../../src/database/galera/position.ts';
 
 const MOST = 1_000_000_000;
 
@@ -8,7 +8,7 @@ const MOST = 1_000_000_000;
 // oxlint-disable-next-line unbound-method -- the original is kept because it is replaced
 const { position, run } = GaleraServer.prototype;
 
-const turned = ({ uuid, seqno }: Position): Position => ({ uuid, seqno: MOST - seqno });
+const turned = ({ uuid, seqno }: GaleraPosition): GaleraPosition => ({ uuid, seqno: MOST - seqno });
 
 GaleraServer.prototype.position = async function () {
   const found = await position.call(this);

@@ -2,14 +2,14 @@
  * Makes members behave as in the first release with replication: the member that the lease names continues with
  * whatever its volume holds.
  */
-import { ElectionDuty } from '../../../src/database/replication/election-duty.ts';
+import { CandidateRole } from '../../../src/database/replication/election-duty.ts';
 
 // The original is called with its own `this` below.
 // oxlint-disable-next-line unbound-method -- the original is kept because it is replaced
-const { verdictOn } = ElectionDuty.prototype;
+const { verdictOn } = CandidateRole.prototype;
 
 export function believeOwnVolume(): void {
-  ElectionDuty.prototype.verdictOn = function (lease, members) {
+  CandidateRole.prototype.verdictOn = function (lease, members) {
     const { primary, standby } = lease;
     if (primary === null) return verdictOn.call(this, lease, members);
     const successor = members.find(({ id }) => id === standby?.id);

@@ -1,4 +1,4 @@
 /** A broken agent: it switches over while proxies still route new clients to its server. */
-import { LedProxies } from '../../../src/database/agent/led-proxies.ts';
+import { ProxyRoutes } from '../../../src/database/agent/led-proxies.ts';
 
-LedProxies.prototype.withdrawn = () => Promise.resolve();
+ProxyRoutes.prototype.withdrawn = () => Promise.resolve();

@@ -7,7 +7,7 @@ import { namesOf, SERVICE_LABEL } from '../../../src/platform/kubernetes/objects
 import type { AppObject, Pod } from '../../../src/platform/kubernetes/observe/kinds.ts';
 import { restartAnnotations, scaleAnnotations } from '../../../src/platform/kubernetes/wishes.ts';
 import type { ServiceStatus } from '../../../src/platform/status.ts';
-import { isCopied } from '../../../src/routing/hand-over/copied-table.ts';
+import { isReplicated } from '../../../src/routing/hand-over/copied-table.ts';
 import { decodeStoredText, TABLE_KEY } from '../../../src/routing/router/published-structure.ts';
 import { until } from '../../cluster/until.ts';
 import { isReady } from './community.ts';
@@ -179,7 +179,7 @@ export class NotesApp implements AsyncDisposable {
     ]);
     const nodes = new Map(pods.map(({ metadata, spec }) => [metadata.name, placeOf(spec.nodeName ?? '')]));
     const table = decodeStoredText(map?.data?.[TABLE_KEY] ?? '');
-    if (!isCopied(table)) throw new Error('the table has no copies');
+    if (!isReplicated(table)) throw new Error('the table has no copies');
     const nodeAt = (place: number | undefined): string | undefined =>
       nodes.get(table.owners[place ?? -1] ?? '');
     return table.slots.filter((owner, slot) => nodeAt(owner) === nodeAt(table.seconds[slot])).length;

@@ -1,7 +1,7 @@
 /** An App whose database has several servers, in a namespace of its own, and what tests ask of it. */
 import { valueAt } from '../../../src/base/raw-value.ts';
 import { parseConnectionUrl } from '../../../src/database/connection-url.ts';
-import type { Lease } from '../../../src/database/replication/lease.ts';
+import type { DatabaseLease } from '../../../src/database/replication/lease.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
 import { leaseIn } from '../../../src/platform/kubernetes/database/config-map-lease.ts';
 import { namesOf } from '../../../src/platform/kubernetes/objects/names.ts';
@@ -79,8 +79,8 @@ export class ReplicatedApp implements AsyncDisposable {
   }
 
   /** Waits until every server is ready and one of them is the standby. */
-  async well(count: number): Promise<Lease> {
-    let lease: Lease | undefined;
+  async well(count: number): Promise<DatabaseLease> {
+    let lease: DatabaseLease | undefined;
     await this.until(`${count} servers are well`, async () => {
       const pods = await this.pods();
       lease = await this.lease();
@@ -95,7 +95,7 @@ export class ReplicatedApp implements AsyncDisposable {
   }
 
   /** Waits until the App names the standby in its condition and in an Event, and a server may be evicted. */
-  async toldOf({ primary, standby }: Lease): Promise<void> {
+  async toldOf({ primary, standby }: DatabaseLease): Promise<void> {
     const { client } = this.#holdfast;
     const words = `If ${primary ?? ''} failed now, ${standby?.id ?? ''} would take over`;
     await this.until(`the App says: ${words}`, async () => {
@@ -118,7 +118,7 @@ export class ReplicatedApp implements AsyncDisposable {
     return (app?.status?.['conditions'] ?? []) as Condition[];
   }
 
-  async lease(): Promise<Lease> {
+  async lease(): Promise<DatabaseLease> {
     const ref = this.#ref(namesOf(NAME).database);
     return leaseIn(await this.#holdfast.client.get<ConfigMap>(RESOURCE_TYPES.ConfigMap, ref));
   }

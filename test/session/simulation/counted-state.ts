@@ -1,19 +1,19 @@
 /** Recounts an instance's state slot by slot, to check its incremental counters. */
 import assert from 'node:assert/strict';
-import type { Hold } from '../../../src/session/hold.ts';
-import type { Keeper } from '../../../src/session/keeper.ts';
+import type { SlotState } from '../../../src/session/hold.ts';
+import type { SessionKeeper } from '../../../src/session/keeper.ts';
 import type { KeeperState } from '../../../src/session/tally.ts';
 
 /**
  * Returns a keeper's state.
  * @throws AssertionError if it differs from the recount
  */
-export function countedState(keeper: Keeper, slots: number): KeeperState {
+export function countedState(keeper: SessionKeeper, slots: number): KeeperState {
   const state = keeper.state();
   const holds = Array.from({ length: slots }, (_, slot) => keeper.held(slot) ?? []).flat();
   const owned = holds.filter(({ role }) => role === 'owner');
-  const slotsOf = (some: readonly Readonly<Hold>[]): number[] => some.map(({ slot }) => slot);
-  const sum = (size: (hold: Readonly<Hold>) => number | undefined): number =>
+  const slotsOf = (some: readonly Readonly<SlotState>[]): number[] => some.map(({ slot }) => slot);
+  const sum = (size: (hold: Readonly<SlotState>) => number | undefined): number =>
     owned.reduce((total, hold) => total + (size(hold) ?? 0), 0);
   assert.deepEqual(
     { ...state, frozen: ascending(state.frozen), lacking: ascending(state.lacking) },

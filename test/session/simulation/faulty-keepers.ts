@@ -1,20 +1,28 @@
 /** Keepers that each break one rule. The history checker must catch every one. */
-import type { Copy, CopyAnswer, Import } from '../../../src/session/carried.ts';
-import type { Admission, MayAnswer, News, Run, SessionWrite } from '../../../src/session/admission.ts';
-import { Keeper, type KeeperOptions } from '../../../src/session/keeper.ts';
+import type { ReplicationMessage, ReplicationResponse, SessionImport } from '../../../src/session/carried.ts';
+import type {
+  Admission,
+  MayRespond,
+  ResolvedTickets,
+  RunningRequest,
+  SessionWrite,
+} from '../../../src/session/admission.ts';
+import { SessionKeeper, type KeeperOptions } from '../../../src/session/keeper.ts';
 import type { KeeperState } from '../../../src/session/tally.ts';
-import { seatOf, type ToldTable } from '../../../src/protocol/told-table.ts';
+import { assignmentOf, type HandoffTable } from '../../../src/protocol/told-table.ts';
 
 /** Accepts copies regardless of their term and order. */
-class TakesOlderTerms extends Keeper {
+class TakesOlderTerms extends SessionKeeper {
   #sequence = 0;
 
-  override takeCopy(copy: Copy, now: number): CopyAnswer | undefined {
+  override takeCopy(copy: ReplicationMessage, now: number): ReplicationResponse | undefined {
     const { table } = this;
     this.#sequence += 1;
     const entries = copy.entries.map((entry) => {
       const slot = entry.type === 'session' ? entry.session.slot : undefined;
-      return slot === undefined || table === undefined ? entry : { ...entry, term: seatOf(table, slot).term };
+      return slot === undefined || table === undefined
+        ? entry
+        : { ...entry, term: assignmentOf(table, slot).term };
     });
     const answer = super.takeCopy({ ...copy, entries, sequence: 1e6 + this.#sequence }, now);
     return answer === undefined ? undefined : { epoch: copy.epoch, refused: new Map() };
@@ -22,7 +30,7 @@ class TakesOlderTerms extends Keeper {
 }
 
 /** Acknowledges writes that the backup owner does not have yet. */
-class AcknowledgesEarly extends Keeper {
+class AcknowledgesEarly extends SessionKeeper {
   #early: number[] = [];
 
   override write(slot: number, key: string, change: SessionWrite): boolean {
@@ -31,7 +39,7 @@ class AcknowledgesEarly extends Keeper {
     return waits;
   }
 
-  override takeNews(): News {
+  override takeNews(): ResolvedTickets {
     const { settled, lost } = super.takeNews();
     const early = this.#early;
     this.#early = [];
@@ -40,7 +48,7 @@ class AcknowledgesEarly extends Keeper {
 }
 
 /** Keeps serving slots that it has exported. */
-class DoesNotFreeze extends Keeper {
+class DoesNotFreeze extends SessionKeeper {
   override admit(slot: number, now: number): Admission {
     const admission = super.admit(slot, now);
     return admission.to === 'wait' && this.state().frozen.includes(slot) ? { to: 'run' } : admission;
@@ -57,7 +65,7 @@ class DoesNotFreeze extends Keeper {
 }
 
 /** Keeps serving without a lease. */
-class AnswersWithoutRight extends Keeper {
+class AnswersWithoutRight extends SessionKeeper {
   override admit(slot: number, now: number): Admission {
     const admission = super.admit(slot, now);
     return admission.to === 'wait' && !this.state().frozen.includes(slot) && this.epoch > 0
@@ -70,13 +78,13 @@ class AnswersWithoutRight extends Keeper {
     return access === 'wait' && !this.state().frozen.includes(slot) && this.epoch > 0 ? 'open' : access;
   }
 
-  override mayAnswer({ slot }: Run): MayAnswer {
-    return this.table !== undefined && seatOf(this.table, slot).owner !== undefined ? 'yes' : 'no';
+  override mayAnswer({ slot }: RunningRequest): MayRespond {
+    return this.table !== undefined && assignmentOf(this.table, slot).owner !== undefined ? 'yes' : 'no';
   }
 }
 
 /** Treats a slow handoff as failed, and thaws its slots. */
-class ThawsByItself extends Keeper {
+class ThawsByItself extends SessionKeeper {
   readonly #frozenAt = new Map<number, number>();
 
   override freeze(epoch: number, slots: readonly number[], now: number): number[] | undefined {
@@ -100,32 +108,32 @@ class ThawsByItself extends Keeper {
 }
 
 /** Takes over immediately, without waiting for the owner's lease. */
-class BreaksPromises extends Keeper {
-  override tell(table: ToldTable, now: number): boolean {
+class BreaksPromises extends SessionKeeper {
+  override tell(table: HandoffTable, now: number): boolean {
     return super.tell({ ...table, gone: new Set(table.members.map(({ incarnation }) => incarnation)) }, now);
   }
 }
 
 /** Hides from owners that it has a newer table. */
-class HidesNewerTables extends Keeper {
-  override takeCopy(copy: Copy, now: number): CopyAnswer | undefined {
+class HidesNewerTables extends SessionKeeper {
+  override takeCopy(copy: ReplicationMessage, now: number): ReplicationResponse | undefined {
     const answer = super.takeCopy(copy, now);
     return answer === undefined ? undefined : { ...answer, epoch: Math.min(answer.epoch, copy.epoch) };
   }
 }
 
 /** Confirms imports without storing them. */
-class ImportsNothing extends Keeper {
-  override import(sessions: Import, now: number): boolean {
+class ImportsNothing extends SessionKeeper {
+  override import(sessions: SessionImport, now: number): boolean {
     return super.import({ ...sessions, sessions: [] }, now);
   }
 }
 
 /** Fails to count imported sessions. */
-class Miscounts extends Keeper {
+class Miscounts extends SessionKeeper {
   #imported = 0;
 
-  override import(sessions: Import, now: number): boolean {
+  override import(sessions: SessionImport, now: number): boolean {
     this.#imported += sessions.sessions.length;
     return super.import(sessions, now);
   }
@@ -136,7 +144,7 @@ class Miscounts extends Keeper {
   }
 }
 
-export const FAULTY: Readonly<Record<string, (options: KeeperOptions) => Keeper>> = {
+export const FAULTY: Readonly<Record<string, (options: KeeperOptions) => SessionKeeper>> = {
   'a backup owner that takes copies of older terms': (options) => new TakesOlderTerms(options),
   'an owner that acknowledges before the copy': (options) => new AcknowledgesEarly(options),
   'an owner that does not freeze what it hands over': (options) => new DoesNotFreeze(options),

@@ -2,7 +2,7 @@
  * A controller that follows docs/session-handoff.md. It repairs the table after an instance exits or goes unresponsive,
  * and moves slots at random. Two run at once, coordinated only by the store's compare-and-swap.
  */
-import type { Import } from '../../../src/session/carried.ts';
+import type { SessionImport } from '../../../src/session/carried.ts';
 import type { Recipient } from '../../../src/session/hand-overs.ts';
 import type { KeeperState } from '../../../src/session/tally.ts';
 import type { SimulatedInstance } from './simulated-instance.ts';
@@ -183,7 +183,7 @@ export class SimulatedController {
     const instance = this.#find(plan.owner);
     if (instance === undefined) return done();
     const epoch = read.epoch + 1;
-    world.call<Import | undefined>(
+    world.call<SessionImport | undefined>(
       { from: this.process, to: instance.process, timeoutMs: HAND_OVER_MS[plan.as] },
       (reply) => instance.handOver({ epoch, slots: plan.slots, recipient: plan }, reply),
       (answer) => {

@@ -1,11 +1,11 @@
 /** A simulated instance: the real keeper, with a server around it in simulated time. */
-import type { Import } from '../../../src/session/carried.ts';
+import type { SessionImport } from '../../../src/session/carried.ts';
 import type { Recipient } from '../../../src/session/hand-overs.ts';
-import type { Admission, Run } from '../../../src/session/admission.ts';
-import type { Keeper } from '../../../src/session/keeper.ts';
+import type { Admission, RunningRequest } from '../../../src/session/admission.ts';
+import type { SessionKeeper } from '../../../src/session/keeper.ts';
 import type { KeeperState } from '../../../src/session/tally.ts';
 import { WAIT_MS } from '../../../src/session/timing.ts';
-import type { ToldTable } from '../../../src/protocol/told-table.ts';
+import type { HandoffTable } from '../../../src/protocol/told-table.ts';
 import { countedState } from './counted-state.ts';
 import type { History } from './history.ts';
 import { Process, type World } from './world.ts';
@@ -21,7 +21,7 @@ export interface Request {
 export type Answer = { readonly list: readonly number[] } | 'refused' | 'ran';
 
 /** What an instance can reach outside itself. */
-export interface Surroundings {
+export interface InstanceContext {
   readonly world: World;
   readonly history: History;
   readonly slots: number;
@@ -43,13 +43,13 @@ export class SimulatedInstance {
   readonly process: Process;
   readonly id: string;
   readonly incarnation: string;
-  readonly keeper: Keeper;
-  readonly #around: Surroundings;
+  readonly keeper: SessionKeeper;
+  readonly #around: InstanceContext;
   #waiting: (() => boolean)[] = [];
   readonly #tickets = new Map<number, (isSettled: boolean) => void>();
   #ticket = 0;
 
-  constructor(around: Surroundings, id: string, keeper: { incarnation: string; keeper: Keeper }) {
+  constructor(around: InstanceContext, id: string, keeper: { incarnation: string; keeper: SessionKeeper }) {
     this.#around = around;
     this.id = id;
     this.incarnation = keeper.incarnation;
@@ -58,7 +58,7 @@ export class SimulatedInstance {
     this.#tick();
   }
 
-  tell(table: ToldTable): void {
+  tell(table: HandoffTable): void {
     this.keeper.tell(table, this.process.now);
     this.#look();
   }
@@ -82,7 +82,7 @@ export class SimulatedInstance {
     });
   }
 
-  handOver({ epoch, slots, recipient }: HandOver, reply: (answer: Import | undefined) => void): void {
+  handOver({ epoch, slots, recipient }: HandOver, reply: (answer: SessionImport | undefined) => void): void {
     const frozen = this.keeper.freeze(epoch, slots, this.process.now);
     if (frozen === undefined) return reply(undefined);
     const until = this.process.now + WAIT_MS;
@@ -97,11 +97,11 @@ export class SimulatedInstance {
     });
   }
 
-  takeImport(sessions: Import): boolean {
+  takeImport(sessions: SessionImport): boolean {
     return this.keeper.import(sessions, this.process.now);
   }
 
-  #sendImport(sessions: Import, to: string, reply: (answer: Import | undefined) => void): void {
+  #sendImport(sessions: SessionImport, to: string, reply: (answer: SessionImport | undefined) => void): void {
     const target = this.#around.find(to);
     if (target === undefined || sessions.slots.length === 0) return reply(undefined);
     this.#around.world.call<boolean>(
@@ -150,7 +150,7 @@ export class SimulatedInstance {
   }
 
   /** Lets some time pass between the read and the response. */
-  #rest(_: Run, then: () => void): void {
+  #rest(_: RunningRequest, then: () => void): void {
     const { random } = this.#around.world;
     const { slow } = this.#around.world.weather;
     if (random.chance(0.7)) then();
@@ -213,18 +213,18 @@ export class SimulatedInstance {
     if (copy === undefined) return;
     const failed = (): void => this.#copied(to, copy.sequence, undefined);
     if (peer === undefined) return this.process.after(1, failed);
-    this.#around.world.call<ReturnType<Keeper['takeCopy']>>(
+    this.#around.world.call<ReturnType<SessionKeeper['takeCopy']>>(
       { from: this.process, to: peer.process, timeoutMs: COPY_TIMEOUT_MS },
       (reply) => reply(peer.takeCopy(copy)),
       (answer) => this.#copied(to, copy.sequence, answer),
     );
   }
 
-  takeCopy(copy: Parameters<Keeper['takeCopy']>[0]): ReturnType<Keeper['takeCopy']> {
+  takeCopy(copy: Parameters<SessionKeeper['takeCopy']>[0]): ReturnType<SessionKeeper['takeCopy']> {
     return this.keeper.takeCopy(copy, this.process.now);
   }
 
-  #copied(to: string, sequence: number, answer: ReturnType<Keeper['takeCopy']>): void {
+  #copied(to: string, sequence: number, answer: ReturnType<SessionKeeper['takeCopy']>): void {
     const gap = this.keeper.copyAnswered(to, sequence, { answer, now: this.process.now });
     const peer = this.#around.find(to);
     if (peer !== undefined && gap !== undefined) this.#gossip(peer, gap);

@@ -2,10 +2,10 @@
  * One simulated run, with instances, two controllers, routers and clients. The network delays, drops and reorders
  * messages, clocks disagree, and processes are frozen, partitioned and killed.
  */
-import { Keeper, type KeeperOptions } from '../../../src/session/keeper.ts';
+import { SessionKeeper, type KeeperOptions } from '../../../src/session/keeper.ts';
 import { History } from './history.ts';
 import { SimulatedController, type Cluster } from './simulated-controller.ts';
-import { SimulatedInstance, type Answer, type Request, type Surroundings } from './simulated-instance.ts';
+import { SimulatedInstance, type Answer, type Request, type InstanceContext } from './simulated-instance.ts';
 import { TableStore, type StoredTable } from './stored-table.ts';
 import { Process, World } from './world.ts';
 
@@ -29,7 +29,7 @@ export interface SimulationOptions {
    */
   readonly faults: 'single' | 'many' | 'deaf';
   /** Creates a broken keeper, for negative controls. */
-  readonly makeKeeper?: (options: KeeperOptions) => Keeper;
+  readonly makeKeeper?: (options: KeeperOptions) => SessionKeeper;
 }
 
 interface Router {
@@ -102,8 +102,8 @@ class Simulation {
     this.#started += 1;
     const incarnation = `${id}${this.#started}`;
     const options = { id, incarnation, idleMs: IDLE_MS };
-    const keeper = this.#options.makeKeeper?.(options) ?? new Keeper(options);
-    const around: Surroundings = {
+    const keeper = this.#options.makeKeeper?.(options) ?? new SessionKeeper(options);
+    const around: InstanceContext = {
       world: this.world,
       history: this.history,
       slots: SLOTS,

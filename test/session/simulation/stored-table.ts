@@ -1,5 +1,5 @@
 /** The table store of the simulated controllers, with compare-and-swap. */
-import { NOBODY, type Member, type ToldTable } from '../../../src/protocol/told-table.ts';
+import { NOBODY, type Member, type HandoffTable } from '../../../src/protocol/told-table.ts';
 import { nextRow, type TestRow as Row, type TestSeat as Assignment } from '../support/table.ts';
 
 export interface StoredTable {
@@ -37,7 +37,7 @@ export class TableStore {
   }
 }
 
-export function toldTable({ epoch, members, gone, rows }: StoredTable): ToldTable {
+export function toldTable({ epoch, members, gone, rows }: StoredTable): HandoffTable {
   const index = (incarnation: string | undefined): number => {
     const at = members.findIndex((member) => member.incarnation === incarnation);
     return at === -1 ? NOBODY : at;

@@ -1,7 +1,7 @@
 /** Builds simple tables, as a controller would. */
 import { deflateSync } from 'node:zlib';
 import { SLOTS } from '../../../src/protocol/slot.ts';
-import type { EncodedToldTable } from '../../../src/protocol/table-form.ts';
+import type { EncodedHandoffTable } from '../../../src/protocol/table-form.ts';
 import { NOBODY, type Member } from '../../../src/protocol/told-table.ts';
 
 /** One slot's row, with its members as run ids. */
@@ -54,7 +54,7 @@ export function nextRow(row: TestRow, { owner, second }: TestSeat, epoch: number
   return { owner, second, term: epoch, ownerSince: since(owner), secondSince: since(second) };
 }
 
-export function encoded({ epoch, members, gone, rows }: TestTable): EncodedToldTable {
+export function encoded({ epoch, members, gone, rows }: TestTable): EncodedHandoffTable {
   const indexes = new Map(members.map(({ incarnation }, at) => [incarnation, at]));
   const index = (member: string | undefined): number =>
     member === undefined ? NOBODY : (indexes.get(member) ?? NOBODY);

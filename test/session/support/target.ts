@@ -1,6 +1,6 @@
 /** An implementation of docs/session-handoff.md under test, and a controller that sends it tables. */
-import { decodeToldTable } from '../../../src/protocol/table-form.ts';
-import type { Member, ToldTable } from '../../../src/protocol/told-table.ts';
+import { decodeHandoffTable } from '../../../src/protocol/table-form.ts';
+import type { Member, HandoffTable } from '../../../src/protocol/told-table.ts';
 import { encoded, nextTable, NO_TABLE, type TestSeat, type TestTable } from './table.ts';
 
 export const ANSWER_MS = 120_000;
@@ -49,8 +49,8 @@ export function send(target: Target, method: string, path: string, body?: string
   return fetch(`${target.url}${path}`, { method, headers, signal, ...(body === undefined ? {} : { body }) });
 }
 
-export async function shownTable(target: Target): Promise<ToldTable> {
-  return decodeToldTable(await (await send(target, 'GET', '/table')).json());
+export async function shownTable(target: Target): Promise<HandoffTable> {
+  return decodeHandoffTable(await (await send(target, 'GET', '/table')).json());
 }
 
 export async function state(target: Target): Promise<Record<string, unknown>> {

@@ -1,7 +1,7 @@
 /** Controllers that are each broken in one way. A function's change lasts as long as its thread. */
 import { KeyedQueue } from '../../../src/kube/keyed-queue.ts';
 import { ObjectStore } from '../../../src/kube/object-store.ts';
-import { Term } from '../../../src/kube/term.ts';
+import { LeaderTerm } from '../../../src/kube/term.ts';
 
 export interface Faulty {
   readonly makeFaulty: () => void;
@@ -15,7 +15,7 @@ const nothing = (): void => undefined;
 
 export const FAULTY: Readonly<Record<string, Faulty>> = {
   'a leader that goes on when its term has ended': {
-    makeFaulty: () => Object.assign(Term.prototype, { lose: nothing }),
+    makeFaulty: () => Object.assign(LeaderTerm.prototype, { lose: nothing }),
     shows: /a step without the lease/,
     seed: 1,
   },

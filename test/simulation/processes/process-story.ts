@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import type { Lease } from '../../../src/kube/lease.ts';
+import type { CoordinationLease } from '../../../src/kube/lease.ts';
 import { CONTROLLER_LEASE } from '../../../src/platform/kubernetes/objects/names.ts';
 import { randomFrom, type Random } from '../../support/random.ts';
 import { LOSSES, release } from '../disturbance.ts';
@@ -161,7 +161,7 @@ class Story implements ProcessStory {
   };
 
   #holder(): string | undefined {
-    const lease = this.cluster.api.get('Lease', { name: CONTROLLER_LEASE }) as Lease | undefined;
+    const lease = this.cluster.api.get('Lease', { name: CONTROLLER_LEASE }) as CoordinationLease | undefined;
     return lease?.spec?.holderIdentity;
   }
 

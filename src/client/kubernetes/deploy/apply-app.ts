@@ -4,7 +4,7 @@
  */
 import { UserError } from '../../../base/errors.ts';
 import type { KubeClient } from '../../../kube/kube-client.ts';
-import { isConflict, parseObject, refusal, type KubeApiError } from '../../../kube/kube-error.ts';
+import { isConflict, parseObject, apiError, type KubeApiError } from '../../../kube/kube-error.ts';
 import { objectPath, RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import type { AppObject } from '../../../platform/kubernetes/observe/kinds.ts';
 import { requireAppType, type AppRef } from '../app-access.ts';
@@ -73,7 +73,7 @@ type ManagedApp = AppObject & { readonly metadata: { readonly managedFields?: re
 async function managedApp(client: KubeClient, ref: AppRef): Promise<ManagedApp | undefined> {
   const { status, body } = await client.raw('GET', objectPath(RESOURCE_TYPES.App, ref));
   if (status === 200) return parseObject(body.toString()) as unknown as ManagedApp;
-  const error = refusal(`read App ${ref.name}`, status, body, RESOURCE_TYPES.App);
+  const error = apiError(`read App ${ref.name}`, status, body, RESOURCE_TYPES.App);
   if (error.code === 404 && error.reason === 'NotFound') return undefined;
   return requireAppType(error);
 }
@@ -99,7 +99,7 @@ async function send(
     },
   );
   if (status < 300) return parseObject(body.toString()) as unknown as AppObject;
-  throw toUserError(refusal(`deploy ${ref.name}`, status, body, RESOURCE_TYPES.App), ref);
+  throw toUserError(apiError(`deploy ${ref.name}`, status, body, RESOURCE_TYPES.App), ref);
 }
 
 function toUserError(error: KubeApiError, { namespace }: AppRef): Error {

@@ -4,7 +4,10 @@ import { UserError } from '../../../base/errors.ts';
 import { isMap } from '../../../base/raw-value.ts';
 import type { Manifest } from '../../../platform/kubernetes/objects/manifest.ts';
 import { ANNOTATIONS } from '../../../platform/kubernetes/objects/names.ts';
-import { renderedObjects, type Rendering } from '../../../platform/kubernetes/objects/rendered-objects.ts';
+import {
+  renderedObjects,
+  type OfflineRenderOptions,
+} from '../../../platform/kubernetes/objects/rendered-objects.ts';
 import { differences, type Difference } from './differences.ts';
 
 export interface ObjectChange {
@@ -22,14 +25,18 @@ const DIGESTS: readonly string[] = [ANNOTATIONS.template, ANNOTATIONS.pod, ANNOT
  * Values that may be secret are masked.
  * @param before undefined when there is no App yet
  */
-export function objectChanges(before: unknown, after: unknown, rendering: Rendering): ObjectChange[] {
+export function objectChanges(
+  before: unknown,
+  after: unknown,
+  rendering: OfflineRenderOptions,
+): ObjectChange[] {
   const [old, now] = [objectsOf(before, rendering), objectsOf(after, rendering)];
   const keys = [...new Set([...old.keys(), ...now.keys()])];
   return keys.flatMap((key) => change(old.get(key), now.get(key)) ?? []);
 }
 
 /** A spec that this version of Holdfast cannot parse has no objects to compare. */
-function objectsOf(spec: unknown, rendering: Rendering): Map<string, Manifest> {
+function objectsOf(spec: unknown, rendering: OfflineRenderOptions): Map<string, Manifest> {
   try {
     const objects = spec === undefined ? [] : renderedObjects(appFromData(inOrder(spec)), rendering);
     return new Map(objects.map((object) => [`${object.kind} ${object.metadata.name}`, object]));

@@ -5,7 +5,7 @@ import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import { ownerOf, type Manifest } from '../../../platform/kubernetes/objects/manifest.ts';
 import { ANNOTATIONS, APP_LABEL, namesOf } from '../../../platform/kubernetes/objects/names.ts';
 import type { AppObject, ConfigMap } from '../../../platform/kubernetes/observe/kinds.ts';
-import { rememberedText } from '../../../platform/kubernetes/remembered-data.ts';
+import { stateEntryText } from '../../../platform/kubernetes/remembered-data.ts';
 import { FILES_PART, unreferenced } from './migration-files.ts';
 
 /** The name contains a hash of the content, so an existing ConfigMap is already correct. */
@@ -47,7 +47,7 @@ export async function removeOldFiles(client: KubeClient, app: AppObject): Promis
   const deployments = await client.list(RESOURCE_TYPES.Deployment, own);
   const texts = [
     JSON.stringify(app.spec),
-    ...Object.values(memory?.data ?? {}).map(rememberedText),
+    ...Object.values(memory?.data ?? {}).map(stateEntryText),
     ...deployments.items.map(({ metadata }) => metadata.annotations?.[ANNOTATIONS.pod] ?? ''),
   ];
   const names = maps.items.map(({ metadata }) => metadata.name);

@@ -5,8 +5,8 @@ import { RESOURCE_TYPES, type KubeObject } from '../../../kube/kube-object.ts';
 import { appCustomResourceDefinition } from '../../../platform/kubernetes/crd/app-definition.ts';
 import { differenceOf } from '../../../platform/kubernetes/observe/difference.ts';
 import {
-  holds,
-  silentNodes,
+  isConditionTrue,
+  unreachableNodes,
   type Deployment,
   type Node,
 } from '../../../platform/kubernetes/observe/kinds.ts';
@@ -133,9 +133,9 @@ function takeTaintOff(node: string): string {
 
 async function checkNodes({ client }: CheckInput): Promise<Finding> {
   const { items } = await client.list<Node>(RESOURCE_TYPES.Node);
-  const ready = items.length - silentNodes(items).size;
+  const ready = items.length - unreachableNodes(items).size;
   const about = { check: 'nodes', found: `${ready} of ${items.length} ready` };
-  const back = items.find((node) => holds(node, 'Ready') && isOutOfService(node));
+  const back = items.find((node) => isConditionTrue(node, 'Ready') && isOutOfService(node));
   if (back !== undefined) return { ...about, ok: false, remedy: takeTaintOff(back.metadata.name) };
   if (ready >= 2) return { ...about, ok: true };
   const remedy = 'add a node: with fewer than two, everything stops when one does';

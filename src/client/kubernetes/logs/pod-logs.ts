@@ -4,7 +4,7 @@
  */
 import { Informer } from '../../../kube/informer.ts';
 import type { KubeClient } from '../../../kube/kube-client.ts';
-import { refusal } from '../../../kube/kube-error.ts';
+import { apiError } from '../../../kube/kube-error.ts';
 import { keyOf, RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import type { Selector } from '../../../kube/list.ts';
 import type { Pod } from '../../../platform/kubernetes/observe/kinds.ts';
@@ -25,7 +25,7 @@ export async function lastLogLines(client: KubeClient, source: LogSource, count:
   const { status, body } = await client.raw('GET', logPath(source, { tailLines: String(count) }));
   // The container may have gone since its pod was listed.
   if (status === 404 || status === 400) return [];
-  if (status >= 300) throw refusal(`read the output of ${source.id}`, status, body);
+  if (status >= 300) throw apiError(`read the output of ${source.id}`, status, body);
   const text = body.toString();
   const found = (text.endsWith('\n') ? text.slice(0, -1) : text).split('\n');
   return text === '' ? [] : found.map((line) => ({ id: source.id, text: line }));

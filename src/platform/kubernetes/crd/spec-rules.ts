@@ -2,8 +2,8 @@
  * The CEL rules of an App's spec: the cross-field validation that the API server can do on admission, and the extra
  * requirements of a cluster. The controller validates the rest and reports it in the App's conditions.
  */
-import { LONGEST_NAMES } from '../../../app/agreement.ts';
-import { GIVEN_VARIABLES, PART_NAMES } from '../../../app/service-schema.ts';
+import { MAX_COMBINED_NAME_LENGTH } from '../../../app/agreement.ts';
+import { RESERVED_VARIABLES, COMPONENT_NAMES } from '../../../app/service-schema.ts';
 import type { Rule, RulesByPath } from './structural-schema.ts';
 
 /** Objects are named after the application, so this keeps two Apps in one namespace from claiming the same objects. */
@@ -21,8 +21,8 @@ const ON_A_CLUSTER: Rule = {
 export const SPEC_RULES: RulesByPath = {
   '': [
     {
-      rule: `self.services.all(service, size(self.name) + size(service) <= ${LONGEST_NAMES})`,
-      message: `the name of the application and that of a service have at most ${LONGEST_NAMES} characters together`,
+      rule: `self.services.all(service, size(self.name) + size(service) <= ${MAX_COMBINED_NAME_LENGTH})`,
+      message: `the name of the application and that of a service have at most ${MAX_COMBINED_NAME_LENGTH} characters together`,
     },
     {
       rule: 'has(self.routes) || self.services.filter(name, !has(self.services[name].port)).size() <= 1',
@@ -47,8 +47,8 @@ export const SPEC_RULES: RulesByPath = {
   ],
   services: [
     {
-      rule: `self.all(name, !(name in ${celList(PART_NAMES)}))`,
-      message: `a service cannot be called ${PART_NAMES.join(', ')}, which are components of every application`,
+      rule: `self.all(name, !(name in ${celList(COMPONENT_NAMES)}))`,
+      message: `a service cannot be called ${COMPONENT_NAMES.join(', ')}, which are components of every application`,
     },
   ],
   'services.*': [
@@ -69,8 +69,8 @@ export const SPEC_RULES: RulesByPath = {
   ],
   'services.*.env': [
     {
-      rule: `self.all(name, !(name in ${celList(GIVEN_VARIABLES)}))`,
-      message: `${GIVEN_VARIABLES.join(', ')} are set by Holdfast itself`,
+      rule: `self.all(name, !(name in ${celList(RESERVED_VARIABLES)}))`,
+      message: `${RESERVED_VARIABLES.join(', ')} are set by Holdfast itself`,
     },
   ],
   'services.*.env.*': [ON_A_CLUSTER],

@@ -7,7 +7,7 @@ import type { DataStamp } from '../../../database/data-stamp.ts';
 import { NO_LEASE } from '../../../database/replication/lease.ts';
 import { acceptance, EXISTED } from '../../../database/server/data-record.ts';
 import type { KubeObject } from '../../../kube/kube-object.ts';
-import { ClusterView, type Kind } from '../cluster-view.ts';
+import { ClusterView, type ResourceKind } from '../cluster-view.ts';
 import { labelsOf } from '../objects/names.ts';
 import type { AppObject } from '../observe/kinds.ts';
 import { recordChange, type RecordInput } from './cluster-record.ts';
@@ -26,7 +26,7 @@ const stored = (record: DataStamp | null): KubeObject =>
   object('ConfigMap', 'shop-database-record', { data: { 'record.json': JSON.stringify(record) } });
 
 function change(objects: readonly KubeObject[], more: Partial<RecordInput> = {}): KubeObject | undefined {
-  const view = new ClusterView(Map.groupBy(objects, ({ kind }) => kind as Kind));
+  const view = new ClusterView(Map.groupBy(objects, ({ kind }) => kind as ResourceKind));
   const own = object('App', 'shop') as AppObject;
   return recordChange({ ...ref, view, object: own, memory: {}, stamp: undefined, ...more });
 }

@@ -9,20 +9,20 @@ import type { App } from '../../../app/model.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import { parseStamp, type DataStamp } from '../../../database/data-stamp.ts';
 import { advanced, EXISTED, nextStamp, stampOfLease } from '../../../database/server/data-record.ts';
-import type { Settings } from '../../platform.ts';
+import type { ControllerState } from '../../platform.ts';
 import type { KubeClient } from '../../../kube/kube-client.ts';
 import { RESOURCE_TYPES, versionOf, type KubeObject } from '../../../kube/kube-object.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { RECORD_KEY } from '../objects/database-objects.ts';
 import { manifest, ownerOf, type Manifest } from '../objects/manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from '../objects/names.ts';
-import { holds, type AppObject, type ConfigMap, type Pod } from '../observe/kinds.ts';
+import { isConditionTrue, type AppObject, type ConfigMap, type Pod } from '../observe/kinds.ts';
 import { leaseOf, presentMembers } from '../observe/observe-members.ts';
 
 export interface RecordInput extends AppRef {
   readonly view: ClusterView;
   readonly object: AppObject;
-  readonly memory: Pick<Settings, 'inForce' | 'accepted'>;
+  readonly memory: Pick<ControllerState, 'inForce' | 'accepted'>;
   /** The stamp that the agent of a single-server database has reported. */
   readonly stamp: DataStamp | undefined;
 }
@@ -31,7 +31,7 @@ export interface RecordInput extends AppRef {
  * Call this before the steps of a reconciliation, so that the record exists before any pod.
  * @throws KubeApiError
  */
-export async function keepRecord(client: KubeClient, input: RecordInput): Promise<void> {
+export async function syncDataRecord(client: KubeClient, input: RecordInput): Promise<void> {
   const { view, namespace, name } = input;
   const lease = view.get('ConfigMap', { namespace, name: namesOf(name).database });
   if (lease !== undefined && (leaseOf(view, input)?.epoch ?? 0) > 0 && isDataRemoved(input))
@@ -51,7 +51,7 @@ export function recordChange(input: RecordInput): Manifest | undefined {
   const live = liveMap(input);
   const owner =
     object.metadata.annotations?.[ANNOTATIONS.deleteData] === 'true' ? ownerOf(object) : undefined;
-  const data = { [RECORD_KEY]: JSON.stringify(wantedRecord(input) ?? null) };
+  const data = { [RECORD_KEY]: JSON.stringify(desiredRecord(input) ?? null) };
   const about = { namespace, labels: labelsOf(name, 'database'), ...defined({ owner }) };
   const next = manifest('v1 ConfigMap', namesOf(name).record, about, { data });
   if (live === undefined) return next;
@@ -59,7 +59,7 @@ export function recordChange(input: RecordInput): Manifest | undefined {
   return { ...next, metadata: { ...next.metadata, ...versionOf(live) } };
 }
 
-function wantedRecord(input: RecordInput): DataStamp | undefined {
+function desiredRecord(input: RecordInput): DataStamp | undefined {
   if (isDataRemoved(input)) return undefined;
   const known = stampOfMembers(input) ?? advanced(storedRecord(input), input.stamp);
   if (known !== undefined) return known;
@@ -88,7 +88,7 @@ function stampOfMembers(input: RecordInput): DataStamp | undefined {
 
 function isReady({ view, namespace }: RecordInput, name: string): boolean {
   const pod = view.get<Pod>('Pod', { namespace, name });
-  return pod !== undefined && holds(pod, 'Ready');
+  return pod !== undefined && isConditionTrue(pod, 'Ready');
 }
 
 /**

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KubeApiError, KubeUnreachable } from '../../../kube/kube-error.ts';
 import type { ConfigMap } from '../observe/kinds.ts';
-import { ConfigMapLease, leaseIn, type ConfigMapLeaseParts } from './config-map-lease.ts';
+import { ConfigMapLease, leaseIn, type ConfigMapLeaseOptions } from './config-map-lease.ts';
 
 const { signal } = new AbortController();
 
@@ -30,7 +30,7 @@ class Server {
     const client = {
       list: () => Promise.resolve({ items: this.map === undefined ? [] : [this.map], resourceVersion: '' }),
       mergePatch: (_type: unknown, _ref: unknown, patch: Patch) => this.#change(patch),
-    } as unknown as ConfigMapLeaseParts['client'];
+    } as unknown as ConfigMapLeaseOptions['client'];
     return new ConfigMapLease({ client, watched, namespace: 'shop', name: 'shop-database' });
   }
 

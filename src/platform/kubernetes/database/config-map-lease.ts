@@ -6,7 +6,12 @@ import { abortable } from '../../../base/abortable.ts';
 import { randomUUID } from 'node:crypto';
 import { OperationError } from '../../../base/errors.ts';
 import { sleepOrThrow } from '../../../base/sleep.ts';
-import { NO_LEASE, parseLease, type Lease, type LeaseChange } from '../../../database/replication/lease.ts';
+import {
+  NO_LEASE,
+  parseLease,
+  type DatabaseLease,
+  type LeaseChange,
+} from '../../../database/replication/lease.ts';
 import type { LeaseStore } from '../../../database/replication/lease-store.ts';
 import type { KubeClient } from '../../../kube/kube-client.ts';
 import { isConflict, KubeUnreachable } from '../../../kube/kube-error.ts';
@@ -24,8 +29,8 @@ const ADDRESS = 'address.';
 const CERTIFICATE = 'certificate.';
 
 /** The polling interval when the watch reports nothing, in ms. */
-const LOOK_INTERVAL = 1_000;
-const AGAIN = 50;
+const POLL_INTERVAL_MS = 1_000;
+const RETRY_DELAY_MS = 50;
 
 /** A copy that a watch keeps up to date. */
 export interface WatchedMap {
@@ -34,7 +39,7 @@ export interface WatchedMap {
   onChange(listener: () => void): () => void;
 }
 
-export interface ConfigMapLeaseParts {
+export interface ConfigMapLeaseOptions {
   readonly client: Pick<KubeClient, 'list' | 'mergePatch'>;
   /** Without a watch, every read is a request. */
   readonly watched?: WatchedMap;
@@ -43,7 +48,7 @@ export interface ConfigMapLeaseParts {
 }
 
 /** The data that a running member publishes about itself. */
-export interface Announced {
+export interface MemberAnnouncement {
   readonly id: string;
   readonly address: string;
   /** Whether it has the certificate that the members share. */
@@ -51,14 +56,14 @@ export interface Announced {
 }
 
 export class ConfigMapLease implements LeaseStore {
-  readonly #deps: ConfigMapLeaseParts;
+  readonly #deps: ConfigMapLeaseOptions;
   /** The last version that this process wrote or fetched, which the watch may not have delivered yet. */
   #latest: ConfigMap | undefined;
   /** The highest lease version that this process has read or written. */
   #version = 0;
   readonly #published = new Map<string, string>();
 
-  constructor(deps: ConfigMapLeaseParts) {
+  constructor(deps: ConfigMapLeaseOptions) {
     this.#deps = deps;
     deps.watched?.onChange(() => (this.#latest = undefined));
   }
@@ -81,7 +86,7 @@ export class ConfigMapLease implements LeaseStore {
   }
 
   /** Publishes this member's address, and publishes it again whenever it goes missing. */
-  async announce({ id, address, hasCertificate }: Announced, signal: AbortSignal): Promise<void> {
+  async announce({ id, address, hasCertificate }: MemberAnnouncement, signal: AbortSignal): Promise<void> {
     const data = { [ADDRESS + id]: address, ...(hasCertificate ? { [CERTIFICATE + id]: address } : {}) };
     while (!signal.aborted) {
       const told = this.#watched()?.data ?? {};
@@ -92,7 +97,7 @@ export class ConfigMapLease implements LeaseStore {
     }
   }
 
-  async read(signal: AbortSignal): Promise<Lease> {
+  async read(signal: AbortSignal): Promise<DatabaseLease> {
     const { watched } = this.#deps;
     if (watched === undefined) return leaseIn(await this.#fetch(signal));
     await abortable(watched.synced, signal);
@@ -105,11 +110,11 @@ export class ConfigMapLease implements LeaseStore {
   }
 
   async change(
-    before: Lease,
+    before: DatabaseLease,
     change: LeaseChange,
     signal: AbortSignal,
-  ): Promise<{ isDone: boolean; lease: Lease }> {
-    const next: Lease = { ...before, version: before.version + 1, ...change };
+  ): Promise<{ isDone: boolean; lease: DatabaseLease }> {
+    const next: DatabaseLease = { ...before, version: before.version + 1, ...change };
     const data = { [LEASE]: JSON.stringify(next), [WRITER]: randomUUID() };
     let map = this.#newest();
     if (map === undefined || leaseIn(map).version !== before.version) map = await this.#fetch(signal);
@@ -145,7 +150,7 @@ export class ConfigMapLease implements LeaseStore {
   async news(signal: AbortSignal): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const forget = this.#deps.watched?.onChange(resolve);
-    const timer = setTimeout(resolve, LOOK_INTERVAL);
+    const timer = setTimeout(resolve, POLL_INTERVAL_MS);
     signal.addEventListener('abort', () => resolve(), { once: true });
     await promise;
     clearTimeout(timer);
@@ -176,7 +181,7 @@ export class ConfigMapLease implements LeaseStore {
         return await this.#fetch(signal);
       } catch (error) {
         if (!(error instanceof KubeUnreachable)) throw error;
-        await sleepOrThrow(AGAIN, signal);
+        await sleepOrThrow(RETRY_DELAY_MS, signal);
       }
     }
   }
@@ -188,7 +193,7 @@ export class ConfigMapLease implements LeaseStore {
 }
 
 /** @throws OperationError when the ConfigMap is missing; only an empty ConfigMap means that there is no lease yet */
-export function leaseIn(map: ConfigMap | undefined): Lease {
+export function leaseIn(map: ConfigMap | undefined): DatabaseLease {
   if (map === undefined) throw new OperationError('the ConfigMap with the database lease is missing');
   const text = map.data?.[LEASE];
   return text === undefined ? NO_LEASE : parseLease(text);

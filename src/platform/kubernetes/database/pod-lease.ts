@@ -12,9 +12,9 @@ import { ConfigMapLease } from './config-map-lease.ts';
  * The watch reconnects quickly (delays in ms), because a member that learns of a new primary too late stops its server
  * needlessly.
  */
-const PACE = { delays: { first: 50, most: 500 } };
+const WATCH_TIMING = { delays: { first: 50, most: 500 } };
 
-interface PodSurroundings {
+interface PodLeaseOptions {
   readonly env: Environment;
   readonly log: Log;
   /** Stops the watch. */
@@ -25,7 +25,7 @@ interface PodSurroundings {
  * @param name the name of the ConfigMap in the pod's namespace
  * @throws UserError outside of a pod
  */
-export async function podLease(name: string, { env, log, signal }: PodSurroundings): Promise<ConfigMapLease> {
+export async function podLease(name: string, { env, log, signal }: PodLeaseOptions): Promise<ConfigMapLease> {
   const identity = 'holdfast-database';
   const client = new KubeClient(await inClusterConnection(env), { userAgent: identity, manager: identity });
   const { namespace } = client;
@@ -35,7 +35,7 @@ export async function podLease(name: string, { env, log, signal }: PodSurroundin
     fieldSelector: `metadata.name=${name}`,
     random: Math.random,
     onError: (error) => log(messageOf(error), 'warn'),
-    pace: PACE,
+    pace: WATCH_TIMING,
   });
   // Open connections would keep the process from exiting.
   void watched.start(signal).then(() => client.close());

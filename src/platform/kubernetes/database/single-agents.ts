@@ -7,7 +7,7 @@ import { inUrl } from '../../../base/host-and-port.ts';
 import { sleep } from '../../../base/sleep.ts';
 import { agentStateSchema, type AgentState } from '../../../database/agent/agent-state.ts';
 import { PORTS } from '../objects/names.ts';
-import { holds, type Pod } from '../observe/kinds.ts';
+import { isConditionTrue, type Pod } from '../observe/kinds.ts';
 
 /** Every new stamp causes a write to the API server, so a healthy server is polled rarely. */
 const READY_INTERVAL_MS = 60_000;
@@ -17,9 +17,9 @@ const ANSWER_TIMEOUT_MS = 2_000;
 export type AgentReport = Pick<AgentState, 'stamp' | 'mismatch' | 'problem'>;
 
 /** Returns undefined when the agent at this address does not respond. */
-export type AskAgent = (address: string) => Promise<AgentReport | undefined>;
+export type FetchAgentReport = (address: string) => Promise<AgentReport | undefined>;
 
-export const askAgent: AskAgent = async (address) => {
+export const fetchAgentReport: FetchAgentReport = async (address) => {
   try {
     const signal = AbortSignal.timeout(ANSWER_TIMEOUT_MS);
     const response = await fetch(`http://${inUrl(address)}:${PORTS.state}/state`, { signal });
@@ -39,18 +39,18 @@ interface Polled {
   report: AgentReport | undefined;
 }
 
-export interface SingleAgentsParts {
-  readonly ask: AskAgent;
+export interface SingleAgentsDependencies {
+  readonly ask: FetchAgentReport;
   /** Requests a reconciliation of an application whose agent has reported a change. */
   readonly wake: (app: string) => void;
   readonly signal: AbortSignal;
 }
 
 export class SingleAgents {
-  readonly #deps: SingleAgentsParts;
+  readonly #deps: SingleAgentsDependencies;
   readonly #polled = new Map<string, Polled>();
 
-  constructor(deps: SingleAgentsParts) {
+  constructor(deps: SingleAgentsDependencies) {
     this.#deps = deps;
   }
 
@@ -63,7 +63,7 @@ export class SingleAgents {
 
   #follow(app: string, pod: Pod, address: string): AgentReport | undefined {
     const { uid, deletionTimestamp } = pod.metadata;
-    const isReady = holds(pod, 'Ready') && deletionTimestamp === undefined;
+    const isReady = isConditionTrue(pod, 'Ready') && deletionTimestamp === undefined;
     const phase = `${uid} ${address} ${isReady}`;
     const before = this.#polled.get(app);
     if (before?.phase === phase) return before.report;

@@ -4,7 +4,7 @@
  */
 import type { Container, EnvVar, Volume } from 'kubernetes-types/core/v1.js';
 import type { App, Service } from '../../../app/model.ts';
-import { leaveTime } from './leave-time.ts';
+import { effectiveDrainTime } from './leave-time.ts';
 import { namesOf, PORTS } from './names.ts';
 import { CONTAINER_SECURITY, OWN_SECURITY, ownResources, seconds, type Images } from './pod-parts.ts';
 import { databaseUrl, SESSION_TOKEN_FILE, SESSION_TOKEN_FOLDER } from './service-environment.ts';
@@ -15,7 +15,7 @@ export type MigrationFiles =
   /** The files are in `/migrations` of this image, which must have `cp`. */
   | { readonly image: string };
 
-export interface AddedParts {
+export interface InjectedContainerOptions {
   readonly images: Images;
   /** Absent without migrations. */
   readonly files?: MigrationFiles;
@@ -31,7 +31,11 @@ export interface PodAddition {
 }
 
 /** Returns the init containers and volumes for one service's pods. */
-export function addedToService(app: App, service: Service, { images, files }: AddedParts): PodAddition {
+export function injectedContainers(
+  app: App,
+  service: Service,
+  { images, files }: InjectedContainerOptions,
+): PodAddition {
   const migrations =
     app.database === undefined || files === undefined
       ? { initContainers: [], volumes: [] }
@@ -149,7 +153,7 @@ function drainSidecar(app: App, service: Service, handoff: boolean, images: Imag
           { name: 'HOLDFAST_SERVICE', value: service.name },
           { name: 'INSTANCE', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
           { name: 'HOLDFAST_ROUTERS', value: names.routers },
-          { name: 'HOLDFAST_DRAIN', value: `${seconds(leaveTime(service))}s` },
+          { name: 'HOLDFAST_DRAIN', value: `${seconds(effectiveDrainTime(service))}s` },
           { name: 'HOLDFAST_TOKEN_FILE', value: '/var/run/holdfast-internal/token' },
           { name: 'HOLDFAST_TERMINATION_FILE', value: TERMINATION_FILE },
           ...(handoff ? SESSION_VARIABLES : []),

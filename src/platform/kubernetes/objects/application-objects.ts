@@ -3,23 +3,23 @@ import type { PodTemplateSpec } from 'kubernetes-types/core/v1.js';
 import { defined } from '../../../base/defined.ts';
 import type { App, Service } from '../../../app/model.ts';
 import { shortDigest } from '../../../base/digest.ts';
-import type { Lease } from '../../../database/replication/lease.ts';
+import type { DatabaseLease } from '../../../database/replication/lease.ts';
 import type { OwnerReference } from '../../../kube/kube-object.ts';
 import type { Secret } from '../observe/kinds.ts';
 import type { MigrationFiles } from './added-parts.ts';
 import { databaseObjects } from './database-objects.ts';
 import { ledgerObjects } from './ledger-objects.ts';
-import { digest, type WantedObject } from './manifest.ts';
+import { digest, type DesiredObject } from './manifest.ts';
 import { ANNOTATIONS } from './names.ts';
 import type { Images } from './pod-parts.ts';
 import { routerObjects } from './router-objects.ts';
 import { routingStructure } from './routing-structure.ts';
 import { secretObjects } from './secrets.ts';
 import { MIGRATOR_KEY, secretsOf, urlSource, type SecretKey } from './service-environment.ts';
-import { serviceObjects, templateOf, type ServiceInput } from './service-objects.ts';
+import { serviceObjects, revisionHashOf, type ServiceInput } from './service-objects.ts';
 
 /** The inputs of rendering other than the application itself. */
-export interface Surroundings {
+export interface RenderContext {
   readonly namespace: string;
   readonly owner: OwnerReference;
   readonly images: Images;
@@ -45,33 +45,33 @@ export interface Surroundings {
   /** The names of the existing member pods of a database with several servers. */
   readonly members: readonly string[];
   /** The lease, which holds the members' current roles. */
-  readonly lease?: Lease | undefined;
+  readonly lease?: DatabaseLease | undefined;
 }
 
 /**
  * Returns the objects of the Secrets, the database and the ledger.
  * @throws UserError when the file refers to something that the cluster lacks
  */
-export function foundation(app: App, context: Surroundings): WantedObject[] {
+export function foundationLayer(app: App, context: RenderContext): DesiredObject[] {
   const input = { app, ...context };
   const revision = digest(secretValues([urlSource(app, MIGRATOR_KEY)], context));
   return [...secretObjects(input), ...databaseObjects(input), ...ledgerObjects({ ...input, revision })];
 }
 
 /** Returns the objects of all services. */
-export function serviceLayer(app: App, context: Surroundings): WantedObject[] {
+export function serviceLayer(app: App, context: RenderContext): DesiredObject[] {
   return app.services.flatMap((service) => serviceObjects(inputOf(app, service, context)));
 }
 
 /** Returns the objects of the routers. */
-export function routerLayer(app: App, context: Surroundings): WantedObject[] {
+export function routerLayer(app: App, context: RenderContext): DesiredObject[] {
   return routerObjects({ app, ...context, structure: routingStructure(app, context.namespace) });
 }
 
 /** Returns the revision hash of each service. */
-export function templates(app: App, context: Surroundings): Record<string, string> {
+export function revisionHashes(app: App, context: RenderContext): Record<string, string> {
   return Object.fromEntries(
-    app.services.map((service) => [service.name, templateOf(inputOf(app, service, context))]),
+    app.services.map((service) => [service.name, revisionHashOf(inputOf(app, service, context))]),
   );
 }
 
@@ -81,7 +81,7 @@ export function migrationSource({ migrations }: App): MigrationFiles | undefined
   return migrations?.configMap === undefined ? undefined : { configMap: migrations.configMap };
 }
 
-function inputOf(app: App, service: Service, context: Surroundings): ServiceInput {
+function inputOf(app: App, service: Service, context: RenderContext): ServiceInput {
   const { namespace, owner, restarts, ipv6, lacksZones, isBeingReleased } = context;
   const files = migrationSource(app);
   const input: ServiceInput = {
@@ -99,18 +99,21 @@ function inputOf(app: App, service: Service, context: Surroundings): ServiceInpu
     ]),
     added: { images: context.images, ...(files === undefined ? {} : { files }) },
   };
-  return { ...input, ...defined({ kept: podInForce(input, context) }) };
+  return { ...input, ...defined({ kept: deployedPodTemplate(input, context) }) };
 }
 
 /**
  * Returns the deployed pod template if the revision hash is unchanged, so that pods are only replaced when the service
  * itself changes.
  */
-function podInForce(input: ServiceInput, { deployed, isInForce }: Surroundings): PodTemplateSpec | undefined {
+function deployedPodTemplate(
+  input: ServiceInput,
+  { deployed, isInForce }: RenderContext,
+): PodTemplateSpec | undefined {
   // If the first migrations failed, the deployed pods are waiting for files that will never be applied.
   if (!isInForce) return undefined;
   const annotations = deployed(input.service.name);
-  if (annotations?.[ANNOTATIONS.template] !== templateOf(input)) return undefined;
+  if (annotations?.[ANNOTATIONS.template] !== revisionHashOf(input)) return undefined;
   return parsePodTemplate(annotations[ANNOTATIONS.pod]);
 }
 
@@ -126,7 +129,7 @@ function parsePodTemplate(text: string | undefined): PodTemplateSpec | undefined
 }
 
 /** Returns a digest of each secret value, so that rotating a password replaces the instances. */
-function secretValues(keys: readonly SecretKey[], { secret }: Surroundings): string[] {
+function secretValues(keys: readonly SecretKey[], { secret }: RenderContext): string[] {
   return keys.map(({ secret: name, key }) => {
     const value = secret(name)?.data?.[key] ?? '';
     return shortDigest(`${name} ${key} ${value}`);

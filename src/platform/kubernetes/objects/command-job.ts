@@ -5,19 +5,19 @@
 import type { Container, EnvVar } from 'kubernetes-types/core/v1.js';
 import type { App, Service } from '../../../app/model.ts';
 import { defined } from '../../../base/defined.ts';
-import { digest, manifest, type About, type Manifest } from './manifest.ts';
+import { digest, manifest, type ManifestMeta, type Manifest } from './manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from './names.ts';
 import { jobSpec, onePodAtATime } from './pod.ts';
 import { CONTAINER_SECURITY, resources, seconds } from './pod-parts.ts';
 import { databaseParts, routerUrl, serviceEnvironment } from './service-environment.ts';
 
-export interface MigrationCommand {
+export interface MigrationJobCommand {
   readonly run: string;
   readonly service: Service;
 }
 
 /** Migration files from an image or a ConfigMap take precedence. The command then only runs on a machine. */
-export function migrationCommand({ migrations, services }: App): MigrationCommand | undefined {
+export function migrationCommand({ migrations, services }: App): MigrationJobCommand | undefined {
   const { run, service: name = services[0]?.name, image, configMap } = migrations ?? {};
   const service = services.find((candidate) => candidate.name === name);
   if (run === undefined || service === undefined || (image ?? configMap) !== undefined) return undefined;
@@ -28,7 +28,7 @@ export function migrationCommand({ migrations, services }: App): MigrationComman
  * Returns the hash that stands in for a migration set. Holdfast cannot know what the command will do, so the hash
  * covers the command and its inputs.
  */
-export function commandSetOf(app: App, { run, service }: MigrationCommand): string {
+export function commandSetOf(app: App, { run, service }: MigrationJobCommand): string {
   // A Job that has timed out is not restarted, so changing the timeout must create a new Job.
   const limit = app.migrations?.timeout === undefined ? [] : [app.migrations.timeout];
   return digest([run, service.image, environment(app, service), app.database?.topology, ...limit]);
@@ -38,14 +38,14 @@ export function commandSetOf(app: App, { run, service }: MigrationCommand): stri
  * Retries cover a database that is down or does not have the account yet. There are few, so that a failing release is
  * reported quickly.
  */
-const TRIES = 2;
-const USUAL_RESOURCES = { cpu: 50, memory: 128 * 1024 ** 2 };
+const RETRIES = 2;
+const DEFAULT_RESOURCES = { cpu: 50, memory: 128 * 1024 ** 2 };
 
 export interface CommandJobInput {
   readonly app: App;
-  readonly command: MigrationCommand;
+  readonly command: MigrationJobCommand;
   readonly namespace: string;
-  readonly owner: About['owner'];
+  readonly owner: ManifestMeta['owner'];
 }
 
 export function commandJob({ app, command, namespace, owner }: CommandJobInput): Manifest {
@@ -53,7 +53,7 @@ export function commandJob({ app, command, namespace, owner }: CommandJobInput):
   const set = commandSetOf(app, command);
   const timeout = app.migrations?.timeout;
   const labels = labelsOf(app.name, 'migrations');
-  const about: About = {
+  const about: ManifestMeta = {
     namespace,
     labels,
     annotations: { [ANNOTATIONS.template]: set },
@@ -64,13 +64,13 @@ export function commandJob({ app, command, namespace, owner }: CommandJobInput):
     ...defined({ image: service.image }),
     command: ['/bin/sh', '-c', run],
     env: environment(app, service),
-    resources: resources(service.resources, USUAL_RESOURCES),
+    resources: resources(service.resources, DEFAULT_RESOURCES),
     terminationMessagePolicy: 'FallbackToLogsOnError',
     securityContext: CONTAINER_SECURITY,
   };
   return manifest('batch/v1 Job', namesOf(app.name).migration(set), about, {
     spec: {
-      ...jobSpec(app, { ...onePodAtATime(TRIES), labels, pod: { containers: [container] } }),
+      ...jobSpec(app, { ...onePodAtATime(RETRIES), labels, pod: { containers: [container] } }),
       ...(timeout === undefined ? {} : { activeDeadlineSeconds: seconds(timeout) }),
     },
   });

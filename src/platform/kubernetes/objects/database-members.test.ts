@@ -3,12 +3,12 @@ import { test } from 'node:test';
 import { appFromData } from '../../../app/parse.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import { FULL, surroundings } from '../../../../test/simulation/rendered.ts';
-import { NO_LEASE, type Lease } from '../../../database/replication/lease.ts';
-import { foundation } from './application-objects.ts';
+import { NO_LEASE, type DatabaseLease } from '../../../database/replication/lease.ts';
+import { foundationLayer } from './application-objects.ts';
 
-function mayBeEvicted(lease: Lease | undefined): unknown {
+function mayBeEvicted(lease: DatabaseLease | undefined): unknown {
   const app = appFromData({ ...FULL, database: { topology: 'replication' } });
-  const budget = foundation(app, surroundings({ lease })).find(
+  const budget = foundationLayer(app, surroundings({ lease })).find(
     ({ manifest }) => manifest.kind === 'PodDisruptionBudget' && manifest.metadata.name === 'shop-database',
   );
   return valueAt(budget?.manifest, 'spec', 'maxUnavailable');
@@ -25,7 +25,7 @@ test('one server of a database may be evicted at a time, and none while the prim
 test('members get the failover timeout only when the file sets it', () => {
   const objects = (more: object): string => {
     const app = appFromData({ ...FULL, database: { topology: 'galera', ...more } });
-    return JSON.stringify(foundation(app, surroundings()));
+    return JSON.stringify(foundationLayer(app, surroundings()));
   };
   assert.doesNotMatch(objects({}), /HOLDFAST_FAILOVER_TIMEOUT/);
   assert.match(objects({ failoverTimeout: '5s' }), /"HOLDFAST_FAILOVER_TIMEOUT","value":"5000ms"/);

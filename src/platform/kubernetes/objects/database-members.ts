@@ -4,14 +4,14 @@ import type { Affinity, Container, ContainerPort, EnvVar } from 'kubernetes-type
 import type { App } from '../../../app/model.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
 import type { MemberSettings } from '../../../database/agent/agent-settings.ts';
-import type { Lease } from '../../../database/replication/lease.ts';
-import { manifest, serviceAccountObjects, type About, type Manifest } from './manifest.ts';
+import type { DatabaseLease } from '../../../database/replication/lease.ts';
+import { manifest, serviceAccountObjects, type ManifestMeta, type Manifest } from './manifest.ts';
 import { databaseServers, namesOf, PORTS, selectorOf } from './names.ts';
 import type { PodOptions } from './pod.ts';
 import { httpProbe, podFieldVariable } from './pod-parts.ts';
 
 /** The settings that are merged over those of a single server. */
-export interface MembersDifference {
+export interface MemberPodSettings {
   /** The StatefulSet's settings. */
   readonly set: Pick<StatefulSetSpec, 'updateStrategy'>;
   readonly pod: Pick<PodOptions, 'serviceAccountName' | 'affinity'>;
@@ -21,10 +21,10 @@ export interface MembersDifference {
 }
 
 /** How long an agent may take to start responding, in seconds. */
-const START = 60;
+const AGENT_START_SECONDS = 60;
 
 /** Returns undefined for a single server. */
-export function membersOf(app: App): MembersDifference | undefined {
+export function membersOf(app: App): MemberPodSettings | undefined {
   if (!hasSeveralServers(app.database)) return undefined;
   const { database } = namesOf(app.name);
   const { failoverTimeout } = app.database;
@@ -42,7 +42,7 @@ export function membersOf(app: App): MembersDifference | undefined {
     set: { updateStrategy: { type: 'OnDelete' } },
     pod: {
       serviceAccountName: database,
-      affinity: apart(selectorOf(app.name, 'database')),
+      affinity: preferSeparateNodes(selectorOf(app.name, 'database')),
     },
     env: [
       { name: 'HOLDFAST_DATABASE_PORT', value: String(PORTS.member) },
@@ -71,7 +71,7 @@ export function membersOf(app: App): MembersDifference | undefined {
         ...httpProbe('/live', 'state'),
         periodSeconds: 1,
         timeoutSeconds: 2,
-        failureThreshold: START,
+        failureThreshold: AGENT_START_SECONDS,
       },
     },
   };
@@ -81,7 +81,7 @@ export function membersOf(app: App): MembersDifference | undefined {
  * @param deleteData whether the data is deleted with the App; the lease must live as long, because it says which server
  * has every write
  */
-export function memberObjects(app: App, about: About, deleteData: boolean): Manifest[] {
+export function memberObjects(app: App, about: ManifestMeta, deleteData: boolean): Manifest[] {
   const name = namesOf(app.name).database;
   const { owner: _, ...kept } = about;
   return [
@@ -103,7 +103,7 @@ export function memberObjects(app: App, about: About, deleteData: boolean): Mani
  * own server responds, so all pods can be ready while no replica has caught up. The primary could not switch over then,
  * and it needs the replicas to get a standby.
  */
-export function memberBudget(app: App, about: About, lease: Lease | undefined): Manifest {
+export function memberBudget(app: App, about: ManifestMeta, lease: DatabaseLease | undefined): Manifest {
   const isNeeded = lease !== undefined && lease.primary !== null && lease.standby === null;
   return manifest('policy/v1 PodDisruptionBudget', namesOf(app.name).database, about, {
     spec: {
@@ -119,7 +119,7 @@ export function memberBudget(app: App, about: About, lease: Lease | undefined): 
  * Prefers a separate node and zone for each server. It uses anti-affinity, because soft topology spread constraints
  * have no effect on nodes without a zone label.
  */
-function apart(matchLabels: Record<string, string>): Affinity {
+function preferSeparateNodes(matchLabels: Record<string, string>): Affinity {
   const places = { 'kubernetes.io/hostname': 100, 'topology.kubernetes.io/zone': 50 };
   return {
     podAntiAffinity: {

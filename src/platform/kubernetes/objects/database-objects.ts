@@ -1,35 +1,35 @@
 /** The objects of a managed MariaDB: a StatefulSet with a pod and a volume for each server. Pure. */
 import type { PersistentVolumeClaim, PodSpec, Volume } from 'kubernetes-types/core/v1.js';
-import type { App, OwnDatabase } from '../../../app/model.ts';
-import type { Lease } from '../../../database/replication/lease.ts';
-import { manifest, type About, type Manifest, type WantedObject } from './manifest.ts';
-import { memberBudget, memberObjects, membersOf, type MembersDifference } from './database-members.ts';
+import type { App, ManagedDatabase } from '../../../app/model.ts';
+import type { DatabaseLease } from '../../../database/replication/lease.ts';
+import { manifest, type ManifestMeta, type Manifest, type DesiredObject } from './manifest.ts';
+import { memberBudget, memberObjects, membersOf, type MemberPodSettings } from './database-members.ts';
 import { labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
 import { podSpec } from './pod.ts';
 import { binarySize, HOLDFAST_USER, httpProbe, OWN_SECURITY, resources, type Images } from './pod-parts.ts';
 
-export interface DatabaseInput {
+export interface DatabaseObjectsInput {
   readonly app: App;
   readonly images: Images;
   readonly namespace: string;
-  readonly owner: About['owner'];
+  readonly owner: ManifestMeta['owner'];
   /** Whether the data is deleted with the App. */
   readonly deleteData: boolean;
   /** The lease, which holds the current roles of several servers. */
-  readonly lease?: Lease | undefined;
+  readonly lease?: DatabaseLease | undefined;
 }
 
 /** How long mariadbd may take to flush at shutdown, and to recover at startup, in seconds. */
-const SHUTDOWN = 90;
-const RECOVERY = 600;
+const SHUTDOWN_SECONDS = 90;
+const RECOVERY_SECONDS = 600;
 /**
  * After this many seconds on an unreachable node, the pod is marked for deletion. It is only replaced once it is
  * certainly gone.
  */
-const LEAVE_DEAD_NODE = 30;
+const DEAD_NODE_SECONDS = 30;
 const MEBIBYTE = 1024 ** 2;
 /** The memory that mariadbd and the agent need in addition to the buffer pool, in bytes. */
-const BESIDE_BUFFER_POOL = 256 * MEBIBYTE;
+const OVERHEAD_BYTES = 256 * MEBIBYTE;
 /** The folder in which the agent finds one password file for each account. */
 const ACCOUNTS_FOLDER = '/var/run/holdfast-accounts';
 /** The conventional annotations for Prometheus scraping. */
@@ -44,10 +44,10 @@ const RECORD_FOLDER = '/var/run/holdfast-record';
 export const RECORD_KEY = 'record.json';
 
 /** Returns no objects unless Holdfast manages the database. */
-export function databaseObjects(input: DatabaseInput): WantedObject[] {
+export function databaseObjects(input: DatabaseObjectsInput): DesiredObject[] {
   const { app, namespace, owner } = input;
   if (app.database === undefined || app.database.topology === 'external') return [];
-  const about: About = {
+  const about: ManifestMeta = {
     namespace,
     labels: labelsOf(app.name, 'database'),
     ...(owner === undefined ? {} : { owner }),
@@ -68,7 +68,7 @@ export function accountsSecret(app: App): string {
   return (database?.topology === 'external' ? undefined : database?.existingSecret) ?? namesOf(name).database;
 }
 
-function headlessService(app: string, about: About): Manifest {
+function headlessService(app: string, about: ManifestMeta): Manifest {
   return manifest('v1 Service', namesOf(app).database, about, {
     spec: {
       clusterIP: 'None',
@@ -78,13 +78,17 @@ function headlessService(app: string, about: About): Manifest {
   });
 }
 
-interface Kind {
-  readonly about: About;
+interface StatefulSetOptions {
+  readonly about: ManifestMeta;
   /** Undefined for a single server. */
-  readonly members: MembersDifference | undefined;
+  readonly members: MemberPodSettings | undefined;
 }
 
-function statefulSet(input: DatabaseInput, database: OwnDatabase, { about, members }: Kind): Manifest {
+function statefulSet(
+  input: DatabaseObjectsInput,
+  database: ManagedDatabase,
+  { about, members }: StatefulSetOptions,
+): Manifest {
   const { app, deleteData } = input;
   const name = namesOf(app.name).database;
   return manifest('apps/v1 StatefulSet', name, about, {
@@ -110,13 +114,13 @@ function statefulSet(input: DatabaseInput, database: OwnDatabase, { about, membe
 }
 
 function databasePod(
-  { app, images }: DatabaseInput,
-  database: OwnDatabase,
-  members: MembersDifference | undefined,
+  { app, images }: DatabaseObjectsInput,
+  database: ManagedDatabase,
+  members: MemberPodSettings | undefined,
 ): PodSpec {
   return podSpec(app, {
-    terminationGracePeriodSeconds: SHUTDOWN,
-    deadNodeSeconds: LEAVE_DEAD_NODE,
+    terminationGracePeriodSeconds: SHUTDOWN_SECONDS,
+    deadNodeSeconds: DEAD_NODE_SECONDS,
     volumeOwner: { fsGroup: HOLDFAST_USER, fsGroupChangePolicy: 'OnRootMismatch' },
     containers: [
       {
@@ -139,13 +143,13 @@ function databasePod(
         ],
         resources: resources(database.resources, {
           cpu: 100,
-          memory: database.memory + BESIDE_BUFFER_POOL,
+          memory: database.memory + OVERHEAD_BYTES,
         }),
         startupProbe: {
           ...httpProbe('/ready', 'state'),
           periodSeconds: 1,
           timeoutSeconds: 2,
-          failureThreshold: RECOVERY,
+          failureThreshold: RECOVERY_SECONDS,
         },
         readinessProbe: {
           ...httpProbe('/ready', 'state'),
@@ -190,7 +194,7 @@ function accountsVolume(app: App, areSeveral: boolean): Omit<Volume, 'name'> {
   return { projected: { defaultMode, sources: names.map((name) => ({ secret: { name } })) } };
 }
 
-function volumeClaim(app: string, { storage, storageClass }: OwnDatabase): PersistentVolumeClaim {
+function volumeClaim(app: string, { storage, storageClass }: ManagedDatabase): PersistentVolumeClaim {
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',

@@ -4,7 +4,7 @@ import { FULL } from '../../../../test/simulation/rendered.ts';
 import { appFromData } from '../../../app/parse.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import type { KubeObject } from '../../../kube/kube-object.ts';
-import { databaseTrial } from './database-trial.ts';
+import { databasePreflightJob } from './database-trial.ts';
 
 function set(image: string, cpu: string, memory: string): KubeObject {
   const container = {
@@ -24,7 +24,7 @@ function set(image: string, cpu: string, memory: string): KubeObject {
 
 const live = set('holdfast-database:1', '100m', '384Mi');
 const trialOf = (wanted: KubeObject): object | undefined =>
-  databaseTrial(appFromData(FULL), { wanted, live }, { namespace: 'shop' });
+  databasePreflightJob(appFromData(FULL), { wanted, live }, { namespace: 'shop' });
 const containerOf = (job: object | undefined): unknown =>
   valueAt(job, 'spec', 'template', 'spec', 'containers', '0');
 

@@ -9,17 +9,17 @@ import { defined } from '../../../base/defined.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import type { KubeObject } from '../../../kube/kube-object.ts';
 import { quantity } from '../../../kube/quantity.ts';
-import { digest, manifest, type About, type Manifest } from './manifest.ts';
+import { digest, manifest, type ManifestMeta, type Manifest } from './manifest.ts';
 import { labelsOf, namesOf, selectorOf } from './names.ts';
 import { jobSpec } from './pod.ts';
 import { binarySize, HOLDFAST_USER, milliCores, OWN_SECURITY } from './pod-parts.ts';
 
 /** The component label of preflight Jobs. */
-export const TRIAL = 'database-trial';
+export const PREFLIGHT_COMPONENT = 'database-trial';
 /** How long a finished Job is kept, in seconds. This is much longer than it is needed. */
-const KEPT = 3_600;
+const TTL_SECONDS = 3_600;
 
-interface Needs {
+interface Requirements {
   readonly image: string;
   /** CPU is in millicores, and memory in bytes. */
   readonly cpu: number;
@@ -27,15 +27,15 @@ interface Needs {
 }
 
 /** Returns undefined when the running server already has the desired image and at least the desired resources. */
-export function databaseTrial(
+export function databasePreflightJob(
   app: App,
   { wanted, live }: { readonly wanted: KubeObject; readonly live: KubeObject },
-  about: Omit<About, 'labels'>,
+  about: Omit<ManifestMeta, 'labels'>,
 ): Manifest | undefined {
-  const [next, now] = [needsOf(wanted), needsOf(live)];
+  const [next, now] = [requirementsOf(wanted), requirementsOf(live)];
   const more = { cpu: Math.max(0, next.cpu - now.cpu), memory: Math.max(0, next.memory - now.memory) };
   if (next.image === now.image && more.cpu === 0 && more.memory === 0) return undefined;
-  const labels = labelsOf(app.name, TRIAL);
+  const labels = labelsOf(app.name, PREFLIGHT_COMPONENT);
   const name = namesOf(app.name).trial(digest([next, more]));
   const onSameNode = {
     labelSelector: { matchLabels: selectorOf(app.name, 'database') },
@@ -51,7 +51,7 @@ export function databaseTrial(
   };
   const spec = jobSpec(app, {
     backoffLimit: 3,
-    ttlSecondsAfterFinished: KEPT,
+    ttlSecondsAfterFinished: TTL_SECONDS,
     labels,
     pod: {
       deadNodeSeconds: 'cluster-default',
@@ -69,7 +69,7 @@ export function containerOf(set: KubeObject): Container | undefined {
   return (valueAt(set, 'spec', 'template', 'spec', 'containers') as readonly Container[] | undefined)?.[0];
 }
 
-function needsOf(set: KubeObject): Needs {
+function requirementsOf(set: KubeObject): Requirements {
   const { image = '', resources } = containerOf(set) ?? {};
   const { cpu = '', memory = '' } = resources?.requests ?? {};
   return { image, cpu: Math.round(1000 * (quantity(cpu) ?? 0)), memory: quantity(memory) ?? 0 };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FULL, podTemplates, rendered } from '../../../../test/simulation/rendered.ts';
 import { UserError } from '../../../base/errors.ts';
-import { drainSettings, heldBackFor } from './drain-settings.ts';
+import { drainSettings, maxDrainTime } from './drain-settings.ts';
 
 const env = {
   HOLDFAST_SERVICE: 'login',
@@ -35,8 +35,8 @@ test('a missing or invalid variable is named', () => {
 
 test('with handoff, the release timeout is added to the drain time', () => {
   const sessions = { port: 7071, tokenFile: '/sessions/token' };
-  assert.equal(heldBackFor({ drain: 30_000 }), 30_000);
-  assert.equal(heldBackFor({ drain: 30_000, sessions }), 40_000);
+  assert.equal(maxDrainTime({ drain: 30_000 }), 30_000);
+  assert.equal(maxDrainTime({ drain: 30_000, sessions }), 40_000);
 });
 
 test('the sidecar waits for the file that its own preStop hook writes, in a volume that no other container has', () => {

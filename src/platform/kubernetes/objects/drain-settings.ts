@@ -5,7 +5,7 @@ import { durationIn, textIn, type Environment } from '../../../base/environment.
  * How long the sidecar keeps asking unresponsive routers to release the remaining users, in ms. A pod's grace period
  * includes this on top of the drain time.
  */
-export const RELEASED_WITHIN = 10_000;
+export const RELEASE_TIMEOUT_MS = 10_000;
 
 /**
  * How long the sidecar waits for the termination file, in ms. A pod's two preStop hooks start together, but on a busy
@@ -37,8 +37,8 @@ export interface DrainSettings {
  * Returns the longest time that termination is delayed, in ms. With handoff no users have to be released, so that time
  * is also available for moving sessions.
  */
-export function heldBackFor({ drain, sessions }: Pick<DrainSettings, 'drain' | 'sessions'>): number {
-  return sessions === undefined ? drain : drain + RELEASED_WITHIN;
+export function maxDrainTime({ drain, sessions }: Pick<DrainSettings, 'drain' | 'sessions'>): number {
+  return sessions === undefined ? drain : drain + RELEASE_TIMEOUT_MS;
 }
 
 /** @throws UserError that names the missing variable */

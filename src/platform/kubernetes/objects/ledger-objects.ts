@@ -8,19 +8,19 @@ import {
   disruptionBudget,
   manifest,
   serviceAccountObjects,
-  type About,
-  type WantedObject,
+  type ManifestMeta,
+  type DesiredObject,
 } from './manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
 import { podSpec } from './pod.ts';
 import { httpProbe, podFieldVariable, OWN_SECURITY, ownResources, spread, type Images } from './pod-parts.ts';
-import { databaseUrl, everyAddress, MIGRATOR_KEY } from './service-environment.ts';
+import { databaseUrl, wildcardAddress, MIGRATOR_KEY } from './service-environment.ts';
 
 export interface LedgerInput {
   readonly app: App;
   readonly images: Images;
   readonly namespace: string;
-  readonly owner: About['owner'];
+  readonly owner: ManifestMeta['owner'];
   readonly ipv6?: boolean;
   readonly deleteData?: boolean;
   readonly lacksZones?: boolean;
@@ -29,7 +29,7 @@ export interface LedgerInput {
 }
 
 const PROCESSES = 2;
-const GRACE = 10;
+const GRACE_SECONDS = 10;
 const MEBIBYTE = 1024 ** 2;
 const SECRETS = '/var/run/holdfast-ledger';
 
@@ -43,11 +43,11 @@ export function ledgerObjects({
   deleteData,
   lacksZones,
   revision,
-}: LedgerInput): WantedObject[] {
+}: LedgerInput): DesiredObject[] {
   if (app.ledger === undefined) return [];
   const name = namesOf(app.name).ledger;
   const selector = selectorOf(app.name, 'ledger');
-  const about: About = {
+  const about: ManifestMeta = {
     namespace,
     labels: labelsOf(app.name, 'ledger'),
     ...(owner === undefined ? {} : { owner }),
@@ -66,7 +66,7 @@ export function ledgerObjects({
         strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
         template: {
           metadata: { labels: about.labels, annotations: { [ANNOTATIONS.template]: revision } },
-          spec: pod(app, images, everyAddress(ipv6), lacksZones),
+          spec: pod(app, images, wildcardAddress(ipv6), lacksZones),
         },
       },
     }),
@@ -82,7 +82,7 @@ function pod(app: App, images: Images, host: string, lacksZones: boolean | undef
   const name = namesOf(app.name).ledger;
   return podSpec(app, {
     serviceAccountName: name,
-    terminationGracePeriodSeconds: GRACE,
+    terminationGracePeriodSeconds: GRACE_SECONDS,
     topologySpreadConstraints: spread(selectorOf(app.name, 'ledger'), lacksZones),
     containers: [
       {

@@ -2,7 +2,7 @@
 import type { Affinity } from 'kubernetes-types/core/v1.js';
 import type { App } from '../../../app/model.ts';
 import type { OwnerReference } from '../../../kube/kube-object.ts';
-import { manifest, type About, type Manifest } from './manifest.ts';
+import { manifest, type ManifestMeta, type Manifest } from './manifest.ts';
 import { APP_LABEL, labelsOf, PORTS } from './names.ts';
 import { jobSpec, type PodOptions } from './pod.ts';
 import { OWN_SECURITY, ownResources } from './pod-parts.ts';
@@ -22,11 +22,11 @@ export interface LoadJobInput {
 }
 
 /** A last-resort deadline, in seconds. The command that starts the Job normally stops it much earlier. */
-const LONGEST = 4 * 3_600;
+const DEADLINE_SECONDS = 4 * 3_600;
 /** A finished Job is deleted after this many seconds, even if the command that started it is gone. */
-const KEPT = 30;
+const TTL_SECONDS = 30;
 /** The time for virtual users to finish and for their data to be cleaned up, in seconds. */
-const GRACE = 120;
+const GRACE_SECONDS = 120;
 const MEBIBYTE = 1024 ** 2;
 
 export function loadJob(input: LoadJobInput): Manifest {
@@ -39,10 +39,10 @@ export function loadJob(input: LoadJobInput): Manifest {
     {
       spec: jobSpec(app, {
         backoffLimit: 0,
-        activeDeadlineSeconds: LONGEST,
-        ttlSecondsAfterFinished: KEPT,
+        activeDeadlineSeconds: DEADLINE_SECONDS,
+        ttlSecondsAfterFinished: TTL_SECONDS,
         labels,
-        annotations: STAYS,
+        annotations: NOT_EVICTABLE,
         pod: loadPod(input),
       }),
     },
@@ -54,7 +54,7 @@ export function loadJob(input: LoadJobInput): Manifest {
  * @param files the content of each file, by name
  */
 export function loadSecret(
-  job: About['owner'],
+  job: ManifestMeta['owner'],
   { app, namespace, name }: LoadJobInput,
   files: Readonly<Record<string, string>>,
 ): Manifest {
@@ -62,12 +62,12 @@ export function loadSecret(
   return manifest('v1 Secret', name, about, { stringData: files, immutable: true });
 }
 
-const STAYS = { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false' };
+const NOT_EVICTABLE = { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false' };
 
 function loadPod({ app, name, image, pullPolicy }: LoadJobInput): PodOptions {
   return {
-    terminationGracePeriodSeconds: GRACE,
-    affinity: besideNobodyOf(app),
+    terminationGracePeriodSeconds: GRACE_SECONDS,
+    affinity: awayFromApp(app),
     deadNodeSeconds: 'cluster-default',
     containers: [
       {
@@ -97,7 +97,7 @@ function loadPod({ app, name, image, pullPolicy }: LoadJobInput): PodOptions {
 }
 
 /** Prefers a node without the application's pods, so that the load generator does not take CPU from them. */
-function besideNobodyOf({ name }: App): Affinity {
+function awayFromApp({ name }: App): Affinity {
   const podAffinityTerm = {
     topologyKey: 'kubernetes.io/hostname',
     labelSelector: { matchLabels: { [APP_LABEL]: name } },

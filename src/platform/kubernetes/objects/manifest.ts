@@ -16,14 +16,14 @@ export type Manifest = KubeObject & Readonly<Record<string, unknown>>;
 export type ObjectPhase = 'database' | 'services' | 'routes';
 
 /** A desired object, and the phase and component that it belongs to. */
-export interface WantedObject {
+export interface DesiredObject {
   readonly phase: ObjectPhase;
   /** The name of a service or of a built-in component, such as `database` or `router`. */
   readonly part: string;
   readonly manifest: Manifest;
 }
 
-export interface About {
+export interface ManifestMeta {
   readonly namespace: string;
   /** The App. Objects that it owns are deleted with it. */
   readonly owner?: OwnerReference;
@@ -51,7 +51,7 @@ interface ManifestKinds {
 export function manifest<Kind extends keyof ManifestKinds>(
   kind: Kind,
   name: string,
-  about: About,
+  about: ManifestMeta,
   content: Omit<ManifestKinds[Kind], 'apiVersion' | 'kind' | 'metadata' | 'status'>,
 ): Manifest {
   const [apiVersion = '', kindName = ''] = kind.split(' ');
@@ -71,7 +71,7 @@ export function manifest<Kind extends keyof ManifestKinds>(
 }
 
 /** Returns a ServiceAccount, a Role with `rules`, and the RoleBinding between them. All three are called `name`. */
-export function serviceAccountObjects(name: string, about: About, rules: PolicyRule[]): Manifest[] {
+export function serviceAccountObjects(name: string, about: ManifestMeta, rules: PolicyRule[]): Manifest[] {
   return [
     manifest('v1 ServiceAccount', name, about, { automountServiceAccountToken: false }),
     manifest('rbac.authorization.k8s.io/v1 Role', name, about, { rules }),
@@ -83,7 +83,11 @@ export function serviceAccountObjects(name: string, about: About, rules: PolicyR
 }
 
 /** Returns a PodDisruptionBudget that allows one eviction at a time. Unhealthy pods can always be evicted. */
-export function disruptionBudget(name: string, about: About, matchLabels: Record<string, string>): Manifest {
+export function disruptionBudget(
+  name: string,
+  about: ManifestMeta,
+  matchLabels: Record<string, string>,
+): Manifest {
   return manifest('policy/v1 PodDisruptionBudget', name, about, {
     spec: { maxUnavailable: 1, selector: { matchLabels }, unhealthyPodEvictionPolicy: 'AlwaysAllow' },
   });

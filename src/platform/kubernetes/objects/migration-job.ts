@@ -2,18 +2,18 @@
 import type { App } from '../../../app/model.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
 import { migrationFiles, migratorContainer, SCRATCH_VOLUME, type MigrationFiles } from './added-parts.ts';
-import { digest, manifest, type About, type Manifest } from './manifest.ts';
+import { digest, manifest, type ManifestMeta, type Manifest } from './manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from './names.ts';
 import { jobSpec, onePodAtATime } from './pod.ts';
 import { HOLDFAST_USER, ownResources, type Images } from './pod-parts.ts';
 import { migratorEnvironment } from './service-environment.ts';
 
-export interface JobInput {
+export interface MigrationJobInput {
   readonly app: App;
   readonly files: MigrationFiles;
   readonly images: Images;
   readonly namespace: string;
-  readonly owner: About['owner'];
+  readonly owner: ManifestMeta['owner'];
   readonly extent: JobExtent;
   /** The names of the contract files, if they are known. */
   readonly contracts?: readonly string[];
@@ -25,9 +25,9 @@ export interface JobInput {
 export type JobExtent = 'expand' | 'everything' | 'contract';
 
 /** The migrator's exit code for a failure that needs manual intervention. */
-const NEEDS_A_HUMAN = 2;
+const PERMANENT_FAILURE_CODE = 2;
 /** The number of retries for transient failures, such as a database outage or a lost node. */
-const TRIES = 20;
+const RETRIES = 20;
 /** The shadow database needs about 90 MiB, and a large data file is held in memory several times over. */
 const RESOURCES = ownResources(50, 192 * 1024 ** 2, 768 * 1024 ** 2);
 
@@ -41,22 +41,22 @@ export function migrationSetOf({ database }: App, files: MigrationFiles): string
 }
 
 /** The file from which Kubernetes reads a container's termination message. */
-const LAST_WORDS = '/dev/termination-log';
+const TERMINATION_LOG = '/dev/termination-log';
 
 /** How long the migrator waits for a new database and its account to become available. */
 const DATABASE_WAIT = '60s';
 
 function argumentsOf(extent: JobExtent): string[] {
   const phase = extent === 'everything' ? [] : ['--phase', extent];
-  return ['migrate', 'run', ...phase, '--wait', DATABASE_WAIT, '--report', LAST_WORDS];
+  return ['migrate', 'run', ...phase, '--wait', DATABASE_WAIT, '--report', TERMINATION_LOG];
 }
 
-export function migrationJob(input: JobInput): Manifest {
+export function migrationJob(input: MigrationJobInput): Manifest {
   const { app, files, images, namespace, owner, extent, contracts = [] } = input;
   const set = migrationSetOf(app, files);
   const labels = labelsOf(app.name, 'migrations');
   const source = migrationFiles(files, images.pullPolicy);
-  const about: About = {
+  const about: ManifestMeta = {
     namespace,
     labels,
     annotations: {
@@ -70,9 +70,9 @@ export function migrationJob(input: JobInput): Manifest {
   const name = extent === 'contract' ? names.contract(set) : names.migration(set);
   return manifest('batch/v1 Job', name, about, {
     spec: jobSpec(app, {
-      ...onePodAtATime(TRIES, {
+      ...onePodAtATime(RETRIES, {
         action: 'FailJob',
-        onExitCodes: { containerName: 'migrate', operator: 'In', values: [NEEDS_A_HUMAN] },
+        onExitCodes: { containerName: 'migrate', operator: 'In', values: [PERMANENT_FAILURE_CODE] },
       }),
       labels,
       pod: {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LONGEST_NAMES } from '../../../app/agreement.ts';
+import { MAX_COMBINED_NAME_LENGTH } from '../../../app/agreement.ts';
 import { FULL, podTemplates, rendered } from '../../../../test/simulation/rendered.ts';
 import type { Manifest } from './manifest.ts';
 
@@ -16,8 +16,10 @@ function named(app: string, service: string): Manifest[] {
 }
 
 test('every name is a DNS label of at most 63 characters, however long those in the file are', () => {
-  const lengths = [LONGEST_NAME, LONGEST_NAMES - 20, LONGEST_NAMES - LONGEST_NAME];
-  const objects = lengths.flatMap((app) => named('a'.repeat(app), 's'.repeat(LONGEST_NAMES - app)));
+  const lengths = [LONGEST_NAME, MAX_COMBINED_NAME_LENGTH - 20, MAX_COMBINED_NAME_LENGTH - LONGEST_NAME];
+  const objects = lengths.flatMap((app) =>
+    named('a'.repeat(app), 's'.repeat(MAX_COMBINED_NAME_LENGTH - app)),
+  );
   for (const { kind, metadata } of objects) {
     const name = kind === 'StatefulSet' ? `${metadata.name}${REVISION}` : metadata.name;
     assert.match(name, /^[a-z]([-a-z0-9]{0,61}[a-z0-9])?$/, `${kind} ${name}`);
@@ -25,7 +27,7 @@ test('every name is a DNS label of at most 63 characters, however long those in 
 });
 
 test('every label value is valid for the API server', () => {
-  const objects = named('a'.repeat(LONGEST_NAMES - LONGEST_NAME), 's'.repeat(LONGEST_NAME));
+  const objects = named('a'.repeat(MAX_COMBINED_NAME_LENGTH - LONGEST_NAME), 's'.repeat(LONGEST_NAME));
   const maps = [
     ...objects.map(({ metadata }) => metadata.labels ?? {}),
     ...[...podTemplates(objects).values()].map((t) => t.metadata.labels),

@@ -62,7 +62,7 @@ export const PORTS = {
   transfer: 4568,
 } as const;
 
-export interface Names {
+export interface ObjectNames {
   readonly database: string;
   /** The Secret with the certificate that the database servers share. */
   readonly certificate: string;
@@ -87,7 +87,7 @@ export interface Names {
 }
 
 /** Returns the names of the objects of the application `app`. */
-export function namesOf(app: string): Names {
+export function namesOf(app: string): ObjectNames {
   return {
     database: `${app}-database`,
     certificate: `${app}-database-certificate`,

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decodeTableText, HISTORY_KEY, TABLE_KEY } from '../../../routing/router/published-structure.ts';
 import { parseHistoryText } from '../../../routing/table-history.ts';
-import { alike } from '../../../routing/tables/member.ts';
+import { equallyWeighted } from '../../../routing/tables/member.ts';
 import { steadyTable } from '../../../routing/tables/steady.ts';
 import { ownersData } from './owners-data.ts';
 
-const first = steadyTable(undefined, 'login', alike(['login-a']));
-const second = steadyTable(first, 'login', alike(['login-a', 'login-b']));
+const first = steadyTable(undefined, 'login', equallyWeighted(['login-a']));
+const second = steadyTable(first, 'login', equallyWeighted(['login-a', 'login-b']));
 
 test('a table is published together with its history', () => {
   const before = ownersData(undefined, { table: first, at: 1, reason: '1 owners' });

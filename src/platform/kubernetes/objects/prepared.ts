@@ -1,27 +1,27 @@
 /**
  * A resolved application on Kubernetes, and the choice between the objects of the desired and the active spec. Pure.
  */
-import type { Prepared } from '../../platform.ts';
-import { digest, type WantedObject } from './manifest.ts';
+import type { ResolvedApp } from '../../platform.ts';
+import { digest, type DesiredObject } from './manifest.ts';
 import { ANNOTATIONS } from './names.ts';
 import { MIGRATOR_KEY, REPLICAS_KEY } from './service-environment.ts';
 
-export interface ClusterPrepared extends Prepared {
-  readonly objects: readonly WantedObject[];
+export interface ClusterResolvedApp extends ResolvedApp {
+  readonly objects: readonly DesiredObject[];
 }
 
-export function wantedObjects(wanted: ClusterPrepared, inForce: ClusterPrepared): WantedObject[] {
-  return chosen(wanted, inForce).map(stamped);
+export function desiredObjects(wanted: ClusterResolvedApp, inForce: ClusterResolvedApp): DesiredObject[] {
+  return effectiveObjects(wanted, inForce).map(withHashAnnotation);
 }
 
 /** Returns one desired object, without the cost of hashing all of them. */
-export function wantedObject(
-  wanted: ClusterPrepared,
-  inForce: ClusterPrepared,
+export function desiredObject(
+  wanted: ClusterResolvedApp,
+  inForce: ClusterResolvedApp,
   named: Named,
-): WantedObject | undefined {
-  const found = chosenObject(wanted, inForce, named);
-  return found && stamped(found);
+): DesiredObject | undefined {
+  const found = effectiveObject(wanted, inForce, named);
+  return found && withHashAnnotation(found);
 }
 
 interface Named {
@@ -30,23 +30,23 @@ interface Named {
 }
 
 /** Like `desiredObject`, but without the hash annotation. */
-export function chosenObject(
-  wanted: ClusterPrepared,
-  inForce: ClusterPrepared,
+export function effectiveObject(
+  wanted: ClusterResolvedApp,
+  inForce: ClusterResolvedApp,
   { kind, name }: Named,
-): WantedObject | undefined {
-  const only = (prepared: ClusterPrepared): ClusterPrepared => ({
+): DesiredObject | undefined {
+  const only = (prepared: ClusterResolvedApp): ClusterResolvedApp => ({
     ...prepared,
     objects: prepared.objects.filter(
       ({ manifest }) => manifest.kind === kind && manifest.metadata.name === name,
     ),
   });
-  return chosen(only(wanted), only(inForce))[0];
+  return effectiveObjects(only(wanted), only(inForce))[0];
 }
 
 /** The database, ledger and Secrets follow the desired spec. Services and routes follow the active spec. */
-export function chosen(wanted: ClusterPrepared, inForce: ClusterPrepared): WantedObject[] {
-  const isFoundation = ({ phase }: WantedObject): boolean => phase === 'database';
+export function effectiveObjects(wanted: ClusterResolvedApp, inForce: ClusterResolvedApp): DesiredObject[] {
+  const isFoundation = ({ phase }: DesiredObject): boolean => phase === 'database';
   return [
     ...withStillUsed(wanted.objects.filter(isFoundation), inForce.objects.filter(isFoundation)),
     ...inForce.objects.filter((object) => !isFoundation(object)),
@@ -54,8 +54,8 @@ export function chosen(wanted: ClusterPrepared, inForce: ClusterPrepared): Wante
 }
 
 /** The active spec keeps the objects that it needs, even a whole database, until another spec becomes active. */
-function withStillUsed(wanted: readonly WantedObject[], inForce: readonly WantedObject[]): WantedObject[] {
-  const keyOf = ({ manifest: { kind, metadata } }: WantedObject): string => `${kind} ${metadata.name}`;
+function withStillUsed(wanted: readonly DesiredObject[], inForce: readonly DesiredObject[]): DesiredObject[] {
+  const keyOf = ({ manifest: { kind, metadata } }: DesiredObject): string => `${kind} ${metadata.name}`;
   const used = new Map(inForce.map((object) => [keyOf(object), object]));
   const names = new Set(wanted.map(keyOf));
   return [
@@ -68,7 +68,7 @@ function withStillUsed(wanted: readonly WantedObject[], inForce: readonly Wanted
  * A Secret gets the keys of both specs. The active spec's values win, except for the migrator's, which works for the
  * desired spec.
  */
-function withKeysOf(wanted: WantedObject, used: WantedObject | undefined): WantedObject {
+function withKeysOf(wanted: DesiredObject, used: DesiredObject | undefined): DesiredObject {
   if (used === undefined || used === wanted || wanted.manifest.kind !== 'Secret') return wanted;
   const next = dataOf(wanted);
   const own = Object.fromEntries(
@@ -77,7 +77,7 @@ function withKeysOf(wanted: WantedObject, used: WantedObject | undefined): Wante
   return { ...wanted, manifest: { ...wanted.manifest, data: { ...next, ...dataOf(used), ...own } } };
 }
 
-function dataOf({ manifest }: WantedObject): Readonly<Record<string, unknown>> {
+function dataOf({ manifest }: DesiredObject): Readonly<Record<string, unknown>> {
   return (manifest['data'] ?? {}) as Readonly<Record<string, unknown>>;
 }
 
@@ -85,7 +85,7 @@ function dataOf({ manifest }: WantedObject): Readonly<Record<string, unknown>> {
  * Adds the hash annotation. Only this reveals a removed field, because the comparison with the live object ignores
  * extra fields.
  */
-export function stamped(object: WantedObject): WantedObject {
+export function withHashAnnotation(object: DesiredObject): DesiredObject {
   const { manifest } = object;
   // A digest of a Secret's values would show everyone who can read annotations that a value has changed.
   const mark = digest(manifest.kind === 'Secret' ? Object.keys(dataOf(object)).toSorted() : manifest);

@@ -7,11 +7,11 @@ import { adminUser, migratorUser, serviceUser } from '../../../database/accounts
 import { instanceCount } from '../../../scaling/instance-count.ts';
 import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import {
-  foundation,
+  foundationLayer,
   migrationSource,
   routerLayer,
   serviceLayer,
-  type Surroundings,
+  type RenderContext,
 } from './application-objects.ts';
 import { accountsSecret } from './database-objects.ts';
 import { ownerOf, type Manifest } from './manifest.ts';
@@ -20,7 +20,7 @@ import { migrationJob } from './migration-job.ts';
 import type { Images } from './pod-parts.ts';
 import type { Secret } from '../observe/kinds.ts';
 
-export interface Rendering {
+export interface OfflineRenderOptions {
   readonly namespace: string;
   readonly images: Images;
 }
@@ -32,12 +32,16 @@ const UID = '00000000-0000-0000-0000-000000000000';
  * Returns the objects in the order in which they are applied.
  * @throws UserError for a setting that a cluster does not support
  */
-export function renderedObjects(app: App, { namespace, images }: Rendering): Manifest[] {
-  const context = surroundings(app, { namespace, images });
+export function renderedObjects(app: App, { namespace, images }: OfflineRenderOptions): Manifest[] {
+  const context = offlineContext(app, { namespace, images });
   const files = app.database === undefined ? undefined : migrationSource(app);
   const command = app.database === undefined ? undefined : migrationCommand(app);
   const { owner } = context;
-  const objects = [...foundation(app, context), ...serviceLayer(app, context), ...routerLayer(app, context)];
+  const objects = [
+    ...foundationLayer(app, context),
+    ...serviceLayer(app, context),
+    ...routerLayer(app, context),
+  ];
   return [
     ...objects.map(({ manifest }) => manifest).map(withoutValues),
     ...(files === undefined
@@ -47,7 +51,7 @@ export function renderedObjects(app: App, { namespace, images }: Rendering): Man
   ];
 }
 
-function surroundings(app: App, { namespace, images }: Rendering): Surroundings {
+function offlineContext(app: App, { namespace, images }: OfflineRenderOptions): RenderContext {
   return {
     namespace,
     images,

@@ -7,9 +7,9 @@ import {
   disruptionBudget,
   manifest,
   serviceAccountObjects,
-  type About,
+  type ManifestMeta,
   type Manifest,
-  type WantedObject,
+  type DesiredObject,
 } from './manifest.ts';
 import { labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
 import { podSpec } from './pod.ts';
@@ -24,30 +24,30 @@ import {
   LOCAL_VOLUMES,
 } from './pod-parts.ts';
 
-export interface RouterInput {
+export interface RouterObjectsInput {
   readonly app: App;
   readonly images: Images;
   readonly namespace: string;
-  readonly owner: About['owner'];
+  readonly owner: ManifestMeta['owner'];
   readonly structure: PublishedStructure;
   /** Whether some node has no zone label. */
   readonly lacksZones?: boolean;
 }
 
 /** How long a terminating router may take to finish requests in flight, in seconds. */
-const GRACE = 60;
+const GRACE_SECONDS = 60;
 const MEBIBYTE = 1024 ** 2;
 
-export function routerObjects(input: RouterInput): WantedObject[] {
+export function routerObjects(input: RouterObjectsInput): DesiredObject[] {
   const { app, namespace, owner } = input;
-  const about: About = {
+  const about: ManifestMeta = {
     namespace,
     labels: labelsOf(app.name, 'router'),
     ...(owner === undefined ? {} : { owner }),
   };
   const objects = [
     structureMap(input, about),
-    ...rights(app, about),
+    ...rbacObjects(app, about),
     deployment(input, about),
     ...services(app, about),
     disruptionBudget(namesOf(app.name).router, about, selectorOf(app.name, 'router')),
@@ -63,7 +63,7 @@ export function publicUrl({ name, router }: App, namespace: string): string {
   return `${ingress.tls === undefined ? 'http' : 'https'}://${ingress.host}`;
 }
 
-function structureMap({ app, structure }: RouterInput, about: About): Manifest {
+function structureMap({ app, structure }: RouterObjectsInput, about: ManifestMeta): Manifest {
   return manifest('v1 ConfigMap', namesOf(app.name).routing, about, {
     data: { structure: JSON.stringify(structure) },
   });
@@ -72,7 +72,7 @@ function structureMap({ app, structure }: RouterInput, about: About): Manifest {
 /**
  * A router may only read its published configuration, its certificate and the EndpointSlices. It cannot write anything.
  */
-function rights(app: App, about: About): Manifest[] {
+function rbacObjects(app: App, about: ManifestMeta): Manifest[] {
   const names = namesOf(app.name);
   const tables = app.services.filter((s) => s.stateful !== undefined).map((s) => names.owners(s.name));
   const verbs = ['list', 'watch'];
@@ -88,7 +88,7 @@ function rights(app: App, about: About): Manifest[] {
   ]);
 }
 
-function deployment(input: RouterInput, about: About): Manifest {
+function deployment(input: RouterObjectsInput, about: ManifestMeta): Manifest {
   const { app } = input;
   const selector = selectorOf(app.name, 'router');
   return manifest('apps/v1 Deployment', namesOf(app.name).router, about, {
@@ -109,11 +109,11 @@ function deployment(input: RouterInput, about: About): Manifest {
   });
 }
 
-function routerPod({ app, images, lacksZones }: RouterInput): PodSpec {
+function routerPod({ app, images, lacksZones }: RouterObjectsInput): PodSpec {
   const names = namesOf(app.name);
   return podSpec(app, {
     serviceAccountName: names.router,
-    terminationGracePeriodSeconds: GRACE,
+    terminationGracePeriodSeconds: GRACE_SECONDS,
     topologySpreadConstraints: spread(selectorOf(app.name, 'router'), lacksZones),
     containers: [
       {
@@ -176,7 +176,7 @@ function routerPod({ app, images, lacksZones }: RouterInput): PodSpec {
 }
 
 /** Returns the Service for users, and a headless Service through which routers and instances find the routers. */
-function services(app: App, about: About): Manifest[] {
+function services(app: App, about: ManifestMeta): Manifest[] {
   const names = namesOf(app.name);
   const selector = selectorOf(app.name, 'router');
   const port = (name: string, number: number, target = name): ServicePort => ({
@@ -216,7 +216,7 @@ function services(app: App, about: About): Manifest[] {
   ];
 }
 
-function ingress(app: App, about: About): Manifest[] {
+function ingress(app: App, about: ManifestMeta): Manifest[] {
   const { name, router } = app;
   if (router.ingress === undefined) return [];
   const { host, class: className, tls, annotations } = router.ingress;

@@ -10,9 +10,9 @@ import {
   surroundings,
 } from '../../../../test/simulation/rendered.ts';
 import type { Secret } from '../observe/kinds.ts';
-import { foundation } from './application-objects.ts';
+import { foundationLayer } from './application-objects.ts';
 import type { Manifest } from './manifest.ts';
-import { wantedObjects } from './prepared.ts';
+import { desiredObjects } from './prepared.ts';
 
 function secretsIn(objects: readonly Manifest[]): Map<string, Record<string, string>> {
   const secrets = objects.filter(({ kind }) => kind === 'Secret') as (Manifest & Secret)[];
@@ -60,7 +60,7 @@ test('no secret is anywhere but in Secrets, neither in the clear nor encoded', (
     data: { password: 'aHVudGVyMg==' },
   };
   const objects = rendered(FULL, { secret: (name) => (name === 'mail' ? mail : undefined) });
-  const all = wantedObjects(prepared(appFromData(FULL)), prepared(appFromData(FULL))).map(
+  const all = desiredObjects(prepared(appFromData(FULL)), prepared(appFromData(FULL))).map(
     ({ manifest }) => manifest,
   );
   for (const rendering of [objects, all]) {
@@ -139,7 +139,7 @@ test('passwords and data outlive the App by default, and derived Secrets do not'
 test('a user’s Secret that is missing or lacks a key is a user error', () => {
   const app = appFromData({ ...FULL, database: { topology: 'single', existingSecret: 'mine' } });
   assert.throws(
-    () => foundation(app, surroundings()),
+    () => foundationLayer(app, surroundings()),
     /existingSecret: the Secret "mine" does not exist; it needs/,
   );
   const partial: Secret = {
@@ -149,7 +149,7 @@ test('a user’s Secret that is missing or lacks a key is a user error', () => {
     data: { holdfast: 'eA==' },
   };
   assert.throws(
-    () => foundation(app, surroundings({ secret: () => partial })),
+    () => foundationLayer(app, surroundings({ secret: () => partial })),
     (error) =>
       error instanceof UserError &&
       /has no key holdfast-migrator, holdfast-service-login/.test(error.message),
@@ -175,7 +175,7 @@ test('until a release is active, the running one keeps its passwords, URL and da
     database: { topology: 'external', url: { value: 'mysql://u:secret@elsewhere/db' } },
   };
   const wanted = prepared(appFromData(next), { secret: stored(manifests) });
-  const both = wantedObjects(wanted, inForce).map(({ manifest }) => manifest);
+  const both = desiredObjects(wanted, inForce).map(({ manifest }) => manifest);
   const [before, now] = [secretsIn(manifests), secretsIn(both)];
   assert.ok(both.some(({ kind }) => kind === 'StatefulSet'));
   assert.deepEqual(now.get('shop-database'), before.get('shop-database'));
@@ -186,7 +186,7 @@ test('until a release is active, the running one keeps its passwords, URL and da
     migrator: 'mysql://u:secret@elsewhere/db',
   });
   assert.deepEqual(Object.keys(now.get('shop-generated') ?? {}).toSorted(), ['chat.KEY', 'login.TOKEN']);
-  const after = wantedObjects(wanted, wanted).map(({ manifest }) => manifest);
+  const after = desiredObjects(wanted, wanted).map(({ manifest }) => manifest);
   assert.ok(!after.some(({ kind }) => kind === 'StatefulSet'));
   assert.deepEqual(Object.keys(secretsIn(after).get('shop-urls') ?? {}).toSorted(), [
     'chat',

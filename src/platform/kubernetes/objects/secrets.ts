@@ -19,7 +19,7 @@ import { GROUP_CERTIFICATE } from '../../../database/galera/group-certificate.ts
 import type { OwnerReference } from '../../../kube/kube-object.ts';
 import type { Secret } from '../observe/kinds.ts';
 import { accountsSecret } from './database-objects.ts';
-import { manifest, type WantedObject } from './manifest.ts';
+import { manifest, type DesiredObject } from './manifest.ts';
 import { databaseServers, labelsOf, namesOf, PORTS } from './names.ts';
 import {
   generatedValues,
@@ -51,7 +51,7 @@ type Values = Readonly<Record<string, string>>;
 const TOKEN_BYTES = 32;
 
 /** @throws UserError when one of the user's Secrets is missing or lacks a key */
-export function secretObjects(input: SecretsInput): WantedObject[] {
+export function secretObjects(input: SecretsInput): DesiredObject[] {
   const { app } = input;
   const names = namesOf(app.name);
   const passwords = databasePasswords(input);
@@ -75,7 +75,7 @@ export function secretObjects(input: SecretsInput): WantedObject[] {
 }
 
 /** The signing key must stay the same for as long as the data exists. */
-function ledgerSecret(input: SecretsInput): WantedObject[] {
+function ledgerSecret(input: SecretsInput): DesiredObject[] {
   const { app, deleteData } = input;
   if (app.ledger === undefined) return [];
   const { ledger } = namesOf(app.name);
@@ -88,7 +88,7 @@ function ledgerSecret(input: SecretsInput): WantedObject[] {
  * The certificate has its own Secret, because the accounts may be in the user's. It is kept until the last member has
  * terminated.
  */
-function groupCertificate(input: SecretsInput): WantedObject[] {
+function groupCertificate(input: SecretsInput): DesiredObject[] {
   const { app, secret, certificate, deleteData, members } = input;
   if (!hasSeveralServers(app.database) && members.length === 0) return [];
   const name = namesOf(app.name).certificate;
@@ -98,7 +98,7 @@ function groupCertificate(input: SecretsInput): WantedObject[] {
 }
 
 /** Each service only gets its own token. */
-function sessionTokens(input: SecretsInput): WantedObject[] {
+function sessionTokens(input: SecretsInput): DesiredObject[] {
   const { sessions } = namesOf(input.app.name);
   const services = input.app.services.filter(({ stateful }) => stateful?.handoff === true);
   const tokens = services.map(({ name }) => [name, kept(input, sessions, name, TOKEN_BYTES)] as const);
@@ -185,7 +185,7 @@ function kept({ secret, random }: SecretsInput, name: string, key: string, bytes
   return present === undefined ? random(bytes) : decode(present);
 }
 
-function secretOf(input: SecretsInput, name: string, values: Values, isOwned: boolean): WantedObject {
+function secretOf(input: SecretsInput, name: string, values: Values, isOwned: boolean): DesiredObject {
   const { app, namespace, owner } = input;
   const about = { namespace, labels: labelsOf(app.name, 'secrets'), ...(isOwned ? { owner } : {}) };
   const data = Object.fromEntries(

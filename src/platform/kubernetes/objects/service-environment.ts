@@ -34,13 +34,13 @@ export interface GeneratedValue {
  * Returns the wildcard address. `::` also accepts IPv4, but it is only used on IPv6 clusters, because other nodes may
  * have IPv6 disabled and some servers cannot parse it in HOST:PORT.
  */
-export function everyAddress(ipv6: boolean | undefined): string {
+export function wildcardAddress(ipv6: boolean | undefined): string {
   return ipv6 === true ? '::' : '0.0.0.0';
 }
 
 const ADDRESS: readonly EnvVar[] = [
   { name: 'PORT', value: String(PORTS.service) },
-  { name: 'HOST', value: everyAddress(false) },
+  { name: 'HOST', value: wildcardAddress(false) },
 ];
 
 /**
@@ -55,7 +55,7 @@ export function serviceEnvironment(app: App, service: Service): EnvVar[] {
   const given: EnvVar[] = [
     ...(service.isWorker ? [] : ADDRESS),
     { name: 'INSTANCE', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
-    ...handOverVariables(service),
+    ...handoffVariables(service),
     ...(app.database === undefined
       ? []
       : [databaseUrl(app, service.changesSchema ? MIGRATOR_KEY : service.name)]),
@@ -80,7 +80,7 @@ export const SESSION_TOKEN_FILE = `${SESSION_TOKEN_FOLDER}/token`;
  * Returns the handoff settings. An instance is drained before it gets SIGTERM, so its time after the signal is just
  * `stop`.
  */
-function handOverVariables({ stateful, stop }: Service): EnvVar[] {
+function handoffVariables({ stateful, stop }: Service): EnvVar[] {
   if (stateful?.handoff !== true) return [];
   const variables = {
     HOLDFAST_SESSION_PORT: String(PORTS.sessions),
@@ -159,7 +159,7 @@ export function secretsOf(app: App, service: Service): SecretKey[] {
   });
 }
 
-interface Place {
+interface VariableLocation {
   readonly app: App;
   readonly service: string;
   /** The variable's name. */
@@ -171,7 +171,7 @@ function escaped(value: string): string {
   return value.replaceAll('$', '$$$$');
 }
 
-function variable(name: string, source: ValueSource, place: Place): EnvVar {
+function variable(name: string, source: ValueSource, place: VariableLocation): EnvVar {
   const where = `services.${place.service}.env.${place.name}`;
   switch (source.kind) {
     case 'value':

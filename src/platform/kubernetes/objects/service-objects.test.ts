@@ -10,7 +10,7 @@ import {
   rendered,
   type PodTemplate,
 } from '../../../../test/simulation/rendered.ts';
-import type { Surroundings } from './application-objects.ts';
+import type { RenderContext } from './application-objects.ts';
 import type { Manifest } from './manifest.ts';
 import { routingStructure } from './routing-structure.ts';
 import { inSoak } from '../../../../test/support/soak.ts';
@@ -19,7 +19,7 @@ import { inSoak } from '../../../../test/support/soak.ts';
 interface Change {
   readonly login?: object;
   readonly spec?: object;
-  readonly context?: Partial<Surroundings>;
+  readonly context?: Partial<RenderContext>;
 }
 
 /** Returns the objects after a change, given that `before` is deployed. */

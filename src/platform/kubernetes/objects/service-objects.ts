@@ -10,16 +10,22 @@ import type {
 } from 'kubernetes-types/core/v1.js';
 import type { App, Service } from '../../../app/model.ts';
 import { defined } from '../../../base/defined.ts';
-import { END_MARGIN } from '../../../scaling/end-margin.ts';
+import { KILL_MARGIN_MS } from '../../../scaling/end-margin.ts';
 import { kubernetesRevisionHash } from '../../revision-hash.ts';
-import { RELEASED_WITHIN } from './drain-settings.ts';
-import { addedToService, SESSION_TOKEN_MOUNT, type AddedParts } from './added-parts.ts';
-import { leaveTime } from './leave-time.ts';
-import { disruptionBudget, manifest, type About, type Manifest, type WantedObject } from './manifest.ts';
+import { RELEASE_TIMEOUT_MS } from './drain-settings.ts';
+import { injectedContainers, SESSION_TOKEN_MOUNT, type InjectedContainerOptions } from './added-parts.ts';
+import { effectiveDrainTime } from './leave-time.ts';
+import {
+  disruptionBudget,
+  manifest,
+  type ManifestMeta,
+  type Manifest,
+  type DesiredObject,
+} from './manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
 import { podSpec } from './pod.ts';
 import { CONTAINER_SECURITY, httpProbe, resources, seconds, spread } from './pod-parts.ts';
-import { databaseParts, everyAddress, routerUrl, serviceEnvironment } from './service-environment.ts';
+import { databaseParts, wildcardAddress, routerUrl, serviceEnvironment } from './service-environment.ts';
 
 export interface ServiceInput {
   readonly app: App;
@@ -28,13 +34,13 @@ export interface ServiceInput {
   /** A digest of its secret values, its manual restart count and the pull secrets. */
   readonly revision: string;
   /** The inputs for the containers that Holdfast adds to a newly rendered pod. */
-  readonly added: AddedParts;
+  readonly added: InjectedContainerOptions;
   /** The deployed pod template for this revision hash, which is reused until the service itself changes. */
   readonly kept?: PodTemplateSpec;
   /** Whether the Deployment exists. */
   readonly exists: boolean;
   readonly namespace: string;
-  readonly owner: About['owner'];
+  readonly owner: ManifestMeta['owner'];
   /** Whether pods have IPv6 addresses, possibly in addition to IPv4. */
   readonly ipv6?: boolean;
   /** Whether some node has no zone label. */
@@ -46,30 +52,30 @@ export interface ServiceInput {
 /** How long a release may stall beyond `health.start` before it is rolled back, in ms. */
 export const RELEASE_MARGIN = 30_000;
 /** The time for every router to learn that a pod is terminating, in seconds. */
-const ROUTERS_HEAR = 5;
-const GRACE_MARGIN = seconds(END_MARGIN);
+const ENDPOINT_PROPAGATION_SECONDS = 5;
+const GRACE_MARGIN_SECONDS = seconds(KILL_MARGIN_MS);
 /** The default probe timeout once an instance has started, in seconds. */
-const PATIENCE = 5;
+const PROBE_TIMEOUT_SECONDS = 5;
 /** A worker has no probes, so it counts as available after running for this many seconds. */
-const WORKER_STAYS = 1;
-const USUAL_RESOURCES = { cpu: 50, memory: 64 * 1024 ** 2 };
+const WORKER_MIN_READY_SECONDS = 1;
+const DEFAULT_RESOURCES = { cpu: 50, memory: 64 * 1024 ** 2 };
 
 /**
  * Returns the service's revision hash. It leaves out `ROUTER_URL` and the parts of `DATABASE_URL`, which are derived from other
  * values: pods that lack them get them with the service's next change.
  */
-export function templateOf({ app, service, revision }: Omit<ServiceInput, 'kept'>): string {
+export function revisionHashOf({ app, service, revision }: Omit<ServiceInput, 'kept'>): string {
   return kubernetesRevisionHash(service, serviceEnvironment(app, service), revision);
 }
 
-export function serviceObjects(input: ServiceInput): WantedObject[] {
+export function serviceObjects(input: ServiceInput): DesiredObject[] {
   const { app, service } = input;
   const about = aboutOf(input);
   const name = namesOf(app.name).service(service.name);
   const selector = selectorOf(app.name, service.name, service.name);
   const objects = [
     deployment(input),
-    ...(service.isWorker ? [] : [addresses(name, about, selector)]),
+    ...(service.isWorker ? [] : [headlessService(name, about, selector)]),
     disruptionBudget(name, about, selector),
     ...(isScaledByLoad(service) ? [autoscaler(input, name, about)] : []),
   ];
@@ -77,7 +83,7 @@ export function serviceObjects(input: ServiceInput): WantedObject[] {
 }
 
 /** Returns the headless Service through which the routers find the instances. */
-function addresses(name: string, about: About, selector: Record<string, string>): Manifest {
+function headlessService(name: string, about: ManifestMeta, selector: Record<string, string>): Manifest {
   const ports = [{ name: 'http', port: PORTS.service, protocol: 'TCP', targetPort: 'http' }];
   return manifest('v1 Service', name, about, { spec: { clusterIP: 'None', selector, ports } });
 }
@@ -87,7 +93,7 @@ export function isScaledByLoad({ instances, stateful }: Service): boolean {
   return stateful === undefined && (instances.cpu !== undefined || instances.memory !== undefined);
 }
 
-function aboutOf({ app, service, namespace, owner }: ServiceInput): About {
+function aboutOf({ app, service, namespace, owner }: ServiceInput): ManifestMeta {
   return {
     namespace,
     labels: labelsOf(app.name, service.name, service.name),
@@ -101,14 +107,14 @@ function deployment(input: ServiceInput): Manifest {
   const pod = input.kept ?? podTemplate(input, selector);
   const about = {
     ...aboutOf(input),
-    annotations: { [ANNOTATIONS.template]: templateOf(input), [ANNOTATIONS.pod]: JSON.stringify(pod) },
+    annotations: { [ANNOTATIONS.template]: revisionHashOf(input), [ANNOTATIONS.pod]: JSON.stringify(pod) },
   };
   return manifest('apps/v1 Deployment', namesOf(app.name).service(service.name), about, {
     spec: {
       // Once the Deployment exists, the autoscaler owns its replica count.
       ...(exists && isScaledByLoad(service) ? {} : { replicas: count }),
       revisionHistoryLimit: 3,
-      ...(service.isWorker ? { minReadySeconds: WORKER_STAYS } : {}),
+      ...(service.isWorker ? { minReadySeconds: WORKER_MIN_READY_SECONDS } : {}),
       progressDeadlineSeconds: seconds(service.health.start + RELEASE_MARGIN),
       selector: { matchLabels: selector },
       strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: '25%', maxUnavailable: 0 } },
@@ -119,11 +125,11 @@ function deployment(input: ServiceInput): Manifest {
 
 function podTemplate(input: ServiceInput, selector: Record<string, string>): PodTemplateSpec {
   const { app, service, added } = input;
-  const { initContainers, volumes } = addedToService(app, service, added);
+  const { initContainers, volumes } = injectedContainers(app, service, added);
   return {
     metadata: {
       labels: labelsOf(app.name, service.name, service.name),
-      annotations: { [ANNOTATIONS.template]: templateOf(input) },
+      annotations: { [ANNOTATIONS.template]: revisionHashOf(input) },
     },
     spec: podSpec(app, {
       terminationGracePeriodSeconds: gracePeriodSeconds(service),
@@ -144,14 +150,14 @@ function podTemplate(input: ServiceInput, selector: Record<string, string>): Pod
 
 function gracePeriodSeconds(service: Service): number {
   const { stateful, stop, isWorker } = service;
-  const unknown = isWorker ? 0 : ROUTERS_HEAR;
-  const leave = stateful === undefined ? unknown : seconds(leaveTime(service) + RELEASED_WITHIN);
-  return leave + seconds(stop) + GRACE_MARGIN;
+  const unknown = isWorker ? 0 : ENDPOINT_PROPAGATION_SECONDS;
+  const leave = stateful === undefined ? unknown : seconds(effectiveDrainTime(service) + RELEASE_TIMEOUT_MS);
+  return leave + seconds(stop) + GRACE_MARGIN_SECONDS;
 }
 
 /** The listen address is not part of the revision hash, so a service gets a new one with its next change. */
 function environment({ app, service, ipv6 }: ServiceInput): EnvVar[] {
-  const host = { name: 'HOST', value: everyAddress(ipv6) };
+  const host = { name: 'HOST', value: wildcardAddress(ipv6) };
   const own = serviceEnvironment(app, service).map((variable) =>
     variable.name === 'HOST' ? host : variable,
   );
@@ -167,8 +173,8 @@ function ownContainer(input: ServiceInput): Container {
     env: environment(input),
     ...(service.isWorker ? {} : { ports: listeningPorts(handsOver) }),
     ...(handsOver ? { volumeMounts: [SESSION_TOKEN_MOUNT] } : {}),
-    resources: resources(service.resources, USUAL_RESOURCES),
-    ...(service.isWorker ? {} : { ...probes(service), lifecycle: { preStop: leaving(service) } }),
+    resources: resources(service.resources, DEFAULT_RESOURCES),
+    ...(service.isWorker ? {} : { ...probes(service), lifecycle: { preStop: preStopHook(service) } }),
     // This lets the status show why the container exited.
     terminationMessagePolicy: 'FallbackToLogsOnError',
     securityContext: CONTAINER_SECURITY,
@@ -192,13 +198,14 @@ function probes({
   stop,
 }: Service): Pick<Container, 'startupProbe' | 'readinessProbe' | 'livenessProbe'> {
   const { ready, live, start, timeout, headers } = health;
-  const [atFirst, later] = timeout === undefined ? [2, PATIENCE] : [seconds(timeout), seconds(timeout)];
+  const [atFirst, later] =
+    timeout === undefined ? [2, PROBE_TIMEOUT_SECONDS] : [seconds(timeout), seconds(timeout)];
   const probe = (path: string, period: number, failures: number): Probe => ({
     ...httpProbe(path, 'http', headers),
     periodSeconds: period,
     failureThreshold: failures,
   });
-  const atOnce = { terminationGracePeriodSeconds: seconds(stop) + GRACE_MARGIN };
+  const atOnce = { terminationGracePeriodSeconds: seconds(stop) + GRACE_MARGIN_SECONDS };
   return {
     startupProbe: { ...probe(ready, 1, seconds(start)), timeoutSeconds: atFirst, ...atOnce },
     readinessProbe: { ...probe(ready, 1, 2), timeoutSeconds: later },
@@ -209,16 +216,16 @@ function probes({
 }
 
 /** Returns the preStop hook, which the kubelet waits for before it sends SIGTERM. */
-function leaving({ stateful }: Service): LifecycleHandler {
+function preStopHook({ stateful }: Service): LifecycleHandler {
   return stateful === undefined
-    ? { sleep: { seconds: ROUTERS_HEAR } }
+    ? { sleep: { seconds: ENDPOINT_PROPAGATION_SECONDS } }
     : { httpGet: { path: '/drain', port: PORTS.drain, scheme: 'HTTP' } };
 }
 
 function autoscaler(
   { app, service, count, isBeingReleased }: ServiceInput,
   name: string,
-  about: About,
+  about: ManifestMeta,
 ): Manifest {
   const { cpu, memory, max } = service.instances;
   const metric = (resource: string, share: number | undefined): MetricSpec[] =>

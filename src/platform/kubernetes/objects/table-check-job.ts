@@ -3,9 +3,9 @@ import type { Container } from 'kubernetes-types/core/v1.js';
 import type { App } from '../../../app/model.ts';
 import type { SeveralServers } from '../../../app/several-servers.ts';
 import { defined } from '../../../base/defined.ts';
-import { TRIAL } from './database-trial.ts';
+import { PREFLIGHT_COMPONENT } from './database-trial.ts';
 import { jobSpec, onePodAtATime, type PodOptions } from './pod.ts';
-import { digest, manifest, type About, type Manifest } from './manifest.ts';
+import { digest, manifest, type ManifestMeta, type Manifest } from './manifest.ts';
 import { labelsOf, namesOf } from './names.ts';
 import { HOLDFAST_USER, OWN_SECURITY, ownResources } from './pod-parts.ts';
 import { databaseUrl, MIGRATOR_KEY } from './service-environment.ts';
@@ -25,9 +25,9 @@ export interface TableCheck {
 const REPEAT_AFTER_SECONDS = 60;
 const RESOURCES = ownResources(50, 64 * 1024 ** 2, 256 * 1024 ** 2);
 
-export function tableCheckJob(check: TableCheck, about: Omit<About, 'labels'>): Manifest {
+export function tableCheckJob(check: TableCheck, about: Omit<ManifestMeta, 'labels'>): Manifest {
   const { app, topology, image, imagePullPolicy } = check;
-  const labels = labelsOf(app.name, TRIAL);
+  const labels = labelsOf(app.name, PREFLIGHT_COMPONENT);
   const container: Container = {
     name: 'check-tables',
     image,

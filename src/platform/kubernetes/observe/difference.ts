@@ -13,12 +13,12 @@ export function differenceOf(wanted: unknown, live: unknown, settled?: FieldTree
   return difference(wanted, live, { path: [], settled });
 }
 
-interface Place {
+interface FieldPosition {
   readonly path: readonly string[];
   readonly settled: FieldTree | undefined;
 }
 
-function difference(wanted: unknown, live: unknown, place: Place): string | undefined {
+function difference(wanted: unknown, live: unknown, place: FieldPosition): string | undefined {
   if (wanted === undefined || isSettled(place)) return undefined;
   if (Array.isArray(wanted)) return differenceOfLists(wanted, live, place);
   if (isMap(wanted)) return differenceOfMaps(wanted, live, place);
@@ -26,14 +26,14 @@ function difference(wanted: unknown, live: unknown, place: Place): string | unde
   return isSame ? undefined : where(place.path);
 }
 
-function isSettled({ settled }: Place): boolean {
+function isSettled({ settled }: FieldPosition): boolean {
   return settled !== undefined && Object.keys(settled).length === 0;
 }
 
 function differenceOfMaps(
   wanted: Readonly<Record<string, unknown>>,
   live: unknown,
-  { path, settled }: Place,
+  { path, settled }: FieldPosition,
 ): string | undefined {
   const known = isMap(live) ? live : {};
   if (!isMap(live) && settled === undefined)
@@ -44,7 +44,11 @@ function differenceOfMaps(
 }
 
 /** A list of named items is compared as a map by name, as the API server does. Other lists are compared in order. */
-function differenceOfLists(wanted: readonly unknown[], live: unknown, place: Place): string | undefined {
+function differenceOfLists(
+  wanted: readonly unknown[],
+  live: unknown,
+  place: FieldPosition,
+): string | undefined {
   const { path, settled } = place;
   const keys = Object.keys(settled ?? {}).filter((step) => step.startsWith('k:'));
   if (keys.length > 0) return differenceByKeys(wanted, Array.isArray(live) ? live : [], { ...place, keys });
@@ -67,7 +71,7 @@ function differenceOfLists(wanted: readonly unknown[], live: unknown, place: Pla
 function differenceByKeys(
   wanted: readonly unknown[],
   live: readonly unknown[],
-  { path, settled, keys }: Place & { readonly keys: readonly string[] },
+  { path, settled, keys }: FieldPosition & { readonly keys: readonly string[] },
 ): string | undefined {
   return first([...wanted.entries()], ([index, item]) => {
     const step = keys.find((key) => hasKey(item, key));

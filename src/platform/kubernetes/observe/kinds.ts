@@ -142,12 +142,12 @@ export function conditionOf(
 }
 
 /** Returns whether a condition exists and is `True`. */
-export function holds(object: Parameters<typeof conditionOf>[0], type: string): boolean {
+export function isConditionTrue(object: Parameters<typeof conditionOf>[0], type: string): boolean {
   return conditionOf(object, type)?.status === 'True';
 }
 
 /** Returns whether a pod's node is unreachable. Such a pod may still be running. */
-export function isOnSilentNode(pod: Pod, silent: ReadonlySet<string>): boolean {
+export function isOnUnreachableNode(pod: Pod, silent: ReadonlySet<string>): boolean {
   return pod.spec.nodeName !== undefined && silent.has(pod.spec.nodeName);
 }
 
@@ -166,7 +166,7 @@ export function zonesOf(nodes: readonly Node[]): ReadonlyMap<string, string> {
 }
 
 /** Returns the names of the nodes that are not ready. Their pods may still be running. */
-export function silentNodes(nodes: readonly Node[]): ReadonlySet<string> {
+export function unreachableNodes(nodes: readonly Node[]): ReadonlySet<string> {
   return new Set(
     nodes.filter((node) => conditionOf(node, 'Ready')?.status !== 'True').map((n) => n.metadata.name),
   );

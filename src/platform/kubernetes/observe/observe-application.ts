@@ -16,21 +16,21 @@ import {
   type MigrationsObservation,
   type Observation,
 } from '../../observation.ts';
-import type { LoadLooks } from '../../../scaling/load-looks.ts';
+import type { LoadSampler } from '../../../scaling/load-looks.ts';
 import type { AppSessions } from '../app-sessions.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { migrationSource } from '../objects/application-objects.ts';
 import { migrationCommand } from '../objects/command-job.ts';
 import { ANNOTATIONS, databaseServers, namesOf, PORTS } from '../objects/names.ts';
-import type { ClusterPrepared } from '../objects/prepared.ts';
+import type { ClusterResolvedApp } from '../objects/prepared.ts';
 import { claimProblem } from './claim-change.ts';
 import type { ConfirmedRouters } from '../confirmed-routers.ts';
 import type { AgentReport } from '../database/single-agents.ts';
 import type { UnreadyProbes } from '../unready-probes.ts';
-import type { RoundCache } from '../round-cache.ts';
-import { tokenSecret, type AskRouters, type RouterStates } from '../router-states.ts';
+import type { ReconcileCache } from '../round-cache.ts';
+import { tokenSecret, type ConnectRouters, type RouterStates } from '../router-states.ts';
 import {
-  silentNodes,
+  unreachableNodes,
   zonesOf,
   type Condition,
   type ConfigMap,
@@ -47,12 +47,12 @@ import { observeLedger } from './observe-ledger.ts';
 import { observeLoad } from './observe-load.ts';
 import { observeMigrations } from './observe-migrations.ts';
 import { observeObjects } from './observe-objects.ts';
-import { leaseOf, membersChange, outlookOf } from './observe-members.ts';
+import { leaseOf, membersChange, failoverReadinessOf } from './observe-members.ts';
 import { observeRedundancy } from './observe-redundancy.ts';
 import { observeRollout } from './observe-rollout.ts';
 import { observeRouter } from './observe-router.ts';
 import { observeScaling } from './observe-scaling.ts';
-import { observeTrial } from './observe-trial.ts';
+import { observePreflight } from './observe-trial.ts';
 import { observeUsers } from './observe-users.ts';
 import { expectedRouting, servingRouters } from './routing-lack.ts';
 
@@ -60,14 +60,14 @@ export interface ApplicationInput extends AppRef {
   readonly view: ClusterView;
   /** The App's UID. */
   readonly uid: string;
-  readonly wanted: ClusterPrepared;
-  readonly inForce: ClusterPrepared;
+  readonly wanted: ClusterResolvedApp;
+  readonly inForce: ClusterResolvedApp;
   readonly scale: Readonly<Record<string, number>>;
   readonly tables: Readonly<Record<string, OwnerTable>>;
   /** The last reported epoch of each owner table. The replacement of a deleted table continues from there. */
   readonly lastEpochs: Readonly<Record<string, number>>;
   readonly now: number;
-  readonly routers: AskRouters;
+  readonly routers: ConnectRouters;
   readonly confirmed: ConfirmedRouters;
   /** The latest report from the agent of a single-server database. */
   readonly agent?: AgentReport | undefined;
@@ -77,14 +77,14 @@ export interface ApplicationInput extends AppRef {
   /** A description of what is wrong with the routers' certificate. */
   readonly certificateProblem?: string | undefined;
   readonly sessions: AppSessions;
-  readonly loadLooks: LoadLooks;
-  readonly computed: RoundCache;
+  readonly loadLooks: LoadSampler;
+  readonly computed: ReconcileCache;
 }
 
 export async function observeApplication(input: ApplicationInput): Promise<Observation> {
   const { view, namespace, name, inForce, scale, now } = input;
   const nodes = view.all<Node>('Node');
-  const [silent, zones] = [silentNodes(nodes), zonesOf(nodes)];
+  const [silent, zones] = [unreachableNodes(nodes), zonesOf(nodes)];
   const pods = view.of<Pod>('Pod', input);
   const token = view.get<Secret>('Secret', { namespace, name: tokenSecret(name) });
   const seen = observeInstances({
@@ -103,7 +103,7 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
   const tokens = sessionTokens(inForce.app, view.get('Secret', { namespace, name: namesOf(name).sessions }));
   const { instances, handOvers } = await input.sessions.observe({ instances: withUsers, pods, tokens });
   const deployment = (of: string): Deployment | undefined => view.get('Deployment', { namespace, name: of });
-  const database = seenDatabase(input, pods, silent);
+  const database = databaseObservation(input, pods, silent);
   const rollouts = inForce.app.services.map(({ name: service }) => {
     const own = instances.filter((instance) => instance.service === service);
     return [service, observeRollout(deployment(namesOf(name).service(service)), own, now, database)] as const;
@@ -123,14 +123,14 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
     states,
     looks: input.loadLooks,
   });
-  const lacks = router.state === 'ready' ? await routerLacks(input, { instances, serving, states }) : [];
+  const lacks = router.state === 'ready' ? await routerLag(input, { instances, serving, states }) : [];
   return {
     now,
     instances,
     handOvers,
     database,
     redundancy: observeRedundancy({ database, deployments, pods, nodes }),
-    ...defined({ ledger: seenLedger(input, pods), load }),
+    ...defined({ ledger: ledgerObservation(input, pods), load }),
     migrations: migrationsOf(input, pods),
     router: { ...router, ...defined({ problem: input.certificateProblem ?? router.problem }), lacks },
     objects: observeObjects(input),
@@ -141,7 +141,7 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
   };
 }
 
-function seenLedger(
+function ledgerObservation(
   { view, namespace, name, inForce }: ApplicationInput,
   pods: readonly Pod[],
 ): Observation['ledger'] {
@@ -162,15 +162,15 @@ function sessionTokens(
   return Object.fromEntries(tokens);
 }
 
-interface Seen {
+interface RoutingInput {
   readonly instances: readonly InstanceObservation[];
   readonly serving: readonly Pod[];
   readonly states: RouterStates;
 }
 
-async function routerLacks(
+async function routerLag(
   { namespace, name, inForce, tables, confirmed }: ApplicationInput,
-  { instances, serving, states }: Seen,
+  { instances, serving, states }: RoutingInput,
 ): Promise<readonly string[]> {
   if (serving.length === 0) return ['no router is ready'];
   return confirmed.lacks({
@@ -181,7 +181,7 @@ async function routerLacks(
   });
 }
 
-function seenDatabase(
+function databaseObservation(
   input: ApplicationInput,
   pods: readonly Pod[],
   silent: ReadonlySet<string>,
@@ -208,7 +208,7 @@ function seenDatabase(
     return observeDatabase({ ...one, address: own, silent, hasDefaultStorage, agent: input.agent });
   });
   const problems = servers.map(({ claim }) => claimProblem(database, claim, view.all('StorageClass')));
-  const trial = observeTrial(input, silent);
+  const trial = observePreflight(input, silent);
   const primary = servers.find(({ role }) => role === 'primary');
   return {
     ...databaseOf(members),
@@ -218,7 +218,11 @@ function seenDatabase(
     ...blockedDatabase(lease?.blocked),
     address,
     ...membersChange(wanted.app, view, input),
-    ...defined({ volumeProblem: problems.find(Boolean), trial, outlook: outlookOf(wanted.app, view, input) }),
+    ...defined({
+      volumeProblem: problems.find(Boolean),
+      trial,
+      outlook: failoverReadinessOf(wanted.app, view, input),
+    }),
   };
 }
 

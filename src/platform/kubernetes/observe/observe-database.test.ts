@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PersistentVolumeClaim, Pod } from './kinds.ts';
-import { observeDatabase, readySince, type DatabaseInput } from './observe-database.ts';
+import { observeDatabase, readySince, type DatabasePodInput } from './observe-database.ts';
 
 const CLAIM: PersistentVolumeClaim = {
   apiVersion: 'v1',
@@ -20,7 +20,7 @@ function pod(status: Pod['status'], metadata: Partial<Pod['metadata']> = {}): Po
   };
 }
 
-function seen(over: Partial<DatabaseInput>): ReturnType<typeof observeDatabase> {
+function seen(over: Partial<DatabasePodInput>): ReturnType<typeof observeDatabase> {
   const usual = {
     id: 'shop-database-0',
     role: 'primary' as const,

@@ -5,8 +5,8 @@ import type { DatabaseMember } from '../../observation.ts';
 import type { AgentReport } from '../database/single-agents.ts';
 import {
   conditionOf,
-  holds,
-  isOnSilentNode,
+  isConditionTrue,
+  isOnUnreachableNode,
   time,
   type Condition,
   type PersistentVolumeClaim,
@@ -14,7 +14,7 @@ import {
 } from './kinds.ts';
 import { podProblem } from './pod-problem.ts';
 
-export interface DatabaseInput {
+export interface DatabasePodInput {
   /** The pod's name. */
   readonly id: string;
   readonly role: DatabaseMember['role'];
@@ -30,17 +30,17 @@ export interface DatabaseInput {
   readonly agent?: AgentReport | undefined;
 }
 
-export function observeDatabase(input: DatabaseInput): DatabaseMember {
+export function observeDatabase(input: DatabasePodInput): DatabaseMember {
   const { id, role, address, pod, silent } = input;
   const about = { id, role, address };
   if (pod === undefined) return { ...about, state: 'starting' };
   const isLeaving = pod.metadata.deletionTimestamp !== undefined;
-  if (isOnSilentNode(pod, silent)) return { ...about, state: 'unready', problem: lost(pod, isLeaving) };
-  if (!isLeaving && holds(pod, 'Ready')) return { ...about, state: 'ready' };
+  if (isOnUnreachableNode(pod, silent)) return { ...about, state: 'unready', problem: lost(pod, isLeaving) };
+  if (!isLeaving && isConditionTrue(pod, 'Ready')) return { ...about, state: 'ready' };
   return { ...about, ...notReady(pod, input) };
 }
 
-function notReady(pod: Pod, input: DatabaseInput): Pick<DatabaseMember, 'state' | 'problem'> {
+function notReady(pod: Pod, input: DatabasePodInput): Pick<DatabaseMember, 'state' | 'problem'> {
   const { mismatch, problem } = input.agent ?? {};
   if (mismatch !== undefined) return { state: 'failed', problem: mismatchProblem(input.id, mismatch) };
   const { text = problem, failed = false } = podProblem(pod, input.silent) ?? {};
@@ -80,7 +80,7 @@ function lost(pod: Pod, isLeaving: boolean): string {
   );
 }
 
-function noStorage({ claim, hasDefaultStorage }: DatabaseInput): string | undefined {
+function noStorage({ claim, hasDefaultStorage }: DatabasePodInput): string | undefined {
   if (claim?.status?.phase !== 'Pending' || hasDefaultStorage) return undefined;
   return (
     'its volume is not provisioned: this cluster has no default storage class. ' +

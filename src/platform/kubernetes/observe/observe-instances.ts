@@ -3,7 +3,14 @@ import { defined } from '../../../base/defined.ts';
 import type { App } from '../../../app/model.ts';
 import type { InstanceObservation, InstanceState } from '../../observation.ts';
 import { ANNOTATIONS, PORTS, SERVICE_LABEL } from '../objects/names.ts';
-import { conditionOf, holds, isOnSilentNode, time, type ContainerStatus, type Pod } from './kinds.ts';
+import {
+  conditionOf,
+  isConditionTrue,
+  isOnUnreachableNode,
+  time,
+  type ContainerStatus,
+  type Pod,
+} from './kinds.ts';
 import { isWorkerBetweenRuns, podProblem } from './pod-problem.ts';
 import { readinessProblem } from './readiness-probe.ts';
 
@@ -54,11 +61,11 @@ function observePod(
     startedAt: time(pod.status?.startTime) ?? age(pod),
     host: pod.status?.podIP ?? '',
     port: PORTS.service,
-    failures: isWorkerBetweenRuns(pod, main) ? 0 : deathsInARow(main),
+    failures: isWorkerBetweenRuns(pod, main) ? 0 : consecutiveCrashes(main),
     hung: false,
     signalled: false,
     ...problemOf(pod, main, silent),
-    ...defined({ problem: isOnSilentNode(pod, silent) ? undefined : readinessProblem(pod, probed) }),
+    ...defined({ problem: isOnUnreachableNode(pod, silent) ? undefined : readinessProblem(pod, probed) }),
     ...defined({
       leaveBy: leaveBy(pod, state),
       node: pod.spec.nodeName,
@@ -66,7 +73,7 @@ function observePod(
       rank: rankOf(pod),
       initializedAt: initializedAt(pod),
       attemptedAt: state === 'starting' ? attemptedAt(pod, main) : undefined,
-      mayRun: state === 'dead' && isOnSilentNode(pod, silent) ? true : undefined,
+      mayRun: state === 'dead' && isOnUnreachableNode(pod, silent) ? true : undefined,
     }),
   };
 }
@@ -83,8 +90,8 @@ function problemOf(
 
 /** Returns whether the pod is unscheduled, or its next containers are still waiting for their first start. */
 function awaitsNodeOrImage(pod: Pod, main: ContainerStatus | undefined): boolean {
-  if (!holds(pod, 'PodScheduled')) return true;
-  const next = holds(pod, 'Initialized') ? [main] : (pod.status?.initContainerStatuses ?? []);
+  if (!isConditionTrue(pod, 'PodScheduled')) return true;
+  const next = isConditionTrue(pod, 'Initialized') ? [main] : (pod.status?.initContainerStatuses ?? []);
   return next.every((container) => container?.restartCount === 0 && container.state?.waiting !== undefined);
 }
 
@@ -108,7 +115,7 @@ function identityOf(
 }
 
 /** The kubelet only backs off while a container keeps crashing. */
-function deathsInARow(main: ContainerStatus | undefined): number {
+function consecutiveCrashes(main: ContainerStatus | undefined): number {
   return main?.state?.waiting?.reason === 'CrashLoopBackOff' ? main.restartCount : 0;
 }
 
@@ -141,9 +148,9 @@ function rankOf({ metadata }: Pod): number | undefined {
  */
 function stateOf(pod: Pod, main: ContainerStatus | undefined, silent: ReadonlySet<string>): InstanceState {
   if (pod.metadata.deletionTimestamp !== undefined)
-    return isOnSilentNode(pod, silent) ? 'dead' : leavingState(main);
+    return isOnUnreachableNode(pod, silent) ? 'dead' : leavingState(main);
   if (pod.status?.phase === 'Failed') return 'dead';
-  if (holds(pod, 'Ready')) return 'ready';
+  if (isConditionTrue(pod, 'Ready')) return 'ready';
   return main?.started === true ? 'unready' : 'starting';
 }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { appFromData } from '../../../app/parse.ts';
-import { LoadLooks } from '../../../scaling/load-looks.ts';
+import { LoadSampler } from '../../../scaling/load-looks.ts';
 import type { InstanceObservation } from '../../observation.ts';
 import type { RouterState } from '../../../routing/router/router-state.ts';
 import type { Pod } from './kinds.ts';
@@ -43,7 +43,7 @@ function stateOf(served: number): RouterState {
 
 test('sessions and requests are combined over all routers, and sampled at intervals', async () => {
   let now = 0;
-  const looks = new LoadLooks(() => now);
+  const looks = new LoadSampler(() => now);
   let served = 10;
   const states = {
     users: (_: string, id: string) => Promise.resolve(id === 'login-a' ? 33 : undefined),
@@ -73,7 +73,7 @@ test('an unresponsive router yields no load sample', async () => {
     users: () => Promise.resolve(undefined),
     state: (router: Pod) => Promise.resolve(router.metadata.name === 'r1' ? stateOf(1) : undefined),
   };
-  const looks = new LoadLooks(() => 1);
+  const looks = new LoadSampler(() => 1);
   assert.equal(await observeLoad({ app, instances, routers, states, looks }), undefined);
   assert.equal(looks.pause, 1_000, 'it is asked again soon');
 });

@@ -4,8 +4,13 @@
  */
 import { defined } from '../../../base/defined.ts';
 import type { App, Service } from '../../../app/model.ts';
-import { followsPins, followsUsers, type InstanceLoad, type LoadSample } from '../../../scaling/load.ts';
-import type { LoadLooks } from '../../../scaling/load-looks.ts';
+import {
+  scalesByStickySessions,
+  scalesByTraffic,
+  type InstanceLoad,
+  type LoadSample,
+} from '../../../scaling/load.ts';
+import type { LoadSampler } from '../../../scaling/load-looks.ts';
 import type { InstanceObservation } from '../../observation.ts';
 import type { RouterStates } from '../router-states.ts';
 import type { Pod } from './kinds.ts';
@@ -16,17 +21,17 @@ export interface LoadInput {
   /** The routers that receive traffic. */
   readonly routers: readonly Pod[];
   readonly states: RouterStates;
-  readonly looks: LoadLooks;
+  readonly looks: LoadSampler;
 }
 
 /** Returns the latest sample, or undefined if no service scales by sessions or requests. */
 export async function observeLoad(input: LoadInput): Promise<LoadSample | undefined> {
-  const followers = input.app.services.filter(followsUsers);
+  const followers = input.app.services.filter(scalesByTraffic);
   if (followers.length === 0) return undefined;
   return input.looks.newest(async () => {
     const served = await servedRequests(input);
     if (served === undefined) return undefined;
-    const looked = followers.map((service) => look(service, input, served));
+    const looked = followers.map((service) => sampleService(service, input, served));
     return { instances: new Map((await Promise.all(looked)).flat()) };
   });
 }
@@ -43,7 +48,7 @@ async function servedRequests({ routers, states }: LoadInput): Promise<Map<strin
   return served;
 }
 
-async function look(
+async function sampleService(
   service: Service,
   { instances, states }: LoadInput,
   served: ReadonlyMap<string, number>,
@@ -51,7 +56,8 @@ async function look(
   const own = instances.filter((one) => one.service === service.name && one.state === 'ready');
   const loads = own.map(async ({ id, incarnation, session }): Promise<[string, InstanceLoad]> => {
     const sessions =
-      session?.answer?.sessions ?? (followsPins(service) ? await states.users(service.name, id) : undefined);
+      session?.answer?.sessions ??
+      (scalesByStickySessions(service) ? await states.users(service.name, id) : undefined);
     return [incarnation, defined({ requests: served.get(id), sessions })];
   });
   return Promise.all(loads);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NO_LEASE, type Lease } from '../../../database/replication/lease.ts';
+import { NO_LEASE, type DatabaseLease } from '../../../database/replication/lease.ts';
 import type { Pod, StatefulSet } from './kinds.ts';
 import { memberToReplace } from './observe-members.ts';
 
@@ -11,7 +11,12 @@ const SET: StatefulSet = {
   spec: { replicas: 3 },
   status: { observedGeneration: 2, updateRevision: 'new' },
 };
-const LEASE: Lease = { ...NO_LEASE, primary: 'db-0', standby: { id: 'db-1', life: 'a' }, state: 'active' };
+const LEASE: DatabaseLease = {
+  ...NO_LEASE,
+  primary: 'db-0',
+  standby: { id: 'db-1', life: 'a' },
+  state: 'active',
+};
 
 interface PodFacts {
   readonly revision?: 'old' | 'new';

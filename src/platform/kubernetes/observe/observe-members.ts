@@ -2,21 +2,21 @@
 import { defined } from '../../../base/defined.ts';
 import type { App } from '../../../app/model.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
-import { topologyOf, type Lease } from '../../../database/replication/lease.ts';
-import { leaseVerdict, type LeaseVerdict } from '../../../database/replication/lease-verdict.ts';
-import { nextToReplace } from '../../../database/replication/next-to-replace.ts';
-import { outlook, type Outlook } from '../../../database/replication/outlook.ts';
+import { topologyOf, type DatabaseLease } from '../../../database/replication/lease.ts';
+import { checkResize, type ResizeDecision } from '../../../database/replication/lease-verdict.ts';
+import { nextToRestart } from '../../../database/replication/next-to-replace.ts';
+import { failoverReadiness, type FailoverReadiness } from '../../../database/replication/outlook.ts';
 import type { DatabaseObservation } from '../../observation.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { leaseIn } from '../database/config-map-lease.ts';
 import { databaseServers, namesOf } from '../objects/names.ts';
-import { holds, type ConfigMap, type Pod, type StatefulSet } from './kinds.ts';
+import { isConditionTrue, type ConfigMap, type Pod, type StatefulSet } from './kinds.ts';
 
 /**
  * Returns the lease, which may be left over from earlier servers. It is undefined if there have never been several
  * servers.
  */
-export function leaseOf(view: ClusterView, { namespace, name }: AppRef): Lease | undefined {
+export function leaseOf(view: ClusterView, { namespace, name }: AppRef): DatabaseLease | undefined {
   const map = view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(name).database });
   try {
     return map && leaseIn(map);
@@ -30,16 +30,16 @@ export function leaseOf(view: ClusterView, { namespace, name }: AppRef): Lease |
  * Returns what would happen if the primary failed now. It is undefined unless several servers are desired and their
  * lease exists.
  */
-export function outlookOf(app: App, view: ClusterView, ref: AppRef): Outlook | undefined {
+export function failoverReadinessOf(app: App, view: ClusterView, ref: AppRef): FailoverReadiness | undefined {
   const lease = leaseOf(view, ref);
   if (!hasSeveralServers(app.database) || lease === undefined) return undefined;
-  return outlook(app.database.topology, lease);
+  return failoverReadiness(app.database.topology, lease);
 }
 
 /** Returns whether the servers may change to the desired topology and count. */
-export function verdictOf(app: App, view: ClusterView, ref: AppRef): LeaseVerdict {
+export function verdictOf(app: App, view: ClusterView, ref: AppRef): ResizeDecision {
   const set = setOf(view, ref);
-  return leaseVerdict({
+  return checkResize({
     wanted: databaseServers(app).map(({ pod }) => pod),
     running: set === undefined ? 'none' : areMembers(set) ? 'members' : 'alone',
     present: presentMembers(view, ref),
@@ -100,7 +100,7 @@ export function membersChange(
 }
 
 /** Returns the member pod to delete now, which its StatefulSet then recreates. */
-export function memberToEnd(app: App, view: ClusterView, ref: AppRef): string | undefined {
+export function memberToRestart(app: App, view: ClusterView, ref: AppRef): string | undefined {
   const lease = leaseOf(view, ref);
   if (!hasSeveralServers(app.database) || lease === undefined) return undefined;
   const { set, pods } = membersIn(app, view, ref);
@@ -134,7 +134,7 @@ function outdatedMembers(set: StatefulSet | undefined, pods: readonly Pod[]): re
 export function memberToReplace(
   set: StatefulSet | undefined,
   pods: readonly Pod[],
-  lease: Lease,
+  lease: DatabaseLease,
 ): string | undefined {
   if (set === undefined || isMoving(set, pods)) return undefined;
   const outdated = outdatedMembers(set, pods);
@@ -144,11 +144,11 @@ export function memberToReplace(
   );
   const members = pods.map((pod) => ({
     id: pod.metadata.name,
-    isReady: holds(pod, 'Ready'),
+    isReady: isConditionTrue(pod, 'Ready'),
     isOutdated: outdated.includes(pod),
     isNew: known?.includes(JSON.stringify(pod.metadata.name)) === false,
   }));
-  return nextToReplace(members, lease, pods.length === set.spec.replicas);
+  return nextToRestart(members, lease, pods.length === set.spec.replicas);
 }
 
 /** Returns true while the StatefulSet controller has not seen the new template, or a pod is already terminating. */

@@ -4,7 +4,7 @@ import { valueAt } from '../../../base/raw-value.ts';
 import { readNames, readReport, type JobReport } from '../../../migration/job-report.ts';
 import type { ContractObservation, MigrationsObservation } from '../../observation.ts';
 import { ANNOTATIONS } from '../objects/names.ts';
-import { conditionOf, holds, time, type Job, type Pod } from './kinds.ts';
+import { conditionOf, isConditionTrue, time, type Job, type Pod } from './kinds.ts';
 import { podProblem } from './pod-problem.ts';
 
 export interface MigrationsInput {
@@ -47,10 +47,10 @@ export function observeMigrations(input: MigrationsInput): MigrationsObservation
 
 function observeJob(job: Job, input: MigrationsInput): Omit<MigrationsObservation, 'set'> {
   const { files, jobs, pods } = input;
-  if (!holds(job, 'Complete')) return { applied: 0, pending: files, ...observeWork(job, input) };
+  if (!isConditionTrue(job, 'Complete')) return { applied: 0, pending: files, ...observeWork(job, input) };
   const { applied = files, pending = 0 } = reportOf(job, pods) ?? {};
   const isContracted = jobs.some(
-    (other) => isContract(other) && setOf(other) === setOf(job) && holds(other, 'Complete'),
+    (other) => isContract(other) && setOf(other) === setOf(job) && isConditionTrue(other, 'Complete'),
   );
   return isContracted
     ? { state: 'applied', applied: applied + pending, pending: 0 }
@@ -62,8 +62,8 @@ function observeWork(
   job: Job,
   input: MigrationsInput,
 ): { state: 'running'; progress?: string } | { state: 'held'; problem: string } {
-  const words = lastWords(podsOf(job, input.pods));
-  if (!holds(job, 'Failed'))
+  const words = lastMessage(podsOf(job, input.pods));
+  if (!isConditionTrue(job, 'Failed'))
     return {
       state: 'running',
       ...defined({ progress: startProblem(job, input) ?? words ?? commandProgress(job, input) }),
@@ -78,7 +78,7 @@ function observeWork(
  * status at every reconciliation.
  */
 function commandProgress(job: Job, { pods }: MigrationsInput): string | undefined {
-  const [pod] = youngestFirst(podsOf(job, pods));
+  const [pod] = newestFirst(podsOf(job, pods));
   const since = valueAt(pod, 'status', 'containerStatuses', '0', 'state', 'running', 'startedAt');
   if (typeof since !== 'string' || valueAt(pod, 'spec', 'containers', '0', 'command', '0') !== '/bin/sh')
     return undefined;
@@ -98,7 +98,7 @@ export function startProblem(
   job: Job,
   { pods, now }: Pick<MigrationsInput, 'pods' | 'now'>,
 ): string | undefined {
-  const [pod] = youngestFirst(podsOf(job, pods));
+  const [pod] = newestFirst(podsOf(job, pods));
   if (isFinished(job) || (pod !== undefined && hasStarted(pod))) return undefined;
   const why = (pod && podProblem(pod, new Set())?.text) ?? overdue(pod ?? job, now);
   return (
@@ -129,7 +129,7 @@ function observeContract(input: MigrationsInput): ContractObservation | undefine
   const own = jobs.filter((job) => setOf(job) === set);
   const job = own.find(isContract);
   const files = contractFiles(own, job, pods);
-  if (job !== undefined && !holds(job, 'Complete'))
+  if (job !== undefined && !isConditionTrue(job, 'Complete'))
     return { set, files: files ?? [], ...observeWork(job, input) };
   if (files === undefined) return { set, state: job === undefined ? 'unknown' : 'none', files: [] };
   if (files.length === 0) return { set, state: 'none', files };
@@ -152,7 +152,7 @@ function contractFiles(
 
 function reportOf(job: Job, pods: readonly Pod[]): JobReport | undefined {
   return podsOf(job, pods)
-    .map((pod) => readReport(endOf(pod)?.message))
+    .map((pod) => readReport(terminationOf(pod)?.message))
     .find((report) => report !== undefined);
 }
 
@@ -166,7 +166,7 @@ function isContract({ metadata }: Job): boolean {
 
 /** Returns whether a Job has completed or failed. */
 export function isFinished(job: Job): boolean {
-  return holds(job, 'Complete') || holds(job, 'Failed');
+  return isConditionTrue(job, 'Complete') || isConditionTrue(job, 'Failed');
 }
 
 function setOf(job: Job): string | undefined {
@@ -174,21 +174,21 @@ function setOf(job: Job): string | undefined {
 }
 
 /** Returns the termination message or problem of the newest pod that has one. */
-function lastWords(pods: readonly Pod[]): string | undefined {
-  return youngestFirst(pods)
-    .map(wordsOf)
+function lastMessage(pods: readonly Pod[]): string | undefined {
+  return newestFirst(pods)
+    .map(messageOfPod)
     .find((words) => words !== undefined && words !== '' && readReport(words) === undefined);
 }
 
-function youngestFirst(pods: readonly Pod[]): Pod[] {
+function newestFirst(pods: readonly Pod[]): Pod[] {
   const created = (pod: Pod): number => time(pod.metadata.creationTimestamp) ?? 0;
   return pods.toSorted((a, b) => created(b) - created(a));
 }
 
-function wordsOf(pod: Pod): string | undefined {
-  return endOf(pod)?.message?.trim() ?? podProblem(pod, new Set())?.text;
+function messageOfPod(pod: Pod): string | undefined {
+  return terminationOf(pod)?.message?.trim() ?? podProblem(pod, new Set())?.text;
 }
 
-function endOf(pod: Pod): { readonly message?: string } | undefined {
+function terminationOf(pod: Pod): { readonly message?: string } | undefined {
   return pod.status?.containerStatuses?.[0]?.state?.terminated;
 }

@@ -3,18 +3,18 @@ import { test } from 'node:test';
 import { appFromData } from '../../../app/parse.ts';
 import { APP_UID, FULL, NAMESPACE, prepared } from '../../../../test/simulation/rendered.ts';
 import type { ObjectObservation } from '../../observation.ts';
-import { ClusterView, OWNED_KINDS, type Kind } from '../cluster-view.ts';
+import { ClusterView, OWNED_KINDS, type ResourceKind } from '../cluster-view.ts';
 import { manifest, type Manifest } from '../objects/manifest.ts';
 import { labelsOf } from '../objects/names.ts';
-import { wantedObjects } from '../objects/prepared.ts';
-import { RoundCache } from '../round-cache.ts';
+import { desiredObjects } from '../objects/prepared.ts';
+import { ReconcileCache } from '../round-cache.ts';
 import { observeObjects } from './observe-objects.ts';
 
 const WANTED = prepared(appFromData(FULL));
-const THERE = wantedObjects(WANTED, WANTED).map(({ manifest: object }) => object);
+const THERE = desiredObjects(WANTED, WANTED).map(({ manifest: object }) => object);
 
 function view(objects: readonly Manifest[]): ClusterView {
-  const kinds: readonly Kind[] = [...OWNED_KINDS, 'Pod'];
+  const kinds: readonly ResourceKind[] = [...OWNED_KINDS, 'Pod'];
   return new ClusterView(
     new Map(kinds.map((kind) => [kind, objects.filter((object) => object.kind === kind)])),
   );
@@ -22,7 +22,7 @@ function view(objects: readonly Manifest[]): ClusterView {
 
 function seen(objects: readonly Manifest[], inForce = WANTED): ObjectObservation[] {
   const about = { view: view(objects), namespace: NAMESPACE, name: 'shop', uid: APP_UID };
-  return observeObjects({ ...about, wanted: WANTED, inForce, computed: new RoundCache() }).filter(
+  return observeObjects({ ...about, wanted: WANTED, inForce, computed: new ReconcileCache() }).filter(
     ({ state }) => state !== 'as-wanted',
   );
 }

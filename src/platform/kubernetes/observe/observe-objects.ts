@@ -2,36 +2,36 @@
 import type { ObjectObservation } from '../../observation.ts';
 import type { KubeObject } from '../../../kube/kube-object.ts';
 import { OWNED_KINDS, type AppRef, type ClusterView } from '../cluster-view.ts';
-import { TRIAL } from '../objects/database-trial.ts';
+import { PREFLIGHT_COMPONENT } from '../objects/database-trial.ts';
 import { ANNOTATIONS, databaseServers, namesOf } from '../objects/names.ts';
-import { chosen, type ClusterPrepared } from '../objects/prepared.ts';
-import type { RoundCache } from '../round-cache.ts';
+import { effectiveObjects, type ClusterResolvedApp } from '../objects/prepared.ts';
+import type { ReconcileCache } from '../round-cache.ts';
 import { claimChange } from './claim-change.ts';
 import {
   conditionOf,
-  isOnSilentNode,
-  silentNodes,
+  isOnUnreachableNode,
+  unreachableNodes,
   type Node,
   type PersistentVolumeClaim,
   type Pod,
   type Secret,
 } from './kinds.ts';
-import { memberToEnd, verdictOf } from './observe-members.ts';
+import { memberToRestart, verdictOf } from './observe-members.ts';
 import { isFinished } from './observe-migrations.ts';
-import { trialJob } from './observe-trial.ts';
+import { neededPreflightJob } from './observe-trial.ts';
 
 export interface ObjectsInput extends AppRef {
   readonly view: ClusterView;
   /** The App's UID. */
   readonly uid: string;
-  readonly wanted: ClusterPrepared;
-  readonly inForce: ClusterPrepared;
-  readonly computed: RoundCache;
+  readonly wanted: ClusterResolvedApp;
+  readonly inForce: ClusterResolvedApp;
+  readonly computed: ReconcileCache;
 }
 
 export function observeObjects(input: ObjectsInput): ObjectObservation[] {
   const { view, namespace, wanted, inForce, computed } = input;
-  const objects = chosen(wanted, inForce);
+  const objects = effectiveObjects(wanted, inForce);
   const compared = objects.map((object): ObjectObservation => {
     const { manifest, phase, part } = object;
     const { kind, metadata } = manifest;
@@ -92,7 +92,7 @@ function outdatedMembers({ view, wanted, ...ref }: ObjectsInput): ObjectObservat
   if (isOutdated) return [lease];
   if (successor !== undefined)
     return [{ ...lease, state: 'different', difference: `${successor} is to become the primary` }];
-  const next = memberToEnd(wanted.app, view, ref);
+  const next = memberToRestart(wanted.app, view, ref);
   return next === undefined ? [] : [{ ...about, kind: 'Pod', name: next }];
 }
 
@@ -101,13 +101,13 @@ function outdatedMembers({ view, wanted, ...ref }: ObjectsInput): ObjectObservat
  * running, the migration lock in the database makes the next one wait.
  */
 function lostMigrators({ view, namespace, name }: ObjectsInput): ObjectObservation[] {
-  const silent = silentNodes(view.all<Node>('Node'));
+  const silent = unreachableNodes(view.all<Node>('Node'));
   return view
     .of<Pod>('Pod', { namespace, name })
     .filter(({ metadata }) => metadata.labels?.['app.kubernetes.io/name'] === 'migrations')
     .filter(({ metadata }) => metadata.deletionTimestamp !== undefined)
     .filter(
-      (pod) => isOnSilentNode(pod, silent) && !['Failed', 'Succeeded'].includes(pod.status?.phase ?? ''),
+      (pod) => isOnUnreachableNode(pod, silent) && !['Failed', 'Succeeded'].includes(pod.status?.phase ?? ''),
     )
     .map(({ metadata }) => ({
       kind: 'Pod',
@@ -121,7 +121,7 @@ function lostMigrators({ view, namespace, name }: ObjectsInput): ObjectObservati
 /** Finds the objects that this App owns but no longer needs. A running Job is allowed to finish. */
 function orphans(input: ObjectsInput, known: ReadonlySet<string>): ObjectObservation[] {
   const { view, namespace, name, uid, wanted, inForce } = input;
-  const trial = trialJob(input)?.metadata.name;
+  const trial = neededPreflightJob(input)?.metadata.name;
   const names = namesOf(name);
   const jobs = [wanted, inForce].flatMap(({ migrationSet }) =>
     migrationSet === undefined ? [] : [names.migration(migrationSet), names.contract(migrationSet)],
@@ -133,7 +133,7 @@ function orphans(input: ObjectsInput, known: ReadonlySet<string>): ObjectObserva
     [names.memory, names.database, names.record, ...tables].map((map) => `ConfigMap ${map}`),
   );
   const isKept = (object: KubeObject): boolean => {
-    if (object.kind === 'Job' && object.metadata.labels?.['app.kubernetes.io/name'] === TRIAL)
+    if (object.kind === 'Job' && object.metadata.labels?.['app.kubernetes.io/name'] === PREFLIGHT_COMPONENT)
       return object.metadata.name === trial;
     // Unused RBAC objects are harmless, and are deleted with the App.
     if (['ServiceAccount', 'Role', 'RoleBinding'].includes(object.kind ?? '')) return true;

@@ -1,6 +1,6 @@
 /** Finds the missing redundancy that could make a working application go down at the next failure. Pure. */
 import type { DatabaseObservation, RedundancyObservation } from '../../observation.ts';
-import { holds, silentNodes, type Deployment, type Node, type Pod } from './kinds.ts';
+import { isConditionTrue, unreachableNodes, type Deployment, type Node, type Pod } from './kinds.ts';
 import { sharedNodes } from './placement.ts';
 import { podProblem } from './pod-problem.ts';
 
@@ -33,9 +33,11 @@ function degradedDatabase({ members = [] }: DatabaseObservation): string[] {
 function degraded(part: 'router' | 'ledger', { deployments, pods, nodes }: RedundancyInput): string[] {
   const { spec: { replicas = 0 } = {}, status: { availableReplicas = 0 } = {} } = deployments[part] ?? {};
   if (replicas < 2 || availableReplicas >= replicas) return [];
-  const silent = silentNodes(nodes);
+  const silent = unreachableNodes(nodes);
   const causes = pods
-    .filter((pod) => pod.metadata.labels?.['app.kubernetes.io/name'] === part && !holds(pod, 'Ready'))
+    .filter(
+      (pod) => pod.metadata.labels?.['app.kubernetes.io/name'] === part && !isConditionTrue(pod, 'Ready'),
+    )
     .map((pod) => `${pod.metadata.name}: ${podProblem(pod, silent)?.text ?? 'not ready'}`)
     .toSorted();
   const why = causes.length === 0 ? '' : ` (${causes.join('; ')})`;

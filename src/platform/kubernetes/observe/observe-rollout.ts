@@ -4,7 +4,7 @@ import { hadTimeWithDatabase, isDatabaseDown, type DatabaseClock } from '../../t
 import { conditionOf, time, type Deployment } from './kinds.ts';
 
 /** How long a release may wait for nodes and images after its progress deadline, in ms. */
-const CLUSTER_PATIENCE = 600_000;
+const SCHEDULING_ALLOWANCE_MS = 600_000;
 
 /** @param instances the service's instances */
 export function observeRollout(
@@ -43,7 +43,7 @@ function isOverdue(
   const allowance = (deployment.spec.progressDeadlineSeconds ?? 0) * 1000;
   if (![{}, ...late].every((one) => hadTimeWithDatabase(one, allowance, clock))) return false;
   if (late.length === 0 || late.some(({ waitsForCluster }) => waitsForCluster !== true)) return true;
-  return clock.now - (time(progress.lastTransitionTime) ?? 0) > CLUSTER_PATIENCE;
+  return clock.now - (time(progress.lastTransitionTime) ?? 0) > SCHEDULING_ALLOWANCE_MS;
 }
 
 type Counts = typeof NONE;

@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { appFromData } from '../../../app/parse.ts';
 import { FULL, NAMESPACE, prepared } from '../../../../test/simulation/rendered.ts';
-import { alike } from '../../../routing/tables/member.ts';
+import { equallyWeighted } from '../../../routing/tables/member.ts';
 import { steadyTable } from '../../../routing/tables/steady.ts';
 import type { InstanceObservation } from '../../observation.ts';
-import { observeRouter, type RouterInput } from './observe-router.ts';
+import { observeRouter, type RouterObservationInput } from './observe-router.ts';
 
 const IN_FORCE = prepared(appFromData(FULL));
-const TABLE = steadyTable(undefined, 'login', alike(['a']));
+const TABLE = steadyTable(undefined, 'login', equallyWeighted(['a']));
 
-function seen(over: Partial<RouterInput> = {}): ReturnType<typeof observeRouter> {
+function seen(over: Partial<RouterObservationInput> = {}): ReturnType<typeof observeRouter> {
   const usual = {
     namespace: NAMESPACE,
     inForce: IN_FORCE,
@@ -20,7 +20,7 @@ function seen(over: Partial<RouterInput> = {}): ReturnType<typeof observeRouter>
   return observeRouter({ ...usual, deployment: undefined, pods: [], instances: [], ...over });
 }
 
-function deployment(availableReplicas: number): NonNullable<RouterInput['deployment']> {
+function deployment(availableReplicas: number): NonNullable<RouterObservationInput['deployment']> {
   const metadata = { name: 'shop-router', creationTimestamp: '2026-01-01T00:00:00Z' };
   return { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: {}, status: { availableReplicas } };
 }

@@ -7,14 +7,14 @@ import { defined } from '../../../base/defined.ts';
 import { listeningServices } from '../../../app/listening-services.ts';
 import type { OwnerTable } from '../../../routing/owner-table.ts';
 import type { BackendObservation, InstanceObservation, RouterObservation } from '../../observation.ts';
-import type { ClusterPrepared } from '../objects/prepared.ts';
+import type { ClusterResolvedApp } from '../objects/prepared.ts';
 import { publicUrl } from '../objects/router-objects.ts';
 import { time, type Deployment, type Pod } from './kinds.ts';
 import { podProblem } from './pod-problem.ts';
 
-export interface RouterInput {
+export interface RouterObservationInput {
   readonly namespace: string;
-  readonly inForce: ClusterPrepared;
+  readonly inForce: ClusterResolvedApp;
   readonly tables: Readonly<Record<string, OwnerTable>>;
   /** The last reported epoch of each owner table. The replacement of a deleted table continues from there. */
   readonly lastEpochs: Readonly<Record<string, number>>;
@@ -24,7 +24,7 @@ export interface RouterInput {
   readonly instances: readonly InstanceObservation[];
 }
 
-export function observeRouter(input: RouterInput): RouterObservation {
+export function observeRouter(input: RouterObservationInput): RouterObservation {
   const { namespace, inForce, deployment, pods } = input;
   const backends = listeningServices(inForce.app).map(({ name, stateful }) => {
     const epoch = stateful === undefined ? undefined : epochOf(name, input);
@@ -46,14 +46,14 @@ export function observeRouter(input: RouterInput): RouterObservation {
  * The number of epochs to skip after a table is lost. Routers may be using a table that was published but never
  * reported in the status.
  */
-const UNTOLD = 100;
+const EPOCHS_TO_SKIP = 100;
 
-function epochOf(service: string, { tables, lastEpochs }: RouterInput): number | undefined {
+function epochOf(service: string, { tables, lastEpochs }: RouterObservationInput): number | undefined {
   const told = lastEpochs[service];
-  return tables[service]?.epoch ?? (told === undefined ? undefined : told + UNTOLD);
+  return tables[service]?.epoch ?? (told === undefined ? undefined : told + EPOCHS_TO_SKIP);
 }
 
-function serversOf(service: string, { instances }: RouterInput): BackendObservation['servers'] {
+function serversOf(service: string, { instances }: RouterObservationInput): BackendObservation['servers'] {
   return instances
     .filter((instance) => instance.service === service && instance.state !== 'starting')
     .map(({ id, host, port, state, users }) => ({

@@ -6,7 +6,7 @@ import { appFromData } from '../../../app/parse.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import type { SeveralServers } from '../../../app/several-servers.ts';
 import { NO_LEASE } from '../../../database/replication/lease.ts';
-import { foundation } from '../objects/application-objects.ts';
+import { foundationLayer } from '../objects/application-objects.ts';
 import type { Manifest } from '../objects/manifest.ts';
 import type { Job, Pod } from './kinds.ts';
 import { neededTableCheck, observeTableCheck } from './observe-table-check.ts';
@@ -14,7 +14,7 @@ import { neededTableCheck, observeTableCheck } from './observe-table-check.ts';
 const appWith = (topology: string): App => appFromData({ ...FULL, database: { topology } });
 
 function setOf(topology: string): Manifest {
-  const set = foundation(appWith(topology), surroundings()).find(
+  const set = foundationLayer(appWith(topology), surroundings()).find(
     ({ manifest }) => manifest.kind === 'StatefulSet',
   );
   assert.ok(set);

@@ -2,20 +2,20 @@
 import { defined } from '../../../base/defined.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
 import type { App } from '../../../app/model.ts';
-import { topologyOf, type Lease } from '../../../database/replication/lease.ts';
-import type { DatabaseTrial } from '../../observation.ts';
+import { topologyOf, type DatabaseLease } from '../../../database/replication/lease.ts';
+import type { DatabasePreflight } from '../../observation.ts';
 import type { KubeObject } from '../../../kube/kube-object.ts';
 import { containerOf } from '../objects/database-trial.ts';
-import type { About, Manifest } from '../objects/manifest.ts';
+import type { ManifestMeta, Manifest } from '../objects/manifest.ts';
 import { tableCheckJob } from '../objects/table-check-job.ts';
-import { holds, type Job, type Pod } from './kinds.ts';
+import { isConditionTrue, type Job, type Pod } from './kinds.ts';
 import { podProblem } from './pod-problem.ts';
 
 interface Servers {
   /** The desired and the live StatefulSet. */
   readonly wanted: KubeObject;
   readonly live: KubeObject;
-  readonly lease: Lease | undefined;
+  readonly lease: DatabaseLease | undefined;
 }
 
 /**
@@ -25,7 +25,7 @@ interface Servers {
 export function neededTableCheck(
   app: App,
   { wanted, live, lease }: Servers,
-  about: Omit<About, 'labels'>,
+  about: Omit<ManifestMeta, 'labels'>,
 ): Manifest | undefined {
   const next = containerOf(wanted);
   if (!hasSeveralServers(app.database) || next?.image === undefined) return undefined;
@@ -41,8 +41,8 @@ export function neededTableCheck(
  * Returns undefined once the check has passed. Unlike the replacement of a single server, the change does not wait for
  * other applications.
  */
-export function observeTableCheck(job: Job, pods: readonly Pod[]): DatabaseTrial | undefined {
-  if (holds(job, 'Complete')) return undefined;
+export function observeTableCheck(job: Job, pods: readonly Pod[]): DatabasePreflight | undefined {
+  if (isConditionTrue(job, 'Complete')) return undefined;
   const problem = pods
     .map(
       (pod) =>

@@ -1,7 +1,7 @@
 /** Finds the nodes that can run pods, and the pods that share a node unnecessarily. Pure. */
 import { listed } from '../../../base/format.ts';
 import { SERVICE_LABEL, ZONE_LABEL } from '../objects/names.ts';
-import { holds, type Node, type Pod } from './kinds.ts';
+import { isConditionTrue, type Node, type Pod } from './kinds.ts';
 
 /** Kubernetes sets taints with this prefix while a node is cordoned, unreachable or short of resources. */
 const TRANSIENT_TAINT = 'node.kubernetes.io/';
@@ -11,7 +11,9 @@ function blockingTaints({ spec }: Node): string[] {
 }
 
 function takesPods(node: Node): boolean {
-  return holds(node, 'Ready') && node.spec?.unschedulable !== true && blockingTaints(node).length === 0;
+  return (
+    isConditionTrue(node, 'Ready') && node.spec?.unschedulable !== true && blockingTaints(node).length === 0
+  );
 }
 
 /** Returns whether a node is initialized and not reserved, as a control plane node is. It may be temporarily down. */
@@ -27,7 +29,7 @@ export function lacksZones(nodes: readonly Node[]): boolean {
 /** Returns a value that changes whenever a node changes in a way that affects an application. */
 export function nodeSummary(node: Node): string {
   const zone = node.metadata.labels?.[ZONE_LABEL];
-  return JSON.stringify([holds(node, 'Ready'), takesPods(node), isWorker(node), zone]);
+  return JSON.stringify([isConditionTrue(node, 'Ready'), takesPods(node), isWorker(node), zone]);
 }
 
 const PART_LABEL = 'app.kubernetes.io/name';
@@ -42,7 +44,9 @@ const SPREAD_PARTS: ReadonlySet<string> = new Set(['router', 'ledger', 'database
 export function sharedNodes(pods: readonly Pod[], nodes: readonly Node[]): string[] | undefined {
   if (nodes.filter(isWorker).length < 2) return undefined;
   const available = nodes.filter(takesPods).map(({ metadata }) => metadata.name);
-  const up = new Set(nodes.filter((node) => holds(node, 'Ready')).map(({ metadata }) => metadata.name));
+  const up = new Set(
+    nodes.filter((node) => isConditionTrue(node, 'Ready')).map(({ metadata }) => metadata.name),
+  );
   const running = pods.filter((pod) => isReplica(pod) && isStaying(pod) && up.has(nodeOf(pod)));
   return [...Map.groupBy(running, ({ metadata }) => metadata.labels?.[PART_LABEL] ?? '')]
     .flatMap(([part, own]) => {

@@ -65,13 +65,13 @@ export function isWorkerBetweenRuns(pod: Pod, container: ContainerStatus | undef
 }
 
 /** The kubelet's timestamps have a resolution of one second. */
-function hasWorked(end: End | undefined): boolean {
+function hasWorked(end: Termination | undefined): boolean {
   return end?.exitCode === 0 && (time(end.finishedAt) ?? 0) - (time(end.startedAt) ?? Infinity) > 1_000;
 }
 
 /** @param start the time that the container has to become ready */
 function problemOf(container: ContainerStatus, start: StartTime | undefined): PodProblem | undefined {
-  const last = lastEnd(container, start);
+  const last = lastExit(container, start);
   const wait = container.state?.waiting;
   if (wait?.reason !== undefined && FAILURES.has(wait.reason)) {
     const words = wait.reason === 'CrashLoopBackOff' ? last : (wait.message ?? last);
@@ -92,16 +92,16 @@ function endProblem(
 }
 
 /** Describes a container's last exit: the cause or exit code, and its last output. */
-function lastEnd({ state, lastState }: ContainerStatus, start: StartTime | undefined): string | undefined {
+function lastExit({ state, lastState }: ContainerStatus, start: StartTime | undefined): string | undefined {
   const end = state?.terminated ?? lastState?.terminated;
-  return end && join(howItEnded(end, start), end.message?.trim());
+  return end && join(exitReason(end, start), end.message?.trim());
 }
 
-type End = NonNullable<ContainerState['terminated']>;
+type Termination = NonNullable<ContainerState['terminated']>;
 
-function howItEnded(end: End, start: StartTime | undefined): string {
+function exitReason(end: Termination, start: StartTime | undefined): string {
   if (end.reason === 'OOMKilled') return 'it needed more memory than its limit (raise resources.memory)';
-  if (start !== undefined && wasEndedForNotStarting(end, start))
+  if (start !== undefined && failedStartupProbe(end, start))
     return `it was not ready within health.start (${start.seconds}s): its path health.ready did not answer 2xx`;
   return `exit code ${end.exitCode}`;
 }
@@ -123,19 +123,19 @@ function startOf({ metadata, spec }: Pod, { name }: ContainerStatus): StartTime 
 }
 
 /** The exit codes of a program that was told to stop: a clean exit, SIGTERM and SIGKILL. */
-const TOLD_TO_END: ReadonlySet<number> = new Set([0, 143, 137]);
+const SIGNALLED_EXIT_CODES: ReadonlySet<number> = new Set([0, 143, 137]);
 /** The tolerance for the delays of probes and the kubelet, and for its rounded timestamps, in seconds. */
-const LATE = 5;
+const TOLERANCE_SECONDS = 5;
 
 /**
  * The kubelet does not record why it stopped a container, but one that failed its startup probe ran for about the
  * probe's limit.
  */
-function wasEndedForNotStarting({ exitCode, startedAt, finishedAt }: End, start: StartTime): boolean {
+function failedStartupProbe({ exitCode, startedAt, finishedAt }: Termination, start: StartTime): boolean {
   const [from, to] = [time(startedAt), time(finishedAt)];
-  if (from === undefined || to === undefined || !TOLD_TO_END.has(exitCode)) return false;
+  if (from === undefined || to === undefined || !SIGNALLED_EXIT_CODES.has(exitCode)) return false;
   const lived = (to - from) / 1000;
-  return lived >= start.seconds - 1 && lived <= start.seconds + start.grace + LATE;
+  return lived >= start.seconds - 1 && lived <= start.seconds + start.grace + TOLERANCE_SECONDS;
 }
 
 function join(text: string, more: string | undefined): string {

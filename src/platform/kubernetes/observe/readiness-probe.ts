@@ -1,6 +1,6 @@
 /** Explains why a running instance has become unready. The kubelet only records that its probe fails. Pure. */
 import { PORTS, SERVICE_LABEL } from '../objects/names.ts';
-import { holds, type ContainerSpec, type Pod } from './kinds.ts';
+import { isConditionTrue, type ContainerSpec, type Pod } from './kinds.ts';
 
 export interface ReadinessProbe {
   readonly host: string;
@@ -28,7 +28,7 @@ function ownContainer({ metadata, spec }: Pod): ContainerSpec | undefined {
 function isUnready(pod: Pod, container: string | undefined): boolean {
   const { started, ready } = pod.status?.containerStatuses?.find(({ name }) => name === container) ?? {};
   const isStaying = pod.metadata.deletionTimestamp === undefined && pod.status?.podIP !== undefined;
-  return isStaying && started === true && ready === false && !holds(pod, 'Ready');
+  return isStaying && started === true && ready === false && !isConditionTrue(pod, 'Ready');
 }
 
 /** @param probed the results of the controller's own probes, by pod name */

@@ -1,5 +1,5 @@
 /** Summarizes an App's kstatus conditions for a client that waits for it. Pure. */
-import { untakenRelease } from '../helm-release.ts';
+import { unadoptedRelease } from '../helm-release.ts';
 import type { AppObject, Condition } from './kinds.ts';
 
 export interface Readiness {
@@ -11,7 +11,7 @@ export interface Readiness {
 
 export function readinessOf(object: AppObject): Readiness {
   const seen = Number(object.status?.['observedGeneration'] ?? 0);
-  const isTaken = object.status?.['takesReleases'] !== true || untakenRelease(object) === undefined;
+  const isTaken = object.status?.['takesReleases'] !== true || unadoptedRelease(object) === undefined;
   if (seen < (object.metadata.generation ?? 1) || !isTaken)
     return { state: 'unseen', message: 'the controller has not observed the latest change yet' };
   const stalled = appCondition(object, 'Stalled');

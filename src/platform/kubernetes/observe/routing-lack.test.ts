@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { appFromData } from '../../../app/parse.ts';
 import { FULL, prepared } from '../../../../test/simulation/rendered.ts';
-import { alike } from '../../../routing/tables/member.ts';
+import { equallyWeighted } from '../../../routing/tables/member.ts';
 import { steadyTable } from '../../../routing/tables/steady.ts';
 import type { RouterState } from '../../../routing/router/router-state.ts';
 import type { InstanceObservation } from '../../observation.ts';
 import type { Pod } from './kinds.ts';
-import { expectedRouting, routingLack, servingRouters } from './routing-lack.ts';
+import { expectedRouting, routingLag, servingRouters } from './routing-lack.ts';
 
 const IN_FORCE = prepared(appFromData(FULL));
 const EXPECTED = {
@@ -31,9 +31,9 @@ const STATE: RouterState = {
 };
 
 test('a router that uses the published configuration or a later one is up to date', () => {
-  assert.equal(routingLack(STATE, EXPECTED), undefined);
+  assert.equal(routingLag(STATE, EXPECTED), undefined);
   const later = { ...STATE, services: { ...STATE.services, login: { epoch: 8, servers: [server('a')] } } };
-  assert.equal(routingLack(later, EXPECTED), undefined);
+  assert.equal(routingLag(later, EXPECTED), undefined);
 });
 
 const without = (login: RouterState['services'][string] | undefined): RouterState => ({
@@ -56,7 +56,7 @@ for (const [what, state, lack] of [
   ['can’t reach an instance', without({ epoch: 7, servers: [server('a', false)] }), /requests to a yet/],
 ] as const)
   test(`a router that ${what} is reported`, () => {
-    assert.match(routingLack(state, EXPECTED) ?? '', lack);
+    assert.match(routingLag(state, EXPECTED) ?? '', lack);
   });
 
 function instance(id: string, service: string, state: InstanceObservation['state']): InstanceObservation {
@@ -71,7 +71,7 @@ test('routers are expected to have the published epoch and the ready instances',
     instance('p', 'pages', 'leaving'),
   ];
   assert.deepEqual(
-    expectedRouting(IN_FORCE, { login: steadyTable(undefined, 'login', alike(['a'])) }, instances),
+    expectedRouting(IN_FORCE, { login: steadyTable(undefined, 'login', equallyWeighted(['a'])) }, instances),
     {
       structure: IN_FORCE.structure,
       services: { login: { epoch: 1, instances: ['a', 'b'] }, pages: { instances: [] } },
@@ -89,8 +89,8 @@ test('with handoff any epoch will do, but there must be a table', () => {
     const services = app.services.map((service) =>
       service.stateful === undefined ? service : { ...service, stateful: { ...service.stateful, handoff } },
     );
-    const first = steadyTable(undefined, 'login', alike(['a']));
-    const tables = { login: steadyTable(first, 'login', alike(['a', 'b'])) };
+    const first = steadyTable(undefined, 'login', equallyWeighted(['a']));
+    const tables = { login: steadyTable(first, 'login', equallyWeighted(['a', 'b'])) };
     return expectedRouting({ ...IN_FORCE, app: { ...app, services } }, tables, []).services['login']?.epoch;
   };
   assert.deepEqual([expectedEpoch(true), expectedEpoch(false)], [1, 2]);

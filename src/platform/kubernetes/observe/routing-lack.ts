@@ -7,8 +7,8 @@ import type { Stateful } from '../../../app/model.ts';
 import type { OwnerTable } from '../../../routing/owner-table.ts';
 import type { RouterState } from '../../../routing/router/router-state.ts';
 import type { InstanceObservation } from '../../observation.ts';
-import type { ClusterPrepared } from '../objects/prepared.ts';
-import { holds, isOnSilentNode, type Pod } from './kinds.ts';
+import type { ClusterResolvedApp } from '../objects/prepared.ts';
+import { isConditionTrue, isOnUnreachableNode, type Pod } from './kinds.ts';
 
 /** The configuration that every router must use. */
 export interface ExpectedRouting {
@@ -24,7 +24,7 @@ export interface ExpectedService {
 }
 
 export function expectedRouting(
-  { app, structure }: ClusterPrepared,
+  { app, structure }: ClusterResolvedApp,
   tables: Readonly<Record<string, OwnerTable>>,
   instances: readonly InstanceObservation[],
 ): ExpectedRouting {
@@ -54,8 +54,8 @@ export function servingRouters(pods: readonly Pod[], silent: ReadonlySet<string>
     (pod) =>
       pod.metadata.labels?.['app.kubernetes.io/name'] === 'router' &&
       pod.metadata.deletionTimestamp === undefined &&
-      holds(pod, 'Ready') &&
-      !isOnSilentNode(pod, silent),
+      isConditionTrue(pod, 'Ready') &&
+      !isOnUnreachableNode(pod, silent),
   );
 }
 
@@ -63,18 +63,18 @@ export function servingRouters(pods: readonly Pod[], silent: ReadonlySet<string>
  * Describes how a router is behind, as a phrase that follows its name. Returns undefined if it is up to date.
  * @param state undefined if the router did not respond
  */
-export function routingLack(state: RouterState | undefined, expected: ExpectedRouting): string | undefined {
+export function routingLag(state: RouterState | undefined, expected: ExpectedRouting): string | undefined {
   if (state === undefined)
     return 'does not report its routing state (a NetworkPolicy has to let the controller reach its port 8081)';
   if (!state.ready) return 'does not serve yet';
   if (state.generation !== expected.structure) return 'has not loaded the current routes yet';
   const lacks = Object.entries(expected.services).map(([name, service]) =>
-    serviceLack(name, state.services[name], service),
+    serviceLag(name, state.services[name], service),
   );
   return lacks.find((lack) => lack !== undefined);
 }
 
-function serviceLack(
+function serviceLag(
   name: string,
   known: RouterState['services'][string] | undefined,
   { epoch, instances }: ExpectedService,

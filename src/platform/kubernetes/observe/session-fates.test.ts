@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ContainerStatus, Pod } from './kinds.ts';
-import { fatesOf, type Fate, type FateInput } from './session-fates.ts';
+import { livenessOfMembers, type MemberLiveness, type LivenessInput } from './session-fates.ts';
 
 const MEMBER = {
   id: 'shop-web-1',
@@ -25,7 +25,7 @@ function pod(container: Partial<ContainerStatus> = {}, uid = 'uid1'): Pod {
 }
 
 /** By default, the member responded 10 s ago in its container's first run. */
-function fate(given: Partial<FateInput>): Fate | undefined {
+function fate(given: Partial<LivenessInput>): MemberLiveness | undefined {
   const lives = new Map([['first', { uid: 'uid1', restarts: 0, heardAt: 0 }]]);
   const input = {
     members: [MEMBER],
@@ -36,7 +36,7 @@ function fate(given: Partial<FateInput>): Fate | undefined {
     now: 10_000,
     ...given,
   };
-  return fatesOf(input).get('first');
+  return livenessOfMembers(input).get('first');
 }
 
 test('an unresponsive member is alive as long as its container runs', () => {

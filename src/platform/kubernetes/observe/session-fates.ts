@@ -9,7 +9,7 @@ import { SERVICE_LABEL } from '../objects/names.ts';
 import type { ContainerStatus, Pod } from './kinds.ts';
 
 /** Where and when a run id last responded. */
-export interface HeardLife {
+export interface RunSighting {
   /** The pod's UID. */
   readonly uid: string;
   /** The container's restart count at that time. The count from the API server may lag behind. */
@@ -18,14 +18,14 @@ export interface HeardLife {
   readonly heardAt: number;
 }
 
-export interface FateInput {
+export interface LivenessInput {
   readonly members: readonly Member[];
   /** The application's pods. */
   readonly pods: readonly Pod[];
   /** The names of the pods that do not count as dead. */
   readonly present: ReadonlySet<string>;
   /** The last sighting of each run id. */
-  readonly lives: ReadonlyMap<string, HeardLife>;
+  readonly lives: ReadonlyMap<string, RunSighting>;
   /** The run id that last responded from each pod, by pod UID. */
   readonly latest: ReadonlyMap<string, string>;
   readonly now: number;
@@ -37,17 +37,20 @@ export interface FateInput {
  * - `ended`: its process was seen to exit
  * - `missing`: it has disappeared without being seen to exit
  */
-export type Fate = 'there' | 'ended' | 'missing';
+export type MemberLiveness = 'there' | 'ended' | 'missing';
 
 /** A member that responded within this many ms is alive, whatever the API server says about its container. */
-const HEARD_LATELY_MS = 1_000;
+const RECENT_RESPONSE_MS = 1_000;
 
 /** Returns the liveness of every member, by run id. */
-export function fatesOf(input: FateInput): Map<string, Fate> {
-  return new Map(input.members.map((member) => [member.incarnation, fateOf(member, input)]));
+export function livenessOfMembers(input: LivenessInput): Map<string, MemberLiveness> {
+  return new Map(input.members.map((member) => [member.incarnation, livenessOf(member, input)]));
 }
 
-function fateOf({ id, incarnation }: Member, { pods, present, lives, latest, now }: FateInput): Fate {
+function livenessOf(
+  { id, incarnation }: Member,
+  { pods, present, lives, latest, now }: LivenessInput,
+): MemberLiveness {
   const life = lives.get(incarnation);
   const pod = pods.find(({ metadata }) =>
     life === undefined ? metadata.name === id : metadata.uid === life.uid,
@@ -60,8 +63,12 @@ function fateOf({ id, incarnation }: Member, { pods, present, lives, latest, now
 }
 
 /** For a member that has never responded, the restart count proves nothing; only a terminated container does. */
-function hasEnded(container: ContainerStatus | undefined, life: HeardLife | undefined, now: number): boolean {
-  if (container === undefined || now - (life?.heardAt ?? -Infinity) < HEARD_LATELY_MS) return false;
+function hasEnded(
+  container: ContainerStatus | undefined,
+  life: RunSighting | undefined,
+  now: number,
+): boolean {
+  if (container === undefined || now - (life?.heardAt ?? -Infinity) < RECENT_RESPONSE_MS) return false;
   return container.restartCount > (life?.restarts ?? Infinity) || container.state?.terminated !== undefined;
 }
 

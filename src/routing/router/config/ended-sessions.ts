@@ -9,48 +9,48 @@ import type { UserKey } from '../../../app/model.ts';
 import { plain } from '../../../protocol/assigned-cookie.ts';
 
 /** The variable that holds the user's stick-table key, whether or not an entry exists. */
-export const PIN = 'txn.pin';
+export const STICK_KEY_VARIABLE = 'txn.pin';
 
 /** The stick-table column for the flag, which is 1 when the session has ended. */
-export const STORES_MARK = 'store gpt0';
+export const STORES_ENDED_FLAG = 'store gpt0';
 
 /** The variable that holds the flag value to store with the response, if any. */
-const MARK = 'txn.ended';
+const ENDED_FLAG_VARIABLE = 'txn.ended';
 /** The condition that the response starts a sticky session. */
-export const BEGINS = `{ var(${MARK}) -m int 0 }`;
-const ENDS = `{ var(${MARK}) -m int 1 }`;
+export const STARTS_SESSION = `{ var(${ENDED_FLAG_VARIABLE}) -m int 0 }`;
+const ENDS_SESSION = `{ var(${ENDED_FLAG_VARIABLE}) -m int 1 }`;
 
 /** A response header that is only meant for the router. */
 const HEADER = 'Holdfast-Session';
 
 /** Returns the condition that the user's stick-table entry is flagged as ended. */
 export function hasEnded(service: string): string {
-  return `var(${PIN}),table_gpt0(${service}) eq 1`;
+  return `var(${STICK_KEY_VARIABLE}),table_gpt0(${service}) eq 1`;
 }
 
 /**
  * Returns the lines for a backend with sticky sessions.
  * @param isNew the condition that the user starts a new session
  */
-export function markLines(service: string, key: UserKey, isNew: string): string[] {
-  const orDeletes = key.kind === 'cookie' ? ` || { ${deletes(key.name)} }` : '';
+export function endedFlagLines(service: string, key: UserKey, isNew: string): string[] {
+  const orDeletes = key.kind === 'cookie' ? ` || { ${deletesCookie(key.name)} }` : '';
   return [
-    `  http-request set-var(${MARK}) int(0) if ${isNew}`,
-    `  http-response set-var(${MARK}) int(1) if { res.fhdr(${HEADER}) -i ended }${orDeletes}`,
-    `  http-response del-header ${HEADER} if ${ENDS}`,
-    `  http-response track-sc0 var(${PIN}) table ${service} if { var(${MARK}) -m found }`,
+    `  http-request set-var(${ENDED_FLAG_VARIABLE}) int(0) if ${isNew}`,
+    `  http-response set-var(${ENDED_FLAG_VARIABLE}) int(1) if { res.fhdr(${HEADER}) -i ended }${orDeletes}`,
+    `  http-response del-header ${HEADER} if ${ENDS_SESSION}`,
+    `  http-response track-sc0 var(${STICK_KEY_VARIABLE}) table ${service} if { var(${ENDED_FLAG_VARIABLE}) -m found }`,
     // This does nothing without a tracked entry.
-    `  http-response sc-set-gpt0(0) var(${MARK})`,
+    `  http-response sc-set-gpt0(0) var(${ENDED_FLAG_VARIABLE})`,
   ];
 }
 
 /** Returns whether a line of `show table` is an entry whose session has not ended. */
-export function isHeld(entry: string): boolean {
+export function isLiveEntry(entry: string): boolean {
   return entry.startsWith('0x') && !/\bgpt0=1\b/.test(entry);
 }
 
 /** Returns the condition, without its braces, that a response deletes the cookie. */
-export function deletes(cookie: string): string {
+export function deletesCookie(cookie: string): string {
   return `res.fhdr(set-cookie) -m reg '${deletion(cookie)}'`;
 }
 

@@ -9,7 +9,14 @@
  * With handoff there are no sticky sessions. The map decides, and if its owner is unreachable any instance will do,
  * because each one knows the owner or waits until it does.
  */
-import { BEGINS, deletes, hasEnded, markLines, PIN, STORES_MARK } from './ended-sessions.ts';
+import {
+  STARTS_SESSION,
+  deletesCookie,
+  hasEnded,
+  endedFlagLines,
+  STICK_KEY_VARIABLE,
+  STORES_ENDED_FLAG,
+} from './ended-sessions.ts';
 import { address, quoted, token } from './haproxy-words.ts';
 import { changesFile, freedFile, mapFile, ownerExpression } from './router-maps.ts';
 import type { BackendSpec, RouterSpec, ServerSpec, StatefulSpec } from './router-spec.ts';
@@ -18,7 +25,7 @@ import { reserveLines } from '../../../protocol/assigned-cookie.ts';
 import { keyLines, keyNeeded, keysSetBy } from '../../../protocol/user-key.ts';
 import { HAS_SUCCESSOR } from './router-end.ts';
 import { WAIT_FOR_INSTANCE_LINE } from './wait-for-instance.ts';
-import { PINS_KNOWN, WAIT_FOR_PINS } from './wait-for-pins.ts';
+import { IS_SYNCED, WAIT_FOR_SYNC } from './wait-for-pins.ts';
 
 /** The peers section over which stick tables are replicated. */
 export const PEERS = 'holdfast_peers';
@@ -30,10 +37,10 @@ export const PEERS = 'holdfast_peers';
  */
 const DIGEST = 'xxh64,hex';
 const DIGEST_CHARACTERS = 16;
-const PINS = '200k';
+const STICK_TABLE_SIZE = '200k';
 
 /** Returns a user's stick-table key. */
-export function pinKey(user: string): string {
+export function stickTableKey(user: string): string {
   const digest = xxh64(Buffer.from(user, 'utf8'), 0n);
   return digest.toString(16).toUpperCase().padStart(DIGEST_CHARACTERS, '0');
 }
@@ -106,10 +113,10 @@ const STATELESS_LINES = [
  * A stateful service gets a long check timeout. Its users have nowhere else to go, so they wait for an instance that is
  * only slow. A dead instance refuses the connection or lets it time out, which is detected as quickly as usual.
  */
-const PATIENT_CHECK_MS = 10_000;
+const STATEFUL_CHECK_MS = 10_000;
 
 function checkTimeout({ checkMs = 0, stateful }: BackendSpec): string[] {
-  const patience = Math.max(checkMs, stateful === undefined ? 0 : PATIENT_CHECK_MS);
+  const patience = Math.max(checkMs, stateful === undefined ? 0 : STATEFUL_CHECK_MS);
   return patience === 0 ? [] : [`  timeout check ${patience}ms`];
 }
 
@@ -131,8 +138,8 @@ function statefulLines(service: string, stateful: StatefulSpec, { fleet }: Route
     ),
   ];
   return stateful.pins === false
-    ? [...HAND_OVER_LINES, ...named, WAIT_FOR_INSTANCE_LINE, NEXT_WORKER_LINE, ...ownerLines(service, key)]
-    : [...PINNED_LINES, ...named, ...pinLines(service, stateful, key, fleet !== undefined)];
+    ? [...HANDOFF_LINES, ...named, WAIT_FOR_INSTANCE_LINE, NEXT_WORKER_LINE, ...ownerLines(service, key)]
+    : [...STICKY_LINES, ...named, ...stickTableLines(service, stateful, key, fleet !== undefined)];
 }
 
 /**
@@ -140,7 +147,7 @@ function statefulLines(service: string, stateful: StatefulSpec, { fleet }: Route
  * instance. A failed connection is not retried: HAProxy 2.6 loses count of a request that waits for the retry, and
  * crashes when its server is deleted.
  */
-const PINNED_LINES = [
+const STICKY_LINES = [
   '  retries 3',
   '  retry-on empty-response',
   '  http-request disable-l7-retry unless METH_GET',
@@ -151,7 +158,7 @@ const PINNED_LINES = [
  * headers. If the owner does not accept a request, or a read-only one gets no response, another instance takes it and
  * holds it for the next owner.
  */
-const HAND_OVER_LINES = [
+const HANDOFF_LINES = [
   '  retries 3',
   '  retry-on conn-failure empty-response',
   '  option redispatch 1',
@@ -177,23 +184,28 @@ function ownerLines(service: string, key: string, condition = 'TRUE'): string[] 
  * requests of an existing sticky session store nothing. Matching an entry keeps it alive. A worker that forwards to its
  * successor must not match, because HAProxy does not sync an entry that is touched during the sync.
  */
-function pinLines(service: string, stateful: StatefulSpec, key: string, sharesPins: boolean): string[] {
+function stickTableLines(
+  service: string,
+  stateful: StatefulSpec,
+  key: string,
+  sharesPins: boolean,
+): string[] {
   const { idleMs } = stateful;
-  const table = `stick-table type string len ${DIGEST_CHARACTERS} size ${PINS} expire ${idleMs}ms`;
+  const table = `stick-table type string len ${DIGEST_CHARACTERS} size ${STICK_TABLE_SIZE} expire ${idleMs}ms`;
   // A user without an entry has server id 0.
   const noPin = sharesPins ? `-f ${freedFile(service)}` : '0';
   return [
-    `  ${table} srvkey name ${STORES_MARK} peers ${PEERS}`,
-    `  stick match var(${PIN}) unless ${FOLLOWS_MAP} || ${HAS_SUCCESSOR}`,
+    `  ${table} srvkey name ${STORES_ENDED_FLAG} peers ${PEERS}`,
+    `  stick match var(${STICK_KEY_VARIABLE}) unless ${FOLLOWS_MAP} || ${HAS_SUCCESSOR}`,
     // HAProxy follows the first matching rule for a table.
-    ...(stateful.key.kind === 'cookie' ? nextPinLines(stateful.key.name) : []),
-    `  stick store-response var(${PIN}) if ${BEGINS}`,
-    `  http-request set-var(${PIN}) ${key},${DIGEST}`,
-    `  acl is_new var(${PIN}),table_server_id(${service}) -m int ${noPin}`,
+    ...(stateful.key.kind === 'cookie' ? newCookieLines(stateful.key.name) : []),
+    `  stick store-response var(${STICK_KEY_VARIABLE}) if ${STARTS_SESSION}`,
+    `  http-request set-var(${STICK_KEY_VARIABLE}) ${key},${DIGEST}`,
+    `  acl is_new var(${STICK_KEY_VARIABLE}),table_server_id(${service}) -m int ${noPin}`,
     `  acl is_new ${hasEnded(service)}`,
-    `  http-request ${WAIT_FOR_PINS} if !${PINS_KNOWN} is_new !{ stopping }`,
-    `  http-request set-var(txn.follows) bool(true) if ${PINS_KNOWN} is_new`,
-    ...markLines(service, stateful.key, `${FOLLOWS_MAP} !{ stopping }`),
+    `  http-request ${WAIT_FOR_SYNC} if !${IS_SYNCED} is_new !{ stopping }`,
+    `  http-request set-var(txn.follows) bool(true) if ${IS_SYNCED} is_new`,
+    ...endedFlagLines(service, stateful.key, `${FOLLOWS_MAP} !{ stopping }`),
     NEXT_WORKER_LINE,
     ...ownerLines(service, key, FOLLOWS_MAP),
   ];
@@ -203,8 +215,8 @@ function pinLines(service: string, stateful: StatefulSpec, key: string, sharesPi
  * A service that sets the cookie itself, for example at login, holds the matching session. The new key is therefore
  * stuck to that instance.
  */
-function nextPinLines(cookie: string): string[] {
-  const sets = `{ res.cook(${cookie}) -m found } !{ ${deletes(cookie)} }`;
+function newCookieLines(cookie: string): string[] {
+  const sets = `{ res.cook(${cookie}) -m found } !{ ${deletesCookie(cookie)} }`;
   return keysSetBy(cookie).map((key) => `  stick store-response '${key},${DIGEST}' if ${sets}`);
 }
 

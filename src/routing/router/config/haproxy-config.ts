@@ -10,26 +10,26 @@ import { backendSection, PEERS } from './haproxy-backend.ts';
 import { clientAddressLines } from './client-address.ts';
 import { address, quoted, token } from './haproxy-words.ts';
 import { CROWDED_LINE, idleLines, READY_LINES } from './load-balancer.ts';
-import { endSection, LEAVE_LINE } from './router-end.ts';
+import { shutdownSection, CLOSE_ON_SHUTDOWN_LINE } from './router-end.ts';
 import { releasedSection } from './released-instances.ts';
-import { hasPins } from './router-spec.ts';
+import { hasStickySessions } from './router-spec.ts';
 import { tlsBindLines, tlsGlobalLines, tlsRules } from './router-tls.ts';
 import type { RouterSpec } from './router-spec.ts';
 import { INSTANCE_SCRIPT_LINE } from './wait-for-instance.ts';
-import { pinsScriptLines, pinsSection } from './wait-for-pins.ts';
+import { syncScriptLines, syncSection } from './wait-for-pins.ts';
 
 /** The backend that responds with 404. No service can have this name. */
 export const NO_ROUTE_BACKEND = 'holdfast_no_route';
 
 /** The peer name of a router that has no other peers. */
-export const ALONE = 'local';
+export const LOCAL_PEER = 'local';
 
 /**
  * Returns the arguments that start HAProxy as a master with one worker. SIGUSR2 triggers a reload. A master that is
  * still busy starting or reloading loses that signal, so the sender checks the active generation and resends it.
  * @param self the router's peer name
  */
-export function haproxyArguments(configFile: string, self: string = ALONE): string[] {
+export function haproxyArguments(configFile: string, self: string = LOCAL_PEER): string[] {
   return ['-W', '-f', configFile, '-L', self];
 }
 
@@ -41,9 +41,9 @@ export function haproxyConfig(spec: RouterSpec): string {
     ...defaultsSection(spec),
     ...frontendSection(spec),
     ...spec.backends.flatMap((backend) => backendSection(backend, spec)),
-    ...(hasPins(spec) ? pinsSection() : []),
-    ...(hasPins(spec) && spec.fleet !== undefined ? releasedSection() : []),
-    ...endSection(spec.ends === true),
+    ...(hasStickySessions(spec) ? syncSection() : []),
+    ...(hasStickySessions(spec) && spec.fleet !== undefined ? releasedSection() : []),
+    ...shutdownSection(spec.ends === true),
     `backend ${NO_ROUTE_BACKEND}`,
     `  http-request return status 404 content-type text/plain string ${quoted('No service has this path.\n')}`,
     '',
@@ -54,13 +54,13 @@ export function haproxyConfig(spec: RouterSpec): string {
  * The size limit for request and response headers, the same as in nginx. Single sign-on services set several 4 KB
  * cookies. HAProxy itself answers a larger request with 400.
  */
-const MOST_HEAD = '32 KB';
+const MAX_HEADER_SIZE = '32 KB';
 /**
  * The headers must fit into one buffer, with 1 KB for those that the router adds and a few bytes for each header.
  * HAProxy copies the whole buffer twice for each retryable request, so a GET costs 3 to 5 µs more than with the default
  * 16 KB.
  */
-const HEAD_LINES = ['  tune.bufsize 40960', '  tune.http.maxhdr 500'];
+const HEADER_LIMIT_LINES = ['  tune.bufsize 40960', '  tune.http.maxhdr 500'];
 
 function globalSection(spec: RouterSpec): string[] {
   const { generation, sockets } = spec;
@@ -70,12 +70,12 @@ function globalSection(spec: RouterSpec): string[] {
     '  fd-hard-limit 50000',
     '  hard-stop-after 1h',
     '  unix-bind mode 600',
-    ...HEAD_LINES,
+    ...HEADER_LIMIT_LINES,
     `  description ${quoted(generation)}`,
     `  stats socket ${quoted(sockets.runtime)} mode 600 level admin expose-fd listeners`,
     ...tlsGlobalLines(spec.tls),
     INSTANCE_SCRIPT_LINE,
-    ...(hasPins(spec) ? pinsScriptLines(sockets.runtime) : []),
+    ...(hasStickySessions(spec) ? syncScriptLines(sockets.runtime) : []),
     '',
   ];
 }
@@ -85,11 +85,11 @@ function globalSection(spec: RouterSpec): string[] {
  * address. Other peers receive every new entry, and sync theirs to a router that starts.
  */
 function peersSection(spec: RouterSpec): string[] {
-  if (!hasPins(spec)) return [];
+  if (!hasStickySessions(spec)) return [];
   const { sockets, fleet } = spec;
   const peers =
     fleet === undefined
-      ? [`  peer ${ALONE} ${quoted(`unix@${sockets.peer}`)}`]
+      ? [`  peer ${LOCAL_PEER} ${quoted(`unix@${sockets.peer}`)}`]
       : [fleet.self, ...fleet.others].map(
           ({ name, host, port }) => `  peer ${token(name, 'router')} ${address(host, port)}`,
         );
@@ -98,7 +98,7 @@ function peersSection(spec: RouterSpec): string[] {
 
 function defaultsSection({ fleet, isProxied = false }: RouterSpec): string[] {
   const unavailable = 'No instance can take this request now. Try again in a second.\n';
-  const broken = `The instance broke off its answer, or the answer's headers have more than ${MOST_HEAD}.\n`;
+  const broken = `The instance broke off its answer, or the answer's headers have more than ${MAX_HEADER_SIZE}.\n`;
   return [
     'defaults',
     '  mode http',
@@ -146,7 +146,7 @@ function frontendSection(spec: RouterSpec): string[] {
     ...clientAddressLines(spec),
     ...READY_LINES,
     CROWDED_LINE,
-    ...(fleet === undefined ? [] : [LEAVE_LINE]),
+    ...(fleet === undefined ? [] : [CLOSE_ON_SHUTDOWN_LINE]),
     ...tlsRules(spec.tls),
     // The protocol that an upstream proxy reports is kept, like the address.
     '  http-request add-header X-Forwarded-Proto http unless { req.fhdr(x-forwarded-proto) -m found }',

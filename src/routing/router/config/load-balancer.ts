@@ -1,19 +1,19 @@
 /** Settings for load balancers in front of the router: a readiness path, and long-lived idle connections. */
 import type { Router } from '../../../app/model.ts';
-import { STAYS } from './router-end.ts';
+import { NOT_SHUTTING_DOWN } from './router-end.ts';
 
 /** The router serves this path itself, even over HTTP when users are redirected to HTTPS. */
 export const ROUTER_READY_PATH = '/.holdfast/ready';
 
-const IS_ASKED = `{ path ${ROUTER_READY_PATH} }`;
+const IS_READY_PATH = `{ path ${ROUTER_READY_PATH} }`;
 
 /**
  * A terminating router responds with 503, because some load balancers know its address but not that its pod is
  * terminating.
  */
 export const READY_LINES = [
-  `  http-request return status 503 content-type text/plain string "ending\\n" if ${IS_ASKED} !${STAYS}`,
-  `  http-request return status 200 content-type text/plain string "ready\\n" if ${IS_ASKED}`,
+  `  http-request return status 503 content-type text/plain string "ending\\n" if ${IS_READY_PATH} !${NOT_SHUTTING_DOWN}`,
+  `  http-request return status 200 content-type text/plain string "ready\\n" if ${IS_READY_PATH}`,
 ];
 
 /** Returns whether the file indicates that there is a proxy in front of the router. */

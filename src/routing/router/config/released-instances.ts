@@ -8,12 +8,12 @@ import { PEERS } from './haproxy-backend.ts';
 /** The backend that holds the table. No service can have this name. */
 export const RELEASED_TABLE = 'holdfast_released';
 /** The lifetime of an entry. By then the instance has exited and its endpoint is gone. */
-const TOLD_FOR = '60s';
+const ENTRY_LIFETIME = '60s';
 const INSTANCES = '10k';
 
 /** Returns the section for a router that has peers. */
 export function releasedSection(): string[] {
-  const table = `stick-table type integer size ${INSTANCES} expire ${TOLD_FOR} store gpt0 peers ${PEERS}`;
+  const table = `stick-table type integer size ${INSTANCES} expire ${ENTRY_LIFETIME} store gpt0 peers ${PEERS}`;
   return [`backend ${RELEASED_TABLE}`, `  ${table}`, ''];
 }
 

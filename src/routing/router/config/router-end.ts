@@ -6,22 +6,22 @@
  * The shutdown flag is a server in a backend that gets no requests. It is put into maintenance to signal the shutdown.
  */
 /** No service can have this name. */
-export const END_BACKEND = 'holdfast_end';
-const STAYS_SERVER = 'stays';
+export const SHUTDOWN_BACKEND = 'holdfast_end';
+const FLAG_SERVER = 'stays';
 
 /** The condition that the router is not shutting down. */
-export const STAYS = `{ srv_is_up(${END_BACKEND}/${STAYS_SERVER}) }`;
+export const NOT_SHUTTING_DOWN = `{ srv_is_up(${SHUTDOWN_BACKEND}/${FLAG_SERVER}) }`;
 
 /** Tells the worker that it has no successor and that its clients should reconnect elsewhere. */
-export const END_COMMAND = `set server ${END_BACKEND}/${STAYS_SERVER} state maint`;
+export const SHUTDOWN_COMMAND = `set server ${SHUTDOWN_BACKEND}/${FLAG_SERVER} state maint`;
 
 /** The condition that this worker is stopping because another has replaced it. */
-export const HAS_SUCCESSOR = `{ stopping } ${STAYS}`;
+export const HAS_SUCCESSOR = `{ stopping } ${NOT_SHUTTING_DOWN}`;
 
 /** A frontend rule. An HTTP/2 client does not see it, and is only notified when the worker stops. */
-export const LEAVE_LINE = `  http-after-response set-header Connection close unless ${STAYS}`;
+export const CLOSE_ON_SHUTDOWN_LINE = `  http-after-response set-header Connection close unless ${NOT_SHUTTING_DOWN}`;
 
 /** @param ends whether the router is shutting down, so that a worker that starts during the shutdown knows it too */
-export function endSection(ends: boolean): string[] {
-  return [`backend ${END_BACKEND}`, `  server ${STAYS_SERVER} 127.0.0.1:1${ends ? ' disabled' : ''}`, ''];
+export function shutdownSection(ends: boolean): string[] {
+  return [`backend ${SHUTDOWN_BACKEND}`, `  server ${FLAG_SERVER} 127.0.0.1:1${ends ? ' disabled' : ''}`, ''];
 }

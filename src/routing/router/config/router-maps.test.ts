@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { NOBODY, ownerOfSlot, type OwnerTable } from '../../owner-table.ts';
 import { SLOTS } from '../../../protocol/slot.ts';
-import { changesMap, EPOCH_ENTRY, epochInForce, ownerMap } from './router-maps.ts';
+import { changesMap, EPOCH_ENTRY, activeEpoch, ownerMap } from './router-maps.ts';
 import { inSoak } from '../../../../test/support/soak.ts';
 
 const table = (epoch: number, owners: readonly string[], slots: ReadonlyMap<number, number>): OwnerTable => ({
@@ -66,7 +66,7 @@ test('a base map and its delta together give the owners of their table', () => {
         assert.equal(inMap(slot), ownerOfSlot(base, slot), `slot ${slot} of the map`);
         assert.equal(inChanges(slot) ?? inMap(slot) ?? '-', ownerOfSlot(next, slot) ?? '-', `slot ${slot}`);
       }
-      assert.equal(epochInForce(epochEntry(map), epochEntry(changes)), 7);
+      assert.equal(activeEpoch(epochEntry(map), epochEntry(changes)), 7);
     }),
     { numRuns: inSoak(50, 15) },
   );
@@ -102,11 +102,11 @@ test('an unchanged slot is not in the delta, even if its owner’s index changes
 });
 
 test('if a delta was made for another base map, the older epoch counts', () => {
-  assert.equal(epochInForce('5', undefined), 5);
-  assert.equal(epochInForce('5', ''), 5);
-  assert.equal(epochInForce('5', '6-5'), 6);
-  assert.equal(epochInForce('5', '4-1'), 4);
-  assert.equal(epochInForce('5', '6-1'), 5);
-  assert.equal(epochInForce('0', '1-0'), 1);
-  assert.equal(epochInForce(undefined, '6-1'), undefined);
+  assert.equal(activeEpoch('5', undefined), 5);
+  assert.equal(activeEpoch('5', ''), 5);
+  assert.equal(activeEpoch('5', '6-5'), 6);
+  assert.equal(activeEpoch('5', '4-1'), 4);
+  assert.equal(activeEpoch('5', '6-1'), 5);
+  assert.equal(activeEpoch('0', '1-0'), 1);
+  assert.equal(activeEpoch(undefined, '6-1'), undefined);
 });

@@ -5,7 +5,7 @@ import { SLOTS } from '../../../protocol/slot.ts';
 import type { OwnerTable } from '../../owner-table.ts';
 
 /** A range of consecutive slots with the same owner index. `to` is exclusive. */
-interface Stretch {
+interface OwnedRange {
   readonly from: number;
   to: number;
   readonly place: number;
@@ -15,7 +15,7 @@ interface Stretch {
  * Map keys are slot numbers written as IPv4 addresses. HAProxy looks up a four-byte number at half the cost of a
  * string, and it supports prefixes. This returns the fewest prefixes that cover exactly the range.
  */
-function linesOf({ from, to }: Stretch, owner: string): string[] {
+function linesOf({ from, to }: OwnedRange, owner: string): string[] {
   const lines: string[] = [];
   for (let at = from; at < to;) {
     const aligned = at === 0 ? MORE_THAN_SLOTS : at & -at;
@@ -35,26 +35,26 @@ const MORE_THAN_SLOTS = 2 ** 17;
  * Returns the ranges of all slots. The loops are separate functions so that V8 optimizes them, because users wait until
  * a router has a table.
  */
-function stretchesOf(places: Uint16Array): Stretch[] {
-  const found: Stretch[] = [];
+function ownedRanges(places: Uint16Array): OwnedRange[] {
+  const found: OwnedRange[] = [];
   for (let from = 0; from < places.length;) {
-    const to = endOfStretch(places, from);
+    const to = endOfRange(places, from);
     found.push({ from, to, place: places[from] ?? 0 });
     from = to;
   }
   return found;
 }
 
-function endOfStretch(places: Uint16Array, from: number): number {
+function endOfRange(places: Uint16Array, from: number): number {
   let to = from + 1;
   while (to < places.length && places[to] === places[from]) to += 1;
   return to;
 }
 
 /** Returns the ranges of the given slots, which must be ascending. */
-function stretchesAmong(slots: readonly number[], places: Uint16Array): Stretch[] {
-  const found: Stretch[] = [];
-  let last: Stretch | undefined;
+function rangesAmong(slots: readonly number[], places: Uint16Array): OwnedRange[] {
+  const found: OwnedRange[] = [];
+  let last: OwnedRange | undefined;
   for (const slot of slots) {
     const place = places[slot] ?? 0;
     if (last?.to === slot && last.place === place) last.to += 1;
@@ -91,16 +91,16 @@ const NO_OWNER = '-';
 
 /** Renders an owner table as a map file: the epoch, then the owner of every owned range. */
 export function ownerMap(table: OwnerTable): string {
-  const owned = stretchesOf(table.slots).filter(({ place }) => place !== NOBODY);
+  const owned = ownedRanges(table.slots).filter(({ place }) => place !== NOBODY);
   return mapOf(String(table.epoch), table, owned);
 }
 
 /** Renders the delta map that turns `base` into `table`: both epochs, then the slots that differ. */
 export function changesMap(base: OwnerTable, table: OwnerTable): string {
-  return mapOf(`${table.epoch}-${base.epoch}`, table, stretchesAmong(changedSlots(base, table), table.slots));
+  return mapOf(`${table.epoch}-${base.epoch}`, table, rangesAmong(changedSlots(base, table), table.slots));
 }
 
-function mapOf(epoch: string, table: OwnerTable, stretches: readonly Stretch[]): string {
+function mapOf(epoch: string, table: OwnerTable, stretches: readonly OwnedRange[]): string {
   const owners = table.owners.map((owner) => token(owner, 'instance'));
   const lines = stretches.flatMap((stretch) => linesOf(stretch, owners[stretch.place] ?? NO_OWNER));
   return `${[`${EPOCH_ENTRY} ${epoch}`, ...lines].join('\n')}\n`;
@@ -110,7 +110,7 @@ function mapOf(epoch: string, table: OwnerTable, stretches: readonly Stretch[]):
  * Returns the active epoch from the epoch entries of the base and delta maps, or undefined without any. If the delta
  * was made for another base, the slots are at mixed epochs and the older one counts.
  */
-export function epochInForce(map: string | undefined, changes: string | undefined): number | undefined {
+export function activeEpoch(map: string | undefined, changes: string | undefined): number | undefined {
   if (map === undefined) return undefined;
   const [epoch, base] = (changes ?? '').split('-').map(Number);
   if (epoch === undefined || base === undefined) return Number(map);

@@ -17,7 +17,7 @@ export interface RouterSpec {
   /**
    * The peers that share stick tables. Without it the router has its own, which a Unix socket carries across reloads.
    */
-  readonly fleet?: FleetSpec;
+  readonly fleet?: PeerGroupSpec;
   /** Whether the router is shutting down, so that clients should reconnect elsewhere. */
   readonly ends?: boolean;
   /** Longest path first. */
@@ -52,7 +52,7 @@ export interface PeerSpec {
   readonly port: number;
 }
 
-export interface FleetSpec {
+export interface PeerGroupSpec {
   readonly self: PeerSpec;
   readonly others: readonly PeerSpec[];
 }
@@ -98,11 +98,11 @@ interface Service {
 }
 
 /** Returns whether this service has sticky sessions. */
-export function isPinning({ stateful }: Service): boolean {
+export function isSticky({ stateful }: Service): boolean {
   return stateful !== undefined && stateful.pins !== false;
 }
 
 /** Returns whether any service has sticky sessions. */
-export function hasPins({ backends }: { readonly backends: readonly Service[] }): boolean {
-  return backends.some(isPinning);
+export function hasStickySessions({ backends }: { readonly backends: readonly Service[] }): boolean {
+  return backends.some(isSticky);
 }

@@ -6,7 +6,7 @@
 export const INSTANCE_SCRIPT_FILE = 'wait-for-instance.lua';
 
 /** The longest that a request waits, in ms. */
-export const INSTANCE_PATIENCE = 5_000;
+export const INSTANCE_WAIT_MS = 5_000;
 /** The most requests that wait at a time. Further ones are rejected immediately. */
 const MOST_WAITING = 500;
 /** The polling interval, in ms. */
@@ -30,7 +30,7 @@ core.register_action("wait-for-instance", { "http-req" }, function(txn)
   waiting = waiting + 1
   local backend = txn.f:be_name()
   local waited = 0
-  while waited < ${INSTANCE_PATIENCE} and txn.f:nbsrv(backend) == 0 and core.get_info().Stopping ~= 1 do
+  while waited < ${INSTANCE_WAIT_MS} and txn.f:nbsrv(backend) == 0 and core.get_info().Stopping ~= 1 do
     local pause = math.max(${POLL}, waited // 8)
     core.msleep(pause)
     waited = waited + pause

@@ -9,41 +9,41 @@
 import { quoted } from './haproxy-words.ts';
 
 /** The backend with the synced flag. No service can have this name. */
-export const PINS_BACKEND = 'holdfast_pins';
+export const SYNC_BACKEND = 'holdfast_pins';
 /** The server that is ready once the stick tables are synced. */
-export const PINS_KNOWN_SERVER = 'known';
+export const SYNCED_SERVER = 'known';
 const SOCKET_VARIABLE = 'HOLDFAST_RUNTIME';
 
 /** Tells a worker that there is nothing left to sync. */
-export const PINS_KNOWN_COMMAND = `set server ${PINS_BACKEND}/${PINS_KNOWN_SERVER} state ready`;
+export const MARK_SYNCED_COMMAND = `set server ${SYNC_BACKEND}/${SYNCED_SERVER} state ready`;
 
 /**
  * The condition that the stick tables are synced. It also works in a stopping worker, whose backends count no servers.
  */
-export const PINS_KNOWN = `{ srv_is_up(${PINS_BACKEND}/${PINS_KNOWN_SERVER}) }`;
+export const IS_SYNCED = `{ srv_is_up(${SYNC_BACKEND}/${SYNCED_SERVER}) }`;
 
 /** The action that holds a request until the stick tables are synced or it times out. */
-export const WAIT_FOR_PINS = 'lua.wait-for-pins';
+export const WAIT_FOR_SYNC = 'lua.wait-for-pins';
 
 /** The script's file name, next to the configuration. */
-export const PINS_SCRIPT_FILE = 'wait-for-pins.lua';
+export const SYNC_SCRIPT_FILE = 'wait-for-pins.lua';
 
 /**
  * The longest that a request waits, in ms. HAProxy stops waiting for a peer after 5 s, so a request only gets 503 if an
  * actual sync takes longer than this.
  */
-const PATIENCE = 6_000;
+const MAX_WAIT_MS = 6_000;
 /** The polling interval, in ms. */
 const POLL = 10;
 
 /** Returns lines for the `global` section. Their position in it does not matter. */
-export function pinsScriptLines(runtimeSocket: string): string[] {
-  return [`  setenv ${SOCKET_VARIABLE} ${quoted(runtimeSocket)}`, `  lua-load ${PINS_SCRIPT_FILE}`];
+export function syncScriptLines(runtimeSocket: string): string[] {
+  return [`  setenv ${SOCKET_VARIABLE} ${quoted(runtimeSocket)}`, `  lua-load ${SYNC_SCRIPT_FILE}`];
 }
 
 /** Returns the backend with the synced flag. */
-export function pinsSection(): string[] {
-  return [`backend ${PINS_BACKEND}`, `  server ${PINS_KNOWN_SERVER} 127.0.0.1:1 disabled`, ''];
+export function syncSection(): string[] {
+  return [`backend ${SYNC_BACKEND}`, `  server ${SYNCED_SERVER} 127.0.0.1:1 disabled`, ''];
 }
 
 /**
@@ -52,7 +52,7 @@ export function pinsSection(): string[] {
  * worker may still answer on the socket, so the script checks the pid. A worker that is stopped before it has synced
  * never will, and forwards its requests to the next one.
  */
-export const PINS_SCRIPT = `-- Holds users without a pin back until this worker knows the pins.
+export const SYNC_SCRIPT = `-- Holds users without a pin back until this worker knows the pins.
 local runtime = os.getenv("${SOCKET_VARIABLE}")
 local is_known = false
 local is_stopping = false
@@ -76,7 +76,7 @@ end
 
 core.register_task(function()
   local own = "\\nPid: " .. core.get_info().Pid .. "\\n"
-  local server = core.backends["${PINS_BACKEND}"].servers["${PINS_KNOWN_SERVER}"]
+  local server = core.backends["${SYNC_BACKEND}"].servers["${SYNCED_SERVER}"]
   repeat
     core.msleep(${POLL})
     is_stopping = core.get_info().Stopping == 1
@@ -91,7 +91,7 @@ end)
 -- Those who have waited for long look less often, so that many of them cost little.
 core.register_action("wait-for-pins", { "http-req" }, function()
   local waited = 0
-  while waited < ${PATIENCE} and not is_known and not is_stopping do
+  while waited < ${MAX_WAIT_MS} and not is_known and not is_stopping do
     local pause = math.max(${POLL}, waited // 8)
     core.msleep(pause)
     waited = waited + pause

@@ -4,7 +4,7 @@
 const NEARLY = 0.9;
 
 /** Returns a warning about the services whose stick tables are nearly full, from the output of `show table`. */
-export function fullPins(tables: string): string | undefined {
+export function stickTableWarning(tables: string): string | undefined {
   const found = [...tables.matchAll(/^# table: (\S+), .*\bsize:(\d+), used:(\d+)/gm)];
   const full = found.filter(([, , size, used]) => Number(used) >= Number(size) * NEARLY);
   if (full.length === 0) return undefined;

@@ -3,31 +3,31 @@
  * disappear at a reload unless the configuration file has them too, so write the file first.
  */
 import { OperationError } from '../../../base/errors.ts';
-import { pinKey, serverParameters } from '../config/haproxy-backend.ts';
+import { stickTableKey, serverParameters } from '../config/haproxy-backend.ts';
 import { NO_ROUTE_BACKEND } from '../config/haproxy-config.ts';
-import { fullPins } from './full-pins.ts';
+import { stickTableWarning } from './full-pins.ts';
 import { address, token } from '../config/haproxy-words.ts';
 import type { OwnerTable } from '../../owner-table.ts';
-import { END_BACKEND, END_COMMAND } from '../config/router-end.ts';
-import { changesFile, EPOCH_ENTRY, epochInForce, mapFile } from '../config/router-maps.ts';
+import { SHUTDOWN_BACKEND, SHUTDOWN_COMMAND } from '../config/router-end.ts';
+import { changesFile, EPOCH_ENTRY, activeEpoch, mapFile } from '../config/router-maps.ts';
 import type { ServerSpec } from '../config/router-spec.ts';
 import { CERTIFICATE_FILE } from '../config/router-tls.ts';
 import {
   clientConnections,
-  hasLearned,
+  isPeerSyncDone,
   infoField,
   mapNames,
   mapValue,
-  pinnedServer,
+  stickyServer,
 } from './runtime-replies.ts';
 import type { ObservedServer } from './runtime-replies.ts';
 import { CommandRefused } from './runtime-socket.ts';
 import type { RuntimeSocket } from './runtime-socket.ts';
-import { clearPins, countPins } from './running-pins.ts';
-import { findServer, SERVER_QUESTIONS, serversByService } from './running-servers.ts';
+import { clearStickySessions, countStickySessions } from './running-pins.ts';
+import { findServer, SERVER_COMMANDS, serversByService } from './running-servers.ts';
 import { ServerRemoval } from './server-removal.ts';
 import { TablePublisher } from './table-publisher.ts';
-import { PINS_BACKEND } from '../config/wait-for-pins.ts';
+import { SYNC_BACKEND } from '../config/wait-for-pins.ts';
 
 export interface ObservedRouter {
   /** Identifies the active configuration. */
@@ -50,7 +50,7 @@ export interface NewServer extends Omit<ServerSpec, 'state'> {
 }
 
 /** The backends that are not services. */
-const OWN_BACKENDS: ReadonlySet<string> = new Set([NO_ROUTE_BACKEND, PINS_BACKEND, END_BACKEND]);
+const OWN_BACKENDS: ReadonlySet<string> = new Set([NO_ROUTE_BACKEND, SYNC_BACKEND, SHUTDOWN_BACKEND]);
 
 /** Requests the statistics of the frontends, for all protocols. */
 const FRONTENDS = 'show stat -1 1 -1';
@@ -71,13 +71,13 @@ export class HaproxyRouter {
   async observe(signal?: AbortSignal): Promise<ObservedRouter> {
     const [info = '', mapList = ''] = await this.#socket.askAll(['show info', 'show map'], signal);
     const maps = mapNames(mapList);
-    const questions = [...maps.map((map) => `get map ${map} ${EPOCH_ENTRY}`), ...SERVER_QUESTIONS];
+    const questions = [...maps.map((map) => `get map ${map} ${EPOCH_ENTRY}`), ...SERVER_COMMANDS];
     const replies = await this.#socket.askAll(questions, signal);
     const entries = new Map(maps.map((map, index) => [map, mapValue(replies[index] ?? '')]));
     const backends: Record<string, ObservedBackend> = {};
     for (const [service, servers] of serversByService(replies.slice(maps.length))) {
       if (OWN_BACKENDS.has(service)) continue;
-      const epoch = epochInForce(entries.get(mapFile(service)), entries.get(changesFile(service)));
+      const epoch = activeEpoch(entries.get(mapFile(service)), entries.get(changesFile(service)));
       backends[service] = epoch === undefined ? { servers } : { epoch, servers };
     }
     return { generation: infoField(info, 'description'), backends };
@@ -85,7 +85,7 @@ export class HaproxyRouter {
 
   /** Tells clients with their next response to reconnect elsewhere. Those that stay are served as before. */
   async sendAway(signal?: AbortSignal): Promise<void> {
-    await this.#socket.tell(END_COMMAND, signal);
+    await this.#socket.tell(SHUTDOWN_COMMAND, signal);
   }
 
   /**
@@ -153,14 +153,14 @@ export class HaproxyRouter {
     await new ServerRemoval(this.#socket, { service, name }, signal).cutRequests();
   }
 
-  /** See `clearPins`. */
+  /** See `clearStickySessions`. */
   async clearPins(service: string, serverId: number, signal?: AbortSignal): Promise<void> {
-    await clearPins(this.#socket, { service, serverId }, signal);
+    await clearStickySessions(this.#socket, { service, serverId }, signal);
   }
 
-  /** See `countPins`. */
+  /** See `countStickySessions`. */
   async pinCount(service: string, serverId: number, signal?: AbortSignal): Promise<number> {
-    return countPins(this.#socket, { service, serverId }, signal);
+    return countStickySessions(this.#socket, { service, serverId }, signal);
   }
 
   /**
@@ -168,18 +168,18 @@ export class HaproxyRouter {
    * HAProxy waits for a peer to sync from and passes nothing on.
    */
   async pinsSurviveReload(signal?: AbortSignal): Promise<boolean> {
-    return hasLearned(await this.#socket.ask('show peers', signal));
+    return isPeerSyncDone(await this.#socket.ask('show peers', signal));
   }
 
   /** Returns a warning if any stick table is nearly full. */
   async fullPins(signal?: AbortSignal): Promise<string | undefined> {
-    return fullPins(await this.#socket.ask('show table', signal));
+    return stickTableWarning(await this.#socket.ask('show table', signal));
   }
 
   /** Returns the instance that a user's sticky session points to. */
   async pinOf(service: string, key: string, signal?: AbortSignal): Promise<string | undefined> {
-    const command = `show table ${token(service, 'service')} key ${pinKey(key)}`;
-    return pinnedServer(await this.#socket.ask(command, signal));
+    const command = `show table ${token(service, 'service')} key ${stickTableKey(key)}`;
+    return stickyServer(await this.#socket.ask(command, signal));
   }
 
   /**

@@ -1,10 +1,10 @@
 /** Counts and clears the sticky sessions on one server of a running router. */
-import { isHeld } from '../config/ended-sessions.ts';
+import { isLiveEntry } from '../config/ended-sessions.ts';
 import { token } from '../config/haproxy-words.ts';
 import { CommandRefused, type RuntimeSocket } from './runtime-socket.ts';
 
 /** A server, by its service and its numeric id. */
-export interface PinnedPlace {
+export interface StickyServerRef {
   readonly service: string;
   readonly serverId: number;
 }
@@ -14,9 +14,9 @@ export interface PinnedPlace {
  * recreates its user's entry when the response arrives.
  * @returns false for a stateless service, which has no stick table
  */
-export async function clearPins(
+export async function clearStickySessions(
   socket: RuntimeSocket,
-  { service, serverId }: PinnedPlace,
+  { service, serverId }: StickyServerRef,
   signal?: AbortSignal,
 ): Promise<boolean> {
   const command = `clear table ${token(service, 'service')} data.server_id eq ${serverId}`;
@@ -28,9 +28,9 @@ export async function clearPins(
 /**
  * Returns the number of sticky sessions on a server, without those that have ended. It is 0 for a stateless service.
  */
-export async function countPins(
+export async function countStickySessions(
   socket: RuntimeSocket,
-  { service, serverId }: PinnedPlace,
+  { service, serverId }: StickyServerRef,
   signal?: AbortSignal,
 ): Promise<number> {
   const command = `show table ${token(service, 'service')} data.server_id eq ${serverId}`;
@@ -39,7 +39,7 @@ export async function countPins(
   for await (const part of socket.parts(command, signal)) {
     const lines = (unfinished + part).split('\n');
     unfinished = lines.pop() ?? '';
-    count += lines.filter(isHeld).length;
+    count += lines.filter(isLiveEntry).length;
   }
   return count;
 }

@@ -8,7 +8,7 @@ import type { RuntimeSocket } from './runtime-socket.ts';
  * The commands that list all servers and backends with their statistics (columns in chapter 9.1 of the management
  * guide).
  */
-export const SERVER_QUESTIONS = ['show servers state', 'show stat -1 6 -1'];
+export const SERVER_COMMANDS = ['show servers state', 'show stat -1 6 -1'];
 
 /** Groups the servers by service. Its argument is the replies to `SERVER_COMMANDS`. */
 export function serversByService([states = '', statistics = '']: readonly string[]): ReadonlyMap<
@@ -27,7 +27,7 @@ export async function findServer(
   { service, name }: { readonly service: string; readonly name: string },
   signal?: AbortSignal,
 ): Promise<ObservedServer | undefined> {
-  const servers = serversByService(await socket.askAll(SERVER_QUESTIONS, signal)).get(service);
+  const servers = serversByService(await socket.askAll(SERVER_COMMANDS, signal)).get(service);
   if (servers === undefined) throw new OperationError(`The router has no service ${service}`);
   return servers.find((server) => server.name === name);
 }

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   clientConnections,
-  arePinsKnown,
-  hasLearned,
+  isSyncFlagSet,
+  isPeerSyncDone,
   infoField,
   mapNames,
   mapValue,
   observedServers,
-  pinnedServer,
+  stickyServer,
   preparedVersion,
   streamsAt,
 } from './runtime-replies.ts';
@@ -73,34 +73,34 @@ test('servers are parsed with their state and requests, and so are backends with
     assert.equal(mapValue('type=str, case=sensitive, found=no'), undefined);
     assert.equal(preparedVersion('New version created: 12'), '12');
     assert.equal(preparedVersion('Unknown map identifier.'), undefined);
-    assert.equal(pinnedServer('0x1: key=AB use=0 exp=5 server_id=1 server_key=login-1'), 'login-1');
+    assert.equal(stickyServer('0x1: key=AB use=0 exp=5 server_id=1 server_key=login-1'), 'login-1');
     assert.equal(
-      pinnedServer('0x1: key=AB use=0 exp=5 server_id=1 gpt0=1 server_key=login-1'),
+      stickyServer('0x1: key=AB use=0 exp=5 server_id=1 gpt0=1 server_key=login-1'),
       undefined,
       'its session has ended',
     );
-    assert.equal(pinnedServer(''), undefined);
+    assert.equal(stickyServer(''), undefined);
   });
 
   test('stick tables survive a reload once the peers section has synced', () => {
     const peers = (flags: string): string =>
       `0x55: [date] id=holdfast_peers disabled=0 flags=${flags} resync`;
-    assert.equal(hasLearned(peers('0x11')), false);
-    assert.equal(hasLearned(peers('0x0')), false);
-    assert.equal(hasLearned(peers('0x33')), true);
-    assert.equal(hasLearned(peers('0x1103')), true);
+    assert.equal(isPeerSyncDone(peers('0x11')), false);
+    assert.equal(isPeerSyncDone(peers('0x0')), false);
+    assert.equal(isPeerSyncDone(peers('0x33')), true);
+    assert.equal(isPeerSyncDone(peers('0x1103')), true);
     // HAProxy 3.0 sees immediately that there is no peer to sync from.
-    assert.equal(hasLearned(peers('0x300003')), true);
-    assert.equal(hasLearned(''), true);
+    assert.equal(isPeerSyncDone(peers('0x300003')), true);
+    assert.equal(isPeerSyncDone(''), true);
   });
 
   test('the stick tables are synced when the flag server is not in maintenance', () => {
     const states = (operational: number, admin: number): string => `1
 # be_id be_name srv_id srv_name srv_addr srv_op_state srv_admin_state srv_port
 4 holdfast_pins 1 known 127.0.0.1 ${operational} ${admin} 1`;
-    assert.equal(arePinsKnown(states(0, 5)), false);
-    assert.equal(arePinsKnown(states(2, 4)), true);
-    assert.equal(arePinsKnown(''), false);
+    assert.equal(isSyncFlagSet(states(0, 5)), false);
+    assert.equal(isSyncFlagSet(states(2, 4)), true);
+    assert.equal(isSyncFlagSet(''), false);
   });
 
   test('client connections are counted over all frontends', () => {

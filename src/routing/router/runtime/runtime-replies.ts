@@ -2,8 +2,8 @@
  * Parses the replies of HAProxy's runtime API. The formats are in chapters 9.1 (CSV) and 9.3 of the management guide.
  * Columns are found by name, so later versions may add more.
  */
-import { isHeld } from '../config/ended-sessions.ts';
-import { PINS_KNOWN_SERVER } from '../config/wait-for-pins.ts';
+import { isLiveEntry } from '../config/ended-sessions.ts';
+import { SYNCED_SERVER } from '../config/wait-for-pins.ts';
 
 /** A server as the running router sees it. */
 export interface ObservedServer {
@@ -106,15 +106,15 @@ export function preparedVersion(reply: string): string | undefined {
 }
 
 /** Returns the server of a stick-table entry, or undefined if there is no entry or its session has ended. */
-export function pinnedServer(reply: string): string | undefined {
-  if (!reply.split('\n').some(isHeld)) return undefined;
+export function stickyServer(reply: string): string | undefined {
+  if (!reply.split('\n').some(isLiveEntry)) return undefined;
   return /\bserver_key=(\S+)/.exec(reply)?.[1];
 }
 
 /** Returns whether the synced flag is set, from `show servers state` of its backend. */
-export function arePinsKnown(states: string): boolean {
+export function isSyncFlagSet(states: string): boolean {
   return table(states, ' ').some(
-    (row) => column(row, 'srv_name') === PINS_KNOWN_SERVER && observedServer(row, {}).up,
+    (row) => column(row, 'srv_name') === SYNCED_SERVER && observedServer(row, {}).up,
   );
 }
 
@@ -124,7 +124,7 @@ export function arePinsKnown(states: string): boolean {
 const LEARNED_BITS = 0x1 | 0x2;
 
 /** Returns whether `show peers` reports a finished sync. It is true if there is no peers section. */
-export function hasLearned(reply: string): boolean {
+export function isPeerSyncDone(reply: string): boolean {
   const flags = /\bid=\S+ disabled=\d+ flags=(0x[\da-f]+)/.exec(reply)?.[1];
   return flags === undefined || (Number(flags) & LEARNED_BITS) === LEARNED_BITS;
 }
@@ -145,7 +145,7 @@ export function configuredPeers(reply: string): ConfiguredPeer[] {
 }
 
 /** Returns the server ids that a stick table's entries point to. */
-export function pinnedIds(reply: string): Set<number> {
+export function stickyServerIds(reply: string): Set<number> {
   return new Set([...reply.matchAll(/\bserver_id=(\d+)/g)].map((match) => Number(match[1])));
 }
 

@@ -1,6 +1,6 @@
 /** Removes a server from a running router without stranding a user or aborting a request that could finish. */
 import { sleepOrThrow } from '../../../base/sleep.ts';
-import { clearPins, countPins } from './running-pins.ts';
+import { clearStickySessions, countStickySessions } from './running-pins.ts';
 import { findServer } from './running-servers.ts';
 import { streamsAt, type ObservedServer } from './runtime-replies.ts';
 import { CommandRefused, type RuntimeSocket } from './runtime-socket.ts';
@@ -9,18 +9,18 @@ import { CommandRefused, type RuntimeSocket } from './runtime-socket.ts';
 const LET_GO_TIMEOUT_MS = 5_000;
 const POLL_MS = 50;
 
-export interface LeavingServer {
+export interface BackendServerRef {
   readonly service: string;
   readonly name: string;
 }
 
 export class ServerRemoval {
   readonly #socket: RuntimeSocket;
-  readonly #leaving: LeavingServer;
+  readonly #leaving: BackendServerRef;
   readonly #at: string;
   readonly #signal: AbortSignal | undefined;
 
-  constructor(socket: RuntimeSocket, leaving: LeavingServer, signal?: AbortSignal) {
+  constructor(socket: RuntimeSocket, leaving: BackendServerRef, signal?: AbortSignal) {
     this.#socket = socket;
     this.#leaving = leaving;
     this.#at = `${leaving.service}/${leaving.name}`;
@@ -55,11 +55,11 @@ export class ServerRemoval {
   async #hasLetUsersGo(server: ObservedServer): Promise<boolean> {
     if (!(await this.#clearPins(server))) return true;
     const place = { service: this.#leaving.service, serverId: server.id };
-    return (await this.#isIdle()) && (await countPins(this.#socket, place, this.#signal)) === 0;
+    return (await this.#isIdle()) && (await countStickySessions(this.#socket, place, this.#signal)) === 0;
   }
 
   #clearPins({ id: serverId }: ObservedServer): Promise<boolean> {
-    return clearPins(this.#socket, { service: this.#leaving.service, serverId }, this.#signal);
+    return clearStickySessions(this.#socket, { service: this.#leaving.service, serverId }, this.#signal);
   }
 
   async #isIdle(): Promise<boolean> {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { configuredPeers, listedIds, pinnedIds } from './runtime-replies.ts';
+import { configuredPeers, listedIds, stickyServerIds } from './runtime-replies.ts';
 import { rangesBetween } from './shared-pins.ts';
 
 const inside = (id: number, { above, below }: { above: number; below: number }): boolean =>
@@ -34,7 +34,7 @@ test('server ids are parsed from stick-table entries', () => {
     '0x1: key=2F use=0 exp=1 server_id=2222 server_key=s-2',
     '0x2: key=30 use=0 exp=1 server_id=7 server_key=s-7',
   ].join('\n');
-  assert.deepEqual(pinnedIds(reply), new Set([2222, 7]));
+  assert.deepEqual(stickyServerIds(reply), new Set([2222, 7]));
 });
 
 test('the ids in a list are parsed, without the one that means no server', () => {

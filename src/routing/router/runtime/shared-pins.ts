@@ -8,16 +8,16 @@ import { token } from '../config/haproxy-words.ts';
 import { RELEASED_TABLE, releasedCommand, releasedIds } from '../config/released-instances.ts';
 import { freedFile } from '../config/router-maps.ts';
 import {
-  arePinsKnown,
+  isSyncFlagSet,
   configuredPeers,
-  hasLearned,
+  isPeerSyncDone,
   listedIds,
-  pinnedIds,
+  stickyServerIds,
   type ConfiguredPeer,
 } from './runtime-replies.ts';
-import { clearPins } from './running-pins.ts';
+import { clearStickySessions } from './running-pins.ts';
 import { CommandRefused, type RuntimeSocket } from './runtime-socket.ts';
-import { PINS_BACKEND, PINS_KNOWN_COMMAND } from '../config/wait-for-pins.ts';
+import { SYNC_BACKEND, MARK_SYNCED_COMMAND } from '../config/wait-for-pins.ts';
 
 /** A range of ids, with both bounds exclusive. */
 export interface IdRange {
@@ -27,7 +27,7 @@ export interface IdRange {
 
 const LARGEST_ID = 2 ** 31 - 1;
 
-export class SharedPins {
+export class SharedStickTables {
   readonly #socket: RuntimeSocket;
 
   constructor(socket: RuntimeSocket) {
@@ -37,7 +37,7 @@ export class SharedPins {
   /** Returns the peers in the active configuration, and whether the sync from them is finished. */
   async peers(signal?: AbortSignal): Promise<{ peers: ConfiguredPeer[]; learned: boolean }> {
     const reply = await this.#socket.ask('show peers', signal);
-    return { peers: configuredPeers(reply), learned: hasLearned(reply) };
+    return { peers: configuredPeers(reply), learned: isPeerSyncDone(reply) };
   }
 
   /**
@@ -45,23 +45,23 @@ export class SharedPins {
    * order, so a count of 0 is reliable if they are synced.
    */
   async lesson(signal?: AbortSignal): Promise<{ known: boolean; pins: number }> {
-    const reply = await this.#socket.ask(`show servers state ${PINS_BACKEND}; show table`, signal);
+    const reply = await this.#socket.ask(`show servers state ${SYNC_BACKEND}; show table`, signal);
     const [states = '', tables = ''] = reply.split(/\n{2,}/);
     // Without sticky sessions there is nothing to sync.
-    const known = states.startsWith("Can't find backend") || arePinsKnown(states);
-    return { known, pins: pinsIn(tables) };
+    const known = states.startsWith("Can't find backend") || isSyncFlagSet(states);
+    return { known, pins: entriesIn(tables) };
   }
 
   /** Sets the synced flag when there is nothing to sync, so that new users need not wait for HAProxy's timeout. */
   async declareKnown(signal?: AbortSignal): Promise<void> {
-    const reply = await this.#socket.ask(PINS_KNOWN_COMMAND, signal);
+    const reply = await this.#socket.ask(MARK_SYNCED_COMMAND, signal);
     // The backend does not exist if no service has sticky sessions.
-    if (reply !== '' && reply !== 'No such backend.') throw new CommandRefused(PINS_KNOWN_COMMAND, reply);
+    if (reply !== '' && reply !== 'No such backend.') throw new CommandRefused(MARK_SYNCED_COMMAND, reply);
   }
 
   /** Returns the number of stick-table entries of all services. */
   async count(signal?: AbortSignal): Promise<number> {
-    return pinsIn(await this.#socket.ask('show table', signal));
+    return entriesIn(await this.#socket.ask('show table', signal));
   }
 
   /** Returns the ids of a service's servers whose entries are ignored. */
@@ -98,19 +98,19 @@ export class SharedPins {
     for (const { above, below } of rangesBetween(known)) {
       const filter = `data.server_id gt ${above} data.server_id lt ${below}`;
       const reply = await this.#socket.ask(`show table ${token(service, 'service')} ${filter}`, signal);
-      for (const id of pinnedIds(reply)) strays.add(id);
+      for (const id of stickyServerIds(reply)) strays.add(id);
     }
     return strays;
   }
 
   /** Deletes the entries for a server id. */
   async clear(service: string, id: number, signal?: AbortSignal): Promise<void> {
-    await clearPins(this.#socket, { service, serverId: id }, signal);
+    await clearStickySessions(this.#socket, { service, serverId: id }, signal);
   }
 }
 
 /** Returns the total number of entries from `show table`. */
-function pinsIn(tables: string): number {
+function entriesIn(tables: string): number {
   const used = [...tables.matchAll(/^# table: .*\bused:(\d+)/gm)].map((match) => Number(match[1]));
   return used.reduce((sum, number) => sum + number, 0);
 }

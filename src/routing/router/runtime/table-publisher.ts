@@ -11,7 +11,7 @@ import {
   changesFile,
   changesMap,
   EPOCH_ENTRY,
-  epochInForce,
+  activeEpoch,
   mapFile,
   ownerMap,
 } from '../config/router-maps.ts';
@@ -24,7 +24,7 @@ const PAYLOAD_BYTES = 12_000;
 const FEW = 4_096;
 
 /** The epochs in HAProxy's two maps. */
-interface InForce {
+interface ActiveEpochs {
   /** The epoch of the base map. */
   readonly base: number;
   readonly epoch: number;
@@ -81,7 +81,7 @@ export class TablePublisher {
   /**
    * Returns the table that HAProxy's base map was made from. A restarted HAProxy has loaded the last table as its base.
    */
-  #base(service: string, inForce: InForce | undefined): OwnerTable | undefined {
+  #base(service: string, inForce: ActiveEpochs | undefined): OwnerTable | undefined {
     const known = this.#known.get(service);
     return [known?.base, known?.last].find((table) => table !== undefined && table.epoch === inForce?.base);
   }
@@ -99,16 +99,16 @@ export class TablePublisher {
       await this.#socket.tell(`commit map @${version} ${map}`, signal);
   }
 
-  async #activeEpochs(service: string, signal: AbortSignal | undefined): Promise<InForce | undefined> {
+  async #activeEpochs(service: string, signal: AbortSignal | undefined): Promise<ActiveEpochs | undefined> {
     const questions = [mapFile(service), changesFile(service)].map((map) => `get map ${map} ${EPOCH_ENTRY}`);
     const [map, changes] = (await this.#socket.askAll(questions, signal)).map(mapValue);
-    const epoch = epochInForce(map, changes);
+    const epoch = activeEpoch(map, changes);
     return epoch === undefined ? undefined : { base: Number(map), epoch };
   }
 }
 
 /** @throws OperationError when the table is older than the active one */
-function isNewer({ service, epoch }: OwnerTable, inForce: InForce | undefined): boolean {
+function isNewer({ service, epoch }: OwnerTable, inForce: ActiveEpochs | undefined): boolean {
   const present = inForce?.epoch ?? 0;
   if (present <= epoch) return present < epoch;
   throw new OperationError(
