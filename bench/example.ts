@@ -8,7 +8,7 @@ import { appendFile, cp, mkdtemp, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { controlSocket, stateFolder } from '../src/platform/machine/state-folder.ts';
+import { controlSocket, stateFolder } from '../src/platform/machine/state/state-folder.ts';
 import type { Status } from '../src/platform/status.ts';
 import { freePort } from '../test/support/free-port.ts';
 import { eventually } from './condition.ts';

@@ -7,7 +7,7 @@ import { requireProgram } from '../src/base/programs.ts';
 import { haproxyArguments } from '../src/routing/router/config/haproxy-config.ts';
 import type { RouterSockets } from '../src/routing/router/config/router-spec.ts';
 import { infoField } from '../src/routing/router/runtime/runtime-replies.ts';
-import { RuntimeSocket } from '../src/routing/router/runtime/runtime-socket.ts';
+import { RuntimeSocket } from '../src/base/haproxy/runtime-socket.ts';
 import { eventually } from './condition.ts';
 import { cpuSeconds } from './process-cost.ts';
 

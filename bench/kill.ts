@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { controlClient } from '../src/client/machine/control-client.ts';
 import type { InstanceStatus, Status } from '../src/platform/status.ts';
 import { HaproxyRouter } from '../src/routing/router/runtime/haproxy-router.ts';
-import { RuntimeSocket } from '../src/routing/router/runtime/runtime-socket.ts';
+import { RuntimeSocket } from '../src/base/haproxy/runtime-socket.ts';
 import type { Bench } from './bench.ts';
 import { eventually } from './condition.ts';
 import { Example } from './example.ts';

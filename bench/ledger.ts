@@ -4,7 +4,7 @@
  */
 import { createConnection, type Connection } from 'mysql2/promise';
 import type { Ledger } from '../src/ledger/client/ledger.ts';
-import { itemTable } from '../src/ledger/table-names.ts';
+import { itemTable } from '../src/database/ledger-tables.ts';
 import { LedgerProcesses } from '../test/ledger/ledger-processes.ts';
 import { startMariadb } from '../test/support/mariadb.ts';
 import type { Bench } from './bench.ts';

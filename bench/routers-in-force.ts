@@ -3,11 +3,15 @@
  * server's watch event until all routers report its epoch.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Informer } from '../src/kube/informer.ts';
+import { Informer } from '../src/kube/watch/informer.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../src/kube/kube-object.ts';
 import { namesOf } from '../src/platform/kubernetes/objects/names.ts';
 import type { Pod, Secret } from '../src/platform/kubernetes/observe/kinds.ts';
-import { routerStates, tokenSecret, type RouterStates } from '../src/platform/kubernetes/router-states.ts';
+import {
+  routerStates,
+  tokenSecret,
+  type RouterStates,
+} from '../src/platform/kubernetes/routers/router-states.ts';
 import { decodeTableText } from '../src/routing/router/published-structure.ts';
 import type { Community } from '../test/kubernetes/support/community.ts';
 

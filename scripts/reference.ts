@@ -4,7 +4,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import type { Command } from 'commander';
-import { appJsonSchema } from '../src/app/json-schema.ts';
+import { appJsonSchema } from '../src/app/schema/json-schema.ts';
 import { CPU_PATTERN, DURATION_PATTERN, PERCENT_PATTERN, SIZE_PATTERN } from '../src/base/units.ts';
 import { commandLine } from '../src/cli/command-line.ts';
 import { SECTIONS, type ReferenceSection } from './reference-examples.ts';

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { UserError } from '../base/errors.ts';
 import { FileError } from './file-error.ts';
-import { initFile } from './init.ts';
-import { inspectFolder } from './inspect-folder.ts';
+import { initFile } from './init/init-file.ts';
+import { inspectFolder } from './init/inspect-folder.ts';
 import { findAppFile, loadApp } from './load.ts';
 import { parseApp } from './parse.ts';
 

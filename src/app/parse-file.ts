@@ -1,6 +1,6 @@
 /** Parses and validates a YAML file, and reports every problem with its position. Pure. */
 import { FileError, formatPath, type FileProblem } from './file-error.ts';
-import type { ValidationFinding } from './finding.ts';
+import type { ValidationFinding } from './validation/finding.ts';
 import { readYaml, type YamlText } from './yaml-text.ts';
 
 /** The result of validating raw data. `value` is present only if there are no findings. */

@@ -1,12 +1,12 @@
 /** Parses `holdfast.yaml` into an `App`. Pure: it reads no files, not even those that the text names. */
-import { crossFieldFindings } from './agreement.ts';
+import { crossFieldFindings } from './validation/cross-field.ts';
 import { UserError } from '../base/errors.ts';
 import { formatPath } from './file-error.ts';
 import type { App } from './model.ts';
 import { parseFile, type Validated } from './parse-file.ts';
-import { badReferences } from './references.ts';
-import { schemaFindings } from './schema-findings.ts';
-import { appFileSchema } from './schema.ts';
+import { badReferences } from './validation/references.ts';
+import { schemaFindings } from './validation/schema-findings.ts';
+import { appFileSchema } from './schema/app-schema.ts';
 import { toApp } from './to-app.ts';
 
 /**

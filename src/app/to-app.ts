@@ -1,5 +1,5 @@
 /** Converts a validated file into the model, with lists instead of maps, tagged value sources, and all defaults. */
-import { defaultDatabaseName } from './agreement.ts';
+import { defaultDatabaseName } from './validation/cross-field.ts';
 import { defined } from '../base/defined.ts';
 import type {
   App,
@@ -16,9 +16,9 @@ import type {
   UserKey,
   ValueSource,
 } from './model.ts';
-import type { AppFile } from './schema.ts';
-import type { KeyInFile } from './service-schema.ts';
-import type { EnvSource } from './value-source.ts';
+import type { AppFile } from './schema/app-schema.ts';
+import type { KeyInFile } from './schema/service-schema.ts';
+import type { EnvSource } from './schema/value-source.ts';
 
 /** `file` must have passed the schema and the cross-field validation. */
 export function toApp(file: AppFile): App {

@@ -1,9 +1,9 @@
 /** `holdfast init` and `schema` help to write a `holdfast.yaml`. */
 import { writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { initFile } from '../app/init.ts';
-import { inspectFolder } from '../app/inspect-folder.ts';
-import { appJsonSchema } from '../app/json-schema.ts';
+import { initFile } from '../app/init/init-file.ts';
+import { inspectFolder } from '../app/init/inspect-folder.ts';
+import { appJsonSchema } from '../app/schema/json-schema.ts';
 import { APP_FILE_NAME } from '../app/load.ts';
 import { errorCode, UserError } from '../base/errors.ts';
 import type { CommandContext, CommonOptions } from './command.ts';

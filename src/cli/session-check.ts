@@ -5,7 +5,7 @@ import { EXIT_FAILED, UserError } from '../base/errors.ts';
 import { counted } from '../base/format.ts';
 import { parseKeySource } from '../protocol/request-key.ts';
 import { checkInstance, type RuleVerdict } from '../session/check/check-instance.ts';
-import { answerOf, type CheckedInstance } from '../session/check/stage.ts';
+import { answerOf, type CheckedInstance } from '../session/check/harness.ts';
 import type { CommandContext, CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { painter, type Paint } from './display/render-status.ts';

@@ -1,7 +1,7 @@
 /** `holdfast smoke` sends the file's smoke test requests and checks their responses. */
 import { loadApp } from '../app/load.ts';
 import type { SmokeRequest } from '../app/model.ts';
-import { smoke as smokeSchema } from '../app/smoke-schema.ts';
+import { smoke as smokeSchema } from '../app/schema/smoke-schema.ts';
 import { defined } from '../base/defined.ts';
 import { EXIT_FAILED, UserError } from '../base/errors.ts';
 import { connect } from '../client/connect.ts';

@@ -5,7 +5,7 @@
 import type { Environment } from '../base/environment.ts';
 import type { ApplicationControl, AppStatus } from '../controller/control.ts';
 import type { DataStamp } from '../database/data-stamp.ts';
-import type { LeaseStore } from '../database/replication/lease-store.ts';
+import type { LeaseStore } from '../database/cluster/lease-store.ts';
 import type { CheckpointStore } from '../ledger/checkpoint-store.ts';
 import type { Ledger } from '../ledger/client/ledger.ts';
 import type { Status } from '../platform/status.ts';

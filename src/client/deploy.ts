@@ -5,7 +5,7 @@ import { version } from '../base/own-build.ts';
 import { alreadyExists } from '../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../kube/kube-object.ts';
 import type { Manifest } from '../platform/kubernetes/objects/manifest.ts';
-import type { Images } from '../platform/kubernetes/objects/pod-parts.ts';
+import type { Images } from '../platform/kubernetes/objects/container-settings.ts';
 import { renderedObjects } from '../platform/kubernetes/objects/rendered-objects.ts';
 import type { AppObject } from '../platform/kubernetes/observe/kinds.ts';
 import type { Target } from './app-client.ts';

@@ -4,9 +4,9 @@ import type { Environment } from '../base/environment.ts';
 import { UserError } from '../base/errors.ts';
 import { serviceUser } from '../database/accounts.ts';
 import { connectionUrl } from '../database/connection-url.ts';
-import { externalUrl } from '../platform/machine/external-database.ts';
-import { checkStateFolder } from '../platform/machine/open-state-folder.ts';
-import { stateFolder } from '../platform/machine/state-folder.ts';
+import { externalUrl } from '../platform/machine/database/external-database.ts';
+import { checkStateFolder } from '../platform/machine/state/open-state-folder.ts';
+import { stateFolder } from '../platform/machine/state/state-folder.ts';
 import { notRunning } from './machine/app-folder.ts';
 import { databaseEndpoint, storedPassword } from './machine/database.ts';
 

@@ -1,7 +1,7 @@
 /** Changes the version of an application on a cluster without its file. */
 import { UserError } from '../base/errors.ts';
 import { RESOURCE_TYPES } from '../kube/kube-object.ts';
-import { historyOf } from '../platform/kubernetes/memory-store.ts';
+import { historyOf } from '../platform/kubernetes/state/config-map-state-store.ts';
 import { namesOf } from '../platform/kubernetes/objects/names.ts';
 import type { AppObject, ConfigMap } from '../platform/kubernetes/observe/kinds.ts';
 import type { Target } from './app-client.ts';

@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs';
 import { OperationError } from '../base/errors.ts';
 import { pollUntil } from '../base/poll.ts';
-import { checkStateFolder } from '../platform/machine/open-state-folder.ts';
-import { terminateOrphans } from '../platform/machine/orphans.ts';
-import { controlSocket, type StateFolder } from '../platform/machine/state-folder.ts';
+import { checkStateFolder } from '../platform/machine/state/open-state-folder.ts';
+import { terminateOrphans } from '../platform/machine/processes/orphans.ts';
+import { controlSocket, type StateFolder } from '../platform/machine/state/state-folder.ts';
 import type { Target } from './app-client.ts';
 import { findAppFolder } from './machine/app-folder.ts';
 import { controlClient, unlessGone } from './machine/control-client.ts';

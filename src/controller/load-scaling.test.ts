@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseApp } from '../app/parse.ts';
 import type { InstanceObservation, Observation } from '../platform/observation.ts';
-import { STABILIZATION_WINDOW_MS } from '../scaling/load-scaler.ts';
+import { STABILIZATION_WINDOW_MS } from '../scaling/autoscaler.ts';
 import type { Desired } from './desired.ts';
 import { LoadScaling } from './load-scaling.ts';
 

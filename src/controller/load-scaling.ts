@@ -2,7 +2,7 @@
 import type { Observation } from '../platform/observation.ts';
 import { instanceCount } from '../scaling/instance-count.ts';
 import type { ScaleRecommendation } from '../scaling/load.ts';
-import { scaleByLoad, type ScaledService, type AutoscalerState } from '../scaling/load-scaler.ts';
+import { scaleByLoad, type ScaledService, type AutoscalerState } from '../scaling/autoscaler.ts';
 import type { Desired } from './desired.ts';
 
 export class LoadScaling {

@@ -12,7 +12,7 @@ import {
   type ServiceStatus,
   type Status,
 } from '../platform/status.ts';
-import { isReplicated, type ReplicatedTable } from '../routing/hand-over/copied-table.ts';
+import { isReplicated, type ReplicatedTable } from '../routing/handoff/replicated-table.ts';
 import { NOBODY, slotCounts, type OwnerTable } from '../routing/owner-table.ts';
 import { latestLoss, type LostSessions, type TableChange } from '../routing/table-history.ts';
 import { WARM } from '../routing/warm-up.ts';

@@ -5,8 +5,8 @@ import { groupCertificate } from '../database/agent/account-files.ts';
 import { agentApi, serveAgentApi } from '../database/agent/agent-api.ts';
 import { agentSettings, type Membership } from '../database/agent/agent-settings.ts';
 import { DatabaseAgent } from '../database/agent/database-agent.ts';
-import { FileLeaseStore } from '../database/replication/file-lease-store.ts';
-import type { Coordination } from '../database/replication/lease-store.ts';
+import { FileLeaseStore } from '../database/cluster/file-lease-store.ts';
+import type { Coordination } from '../database/cluster/lease-store.ts';
 import type { DaemonContext } from './context.ts';
 
 /**

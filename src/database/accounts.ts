@@ -36,7 +36,7 @@ export interface DatabaseAccounts {
   readonly migrator: Account;
   /**
    * One account per service. It may read and write rows and call routines, but not change the schema. See
-   * table-rights.ts.
+   * table-privileges.ts.
    */
   readonly services: readonly Account[];
   /** The accounts that members use among themselves. Only a database with several servers has them. */
@@ -100,7 +100,7 @@ export const localHosts: AccountHosts = ['127.0.0.1', 'localhost'];
 export const anyHost: AccountHosts = ['localhost', '%'];
 
 /**
- * These are granted on the whole database. If it has ledger tables, table-rights.ts limits writes to the other tables.
+ * These are granted on the whole database. If it has ledger tables, table-privileges.ts limits writes to the other tables.
  */
 const servicePrivileges = 'SELECT, INSERT, UPDATE, DELETE, EXECUTE, CREATE TEMPORARY TABLES';
 const serviceReadPrivileges = 'SELECT, EXECUTE, CREATE TEMPORARY TABLES';

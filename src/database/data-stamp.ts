@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { readIfThere, writeJson } from '../base/files.ts';
-import { serverPaths } from './single-server.ts';
+import { serverPaths } from './server/server-config.ts';
 
 export const stampSchema = z.object({
   /** The id of the database. Members take it from the lease. */

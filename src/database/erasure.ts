@@ -6,7 +6,7 @@
  * after REPLACE, and in the history of system-versioned tables.
  */
 import type { AccountHosts } from './accounts.ts';
-import { migratorProcedure } from './table-rights.ts';
+import { migratorProcedure } from './table-privileges.ts';
 
 const PROCEDURE = 'mysql.holdfast_log_no_values';
 

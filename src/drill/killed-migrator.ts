@@ -15,7 +15,7 @@ import { DRILL_SCHEMA } from '../database/accounts.ts';
 import { connectionOptions, connectionUrl, parseConnectionUrl } from '../database/connection-url.ts';
 import { errorNumber } from '../database/server-error.ts';
 import { Interrupted } from '../load/interrupted.ts';
-import { closeConnection } from '../database/leave-database.ts';
+import { closeConnection } from '../database/close-connection.ts';
 import { DEADLOCK, NO_SUCH_TABLE, OldVersion } from './old-version.ts';
 import { temporaryFolder, type TemporaryFolder } from './temporary-folder.ts';
 import { requireFreeSchema } from './writes.ts';

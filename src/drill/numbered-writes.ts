@@ -9,7 +9,7 @@ import { DRILL_SCHEMA } from '../database/accounts.ts';
 import { connectionOptions } from '../database/connection-url.ts';
 import { errorNumber } from '../database/server-error.ts';
 import { Interrupted } from '../load/interrupted.ts';
-import { closeConnection } from '../database/leave-database.ts';
+import { closeConnection } from '../database/close-connection.ts';
 import { NO_SUCH_TABLE } from './old-version.ts';
 import {
   requireFreeSchema,

@@ -8,7 +8,7 @@ import { sleep } from '../base/sleep.ts';
 import { DRILL_SCHEMA } from '../database/accounts.ts';
 import { connectionOptions } from '../database/connection-url.ts';
 import { errorNumber } from '../database/server-error.ts';
-import { closeConnection } from '../database/leave-database.ts';
+import { closeConnection } from '../database/close-connection.ts';
 import { WRITE_PAUSE, WRITES_TIMEOUT } from './writes.ts';
 
 const STATEMENTS = [

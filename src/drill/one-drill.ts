@@ -4,7 +4,7 @@ import { defined } from '../base/defined.ts';
 import { messageOf, OperationError } from '../base/errors.ts';
 import { sleep } from '../base/sleep.ts';
 import { DRILL_SCHEMA } from '../database/accounts.ts';
-import { failoverReadiness } from '../database/replication/outlook.ts';
+import { failoverReadiness } from '../database/cluster/failover-readiness.ts';
 import { Interrupted } from '../load/interrupted.ts';
 import type { Status } from '../platform/status.ts';
 import { checkedWrites } from './checked-writes.ts';

@@ -4,9 +4,9 @@
  * `metadata.resourceVersion` and `uid` as a precondition, and fails with a conflict if they have changed. Objects are
  * returned without `managedFields`, unless a list or watch asks for them.
  */
-import type { KubeConnection } from './connection.ts';
-import type { ExchangeRequest, RequestOptions } from './exchange.ts';
-import type { ContainerCommand } from './exec.ts';
+import type { KubeConnection } from './config/connection.ts';
+import type { ExchangeRequest, RequestOptions } from './http/exchange.ts';
+import type { ContainerCommand } from './http/exec.ts';
 import { isNotFound, KubeUnreachable, parseObject, apiError } from './kube-error.ts';
 import {
   collectionPath,
@@ -19,7 +19,7 @@ import {
 } from './kube-object.ts';
 import { readList, type KubeList, type Selector } from './list.ts';
 import { withoutManagedFields } from './managed-fields.ts';
-import { Transport, type RawResponse } from './transport.ts';
+import { Transport, type RawResponse } from './http/transport.ts';
 
 export interface KubeClientOptions {
   readonly userAgent: string;

@@ -2,7 +2,7 @@
 import { KubeUnreachable, parseObject, apiError } from './kube-error.ts';
 import { collectionPath, type KubeObject, type ResourceType } from './kube-object.ts';
 import { withoutManagedFields } from './managed-fields.ts';
-import type { RawResponse } from './transport.ts';
+import type { RawResponse } from './http/transport.ts';
 
 /** Selects objects of a type. */
 export interface Selector {

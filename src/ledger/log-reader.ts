@@ -20,7 +20,7 @@ import {
 import { ProofMaker } from './merkle/proofs.ts';
 import { nodeHash } from './merkle/tree-hash.ts';
 import { SyncedReads, type LogSize } from './synced-reads.ts';
-import { entryTable, headTable, itemTable, nodeTable } from './table-names.ts';
+import { entryTable, headTable, itemTable, nodeTable } from '../database/ledger-tables.ts';
 
 const CONNECTIONS = 4;
 const WAITING = 1_000;

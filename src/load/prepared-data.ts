@@ -4,7 +4,7 @@ import { abortable } from '../base/abortable.ts';
 import { messageOf, OperationError, UserError } from '../base/errors.ts';
 import { sleep } from '../base/sleep.ts';
 import { connectionOptions } from '../database/connection-url.ts';
-import { closeConnection } from '../database/leave-database.ts';
+import { closeConnection } from '../database/close-connection.ts';
 import type { Users } from './scenario/scenario.ts';
 
 /** How long the database may be unavailable, and the pause between attempts, in ms. */

@@ -3,7 +3,7 @@
  * object in the container's termination message. Pure.
  */
 import { valueAt } from '../base/raw-value.ts';
-import type { MigrationReport } from './run.ts';
+import type { MigrationReport } from './run/run.ts';
 
 export interface JobReport {
   /** The files that wait until no instance of an older version is left. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { OperationError } from '../base/errors.ts';
 import { MigrationFailure, MigrationRefused, isPermanentFailure } from './migration-failure.ts';
-import type { MigrationFile, Statement } from './migration-set.ts';
+import type { MigrationFile, Statement } from './files/migration-set.ts';
 
 function refusal(errno: number, message: string): MigrationFailure {
   const file = { file: 'V1__start.sql', version: '1' } as MigrationFile;

@@ -2,8 +2,8 @@
 
 import { messageOf, OperationError, UserError } from '../base/errors.ts';
 import { errorNumber } from '../database/server-error.ts';
-import { leadingWords } from './allowed-statement.ts';
-import type { MigrationFile, Statement } from './migration-set.ts';
+import { leadingWords } from './sql/allowed-statement.ts';
+import type { MigrationFile, Statement } from './files/migration-set.ts';
 
 /** The migration files are invalid. */
 export class InvalidMigrations extends UserError {

@@ -4,13 +4,13 @@
  */
 
 import { OperationError } from '../base/errors.ts';
-import { connect, disconnect, reasonOf } from './connect.ts';
-import { Journal } from './journal.ts';
-import { holderElsewhere } from './lease.ts';
-import { lockHolder } from './lock.ts';
-import type { MigrationSet } from './migration-set.ts';
+import { connect, disconnect, reasonOf } from './connection/connect.ts';
+import { Journal } from './journal/journal.ts';
+import { holderElsewhere } from './locks/lease.ts';
+import { lockHolder } from './locks/server-lock.ts';
+import type { MigrationSet } from './files/migration-set.ts';
 import { fileStatuses, type FileState, type FileStatus } from './plan.ts';
-import { firstRunBlockers } from './take-over/foreign-obstacle.ts';
+import { firstRunBlockers } from './adopt/first-run-blockers.ts';
 
 export type MigrationState =
   /** Every file of the set is applied as it is now. The database may be ahead of the set. */

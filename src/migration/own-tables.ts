@@ -1,5 +1,5 @@
 /** The tables that Holdfast keeps for itself in the application's database. */
-import { ledgerTables } from '../ledger/table-names.ts';
+import { ledgerTables } from '../database/ledger-tables.ts';
 
 /** The applied statements. See journal.ts. */
 export const journalTable = 'holdfast_migration';
@@ -7,7 +7,7 @@ export const journalTable = 'holdfast_migration';
 /** The migration lease. See lease.ts. */
 export const leaseTable = 'holdfast_migration_lease';
 
-/** The objects that belong to other applications. See others-objects.ts. */
+/** The objects that belong to other applications. See foreign-objects.ts. */
 export const othersTable = 'holdfast_migration_others';
 
 export const ownTables: readonly string[] = [journalTable, leaseTable, othersTable, ...ledgerTables];

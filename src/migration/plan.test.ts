@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { JournalRow } from './journal-row.ts';
+import type { JournalRow } from './journal/journal-row.ts';
 import { summary } from './migration-status.ts';
-import type { MigrationFile, MigrationSet } from './migration-set.ts';
+import type { MigrationFile, MigrationSet } from './files/migration-set.ts';
 import { fileStatuses, planMigrations } from './plan.ts';
-import { parseMigrations } from './source.ts';
+import { parseMigrations } from './files/source.ts';
 
 const live = { fingerprint: 'now', notTransactional: [], objects: new Map<string, string>() };
 

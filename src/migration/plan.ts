@@ -4,7 +4,7 @@
  */
 
 import { backfillStatus, isProgressOf, type BackfillStatus } from './backfill/chunk-progress.ts';
-import type { JournalRow } from './journal-row.ts';
+import type { JournalRow } from './journal/journal-row.ts';
 import { shownStatement } from './migration-failure.ts';
 import {
   compareVersions,
@@ -13,11 +13,11 @@ import {
   type MigrationSet,
   type MigrationPhase,
   type Statement,
-} from './migration-set.ts';
-import { blockersOf } from './obstacles.ts';
+} from './files/migration-set.ts';
+import { blockersOf } from './files/blockers.ts';
 import { missingContractText } from './release-phase.ts';
-import { interruptedStatement, type LiveSchema, type Recovery } from './recovery.ts';
-import { sessionBefore } from './session-plan.ts';
+import { interruptedStatement, type LiveSchema, type Recovery } from './run/recovery.ts';
+import { sessionBefore } from './session-state/session-plan.ts';
 
 /** The state of one file of the set, or of a version that only the journal has. */
 export type FileState =

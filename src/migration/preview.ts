@@ -1,18 +1,18 @@
 /** Previews a run: the pending statements and their predicted effects. It changes nothing. */
 
-import { readSession } from './connect.ts';
-import { setForDatabase } from './flyway-in-use.ts';
-import { Journal } from './journal.ts';
-import { inspectAndPlan, pendingSteps } from './look.ts';
+import { readSession } from './connection/connect.ts';
+import { setForDatabase } from './files/flyway-in-use.ts';
+import { Journal } from './journal/journal.ts';
+import { inspectAndPlan, pendingSteps } from './run/inspect.ts';
 import { MigrationRefused, shownStatement } from './migration-failure.ts';
-import type { MigrationSet, MigrationPhase, Statement } from './migration-set.ts';
-import { withTarget } from './with-target.ts';
-import { describeChange, describeDifference } from './schema-difference.ts';
-import { unrepeatable } from './session-plan.ts';
-import type { ShadowSettings } from './shadow/performed-rehearsal.ts';
+import type { MigrationSet, MigrationPhase, Statement } from './files/migration-set.ts';
+import { withTarget } from './connection/with-target.ts';
+import { describeChange, describeDifference } from './schema/schema-difference.ts';
+import { unrepeatable } from './session-state/session-plan.ts';
+import type { ShadowSettings } from './shadow/perform-dry-run.ts';
 import { readOwnTopology } from './tables/own-topology.ts';
 import { predictGuarded } from './tables/table-guard.ts';
-import { requireOwnHistory } from './take-over/foreign-obstacle.ts';
+import { requireOwnHistory } from './adopt/first-run-blockers.ts';
 
 export interface PreviewOptions {
   readonly url: string;

@@ -1,8 +1,8 @@
 /** The progress events of a migration run. */
 
 import { describeBackfill, type BackfillStatus } from './backfill/chunk-progress.ts';
-import type { LeaseHolder } from './lease.ts';
-import type { LockHolder } from './lock.ts';
+import type { LeaseHolder } from './locks/lease.ts';
+import type { LockHolder } from './locks/server-lock.ts';
 
 /** The location of a statement. */
 interface StatementLocation {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { MigrationPhase } from './migration-set.ts';
+import type { MigrationPhase } from './files/migration-set.ts';
 import {
   appliedContract,
   contractWarning,

@@ -2,8 +2,8 @@
  * Decides which files may be applied while instances of an older version are running: everything before the first file
  * with the `contract` directive. Versions are applied in order, so later files wait with it. Pure.
  */
-import type { MigrationFile } from './migration-set.ts';
-import { compareVersions, isRepeatableVersion } from './migration-set.ts';
+import type { MigrationFile } from './files/migration-set.ts';
+import { compareVersions, isRepeatableVersion } from './files/migration-set.ts';
 
 /**
  * `expand` is what the new version needs before its first instance starts, and what the old version tolerates.

@@ -5,11 +5,11 @@
 
 import type { RowDataPacket } from 'mysql2/promise';
 import { UserError } from '../base/errors.ts';
-import { readSession, restoreSession } from './connect.ts';
-import { Journal } from './journal.ts';
-import { holdLocks } from './locks.ts';
-import { lockOptions, type RunOptions } from './run.ts';
-import { withTarget } from './with-target.ts';
+import { readSession, restoreSession } from './connection/connect.ts';
+import { Journal } from './journal/journal.ts';
+import { holdLocks } from './locks/hold-locks.ts';
+import { lockOptions, type RunOptions } from './run/run.ts';
+import { withTarget } from './connection/with-target.ts';
 
 export interface RepairOptions extends Omit<RunOptions, 'set' | 'shadow'> {
   readonly version: string;

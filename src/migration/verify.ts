@@ -1,24 +1,24 @@
 /** Checks that a database has the schema that its migration history produces. It only reads. */
 
 import { OperationError, UserError } from '../base/errors.ts';
-import { brokenViews } from './broken-views.ts';
-import { clockTimes } from './clock-times.ts';
-import { readSession, reasonOf } from './connect.ts';
-import { readSchema } from './fingerprint.ts';
-import { setForDatabase } from './flyway-in-use.ts';
-import { Journal } from './journal.ts';
-import { readExpectedDrift, unexpectedDrift } from './known-drift.ts';
-import type { JournalRow } from './journal-row.ts';
-import { changedStatements } from './look.ts';
+import { brokenViews } from './schema/broken-views.ts';
+import { clockTimes } from './shadow/clock-times.ts';
+import { readSession, reasonOf } from './connection/connect.ts';
+import { readSchema } from './schema/fingerprint.ts';
+import { setForDatabase } from './files/flyway-in-use.ts';
+import { Journal } from './journal/journal.ts';
+import { readExpectedDrift, unexpectedDrift } from './schema/expected-drift.ts';
+import type { JournalRow } from './journal/journal-row.ts';
+import { changedStatements } from './run/inspect.ts';
 import { MigrationRefused } from './migration-failure.ts';
-import type { MigrationSet } from './migration-set.ts';
+import type { MigrationSet } from './files/migration-set.ts';
 import { fileStatuses } from './plan.ts';
-import { withTarget } from './with-target.ts';
-import type { ObjectDifference } from './schema-difference.ts';
-import { historyDrift } from './shadow/foresight.ts';
-import type { ShadowSettings } from './shadow/performed-rehearsal.ts';
-import type { MigrationStep } from './shadow/rehearsal.ts';
-import { separateHidden, readGrants } from './unseen.ts';
+import { withTarget } from './connection/with-target.ts';
+import type { ObjectDifference } from './schema/schema-difference.ts';
+import { historyDrift } from './shadow/prediction.ts';
+import type { ShadowSettings } from './shadow/perform-dry-run.ts';
+import type { MigrationStep } from './shadow/dry-run.ts';
+import { separateHidden, readGrants } from './schema/hidden-objects.ts';
 
 export interface VerifyOptions {
   /** The database's URL, with an account that may see the whole schema. See connection-url.ts. */

@@ -7,7 +7,7 @@
 import { OperationError, UserError } from '../base/errors.ts';
 import { waitUntil, type ReportWait } from '../database/wait.ts';
 import { MigrationRefused } from './migration-failure.ts';
-import type { MigrationSet } from './migration-set.ts';
+import type { MigrationSet } from './files/migration-set.ts';
 import { migrationStatus, type MigrationStatus } from './migration-status.ts';
 
 export interface MigrationWait {

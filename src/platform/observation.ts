@@ -4,8 +4,8 @@
  */
 import { needsOperator } from '../database/recovery/data-report.ts';
 import type { ServerState } from '../database/server/server-state.ts';
-import type { ParticipantState } from '../routing/hand-over/participant-client.ts';
-import type { Member } from '../protocol/told-table.ts';
+import type { ParticipantState } from '../routing/handoff/participant-client.ts';
+import type { Member } from '../protocol/handoff-table.ts';
 import type { LoadSample } from '../scaling/load.ts';
 
 /**

@@ -3,7 +3,7 @@
  * idempotent, and either finishes quickly or continues in the background, where the next observation shows its
  * progress.
  */
-import type { HandoffStep } from '../routing/hand-over/next-change.ts';
+import type { HandoffStep } from '../routing/handoff/next-change.ts';
 import type { OwnerTable } from '../routing/owner-table.ts';
 import type { InstanceStep } from '../scaling/rollout.ts';
 

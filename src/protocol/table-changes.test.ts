@@ -6,7 +6,7 @@ import { inSoak } from '../../test/support/soak.ts';
 import { SLOTS } from './slot.ts';
 import { applyChanges, encodeChanges } from './table-changes.ts';
 import { decodeHandoffTable } from './table-form.ts';
-import type { HandoffTable } from './told-table.ts';
+import type { HandoffTable } from './handoff-table.ts';
 
 const MOST = 2_048;
 

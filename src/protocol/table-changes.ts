@@ -3,7 +3,7 @@
  * shows when it last changed. Consecutive slots with equal values share one entry.
  */
 import { decodeMembers, encodeMembers, invalidTable, type EncodedMembers } from './table-form.ts';
-import { NOBODY, type Member, type HandoffTable } from './told-table.ts';
+import { NOBODY, type Member, type HandoffTable } from './handoff-table.ts';
 
 /** The first slot, the count, the owner, the backup owner, the term, and the two members' `since`. */
 type DeltaEntry = readonly [number, number, number, number, number, number, number];

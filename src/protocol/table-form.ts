@@ -5,7 +5,7 @@
 import { deflateSync, inflateSync } from 'node:zlib';
 import { OperationError } from '../base/errors.ts';
 import { SLOTS } from './slot.ts';
-import { NOBODY, type Member, type HandoffTable } from './told-table.ts';
+import { NOBODY, type Member, type HandoffTable } from './handoff-table.ts';
 
 const BYTES_PER_SLOT = 16;
 

@@ -6,7 +6,7 @@ import { defined } from '../base/defined.ts';
 import { UserError } from '../base/errors.ts';
 import type { App } from '../app/model.ts';
 import { duration } from '../base/format.ts';
-import { isReplicated } from './hand-over/copied-table.ts';
+import { isReplicated } from './handoff/replicated-table.ts';
 import { NOBODY, ownerOfSlot } from './owner-table.ts';
 import { slotOf } from '../protocol/slot.ts';
 import type { OwnerTable } from './owner-table.ts';

@@ -9,7 +9,7 @@ import { defined } from '../base/defined.ts';
 import { OperationError } from '../base/errors.ts';
 import type { TableKind } from '../app/model.ts';
 import { slotOf, SLOTS } from '../protocol/slot.ts';
-import { eachCommonRange, eachRange, lengthOf, slotsOf, type SlotRange } from './stretch.ts';
+import { eachCommonRange, eachRange, lengthOf, slotsOf, type SlotRange } from './slot-range.ts';
 
 /** The value of a slot without an owner. */
 export const NOBODY = 0xffff;

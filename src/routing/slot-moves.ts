@@ -3,10 +3,10 @@
  * lost. A packed record takes a few kilobytes. Pure.
  */
 import { deflateSync, inflateSync } from 'node:zlib';
-import { isReplicated } from './hand-over/copied-table.ts';
+import { isReplicated } from './handoff/replicated-table.ts';
 import { changedRanges, NOBODY, type OwnerTable } from './owner-table.ts';
 import { SLOTS } from '../protocol/slot.ts';
-import { eachCommonRange, type SlotRange } from './stretch.ts';
+import { eachCommonRange, type SlotRange } from './slot-range.ts';
 
 export interface SlotMoves {
   /** The previous owners. Null means no owner. */

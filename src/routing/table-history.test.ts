@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import type { Member } from '../protocol/told-table.ts';
-import type { ReplicatedTable } from './hand-over/copied-table.ts';
-import { nextChange } from './hand-over/next-change.ts';
+import type { Member } from '../protocol/handoff-table.ts';
+import type { ReplicatedTable } from './handoff/replicated-table.ts';
+import { nextChange } from './handoff/next-change.ts';
 import { movedSlots, ownerOfSlot, type OwnerTable } from './owner-table.ts';
 import { SLOTS } from '../protocol/slot.ts';
 import {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ReplicatedTable } from './hand-over/copied-table.ts';
-import { tableFromDraft, draftOf } from './hand-over/following-table.ts';
+import type { ReplicatedTable } from './handoff/replicated-table.ts';
+import { tableFromDraft, draftOf } from './handoff/table-draft.ts';
 import { movedSlots, ownerOfSlot, slotCounts } from './owner-table.ts';
 import { SLOTS } from '../protocol/slot.ts';
 import { makeTable } from './tables/make-table.ts';

@@ -4,9 +4,9 @@
  */
 import { UserError } from '../base/errors.ts';
 import { counted } from '../base/format.ts';
-import { isReplicated } from './hand-over/copied-table.ts';
-import { expectedTable } from './hand-over/expected-table.ts';
-import { unownedTable } from './hand-over/after-hand-over.ts';
+import { isReplicated } from './handoff/replicated-table.ts';
+import { expectedTable } from './handoff/expected-table.ts';
+import { unownedTable } from './handoff/after-handoff.ts';
 import { movedSlots, ownerOfSlot, slotCounts, type OwnerTable } from './owner-table.ts';
 import { SLOTS } from '../protocol/slot.ts';
 import { kindOf, makeTable } from './tables/make-table.ts';

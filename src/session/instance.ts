@@ -5,18 +5,18 @@
 import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers';
 import { AwakeTime } from './awake-time.ts';
-import { parse } from './body.ts';
-import type { SessionImport } from './carried.ts';
-import type { Recipient } from './hand-overs.ts';
-import { SessionKeeper } from './keeper.ts';
-import { OpenStreams } from './open-streams.ts';
-import type { PeerAddress, PeerClient } from './peer-client.ts';
+import { parse } from './http/body.ts';
+import type { SessionImport } from './messages.ts';
+import type { Recipient } from './state/handoffs.ts';
+import { SessionKeeper } from './state/keeper.ts';
+import { OpenStreams } from './http/open-streams.ts';
+import type { PeerAddress, PeerClient } from './http/peer-client.ts';
 import { SLOTS } from '../protocol/slot.ts';
 import { Tickets } from './tickets.ts';
 import { applyChanges, isChanges } from '../protocol/table-changes.ts';
 import { decodeHandoffTable } from '../protocol/table-form.ts';
-import { NOBODY, type Member, type HandoffTable } from '../protocol/told-table.ts';
-import { TableEncodings } from '../protocol/told-texts.ts';
+import { NOBODY, type Member, type HandoffTable } from '../protocol/handoff-table.ts';
+import { TableEncodings } from '../protocol/table-encodings.ts';
 import { WaitingRoom } from './waiting-room.ts';
 
 const TICK_MS = 50;

@@ -1,6 +1,6 @@
 /** Tickets, on which callers wait for a write to be acknowledged. */
 import { WAIT_MS } from './timing.ts';
-import type { ResolvedTickets } from './admission.ts';
+import type { ResolvedTickets } from './state/admission.ts';
 
 export type TicketEnd = 'settled' | 'lost' | 'late';
 

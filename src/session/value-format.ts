@@ -1,6 +1,6 @@
 /** The format of session values: JSON encoding, versions and upgrades. Pure. */
 import { OperationError, UserError } from '../base/errors.ts';
-import type { CarriedSession } from './carried.ts';
+import type { CarriedSession } from './messages.ts';
 
 /** The size limit of a value, in characters of JSON. */
 const VALUE_CHARACTERS = 8 * 1024 * 1024;

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions, connectionUrl } from '../../src/database/connection-url.ts';
-import { syncTablePrivileges } from '../../src/database/follow-tables.ts';
+import { syncTablePrivileges } from '../../src/database/sync-table-privileges.ts';
 import { accountsDigest, type AccountFiles } from '../../src/database/agent/account-files.ts';
 import { agentStateSchema, type AgentState } from '../../src/database/agent/agent-state.ts';
 import { freePort } from '../support/free-port.ts';

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection, type Connection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
-import { failoverReadiness } from '../../src/database/replication/outlook.ts';
+import { failoverReadiness } from '../../src/database/cluster/failover-readiness.ts';
 import { connected } from './connected.ts';
 import type { Differences } from './placed.ts';
 import { ReplicatedDatabase } from './replicated.ts';

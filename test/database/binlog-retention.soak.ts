@@ -4,7 +4,7 @@ import { statSync } from 'node:fs';
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { ServerSession } from '../../src/database/replication/server-session.ts';
+import { ServerSession } from '../../src/database/server/server-session.ts';
 import { volumeOf } from '../../src/database/server/volume.ts';
 import { binlogsIn } from '../../src/database/storage/disk-watch.ts';
 import { begin } from './by-topology.ts';

@@ -9,7 +9,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { sequenceOf } from '../../src/database/replication/gtid.ts';
-import type { DatabaseLease } from '../../src/database/replication/lease.ts';
+import type { DatabaseLease } from '../../src/database/cluster/lease.ts';
 import { contradictionsIn } from './kept-writes.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { SlowNetwork } from './slow-network.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
-import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../src/database/galera/group-certificate.ts';
+import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../src/database/cluster/group-certificate.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { until } from './verb.ts';
 import { Wiretap } from './wiretap.ts';

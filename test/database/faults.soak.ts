@@ -4,7 +4,7 @@
  */
 import { test, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { DatabaseLease } from '../../src/database/replication/lease.ts';
+import type { DatabaseLease } from '../../src/database/cluster/lease.ts';
 import { randomFrom, type Random } from '../support/random.ts';
 import type { Differences } from './placed.ts';
 import type { ReplicatedDatabase } from './replicated.ts';

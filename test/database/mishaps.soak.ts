@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { sequenceOf } from '../../src/database/replication/gtid.ts';
-import type { DatabaseLease } from '../../src/database/replication/lease.ts';
+import type { DatabaseLease } from '../../src/database/cluster/lease.ts';
 import { begin, deafenReplicas } from './by-topology.ts';
 import { connected } from './connected.ts';
 import { ReplicatedDatabase } from './replicated.ts';

@@ -7,8 +7,8 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { writeProxyFiles } from '../../src/database/replication/proxy-files.ts';
-import { startTool } from '../../src/database/replication/tool.ts';
+import { writeProxyFiles } from '../../src/database/cluster/proxy-files.ts';
+import { startTool } from '../../src/database/server/tools.ts';
 import { freePort } from '../support/free-port.ts';
 import { eventually, haproxyBinary, HOST } from '../support/haproxy.ts';
 

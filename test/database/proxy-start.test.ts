@@ -11,10 +11,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test, type TestContext } from 'node:test';
-import { addressCommands, type ProxySpec } from '../../src/database/replication/proxy-config.ts';
-import { writeProxyFiles } from '../../src/database/replication/proxy-files.ts';
-import { startTool } from '../../src/database/replication/tool.ts';
-import { RuntimeSocket } from '../../src/routing/router/runtime/runtime-socket.ts';
+import { addressCommands, type ProxySpec } from '../../src/database/cluster/proxy-config.ts';
+import { writeProxyFiles } from '../../src/database/cluster/proxy-files.ts';
+import { startTool } from '../../src/database/server/tools.ts';
+import { RuntimeSocket } from '../../src/base/haproxy/runtime-socket.ts';
 import { freePort } from '../support/free-port.ts';
 import { eventually, haproxyBinary, HOST } from '../support/haproxy.ts';
 

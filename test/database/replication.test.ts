@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
-import { serverPaths } from '../../src/database/single-server.ts';
+import { serverPaths } from '../../src/database/server/server-config.ts';
 import { binlogsIn } from '../../src/database/storage/disk-watch.ts';
 import { LogReader } from '../../src/ledger/log-reader.ts';
 import { makeTables } from '../../src/ledger/schema.ts';

@@ -8,7 +8,7 @@ import { after, before, test } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { OperationError } from '../../src/base/errors.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
-import { initialiseDataFolder } from '../../src/database/data-folder.ts';
+import { initialiseDataFolder } from '../../src/database/server/data-folder.ts';
 import { probeDatabase } from '../../src/database/probe.ts';
 import { freePort } from '../support/free-port.ts';
 import { databaseAnswers, startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';

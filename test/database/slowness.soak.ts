@@ -1,7 +1,7 @@
 /** What is merely slow is not treated as dead, and `status` says what is slow. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { failoverReadiness } from '../../src/database/replication/outlook.ts';
+import { failoverReadiness } from '../../src/database/cluster/failover-readiness.ts';
 import { endAgent } from './by-topology.ts';
 import { connected, isAnybody } from './connected.ts';
 import { keepsWrites, underWrites } from './under-writes.ts';

@@ -5,7 +5,7 @@ import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import type { DatabaseLease } from '../../src/database/replication/lease.ts';
+import type { DatabaseLease } from '../../src/database/cluster/lease.ts';
 import { soak } from '../support/soak.ts';
 import { endAgent } from './by-topology.ts';
 import { connected } from './connected.ts';

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { killHungDonor } from '../../src/database/galera/stuck-copy.ts';
-import type { MemberServer } from '../../src/database/replication/member-parts.ts';
-import { ServerSession } from '../../src/database/replication/server-session.ts';
+import { killHungDonor } from '../../src/database/galera/hung-donor.ts';
+import type { MemberServer } from '../../src/database/cluster/member.ts';
+import { ServerSession } from '../../src/database/server/server-session.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { until } from './verb.ts';
 

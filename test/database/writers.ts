@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { errorNumber } from '../../src/database/server-error.ts';
-import type { DatabaseLease } from '../../src/database/replication/lease.ts';
+import type { DatabaseLease } from '../../src/database/cluster/lease.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 
 /** `refused` means that the row was certainly not written. */

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { controlClient } from '../../src/client/machine/control-client.ts';
-import { controlSocket } from '../../src/platform/machine/state-folder.ts';
+import { controlSocket } from '../../src/platform/machine/state/state-folder.ts';
 import type { InstanceStatus, Status } from '../../src/platform/status.ts';
 import { until } from '../cluster/until.ts';
 import { statusWhen } from '../machine-services/support.ts';

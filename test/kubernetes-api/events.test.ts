@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { writeEvent } from '../../src/platform/kubernetes/events.ts';
+import { writeEvent } from '../../src/platform/kubernetes/status/events.ts';
 import type { AppObject } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { fakeApi, json } from './fake-api.ts';
 

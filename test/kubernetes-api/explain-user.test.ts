@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { test, type TestContext } from 'node:test';
 import { parseApp } from '../../src/app/parse.ts';
-import { ownersData } from '../../src/platform/kubernetes/objects/owners-data.ts';
+import { ownersData } from '../../src/platform/kubernetes/objects/owner-table-data.ts';
 import { explainUser } from '../../src/client/kubernetes/explain-user.ts';
 import type { Explanation } from '../../src/routing/explain.ts';
 import { ownerOf } from '../../src/routing/owner-table.ts';

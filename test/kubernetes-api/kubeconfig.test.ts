@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { UserError } from '../../src/base/errors.ts';
-import { inClusterConnection, type Environment } from '../../src/kube/connection.ts';
-import { kubeconfigConnection } from '../../src/kube/kubeconfig.ts';
+import { inClusterConnection, type Environment } from '../../src/kube/config/connection.ts';
+import { kubeconfigConnection } from '../../src/kube/config/kubeconfig.ts';
 
 async function folder(t: TestContext): Promise<string> {
   const path = await mkdtemp(join(tmpdir(), 'holdfast-kubeconfig-'));

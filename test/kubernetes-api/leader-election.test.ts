@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { KubeClient } from '../../src/kube/kube-client.ts';
-import { lead, type WhileLeading } from '../../src/kube/leader-election.ts';
-import type { LeaseTimes } from '../../src/kube/lease.ts';
+import { lead, type WhileLeading } from '../../src/kube/election/leader-election.ts';
+import type { LeaseTimes } from '../../src/kube/election/lease.ts';
 import { eventually } from '../support/haproxy.ts';
 import { fakeApi, type FakeApi } from './fake-api.ts';
 import { FakeLeases } from './fake-leases.ts';

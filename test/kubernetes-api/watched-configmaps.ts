@@ -1,7 +1,7 @@
 /** A fake API server with ConfigMaps, in which a test can interfere with every list and watch. */
 import type { ServerResponse } from 'node:http';
 import type { TestContext } from 'node:test';
-import { Informer, type InformerTiming } from '../../src/kube/informer.ts';
+import { Informer, type InformerTiming } from '../../src/kube/watch/informer.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';
 import { fakeApi, json, listOf, type Asked, type FakeApi } from './fake-api.ts';
 

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
-import type { KubeConnection } from '../../src/kube/connection.ts';
-import { Informer } from '../../src/kube/informer.ts';
+import type { KubeConnection } from '../../src/kube/config/connection.ts';
+import { Informer } from '../../src/kube/watch/informer.ts';
 import { KubeClient } from '../../src/kube/kube-client.ts';
 import { alreadyExists, isConflict, isForbidden } from '../../src/kube/kube-error.ts';
 import { keyOf, RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';
-import { kubeconfigConnection } from '../../src/kube/kubeconfig.ts';
-import { lead } from '../../src/kube/leader-election.ts';
-import type { CoordinationLease } from '../../src/kube/lease.ts';
+import { kubeconfigConnection } from '../../src/kube/config/kubeconfig.ts';
+import { lead } from '../../src/kube/election/leader-election.ts';
+import type { CoordinationLease } from '../../src/kube/election/lease.ts';
 import { until } from '../cluster/until.ts';
 import { buildImages, startCluster, type TestCluster } from './support/cluster.ts';
 

@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { kubeconfigConnection } from '../../src/kube/kubeconfig.ts';
+import { kubeconfigConnection } from '../../src/kube/config/kubeconfig.ts';
 import { KubeClient } from '../../src/kube/kube-client.ts';
 import { isForbidden } from '../../src/kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';

@@ -4,7 +4,7 @@ import { after, afterEach, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import { conditionOf, type Node, type Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { TABLE_OWNER_WAIT_MS } from '../../src/daemon/router/table-memory.ts';
+import { TABLE_OWNER_WAIT_MS } from '../../src/daemon/router/table-tracker.ts';
 import { logIn, type SessionLoad } from '../example/session-load.ts';
 import { until } from '../cluster/until.ts';
 import { soak } from '../support/soak.ts';

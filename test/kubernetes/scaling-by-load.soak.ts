@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';
 import type { AppObject, Pod, Secret } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { routerStates, tokenSecret } from '../../src/platform/kubernetes/router-states.ts';
+import { routerStates, tokenSecret } from '../../src/platform/kubernetes/routers/router-states.ts';
 import type { Status } from '../../src/platform/status.ts';
 import { until } from '../cluster/until.ts';
 import { askAs } from '../routing/load.ts';

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
-import { topologyOf } from '../../src/database/replication/lease.ts';
+import { topologyOf } from '../../src/database/cluster/lease.ts';
 import type { AddressWriters } from './support/address-writers.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { ReplicatedApp } from './support/replicated-app.ts';

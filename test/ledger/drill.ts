@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import type { Entry, Receipt } from '../../src/ledger/entry.ts';
-import { itemTable } from '../../src/ledger/table-names.ts';
+import { itemTable } from '../../src/database/ledger-tables.ts';
 import { eventually } from '../support/haproxy.ts';
 import { generator } from '../machine/support.ts';
 import { History } from './history.ts';

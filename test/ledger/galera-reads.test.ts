@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
-import { entryTable } from '../../src/ledger/table-names.ts';
+import { entryTable } from '../../src/database/ledger-tables.ts';
 import { startGalera } from '../migration/galera.ts';
 import { eventually } from '../support/haproxy.ts';
 import { LedgerProcesses } from './ledger-processes.ts';

@@ -13,7 +13,7 @@ import type { AppendOutcome, PendingAppend } from '../../src/ledger/sequencer/ap
 import { BatchWriter, LeaseLost, type BatchInput } from '../../src/ledger/sequencer/batch.ts';
 import { isLocked, LedgerSession, type Statements } from '../../src/ledger/sequencer/ledger-session.ts';
 import { takeLease } from '../../src/ledger/sequencer/lease.ts';
-import { entryTable, itemTable, ledgerTables, sequencerTable } from '../../src/ledger/table-names.ts';
+import { entryTable, itemTable, ledgerTables, sequencerTable } from '../../src/database/ledger-tables.ts';
 import { eventually } from '../support/haproxy.ts';
 import { startMariadb, type TestServer } from '../support/mariadb.ts';
 import { slowDisk } from '../support/slow-disk.ts';

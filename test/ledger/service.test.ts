@@ -18,7 +18,7 @@ import {
   type Ledger,
   type NewEntry,
 } from '../../src/ledger/client/index.ts';
-import { entryTable, headTable, itemTable, sequencerTable } from '../../src/ledger/table-names.ts';
+import { entryTable, headTable, itemTable, sequencerTable } from '../../src/database/ledger-tables.ts';
 import { TOKEN_HEADER } from '../../src/ledger/service/forward.ts';
 import { eventually } from '../support/haproxy.ts';
 import { freePort } from '../support/free-port.ts';

@@ -2,7 +2,7 @@
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { migratorUser } from '../../src/database/accounts.ts';
 import { connectionOptions, connectionUrl } from '../../src/database/connection-url.ts';
-import { generatedSecret } from '../../src/platform/machine/secret-store.ts';
+import { generatedSecret } from '../../src/platform/machine/state/secret-store.ts';
 import type { AppFolder } from '../support/app-folder.ts';
 
 /** What the query finds, as the migrator may see it. */

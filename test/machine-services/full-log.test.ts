@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { rotatedLog, sizeOf } from '../../src/platform/machine/log-file.ts';
+import { rotatedLog, sizeOf } from '../../src/platform/machine/processes/log-file.ts';
 import { ask } from '../routing/load.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';

@@ -1,6 +1,6 @@
 /** Shared helpers of the service tests: small application files, and waiting for a status. */
 import { controlClient } from '../../src/client/machine/control-client.ts';
-import { controlSocket } from '../../src/platform/machine/state-folder.ts';
+import { controlSocket } from '../../src/platform/machine/state/state-folder.ts';
 import type { InstanceStatus, ServiceStatus, Status } from '../../src/platform/status.ts';
 import type { AppFolder } from '../support/app-folder.ts';
 import { Looks } from '../support/looks.ts';

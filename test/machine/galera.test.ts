@@ -11,7 +11,7 @@ import { connect } from 'node:tls';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { isAlive, type ProcessIdentity } from '../../src/base/process-identity.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
-import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../src/database/galera/group-certificate.ts';
+import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../src/database/cluster/group-certificate.ts';
 import type { Status } from '../../src/platform/status.ts';
 import { assertOrderAndTime } from '../database/order-and-time.ts';
 import { AppFolder } from '../support/app-folder.ts';

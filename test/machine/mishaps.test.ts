@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { controlSocket } from '../../src/platform/machine/state-folder.ts';
+import { controlSocket } from '../../src/platform/machine/state/state-folder.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { program } from '../support/programs.ts';
 import { eventually } from '../support/haproxy.ts';

@@ -5,7 +5,7 @@ import { rm } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import { lintMigrations } from '../../src/migration/lint/lint-migrations.ts';
 import { previewMigrations } from '../../src/migration/preview.ts';
-import { runMigrations } from '../../src/migration/run.ts';
+import { runMigrations } from '../../src/migration/run/run.ts';
 import { verifySchema } from '../../src/migration/verify.ts';
 import { startMariadb, type TestServer } from '../support/mariadb.ts';
 import { lintFolder } from './lint-folder.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { createConnection, type Connection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
-import type { MigrationSet } from '../../src/migration/migration-set.ts';
+import type { MigrationSet } from '../../src/migration/files/migration-set.ts';
 import type { MigrationProgress } from '../../src/migration/progress.ts';
 import { startMariadb, type TestServer } from '../support/mariadb.ts';
 import { setOf, withDatabase, type TestDatabase } from './support.ts';

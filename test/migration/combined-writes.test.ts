@@ -4,10 +4,15 @@ import assert from 'node:assert/strict';
 import { after, before, beforeEach, test } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
-import { begin, commit, writeAtOnce } from '../../src/migration/combined-writes.ts';
-import { Journal } from '../../src/migration/journal.ts';
-import { MigrationLeaseLost, prepareLease, takeLease, type HeldLease } from '../../src/migration/lease.ts';
-import type { RowKey } from '../../src/migration/journal-row.ts';
+import { begin, commit, writeAtOnce } from '../../src/migration/journal/combined-writes.ts';
+import { Journal } from '../../src/migration/journal/journal.ts';
+import {
+  MigrationLeaseLost,
+  prepareLease,
+  takeLease,
+  type HeldLease,
+} from '../../src/migration/locks/lease.ts';
+import type { RowKey } from '../../src/migration/journal/journal-row.ts';
 import { startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
 import { setOf } from './support.ts';
 

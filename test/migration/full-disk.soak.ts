@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { MigrationFailure } from '../../src/migration/migration-failure.ts';
-import type { MigrationSet } from '../../src/migration/migration-set.ts';
+import type { MigrationSet } from '../../src/migration/files/migration-set.ts';
 import { migrationStatus } from '../../src/migration/migration-status.ts';
 import { startMariadb, type TestServer } from '../support/mariadb.ts';
 import { diskObstacle, mountSmallDisk, type SmallDisk } from './small-disk.ts';

@@ -9,7 +9,7 @@ import { after, before, test } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { lintMigrations } from '../../src/migration/lint/lint-migrations.ts';
-import { runMigrations } from '../../src/migration/run.ts';
+import { runMigrations } from '../../src/migration/run/run.ts';
 import { startGalera, type GaleraCluster } from './galera.ts';
 import { lintFolder } from './lint-folder.ts';
 import { leaveAlone, setOf } from './support.ts';

@@ -8,7 +8,7 @@ import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { readMigrations } from '../../src/migration/source.ts';
+import { readMigrations } from '../../src/migration/files/source.ts';
 import { startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
 import { mixedFiles, requireMixedOnce } from './counting-set.ts';
 import { countOf, seeded } from './counts.ts';

@@ -4,8 +4,8 @@
  */
 
 import { isPermanentFailure } from '../../src/migration/migration-failure.ts';
-import { runMigrations } from '../../src/migration/run.ts';
-import { readMigrations } from '../../src/migration/source.ts';
+import { runMigrations } from '../../src/migration/run/run.ts';
+import { readMigrations } from '../../src/migration/files/source.ts';
 
 const [folder = '', temporary = '', cache = ''] = process.argv.slice(2);
 await runMigrations({

@@ -7,7 +7,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { readMigrations } from '../../src/migration/source.ts';
+import { readMigrations } from '../../src/migration/files/source.ts';
 import { until } from '../database/verb.ts';
 import { startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
 import { countingFiles, requireAppliedOnce } from './counting-set.ts';

@@ -4,17 +4,17 @@ import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
-import type { MigrationSet } from '../../src/migration/migration-set.ts';
+import type { MigrationSet } from '../../src/migration/files/migration-set.ts';
 import type { MigrationProgress } from '../../src/migration/progress.ts';
 import type { ReleasePhase } from '../../src/migration/release-phase.ts';
-import { runMigrations, type MigrationReport } from '../../src/migration/run.ts';
-import type { ShadowSettings } from '../../src/migration/shadow/performed-rehearsal.ts';
-import { parseMigrations } from '../../src/migration/source.ts';
+import { runMigrations, type MigrationReport } from '../../src/migration/run/run.ts';
+import type { ShadowSettings } from '../../src/migration/shadow/perform-dry-run.ts';
+import { parseMigrations } from '../../src/migration/files/source.ts';
 import {
   prepareForeignObjects,
   readObjectNames,
   writeForeignObjects,
-} from '../../src/migration/take-over/others-objects.ts';
+} from '../../src/migration/adopt/foreign-objects.ts';
 import { testAccounts, type TestServer } from '../support/mariadb.ts';
 
 /** A set from the content of its files. */

@@ -6,7 +6,7 @@ import type { RowDataPacket } from 'mysql2/promise';
 import { tablesIn, tablesQuery } from '../../src/database/tables/read-tables.ts';
 import { storedTables } from '../../src/database/tables/stored-tables.ts';
 import { definedTable } from '../../src/database/tables/table-safety.ts';
-import { readSchema } from '../../src/migration/fingerprint.ts';
+import { readSchema } from '../../src/migration/schema/fingerprint.ts';
 import { lintMigrations } from '../../src/migration/lint/lint-migrations.ts';
 import { describeProgress } from '../../src/migration/progress.ts';
 import { startVerb } from '../database/verb.ts';

@@ -11,13 +11,10 @@ import { after, before, test } from 'node:test';
 import { createConnection, type Connection } from 'mysql2/promise';
 import { UserError } from '../../src/base/errors.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
-import { flywayChecksum } from '../../src/migration/take-over/flyway-checksum.ts';
-import {
-  readFlywayChecksums,
-  readForeignHistory,
-} from '../../src/migration/take-over/read-foreign-history.ts';
-import { adoptHistory } from '../../src/migration/take-over/take-over.ts';
-import { readMigrations } from '../../src/migration/source.ts';
+import { flywayChecksum } from '../../src/migration/adopt/flyway-checksum.ts';
+import { readFlywayChecksums, readForeignHistory } from '../../src/migration/adopt/read-foreign-history.ts';
+import { adoptHistory } from '../../src/migration/adopt/decide.ts';
+import { readMigrations } from '../../src/migration/files/source.ts';
 import { startMariadb, type TestServer } from '../support/mariadb.ts';
 
 let server: TestServer;

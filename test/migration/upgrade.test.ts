@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Connection } from 'mysql2/promise';
-import type { MigrationSet } from '../../src/migration/migration-set.ts';
+import type { MigrationSet } from '../../src/migration/files/migration-set.ts';
 import { migrationStatus } from '../../src/migration/migration-status.ts';
 import { startMariadb, type TestServer } from '../support/mariadb.ts';
 import { setOf, withDatabase } from './support.ts';

@@ -3,7 +3,7 @@ import { Agent } from 'node:http';
 import { afterEach, beforeEach, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { OWNER_WAIT_MS } from '../../src/daemon/router/router-driver.ts';
-import { TABLE_OWNER_WAIT_MS } from '../../src/daemon/router/table-memory.ts';
+import { TABLE_OWNER_WAIT_MS } from '../../src/daemon/router/table-tracker.ts';
 import { ownerOf, type OwnerTable } from '../../src/routing/owner-table.ts';
 import { eventually, type TestInstance } from '../support/haproxy.ts';
 import type { ClusterRouter } from './cluster-router.ts';

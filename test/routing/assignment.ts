@@ -1,5 +1,5 @@
 /** Returns the run ids of a slot's owner and backup owner. */
-import type { ReplicatedTable } from '../../src/routing/hand-over/copied-table.ts';
+import type { ReplicatedTable } from '../../src/routing/handoff/replicated-table.ts';
 import { NOBODY } from '../../src/routing/owner-table.ts';
 
 export interface Assignment {

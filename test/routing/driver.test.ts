@@ -8,11 +8,7 @@ import { afterEach, test } from 'node:test';
 import { OperationError, UserError } from '../../src/base/errors.ts';
 import { checkConfig } from '../../src/routing/router/check-config.ts';
 import type { OwnerTable } from '../../src/routing/owner-table.ts';
-import {
-  CommandRefused,
-  RouterUnreachable,
-  RuntimeSocket,
-} from '../../src/routing/router/runtime/runtime-socket.ts';
+import { CommandRefused, RouterUnreachable, RuntimeSocket } from '../../src/base/haproxy/runtime-socket.ts';
 import { equallyWeighted } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';
 import { eventually, haproxyBinary, HOST, TestInstance, TestRouter } from '../support/haproxy.ts';

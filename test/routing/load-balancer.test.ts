@@ -1,7 +1,7 @@
 /** A load balancer or proxy in front of the router: its health checks, its connections, and its forwarding headers. */
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
-import { SHUTDOWN_COMMAND } from '../../src/routing/router/config/router-end.ts';
+import { SHUTDOWN_COMMAND } from '../../src/routing/router/config/router-shutdown.ts';
 import type { ConfigChange, Layout } from '../support/haproxy.ts';
 import { HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
 

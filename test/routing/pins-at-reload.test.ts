@@ -11,7 +11,7 @@ import type { BackendSpec } from '../../src/routing/router/config/router-spec.ts
 import { infoField } from '../../src/routing/router/runtime/runtime-replies.ts';
 import { equallyWeighted } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';
-import { IS_SYNCED, WAIT_FOR_SYNC } from '../../src/routing/router/config/wait-for-pins.ts';
+import { IS_SYNCED, WAIT_FOR_SYNC } from '../../src/routing/router/config/wait-for-sync.ts';
 import { eventually, HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
 import type { Layout } from '../support/haproxy.ts';
 import { inSoak } from '../support/soak.ts';

@@ -10,7 +10,7 @@ import { renewCertificate } from '../../src/routing/router/renew-certificate.ts'
 import { RouterFiles } from '../../src/routing/router/router-files.ts';
 import type { TlsSpec } from '../../src/routing/router/config/router-spec.ts';
 import { CERTIFICATE_FILE } from '../../src/routing/router/config/router-tls.ts';
-import { CommandRefused } from '../../src/routing/router/runtime/runtime-socket.ts';
+import { CommandRefused } from '../../src/base/haproxy/runtime-socket.ts';
 import { HOST_NAME, makeCertificate, shownCertificate } from '../support/certificates.ts';
 import { freePort } from '../support/free-port.ts';
 import { eventually, HOST, TestInstance, TestRouter } from '../support/haproxy.ts';

@@ -12,7 +12,7 @@ import {
 } from '../../src/platform/kubernetes/objects/application-objects.ts';
 import type { Manifest, DesiredObject } from '../../src/platform/kubernetes/objects/manifest.ts';
 import { migrationJob, migrationSetOf } from '../../src/platform/kubernetes/objects/migration-job.ts';
-import type { ClusterResolvedApp } from '../../src/platform/kubernetes/objects/prepared.ts';
+import type { ClusterResolvedApp } from '../../src/platform/kubernetes/objects/resolved-app.ts';
 import { routingStructure } from '../../src/platform/kubernetes/objects/routing-structure.ts';
 import { instanceCount } from '../../src/scaling/instance-count.ts';
 

@@ -5,20 +5,20 @@
  */
 import { LoadScaling } from '../../src/controller/load-scaling.ts';
 import { PerApp } from '../../src/platform/kubernetes/per-app.ts';
-import type { ReconcileCache } from '../../src/platform/kubernetes/round-cache.ts';
-import { LoadSampler } from '../../src/scaling/load-looks.ts';
+import type { ReconcileCache } from '../../src/platform/kubernetes/reconcile-cache.ts';
+import { LoadSampler } from '../../src/scaling/load-sampler.ts';
 import { reconcileApp, type ReconcileContext } from '../../src/daemon/operator/reconcile-app.ts';
 import type { ReconcilePlatform } from '../../src/controller/reconcile.ts';
 import { KubeApiError, KubeUnreachable } from '../../src/kube/kube-error.ts';
 import type { KubeClient } from '../../src/kube/kube-client.ts';
-import { reconcileInputs } from '../../src/platform/kubernetes/application-round.ts';
+import { reconcileInputs } from '../../src/platform/kubernetes/reconcile-inputs.ts';
 import type { ClusterPlatform } from '../../src/platform/kubernetes/cluster-platform.ts';
-import { ClusterSessions } from '../../src/platform/kubernetes/cluster-sessions.ts';
-import { DatabaseUpgradeQueue } from '../../src/platform/kubernetes/database-turns.ts';
-import { ConfirmedRouters } from '../../src/platform/kubernetes/confirmed-routers.ts';
+import { ClusterSessions } from '../../src/platform/kubernetes/handoff/cluster-sessions.ts';
+import { DatabaseUpgradeQueue } from '../../src/platform/kubernetes/database/upgrade-queue.ts';
+import { ConfirmedRouters } from '../../src/platform/kubernetes/routers/confirmed-routers.ts';
 import { ClusterView, OWNED_KINDS, type ResourceKind } from '../../src/platform/kubernetes/cluster-view.ts';
 import type { Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
-import type { ClusterResolvedApp } from '../../src/platform/kubernetes/objects/prepared.ts';
+import type { ClusterResolvedApp } from '../../src/platform/kubernetes/objects/resolved-app.ts';
 import type { AppObject } from '../../src/platform/kubernetes/observe/kinds.ts';
 import type { SimulatedApi } from './simulated-api.ts';
 import { verbsOf } from './simulated-client.ts';

@@ -9,7 +9,7 @@ import {
   type ConfigMap,
   type Deployment,
 } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { ReconcileCache } from '../../src/platform/kubernetes/round-cache.ts';
+import { ReconcileCache } from '../../src/platform/kubernetes/reconcile-cache.ts';
 import { Promises, type Memory } from './promises.ts';
 import { SimulatedApi } from './simulated-api.ts';
 import { KINDS, SimulatedController, type Variant } from './simulated-controller.ts';

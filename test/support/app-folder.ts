@@ -9,7 +9,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { TAG_VARIABLE } from '../../src/base/process-identity.ts';
 import { controlClient } from '../../src/client/machine/control-client.ts';
-import { controlSocket, stateFolder, type StateFolder } from '../../src/platform/machine/state-folder.ts';
+import {
+  controlSocket,
+  stateFolder,
+  type StateFolder,
+} from '../../src/platform/machine/state/state-folder.ts';
 import type { Status } from '../../src/platform/status.ts';
 import { eventually } from './haproxy.ts';
 import { keepLog } from './kept-logs.ts';

@@ -17,9 +17,9 @@ import { HaproxyRouter } from '../../src/routing/router/runtime/haproxy-router.t
 import type { OwnerTable } from '../../src/routing/owner-table.ts';
 import { changesFile, mapFile, ownerMap } from '../../src/routing/router/config/router-maps.ts';
 import type { RouterSpec } from '../../src/routing/router/config/router-spec.ts';
-import { RuntimeSocket } from '../../src/routing/router/runtime/runtime-socket.ts';
+import { RuntimeSocket } from '../../src/base/haproxy/runtime-socket.ts';
 import { INSTANCE_SCRIPT, INSTANCE_SCRIPT_FILE } from '../../src/routing/router/config/wait-for-instance.ts';
-import { SYNC_SCRIPT, SYNC_SCRIPT_FILE } from '../../src/routing/router/config/wait-for-pins.ts';
+import { SYNC_SCRIPT, SYNC_SCRIPT_FILE } from '../../src/routing/router/config/wait-for-sync.ts';
 import { keepLog } from './kept-logs.ts';
 import { Looks } from './looks.ts';
 import { freePort } from './free-port.ts';

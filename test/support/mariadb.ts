@@ -11,10 +11,10 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { accountsSql, adminUser, type DatabaseAccounts } from '../../src/database/accounts.ts';
 import { connectionUrl } from '../../src/database/connection-url.ts';
-import { emptyTemporaryFolder, initialiseDataFolder } from '../../src/database/data-folder.ts';
+import { emptyTemporaryFolder, initialiseDataFolder } from '../../src/database/server/data-folder.ts';
 import { probeDatabase } from '../../src/database/probe.ts';
 import { requireProgram } from '../../src/base/programs.ts';
-import { serverConfig, type ServerConfig } from '../../src/database/single-server.ts';
+import { serverConfig, type ServerConfig } from '../../src/database/server/server-config.ts';
 import { keepLog } from './kept-logs.ts';
 import { freePort } from './free-port.ts';
 

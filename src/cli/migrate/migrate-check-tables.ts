@@ -7,7 +7,7 @@ import { migratorUser } from '../../database/accounts.ts';
 import { tablesIn, tablesQuery } from '../../database/tables/read-tables.ts';
 import { describeProblem, tableProblems } from '../../database/tables/table-safety.ts';
 import { readOwnTopology } from '../../migration/tables/own-topology.ts';
-import { withTarget } from '../../migration/with-target.ts';
+import { withTarget } from '../../migration/connection/with-target.ts';
 import type { CommandContext } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { namesDatabase } from './application-database.ts';

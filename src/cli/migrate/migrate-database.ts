@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { separateUrls } from '../../database/connection-url.ts';
 import { isPermanentFailure } from '../../migration/migration-failure.ts';
-import type { MigrationSet } from '../../migration/migration-set.ts';
-import type { ShadowSettings } from '../../migration/shadow/performed-rehearsal.ts';
-import { readMigrations } from '../../migration/source.ts';
+import type { MigrationSet } from '../../migration/files/migration-set.ts';
+import type { ShadowSettings } from '../../migration/shadow/perform-dry-run.ts';
+import { readMigrations } from '../../migration/files/source.ts';
 import type { CommandContext } from '../command.ts';
 import { print } from '../display/output.ts';
 

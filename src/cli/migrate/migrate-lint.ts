@@ -7,7 +7,7 @@ import { lintMigrations, type LintOptions, type LintReport } from '../../migrati
 import { describeReport, githubAnnotations, problemAnnotations } from '../../migration/lint/lint-report.ts';
 import { parseRecording, recordingName, type StatementRecording } from '../../migration/lint/recording.ts';
 import { InvalidMigrations } from '../../migration/migration-failure.ts';
-import { readMigrations } from '../../migration/source.ts';
+import { readMigrations } from '../../migration/files/source.ts';
 import type { CommandContext } from '../command.ts';
 import { EXIT_UNTRIED, print, printJson } from '../display/output.ts';
 import { shadowSettings } from './migrate-database.ts';

@@ -1,8 +1,8 @@
 /** `holdfast migrate plan` and `verify` preview the pending migrations and check the schema for drift. */
 import { EXIT_FAILED } from '../../base/errors.ts';
 import { previewMigrations, type Preview, type PreviewedStatement } from '../../migration/preview.ts';
-import { describeDifference } from '../../migration/schema-difference.ts';
-import { readMigrations } from '../../migration/source.ts';
+import { describeDifference } from '../../migration/schema/schema-difference.ts';
+import { readMigrations } from '../../migration/files/source.ts';
 import { verifySchema, type Verification } from '../../migration/verify.ts';
 import type { CommandContext, CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';

@@ -1,6 +1,6 @@
 /** `holdfast migrate repair` records a person's decision on whether an interrupted statement took effect. */
 import { UserError } from '../../base/errors.ts';
-import { ownName } from '../../migration/lease.ts';
+import { ownName } from '../../migration/locks/lease.ts';
 import { describeProgress } from '../../migration/progress.ts';
 import { repairMigration } from '../../migration/repair.ts';
 import type { CommandContext, CommonOptions } from '../command.ts';

@@ -1,12 +1,12 @@
 /** `holdfast migrate take-over` and `baseline` adopt an existing database. */
 import { counted } from '../../base/format.ts';
-import { ownName } from '../../migration/lease.ts';
+import { ownName } from '../../migration/locks/lease.ts';
 import { describeProgress, type MigrationProgress } from '../../migration/progress.ts';
 import {
   baselineDatabase,
   adoptDatabase,
   type AdoptionReport,
-} from '../../migration/take-over/count-as-applied.ts';
+} from '../../migration/adopt/adopt-database.ts';
 import type { CommandContext, CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { databaseUrl, endingClearly, readSet, shadowSettings } from './migrate-database.ts';

@@ -1,8 +1,8 @@
 /** Reports a database's members, and what would happen if its primary failed now. */
 import { hasSeveralServers } from '../../app/several-servers.ts';
 import { UserError } from '../../base/errors.ts';
-import type { DatabaseLease } from '../../database/replication/lease.ts';
-import { failoverReadiness, type FailoverReadiness } from '../../database/replication/outlook.ts';
+import type { DatabaseLease } from '../../database/cluster/lease.ts';
+import { failoverReadiness, type FailoverReadiness } from '../../database/cluster/failover-readiness.ts';
 import type { Status } from '../../platform/status.ts';
 import type { AppClient } from '../app-client.ts';
 import { unreplicatedRows } from './members.ts';

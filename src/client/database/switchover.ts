@@ -1,8 +1,8 @@
 /** Makes another server the primary: as a planned switchover, or as the operator's choice when Holdfast cannot prove which data is newest. */
 import { OperationError, UserError } from '../../base/errors.ts';
 import { sleepOrThrow } from '../../base/sleep.ts';
-import type { LeaseStore } from '../../database/replication/lease-store.ts';
-import type { DatabaseLease } from '../../database/replication/lease.ts';
+import type { LeaseStore } from '../../database/cluster/lease-store.ts';
+import type { DatabaseLease } from '../../database/cluster/lease.ts';
 import type { MemberStatus } from '../../platform/status.ts';
 import type { AppClient, Target } from '../app-client.ts';
 import { databaseStatusOf } from './health.ts';

@@ -6,7 +6,7 @@
 import { hasSeveralServers } from '../../app/several-servers.ts';
 import { defined } from '../../base/defined.ts';
 import type { AgentState } from '../../database/agent/agent-state.ts';
-import type { MemberState } from '../../database/replication/member-parts.ts';
+import type { MemberState } from '../../database/cluster/member.ts';
 import { volumeWarnings } from '../../database/storage/volume-warning.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { objectPath, RESOURCE_TYPES } from '../../kube/kube-object.ts';

@@ -9,7 +9,7 @@ import type { ApplicationControl, AppStatus } from '../../controller/control.ts'
 import { KubeUnreachable } from '../../kube/kube-error.ts';
 import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
 import { appCondition } from '../../platform/kubernetes/observe/readiness.ts';
-import { restartAnnotations, scaleAnnotations } from '../../platform/kubernetes/wishes.ts';
+import { restartAnnotations, scaleAnnotations } from '../../platform/kubernetes/state/overrides.ts';
 import type { Explanation, ExplainRequest } from '../../routing/explain.ts';
 import { changeApp, readApp } from './app-access.ts';
 import { statusOfApp, stillPending, withPendingOverrides, type PendingOverrides } from './app-status.ts';

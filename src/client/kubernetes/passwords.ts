@@ -11,7 +11,7 @@ import {
   generateNextValues,
   activateNextValues,
   type FileChanges,
-} from '../../database/agent/password-change.ts';
+} from '../../database/agent/rotation.ts';
 import { parseConnectionUrl } from '../../database/connection-url.ts';
 import { objectPath, RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { databaseServers, namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';

@@ -2,7 +2,7 @@
 import { dirname, resolve } from 'node:path';
 import { locateApp } from '../../app/load.ts';
 import { UserError } from '../../base/errors.ts';
-import { stateFolder, type StateFolder } from '../../platform/machine/state-folder.ts';
+import { stateFolder, type StateFolder } from '../../platform/machine/state/state-folder.ts';
 import type { Target } from '../app-client.ts';
 
 export interface AppFolder {
@@ -23,7 +23,7 @@ async function folderOf(app: string | undefined, cwd: string): Promise<string> {
   try {
     return (await locateApp(app, cwd)).folder;
   } catch (error) {
-    const { findOrphans } = await import('../../platform/machine/orphans.ts');
+    const { findOrphans } = await import('../../platform/machine/processes/orphans.ts');
     const named = resolve(cwd, app ?? '');
     for (const folder of [named, dirname(named)])
       if ((await findOrphans(stateFolder(folder))).length > 0) return folder;
@@ -33,8 +33,9 @@ async function folderOf(app: string | undefined, cwd: string): Promise<string> {
 
 /** Explains why no controller responds and what to do. Its processes may still be running. */
 export async function notRunning({ state }: Pick<AppFolder, 'state'>): Promise<UserError> {
-  const { ownRunningProcesses: survivors } = await import('../../platform/machine/survivors.ts');
-  const { refuseOrphans } = await import('../../platform/machine/orphans.ts');
+  const { ownRunningProcesses: survivors } =
+    await import('../../platform/machine/processes/own-processes.ts');
+  const { refuseOrphans } = await import('../../platform/machine/processes/orphans.ts');
   await refuseOrphans(state);
   const left = await survivors(state);
   if (left.length === 0) return new UserError('the application does not run here; start it: holdfast up');

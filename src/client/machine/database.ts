@@ -5,14 +5,14 @@ import { UserError } from '../../base/errors.ts';
 import { readIfThere, writeJson } from '../../base/files.ts';
 import { migratorUser, serviceUser } from '../../database/accounts.ts';
 import { connectionUrl } from '../../database/connection-url.ts';
-import { FileLeaseStore } from '../../database/replication/file-lease-store.ts';
+import { FileLeaseStore } from '../../database/cluster/file-lease-store.ts';
 import {
   DATABASE_PROXY,
   isDatabaseServer,
   type ProcessRecord,
-} from '../../platform/machine/process-record.ts';
-import { leaseFolder, type StateFolder } from '../../platform/machine/state-folder.ts';
-import { ownRunningProcesses } from '../../platform/machine/survivors.ts';
+} from '../../platform/machine/processes/process-record.ts';
+import { leaseFolder, type StateFolder } from '../../platform/machine/state/state-folder.ts';
+import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
 import type { DatabaseClient, Target, UrlRequest } from '../app-client.ts';
 import { notRunning, type AppFolder } from './app-folder.ts';
 

@@ -3,11 +3,11 @@ import { UserError } from '../../base/errors.ts';
 import { readIfThere } from '../../base/files.ts';
 import { checkpointFolder } from '../../ledger/checkpoint-folder.ts';
 import { Ledger } from '../../ledger/client/ledger.ts';
-import { checkStateFolder } from '../../platform/machine/open-state-folder.ts';
-import { ledgerFiles, ledgerUrl } from '../../platform/machine/prepared-ledger.ts';
-import { LEDGER } from '../../platform/machine/process-record.ts';
-import type { StateFolder } from '../../platform/machine/state-folder.ts';
-import { ownRunningProcesses } from '../../platform/machine/survivors.ts';
+import { checkStateFolder } from '../../platform/machine/state/open-state-folder.ts';
+import { ledgerFiles, ledgerUrl } from '../../platform/machine/ledger/resolve-ledger.ts';
+import { LEDGER } from '../../platform/machine/processes/process-record.ts';
+import type { StateFolder } from '../../platform/machine/state/state-folder.ts';
+import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
 import type { LedgerAccess } from '../app-client.ts';
 import { notRunning, type AppFolder } from './app-folder.ts';
 

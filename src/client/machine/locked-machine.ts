@@ -2,12 +2,12 @@
 import { loadApp } from '../../app/load.ts';
 import { Controller } from '../../controller/machine/controller.ts';
 import type { NamedPhasePlan } from '../../controller/plan.ts';
-import { claimStateFolder } from '../../platform/machine/claim.ts';
-import { tryLock, type ControllerLock } from '../../platform/machine/lock.ts';
+import { claimStateFolder } from '../../platform/machine/state/claim.ts';
+import { tryLock, type ControllerLock } from '../../platform/machine/state/lock.ts';
 import { MachinePlatform } from '../../platform/machine/machine-platform.ts';
-import { openStateFolder } from '../../platform/machine/open-state-folder.ts';
-import { refuseOrphans } from '../../platform/machine/orphans.ts';
-import { fileStateStore } from '../../platform/machine/settings-file.ts';
+import { openStateFolder } from '../../platform/machine/state/open-state-folder.ts';
+import { refuseOrphans } from '../../platform/machine/processes/orphans.ts';
+import { fileStateStore } from '../../platform/machine/state/file-state-store.ts';
 import type { LocalSetup } from './local-setup.ts';
 
 /** The machine platform of an application, locked for this process alone. */

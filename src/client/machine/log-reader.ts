@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { UserError } from '../../base/errors.ts';
 import { isMissing } from '../../base/files.ts';
 import { sleep } from '../../base/sleep.ts';
-import { sizeOf } from '../../platform/machine/log-file.ts';
+import { sizeOf } from '../../platform/machine/processes/log-file.ts';
 import type { LogLine, LogQuery } from '../app-client.ts';
 
 /** The polling interval for followed files, in ms. */

@@ -1,8 +1,8 @@
 /** The `AppClient` for an application on this machine. It uses the control socket and the state folder. */
 import { UserError } from '../../base/errors.ts';
 import type { AppStatus, Detail, MachineControl } from '../../controller/control.ts';
-import { checkStateFolder } from '../../platform/machine/open-state-folder.ts';
-import { controlSocket } from '../../platform/machine/state-folder.ts';
+import { checkStateFolder } from '../../platform/machine/state/open-state-folder.ts';
+import { controlSocket } from '../../platform/machine/state/state-folder.ts';
 import type { Explanation, ExplainRequest } from '../../routing/explain.ts';
 import type { AppClient, DatabaseClient, LedgerAccess, LogLine, LogQuery, Target } from '../app-client.ts';
 import { findAppFolder, notRunning, type AppFolder } from './app-folder.ts';

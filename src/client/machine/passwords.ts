@@ -10,13 +10,13 @@ import {
   generateNextValues,
   activateNextValues,
   type FileChanges,
-} from '../../database/agent/password-change.ts';
+} from '../../database/agent/rotation.ts';
 import { connectionUrl } from '../../database/connection-url.ts';
-import { GROUP_CERTIFICATE } from '../../database/galera/group-certificate.ts';
+import { GROUP_CERTIFICATE } from '../../database/cluster/group-certificate.ts';
 import { probeDatabase, type DatabaseProbeResult } from '../../database/probe.ts';
-import { isDatabaseServer } from '../../platform/machine/process-record.ts';
-import type { StateFolder } from '../../platform/machine/state-folder.ts';
-import { ownRunningProcesses } from '../../platform/machine/survivors.ts';
+import { isDatabaseServer } from '../../platform/machine/processes/process-record.ts';
+import type { StateFolder } from '../../platform/machine/state/state-folder.ts';
+import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
 import { untilApplied, type PasswordRotation } from '../database/password-rotation.ts';
 
 /** How long the servers may take to apply a step, and one server to respond, in ms. */

@@ -1,6 +1,6 @@
 /** Compares the controller that runs on this machine with this CLI. */
 import { ownBuild } from '../../base/own-build.ts';
-import { controlSocket, type StateFolder } from '../../platform/machine/state-folder.ts';
+import { controlSocket, type StateFolder } from '../../platform/machine/state/state-folder.ts';
 import { controllerMismatch, type ControllerMismatch } from '../../platform/version-mismatch.ts';
 import type { Target } from '../app-client.ts';
 import { controllerBuild, ControllerLost, NotRunning } from './control-client.ts';

@@ -11,7 +11,7 @@ import type {
   ControllerState,
   ControllerStateStore,
 } from '../../platform/platform.ts';
-import { requireService, requireWithinBounds } from '../../scaling/asked-service.ts';
+import { requireService, requireWithinBounds } from '../../scaling/override-checks.ts';
 import type { Desired } from '../desired.ts';
 import { keptScale } from './kept-scale.ts';
 

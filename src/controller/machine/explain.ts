@@ -10,7 +10,7 @@ import {
   type Explanation,
   type ExplainRequest,
 } from '../../routing/explain.ts';
-import { isReplicated } from '../../routing/hand-over/copied-table.ts';
+import { isReplicated } from '../../routing/handoff/replicated-table.ts';
 
 export interface ExplainInput<P extends ResolvedApp> {
   readonly app: App;

@@ -1,7 +1,7 @@
 import type { Service } from '../../app/model.ts';
 import type { InstanceObservation } from '../../platform/observation.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
-import { KILL_MARGIN_MS } from '../../scaling/end-margin.ts';
+import { KILL_MARGIN_MS } from '../../scaling/kill-margin.ts';
 import {
   finishStopping,
   planRollout,

@@ -4,14 +4,14 @@
  */
 import type { Service } from '../../app/model.ts';
 import { defined } from '../../base/defined.ts';
-import { isDrainingInstance } from '../../platform/leaving-members.ts';
+import { isDrainingInstance } from '../../platform/handoff/draining-members.ts';
 import type { HandoffActivity, InstanceObservation } from '../../platform/observation.ts';
 import type { SessionStep } from '../../platform/step.ts';
-import type { Member } from '../../protocol/told-table.ts';
-import { isReplicated, type ReplicatedTable } from '../../routing/hand-over/copied-table.ts';
-import { nextChange } from '../../routing/hand-over/next-change.ts';
-import type { Participant, HandoffState } from '../../routing/hand-over/situation.ts';
-import { BATCH_LIMITS, type BatchLimits } from '../../routing/hand-over/slots-at-a-time.ts';
+import type { Member } from '../../protocol/handoff-table.ts';
+import { isReplicated, type ReplicatedTable } from '../../routing/handoff/replicated-table.ts';
+import { nextChange } from '../../routing/handoff/next-change.ts';
+import type { Participant, HandoffState } from '../../routing/handoff/handoff-state.ts';
+import { BATCH_LIMITS, type BatchLimits } from '../../routing/handoff/batch-size.ts';
 import { movedSlots, type OwnerTable } from '../../routing/owner-table.ts';
 import type { PhaseInput, Waiting } from '../phase.ts';
 

@@ -11,7 +11,7 @@ import { rm } from 'node:fs/promises';
 import { createServer, type ServerResponse } from 'node:http';
 import { sleepOrThrow } from '../../base/sleep.ts';
 import type { Log } from '../../base/log.ts';
-import { requestRelease, fetchSlotCount, fetchRouterStates } from './ask-routers.ts';
+import { requestRelease, fetchSlotCount, fetchRouterStates } from './drain-requests.ts';
 import {
   maxDrainTime,
   RELEASE_TIMEOUT_MS,

@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 import { loadApp, type AppLocation } from '../../app/load.ts';
 import { createLogger, type Logger } from '../../base/log.ts';
 import { EXIT_TAKEN, type ControllerExit } from '../../client/machine/local-setup.ts';
-import { stateFolder } from '../../platform/machine/state-folder.ts';
+import { stateFolder } from '../../platform/machine/state/state-folder.ts';
 import type { DaemonContext } from '../context.ts';
 import { removedError, runApplication } from './running-application.ts';
 

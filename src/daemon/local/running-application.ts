@@ -11,9 +11,9 @@ import { listenForControl } from '../../controller/machine/control-server.ts';
 import { Controller } from '../../controller/machine/controller.ts';
 import type { ControllerEvent } from '../../controller/machine/events.ts';
 import type { MachinePlatform } from '../../platform/machine/machine-platform.ts';
-import { refuseOrphans } from '../../platform/machine/orphans.ts';
-import { fileStateStore } from '../../platform/machine/settings-file.ts';
-import { controlSocket } from '../../platform/machine/state-folder.ts';
+import { refuseOrphans } from '../../platform/machine/processes/orphans.ts';
+import { fileStateStore } from '../../platform/machine/state/file-state-store.ts';
+import { controlSocket } from '../../platform/machine/state/state-folder.ts';
 import type { Status } from '../../platform/status.ts';
 import { watchFolder } from './watch-folder.ts';
 

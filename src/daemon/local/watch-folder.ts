@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { sleep } from '../../base/sleep.ts';
 import type { ControllerExit, LocalSetup } from '../../client/machine/local-setup.ts';
-import type { ControllerLock } from '../../platform/machine/lock.ts';
+import type { ControllerLock } from '../../platform/machine/state/lock.ts';
 
 /** The polling interval, in ms. */
 const INTERVAL = 250;

@@ -10,13 +10,13 @@ import { defined } from '../../base/defined.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { createLogger, type LogLevel } from '../../base/log.ts';
 import { version } from '../../base/own-build.ts';
-import { inClusterConnection } from '../../kube/connection.ts';
+import { inClusterConnection } from '../../kube/config/connection.ts';
 import { KubeClient } from '../../kube/kube-client.ts';
-import { kubeconfigConnection } from '../../kube/kubeconfig.ts';
+import { kubeconfigConnection } from '../../kube/config/kubeconfig.ts';
 import { fetchAgentReport } from '../../platform/kubernetes/database/single-agents.ts';
-import type { Images } from '../../platform/kubernetes/objects/pod-parts.ts';
-import { routerStates } from '../../platform/kubernetes/router-states.ts';
-import { sendProbe } from '../../platform/kubernetes/unready-probes.ts';
+import type { Images } from '../../platform/kubernetes/objects/container-settings.ts';
+import { routerStates } from '../../platform/kubernetes/routers/router-states.ts';
+import { sendProbe } from '../../platform/kubernetes/observe/unready-probes.ts';
 import type { DaemonContext } from '../context.ts';
 import { runOperator, type OperatorDependencies } from './run-operator.ts';
 

@@ -4,23 +4,23 @@
  */
 import { messageOf } from '../../base/errors.ts';
 import { LoadScaling } from '../../controller/load-scaling.ts';
-import { KeyedQueue } from '../../kube/keyed-queue.ts';
+import { KeyedQueue } from '../../kube/watch/keyed-queue.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { alreadyExists, isConflict, isNotFound } from '../../kube/kube-error.ts';
-import { lead } from '../../kube/leader-election.ts';
-import { reconcileInputs, type ReconcileServices } from '../../platform/kubernetes/application-round.ts';
+import { lead } from '../../kube/election/leader-election.ts';
+import { reconcileInputs, type ReconcileServices } from '../../platform/kubernetes/reconcile-inputs.ts';
 import { ClusterCache } from '../../platform/kubernetes/cluster-cache.ts';
-import { ClusterSessions } from '../../platform/kubernetes/cluster-sessions.ts';
-import { ConfirmedRouters } from '../../platform/kubernetes/confirmed-routers.ts';
-import { DatabaseUpgradeQueue } from '../../platform/kubernetes/database-turns.ts';
+import { ClusterSessions } from '../../platform/kubernetes/handoff/cluster-sessions.ts';
+import { ConfirmedRouters } from '../../platform/kubernetes/routers/confirmed-routers.ts';
+import { DatabaseUpgradeQueue } from '../../platform/kubernetes/database/upgrade-queue.ts';
 import { SingleAgents, type FetchAgentReport } from '../../platform/kubernetes/database/single-agents.ts';
-import { TerminatingNamespaces } from '../../platform/kubernetes/ending-namespaces.ts';
+import { TerminatingNamespaces } from '../../platform/kubernetes/terminating-namespaces.ts';
 import { CONTROLLER_LEASE } from '../../platform/kubernetes/objects/names.ts';
 import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
 import { PerApp } from '../../platform/kubernetes/per-app.ts';
-import { ReconcileCache } from '../../platform/kubernetes/round-cache.ts';
-import { UnreadyProbes, type SendProbe } from '../../platform/kubernetes/unready-probes.ts';
-import { LoadSampler } from '../../scaling/load-looks.ts';
+import { ReconcileCache } from '../../platform/kubernetes/reconcile-cache.ts';
+import { UnreadyProbes, type SendProbe } from '../../platform/kubernetes/observe/unready-probes.ts';
+import { LoadSampler } from '../../scaling/load-sampler.ts';
 import { reconcileApp, type ReconcileContext } from './reconcile-app.ts';
 
 /** How many Apps are reconciled at the same time. */

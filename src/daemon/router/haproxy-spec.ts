@@ -6,7 +6,7 @@ import { isSticky, type RouterSpec } from '../../routing/router/config/router-sp
 import type { RouterStructure } from '../../routing/router/router-changes.ts';
 import { xxh32 } from '../../protocol/xxh32.ts';
 import { PORTS } from '../../platform/kubernetes/objects/names.ts';
-import { freedIds, serverId, desiredServers } from './fleet-plan.ts';
+import { freedIds, serverId, desiredServers } from './router-steps.ts';
 import {
   runtimeSocket,
   selfOf,

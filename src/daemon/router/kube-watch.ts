@@ -1,8 +1,8 @@
 /** Creates watches on the real Kubernetes API from inside a pod. */
 import { messageOf } from '../../base/errors.ts';
 import type { Log } from '../../base/log.ts';
-import { inClusterConnection, type Environment } from '../../kube/connection.ts';
-import { Informer } from '../../kube/informer.ts';
+import { inClusterConnection, type Environment } from '../../kube/config/connection.ts';
+import { Informer } from '../../kube/watch/informer.ts';
 import { KubeClient } from '../../kube/kube-client.ts';
 import type { KubeObject } from '../../kube/kube-object.ts';
 import type { WatchSelector, Watched, WatchObjects } from './router-source.ts';

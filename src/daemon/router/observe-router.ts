@@ -1,9 +1,9 @@
 /** Reads the state of the running HAProxy for the planner. */
 import type { HaproxyRouter, ObservedRouter } from '../../routing/router/runtime/haproxy-router.ts';
-import { RouterUnreachable } from '../../routing/router/runtime/runtime-socket.ts';
-import type { SharedStickTables } from '../../routing/router/runtime/shared-pins.ts';
-import { downWithRequests, type RunningRouter } from './fleet-plan.ts';
-import { unreachableHosts } from './silent-peers.ts';
+import { RouterUnreachable } from '../../base/haproxy/runtime-socket.ts';
+import type { SharedStickTables } from '../../routing/router/runtime/shared-stick-tables.ts';
+import { downWithRequests, type RunningRouter } from './router-steps.ts';
+import { unreachableHosts } from './unreachable-hosts.ts';
 
 /** Returns undefined while HAProxy does not respond, because it is starting or has just died. */
 export async function observeRunning(

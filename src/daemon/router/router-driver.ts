@@ -8,22 +8,28 @@ import { HaproxyRouter, type ObservedRouter } from '../../routing/router/runtime
 import { RouterChanges, type RouterStructure } from '../../routing/router/router-changes.ts';
 import { RouterFiles } from '../../routing/router/router-files.ts';
 import { hasStickySessions } from '../../routing/router/config/router-spec.ts';
-import { RuntimeSocket } from '../../routing/router/runtime/runtime-socket.ts';
-import { SharedStickTables } from '../../routing/router/runtime/shared-pins.ts';
+import { RuntimeSocket } from '../../base/haproxy/runtime-socket.ts';
+import { SharedStickTables } from '../../routing/router/runtime/shared-stick-tables.ts';
 import { failuresAfter, restartDelay } from '../../base/backoff.ts';
 import { requireProgram } from '../../base/programs.ts';
 import type { Log } from '../../base/log.ts';
 import { HaproxyProcess } from './haproxy-process.ts';
-import { EndpointTracker, type HaproxyFacts } from './endpoint-memory.ts';
+import { EndpointTracker, type HaproxyFacts } from './endpoint-tracker.ts';
 import { knownIds, refusedInstances, routerStructure } from './haproxy-spec.ts';
 import { observeRunning } from './observe-router.ts';
-import { waitForPeers } from './peer-introduction.ts';
-import { RouterStepExecutor } from './fleet-changes.ts';
-import { awaitsOwners, downWithRequests, lacksOwners, planRouter, type RunningRouter } from './fleet-plan.ts';
+import { waitForPeers } from './wait-for-peers.ts';
+import { RouterStepExecutor } from './step-executor.ts';
+import {
+  awaitsOwners,
+  downWithRequests,
+  lacksOwners,
+  planRouter,
+  type RunningRouter,
+} from './router-steps.ts';
 import { runtimeSocket, type RouterSettings } from '../../platform/kubernetes/objects/router-settings.ts';
 import type { TrackedView, RouterView } from './router-view.ts';
-import { drainClients } from './send-away.ts';
-import { StaleEntrySweeper } from './stray-pins.ts';
+import { drainClients } from './drain-clients.ts';
+import { StaleEntrySweeper } from './stale-entries.ts';
 
 /** The interval between iterations when nothing happens, in ms. */
 const IDLE_INTERVAL_MS = 1_000;

@@ -5,7 +5,7 @@ import { createAdaptorServer } from '@hono/node-server';
 import { sleep } from '../../base/sleep.ts';
 import type { Log } from '../../base/log.ts';
 import { PORTS } from '../../platform/kubernetes/objects/names.ts';
-import { routerQueries } from './asked-router.ts';
+import { routerQueries } from './router-queries.ts';
 import { RouterDriver } from './router-driver.ts';
 import type { RouterSettings } from '../../platform/kubernetes/objects/router-settings.ts';
 import { RouterSource, type WatchObjects } from './router-source.ts';

@@ -7,7 +7,7 @@ import {
 } from 'mysql2/promise';
 import { sleep } from '../../base/sleep.ts';
 import { migratorUser } from '../accounts.ts';
-import { closeConnection } from '../leave-database.ts';
+import { closeConnection } from '../close-connection.ts';
 import { databaseUse, type ProcessListEntry, type DatabaseUse, type ServerCounters } from './database-use.ts';
 
 /**

@@ -16,7 +16,7 @@ import {
   type Account,
   type DatabaseAccounts,
 } from '../accounts.ts';
-import { GROUP_CERTIFICATE } from '../galera/group-certificate.ts';
+import { GROUP_CERTIFICATE } from '../cluster/group-certificate.ts';
 
 /** File name prefixes for the next and the previous value during a rotation. Both values are valid too. */
 export const NEXT = 'next.';

@@ -12,7 +12,7 @@ import { stream } from 'hono/streaming';
 import { LONGEST_WATCH, PROOF_HEADER } from '../activity/watch-request.ts';
 import type { DatabaseAgent } from './database-agent.ts';
 import type { AgentState } from './agent-state.ts';
-import { listenHttpAndHttps, type AgentListener } from './either-server.ts';
+import { listenHttpAndHttps, type AgentListener } from './http-and-https.ts';
 import { groupTls } from './group-tls.ts';
 import { MEMBER_HEADER } from './member-client.ts';
 

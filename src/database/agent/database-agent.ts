@@ -15,10 +15,10 @@ import type { DatabaseUse } from '../activity/database-use.ts';
 import { watchFor } from '../activity/database-watch.ts';
 import { provesWatch } from '../activity/watch-request.ts';
 import { storedData } from '../data-stamp.ts';
-import { pathWithSstScript } from '../galera/transfer.ts';
+import { pathWithSstScript } from '../galera/sst-script.ts';
 import { metricsText } from '../metrics/mysqld-metrics.ts';
-import { readServerSnapshot } from '../metrics/show-all.ts';
-import type { Coordination } from '../replication/lease-store.ts';
+import { readServerSnapshot } from '../metrics/server-snapshot.ts';
+import type { Coordination } from '../cluster/lease-store.ts';
 import { DataGuard, GUARD_INTERVAL_MS } from '../server/data-guard.ts';
 import { mismatchProblem } from '../server/data-record.ts';
 import { volumeProblem } from '../server/diagnosis.ts';
@@ -37,8 +37,8 @@ import {
 import { AgentMember } from './agent-member.ts';
 import type { AgentSettings, Membership } from './agent-settings.ts';
 import type { AgentState } from './agent-state.ts';
-import { ChildServer } from './child-server.ts';
-import { asOwner, lockFolder, makeFolder } from './data-place.ts';
+import { ChildServer } from '../server/child-server.ts';
+import { asOwner, lockFolder, makeFolder } from './data-volume.ts';
 import { runMemberProxy } from './member-proxy.ts';
 import { mountedRecord } from './mounted-record.ts';
 

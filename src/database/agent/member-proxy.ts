@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { messageOf } from '../../base/errors.ts';
 import type { Log } from '../../base/log.ts';
 import { sleep } from '../../base/sleep.ts';
-import { RuntimeSocket } from '../../routing/router/runtime/runtime-socket.ts';
-import { addressCommands, type ProxySpec } from '../replication/proxy-config.ts';
-import { writeProxyFiles } from '../replication/proxy-files.ts';
-import { startTool } from '../replication/tool.ts';
+import { RuntimeSocket } from '../../base/haproxy/runtime-socket.ts';
+import { addressCommands, type ProxySpec } from '../cluster/proxy-config.ts';
+import { writeProxyFiles } from '../cluster/proxy-files.ts';
+import { startTool } from '../server/tools.ts';
 
 /** The interval between checks for changed member addresses, and the delay before HAProxy is restarted, in ms. */
 const POLL_INTERVAL = 100;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { MemberState } from '../replication/member-parts.ts';
+import type { MemberState } from '../cluster/member.ts';
 import { allWantTopology } from './topology-change.ts';
 
 test('a Galera cluster does not change its topology while a server joins', () => {

@@ -6,10 +6,10 @@
 import { randomUUID } from 'node:crypto';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import type { Account } from '../accounts.ts';
-import { killConnections, connectionsExcept } from '../replication/connections.ts';
-import type { LeaseKeeper } from '../replication/lease-keeper.ts';
-import { claimOf } from '../replication/lease.ts';
-import type { MemberServer, MemberState } from '../replication/member-parts.ts';
+import { killConnections, connectionsExcept } from '../cluster/connections.ts';
+import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
+import { claimOf } from '../cluster/lease.ts';
+import type { MemberServer, MemberState } from '../cluster/member.ts';
 
 /** The timeout of each statement, in ms. It includes waiting for writes in progress. */
 const STATEMENT_TIMEOUT = 10_000;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NO_LEASE, type DatabaseLease } from '../replication/lease.ts';
+import { NO_LEASE, type DatabaseLease } from '../cluster/lease.ts';
 import { GaleraMember } from './galera-member.ts';
-import type { GaleraDependencies } from './member-parts.ts';
+import type { GaleraDependencies } from './dependencies.ts';
 
 const UUID = '5f495ae7-fdd8-11f1-a93f-2602c6204174';
 const SYNCED = {

@@ -5,16 +5,16 @@
  */
 import { errorCode } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
-import type { DatabaseLease } from '../replication/lease.ts';
-import type { GaleraState, MemberState, RunningServer, ClusterMember } from '../replication/member-parts.ts';
-import { DEFAULT_TIMEOUT } from '../replication/timeouts.ts';
-import { JoinerRole } from './entry-duty.ts';
-import { wsrepStatus, type WsrepStatus } from './group-status.ts';
-import type { GaleraDependencies } from './member-parts.ts';
+import type { DatabaseLease } from '../cluster/lease.ts';
+import type { GaleraState, MemberState, RunningServer, ClusterMember } from '../cluster/member.ts';
+import { DEFAULT_TIMEOUT } from '../cluster/timeouts.ts';
+import { JoinerRole } from './joiner-role.ts';
+import { wsrepStatus, type WsrepStatus } from './wsrep-status.ts';
+import type { GaleraDependencies } from './dependencies.ts';
 import { evsTimeouts } from './options.ts';
 import { positionText } from './position.ts';
-import { RecentProblems } from './told-trouble.ts';
-import { WriterRole } from './writer-duty.ts';
+import { RecentProblems } from './recent-problems.ts';
+import { WriterRole } from './writer-role.ts';
 
 /** All values are in ms. */
 const TIMING = {

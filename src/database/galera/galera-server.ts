@@ -3,15 +3,15 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeFileSafely } from '../../base/files.ts';
 import { GALERA } from '../recovery/data-report.ts';
-import type { AgentServer } from '../replication/agent-server.ts';
-import { receiveClone, type CloneTarget } from '../replication/copy.ts';
-import type { MemberAddress } from '../replication/member-parts.ts';
-import { startTool, ToolFailure } from '../replication/tool.ts';
+import type { AgentServer } from '../cluster/agent-server.ts';
+import { receiveClone, type CloneTarget } from '../cluster/clone.ts';
+import type { MemberAddress } from '../cluster/member.ts';
+import { startTool, ToolFailure } from '../server/tools.ts';
 import { diagnose } from '../server/diagnosis.ts';
 import { offlineServer } from '../server/offline-server.ts';
-import { serverPaths } from '../single-server.ts';
+import { serverPaths } from '../server/server-config.ts';
 import { recoveredPosition, savedState, type GaleraPosition } from './position.ts';
-import { writeSstScript } from './transfer.ts';
+import { writeSstScript } from './sst-script.ts';
 
 export interface GaleraServerDependencies {
   readonly server: AgentServer;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { GALERA } from '../recovery/data-report.ts';
-import { NO_LEASE, type DatabaseLease } from '../replication/lease.ts';
+import { NO_LEASE, type DatabaseLease } from '../cluster/lease.ts';
 import { nextStart, type NextStart, type GaleraPeer } from './next-start.ts';
 import { positionText } from './position.ts';
 

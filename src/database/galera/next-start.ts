@@ -5,7 +5,7 @@
  */
 import type { DataReport, MemberReport, Undecided } from '../recovery/data-report.ts';
 import { chosenByOperator, firstStart, isRolledBack, type NewHistory } from '../recovery/first-start.ts';
-import type { DatabaseLease } from '../replication/lease.ts';
+import type { DatabaseLease } from '../cluster/lease.ts';
 import { parsePosition, type GaleraPosition } from './position.ts';
 
 /** What is known about a member. */
@@ -91,7 +91,7 @@ function joining(view: GaleraView, parts: readonly GaleraPeer[]): NextStart {
 
 /**
  * Chooses a donor, preferably not the writer. Members clone one at a time, because a donor can hang forever if another
- * server joins during the clone (see stuck-copy.ts).
+ * server joins during the clone (see hung-donor.ts).
  */
 function chooseDonor(view: GaleraView, parts: readonly GaleraPeer[]): NextStart {
   const { self, others, lease, isInTurn } = view;

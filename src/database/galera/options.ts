@@ -1,10 +1,10 @@
 /** Generates the Galera section of a server's option file. Pure. */
 import { hostAndPort } from '../../base/host-and-port.ts';
-import { quotedOption } from '../option-file.ts';
-import { DEFAULT_TIMEOUT } from '../replication/timeouts.ts';
-import { GROUP_CERTIFICATE } from './group-certificate.ts';
+import { quotedOption } from '../server/option-file.ts';
+import { DEFAULT_TIMEOUT } from '../cluster/timeouts.ts';
+import { GROUP_CERTIFICATE } from '../cluster/group-certificate.ts';
 import { positionText, type GaleraPosition } from './position.ts';
-import { SST_METHOD } from './transfer.ts';
+import { SST_METHOD } from './sst-script.ts';
 
 export interface GaleraAddress {
   readonly id: string;

@@ -2,8 +2,8 @@
  * Records in the lease that the members cannot choose a primary. `holdfast status` shows this, and the operator can
  * then choose one.
  */
-import type { LeaseKeeper } from '../replication/lease-keeper.ts';
-import type { DatabaseLease, LeaseChange } from '../replication/lease.ts';
+import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
+import type { DatabaseLease, LeaseChange } from '../cluster/lease.ts';
 import { blockedText, type MemberReport, type Undecided } from './data-report.ts';
 
 /**

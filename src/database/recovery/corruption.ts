@@ -1,6 +1,6 @@
 /** Detects corrupt data, so that the member is re-cloned and never promoted. */
 import { quotedName } from '../accounts.ts';
-import type { ServerSession } from '../replication/server-session.ts';
+import type { ServerSession } from '../server/server-session.ts';
 import { WSREP_OFF } from '../server/prepare-server.ts';
 import { errorNumber } from '../server-error.ts';
 

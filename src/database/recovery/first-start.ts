@@ -2,7 +2,7 @@
  * Decides whose data a database starts from when no member has accepted writes under this lease yet. Replication and
  * Galera both use it. Pure.
  */
-import type { DatabaseLease } from '../replication/lease.ts';
+import type { DatabaseLease } from '../cluster/lease.ts';
 import { awaiting, type MemberReport, type Undecided } from './data-report.ts';
 
 /** This member's data begins a new history, and all others clone it. */

@@ -5,9 +5,9 @@
  */
 import { HEARTBEAT_TABLE } from '../accounts.ts';
 import { sequenceOf } from './gtid.ts';
-import type { HistoryBranch } from './lease.ts';
-import { appliedPosition } from './member-server.ts';
-import type { ServerSession } from './server-session.ts';
+import type { HistoryBranch } from '../cluster/lease.ts';
+import { appliedPosition } from './replication-sql.ts';
+import type { ServerSession } from '../server/server-session.ts';
 
 export const FORKED = 'it has transactions that the elected primary never had';
 

@@ -1,8 +1,8 @@
 /** The dependencies of a replication member, shared by its roles. */
 import type { Log } from '../../base/log.ts';
 import type { Account } from '../accounts.ts';
-import type { LeaseKeeper } from './lease-keeper.ts';
-import type { MemberAddress, Upstream, MemberState, MemberServer } from './member-parts.ts';
+import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
+import type { MemberAddress, Upstream, MemberState, MemberServer } from '../cluster/member.ts';
 
 export interface ReplicationDependencies {
   readonly self: MemberAddress;

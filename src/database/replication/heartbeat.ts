@@ -5,7 +5,7 @@
 import { sleep } from '../../base/sleep.ts';
 import { HEARTBEAT_TABLE } from '../accounts.ts';
 import type { ReplicationDependencies } from './dependencies.ts';
-import type { ServerSession } from './server-session.ts';
+import type { ServerSession } from '../server/server-session.ts';
 
 const INTERVAL = 200;
 /** How long a heartbeat may wait for its acknowledgement before its connection is closed, in ms. */

@@ -2,10 +2,10 @@
 import { sleep } from '../../base/sleep.ts';
 import type { ReplicationDependencies } from './dependencies.ts';
 import { sequenceOf } from './gtid.ts';
-import { timeoutsChange } from './lease-keeper.ts';
-import { isStandby, type DatabaseLease, type LeaseChange } from './lease.ts';
-import type { RunningServer } from './member-parts.ts';
-import { appliedPosition } from './member-server.ts';
+import { timeoutsChange } from '../cluster/lease-keeper.ts';
+import { isStandby, type DatabaseLease, type LeaseChange } from '../cluster/lease.ts';
+import type { RunningServer } from '../cluster/member.ts';
+import { appliedPosition } from './replication-sql.ts';
 
 /** All values are in ms. */
 const TIMING = {

@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { errorCode, OperationError } from '../../base/errors.ts';
 import { readIfThere } from '../../base/files.ts';
 import { storedData, writeStamp, type DataStamp } from '../data-stamp.ts';
-import { historyFile } from '../replication/agent-server.ts';
-import { serverPaths } from '../single-server.ts';
+import { historyFile } from '../cluster/agent-server.ts';
+import { serverPaths } from './server-config.ts';
 import { nextStamp, singleMismatch } from './data-record.ts';
 import { isRunning, type ServerProcess } from './server-process.ts';
 

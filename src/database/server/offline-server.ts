@@ -1,6 +1,6 @@
 /** A short-lived server for maintenance work, which accepts no connections. */
 import { requireProgram } from '../../base/programs.ts';
-import type { ToolEnvironment } from '../replication/tool.ts';
+import type { ToolEnvironment } from './tools.ts';
 
 /** Returns the program and its arguments. */
 export function offlineServer(data: string, { searchPath, scratch }: ToolEnvironment): string[] {

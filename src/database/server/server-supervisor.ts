@@ -9,8 +9,8 @@ import { sleep } from '../../base/sleep.ts';
 import { accountsChangeSql, adoptAccountsSql, type DatabaseAccounts } from '../accounts.ts';
 import { connectionOptions, connectionUrl } from '../connection-url.ts';
 import { probeDatabase, type DatabaseProbeResult } from '../probe.ts';
-import { serverPaths } from '../single-server.ts';
-import { SYNC_TABLE_PRIVILEGES } from '../table-rights.ts';
+import { serverPaths } from './server-config.ts';
+import { SYNC_TABLE_PRIVILEGES } from '../table-privileges.ts';
 import { timedQuery } from '../timed-query.ts';
 import {
   hostsOf,
@@ -24,7 +24,7 @@ import { isRunning, type ServerRun, type ServerProcess } from './server-process.
 import { serverState, type ServerState } from './server-state.ts';
 import type { ServerVersion } from './server-version.ts';
 import { ServerWatch } from './server-watch.ts';
-import { tablesFingerprint } from './tables-mark.ts';
+import { tablesFingerprint } from '../tables/tables-fingerprint.ts';
 
 export interface ServerSupervisorDependencies {
   readonly process: ServerProcess;

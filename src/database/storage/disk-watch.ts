@@ -3,9 +3,9 @@ import { readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { messageOf } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
-import type { MaintenanceDependencies } from '../agent/upkeep-parts.ts';
+import type { MaintenanceDependencies } from '../cluster/maintenance.ts';
 import { volumeOf } from '../server/volume.ts';
-import { serverPaths } from '../single-server.ts';
+import { serverPaths } from '../server/server-config.ts';
 import { oldestBinlogToKeep, type Binlog } from './binlog-retention.ts';
 import { volumeWarnings } from './volume-warning.ts';
 

@@ -3,7 +3,7 @@
  * replica skips is missing in its binary log, and a member that later asks it for that GTID would have to be cloned.
  */
 import { hexText, quotedName } from '../accounts.ts';
-import type { ServerSession } from '../replication/server-session.ts';
+import type { ServerSession } from '../server/server-session.ts';
 
 /** How long the application may queue behind the request for a table's lock. */
 const LOCK_WAIT_SECONDS = 1;

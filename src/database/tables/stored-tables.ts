@@ -1,7 +1,7 @@
 /** Reads the tables of a data folder, whether its server runs, has stopped or has crashed. */
 import { copyFile, mkdir, mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startTool, type ToolEnvironment } from '../replication/tool.ts';
+import { startTool, type ToolEnvironment } from '../server/tools.ts';
 import { offlineServer } from '../server/offline-server.ts';
 import { tablesIn, tablesQuery } from './read-tables.ts';
 import type { TableFacts } from './table-safety.ts';

@@ -4,10 +4,10 @@
  */
 import type { SeveralServers } from '../../app/several-servers.ts';
 import { sleep } from '../../base/sleep.ts';
-import type { MaintenanceDependencies } from '../agent/upkeep-parts.ts';
-import type { MemberState } from '../replication/member-parts.ts';
-import { tablesFingerprint } from '../server/tables-mark.ts';
-import { serverPaths } from '../single-server.ts';
+import type { MaintenanceDependencies } from '../cluster/maintenance.ts';
+import type { MemberState } from '../cluster/member.ts';
+import { tablesFingerprint } from './tables-fingerprint.ts';
+import { serverPaths } from '../server/server-config.ts';
 import { tolerateMemoryTables } from './memory-tables.ts';
 import { tablesIn, tablesQuery } from './read-tables.ts';
 import { resendMemoryTable } from './resend-memory-tables.ts';

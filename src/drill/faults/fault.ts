@@ -2,7 +2,7 @@
 import type { App } from '../../app/model.ts';
 import { UserError } from '../../base/errors.ts';
 import type { Target } from '../../client/app-client.ts';
-import type { DatabaseLease } from '../../database/replication/lease.ts';
+import type { DatabaseLease } from '../../database/cluster/lease.ts';
 import type { Ledger } from '../../ledger/client/ledger.ts';
 import type { InstanceStatus, Status } from '../../platform/status.ts';
 import type { DrillName } from '../drills.ts';

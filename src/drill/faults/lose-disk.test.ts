@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NO_LEASE, type DatabaseLease } from '../../database/replication/lease.ts';
+import { NO_LEASE, type DatabaseLease } from '../../database/cluster/lease.ts';
 import type { MemberStatus, Status } from '../../platform/status.ts';
 import { DrillNotApplicable, type ActiveDrill } from './fault.ts';
 import { loseDisk } from './lose-disk.ts';

@@ -1,7 +1,7 @@
 /** The `lose-disk` drill destroys the primary's disk. Each platform only supplies the way to lose a disk. */
 import { sleep } from '../../base/sleep.ts';
-import type { DatabaseLease } from '../../database/replication/lease.ts';
-import { failoverReadiness } from '../../database/replication/outlook.ts';
+import type { DatabaseLease } from '../../database/cluster/lease.ts';
+import { failoverReadiness } from '../../database/cluster/failover-readiness.ts';
 import { Interrupted } from '../../load/interrupted.ts';
 import type { MemberStatus, Status } from '../../platform/status.ts';
 import { requireTopology } from './database.ts';

@@ -2,7 +2,7 @@
 import { sleep } from '../../base/sleep.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES, type KubeObject, type ObjectRef } from '../../kube/kube-object.ts';
-import type { CoordinationLease } from '../../kube/lease.ts';
+import type { CoordinationLease } from '../../kube/election/lease.ts';
 import { CONTROLLER_LEASE } from '../../platform/kubernetes/objects/names.ts';
 import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
 

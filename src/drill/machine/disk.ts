@@ -6,10 +6,10 @@ import { existsSync, mkdtempSync, renameSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { identify } from '../../base/process-identity.ts';
-import { historyFile } from '../../database/replication/agent-server.ts';
-import { serverPaths } from '../../database/single-server.ts';
-import { memberFolder } from '../../platform/machine/member-processes.ts';
-import type { StateFolder } from '../../platform/machine/state-folder.ts';
+import { historyFile } from '../../database/cluster/agent-server.ts';
+import { serverPaths } from '../../database/server/server-config.ts';
+import { memberFolder } from '../../platform/machine/database/member-processes.ts';
+import type { StateFolder } from '../../platform/machine/state/state-folder.ts';
 import type { MemberDisk } from '../faults/lose-disk.ts';
 import { killAll } from './processes.ts';
 

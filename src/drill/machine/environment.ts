@@ -3,7 +3,7 @@ import type { Target } from '../../client/app-client.ts';
 import { controlClient } from '../../client/machine/control-client.ts';
 import { prepareMachineTest } from '../../load/machine/tested-application.ts';
 import { withUsers } from '../../load/virtual-users.ts';
-import { controlSocket } from '../../platform/machine/state-folder.ts';
+import { controlSocket } from '../../platform/machine/state/state-folder.ts';
 import { commonEnvironment, type DrillSettings } from '../environment.ts';
 import { killOwnMigrator } from '../faults/database.ts';
 import type { DrillEnvironment } from '../faults/fault.ts';

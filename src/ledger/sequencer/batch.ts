@@ -10,7 +10,7 @@ import { randomBytes } from 'node:crypto';
 import { OperationError } from '../../base/errors.ts';
 import { SALT_BYTES } from '../entry.ts';
 import { decodeTree, EMPTY_TREE, type GrowingTree } from '../merkle/growing-tree.ts';
-import { entryTable, headTable, itemTable, sequencerTable } from '../table-names.ts';
+import { entryTable, headTable, itemTable, sequencerTable } from '../../database/ledger-tables.ts';
 import type { AppendOutcome, PendingAppend } from './append-queue.ts';
 import { findSubmitted, outcomeFor, keyOf, type ExistingEntry } from './find-submitted.ts';
 import { bufferOf, text, type Row, type Statements } from './ledger-session.ts';

@@ -1,6 +1,6 @@
 /** Looks up keys that may already exist, because a client has retried or a commit's outcome is unknown. */
 import { payloadHash, timeText, type Receipt } from '../entry.ts';
-import { entryTable, itemTable } from '../table-names.ts';
+import { entryTable, itemTable } from '../../database/ledger-tables.ts';
 import type { AppendOutcome, Submission } from './append-queue.ts';
 import { bufferOf, text, type Row, type Statements } from './ledger-session.ts';
 

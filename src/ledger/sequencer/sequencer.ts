@@ -4,12 +4,12 @@
  */
 import { messageOf } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
-import { syncTablePrivileges } from '../../database/follow-tables.ts';
+import { syncTablePrivileges } from '../../database/sync-table-privileges.ts';
 import { LogChanged } from '../divergence.ts';
 import type { LogGuard } from '../guard.ts';
 import type { LogReader } from '../log-reader.ts';
 import { makeTables } from '../schema.ts';
-import { itemTable } from '../table-names.ts';
+import { itemTable } from '../../database/ledger-tables.ts';
 import type { AppendQueue, PendingAppend } from './append-queue.ts';
 import { BatchWriter, type BatchInput } from './batch.ts';
 import { isLocked, hasLostRace, isRefusal, LedgerSession } from './ledger-session.ts';

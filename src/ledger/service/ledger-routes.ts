@@ -11,8 +11,8 @@ import {
   type Submission,
 } from '../sequencer/append-queue.ts';
 import type { SequencerState } from '../sequencer/sequencer.ts';
-import { retryLater, noSuchLog, HttpError, type LedgerResponse } from './answer.ts';
-import type { GrowthNotifier } from './news.ts';
+import { retryLater, noSuchLog, HttpError, type LedgerResponse } from './response.ts';
+import type { GrowthNotifier } from './growth-notifier.ts';
 import { Prover, type LogView } from './prover.ts';
 import { logNamed, submissionOf, submissionsOf } from './submissions.ts';
 

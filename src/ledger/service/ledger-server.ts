@@ -8,7 +8,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/errors.ts';
 import { MAX_REQUEST_BYTES } from '../limits.ts';
-import { HttpError, type LedgerResponse } from './answer.ts';
+import { HttpError, type LedgerResponse } from './response.ts';
 import { followLog, type FollowRequest } from './follow-log.ts';
 import { forward, shouldForward, TOKEN_HEADER } from './forward.ts';
 import { wholeNumber, type LedgerRoutes } from './ledger-routes.ts';

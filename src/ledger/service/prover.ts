@@ -10,7 +10,7 @@ import { receiptOf, type LogReader } from '../log-reader.ts';
 import { isIncluded } from '../merkle/check-proof.ts';
 import type { GrowingTree } from '../merkle/growing-tree.ts';
 import type { ProofMaker } from '../merkle/proofs.ts';
-import { retryLater, noSuchLog, HttpError } from './answer.ts';
+import { retryLater, noSuchLog, HttpError } from './response.ts';
 
 const COMMIT_SEEN_WITHIN_MS = 1_000;
 const POLL_MS = 2;

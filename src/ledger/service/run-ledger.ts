@@ -15,7 +15,7 @@ import { Followers } from './followers.ts';
 import { LedgerRoutes } from './ledger-routes.ts';
 import { ledgerServer } from './ledger-server.ts';
 import type { LedgerSettings } from './ledger-settings.ts';
-import { GrowthNotifier } from './news.ts';
+import { GrowthNotifier } from './growth-notifier.ts';
 
 /** The keep-alive timeout, in ms. */
 const KEEP_ALIVE = 65_000;

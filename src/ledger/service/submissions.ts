@@ -2,7 +2,7 @@
 import { LOG_NAME, MAX_ENTRIES_PER_REQUEST, MAX_LOG_NAME_LENGTH } from '../limits.ts';
 import { parseNewEntry, type Rejection } from '../new-entry.ts';
 import type { Submission } from '../sequencer/append-queue.ts';
-import { HttpError } from './answer.ts';
+import { HttpError } from './response.ts';
 
 /** @throws HttpError */
 export function logNamed(text: string): string {

@@ -1,5 +1,5 @@
 /** Checks that every `${name}` placeholder in a scenario file is defined. Pure. */
-import type { ValidationFinding } from '../../app/finding.ts';
+import type { ValidationFinding } from '../../app/validation/finding.ts';
 import { nearestName } from '../../base/nearest-name.ts';
 import { entriesOf, keysOf, valueAt } from '../../base/raw-value.ts';
 import { GIVEN_NAMES, parseTemplate, placeholdersIn } from './template.ts';

@@ -1,9 +1,9 @@
 /** Parses a scenario file, or reports all of its problems with their positions. Pure. */
 import { z } from 'zod';
-import { keysIn } from '../../app/json-schema.ts';
+import { keysIn } from '../../app/schema/json-schema.ts';
 import { parseFile, type Validated } from '../../app/parse-file.ts';
 import { valueAt } from '../../base/raw-value.ts';
-import { schemaFindings, type FileKind } from '../../app/schema-findings.ts';
+import { schemaFindings, type FileKind } from '../../app/validation/schema-findings.ts';
 import { unknownPlaceholders } from './known-placeholders.ts';
 import { requestName } from './request-name.ts';
 import { keepPlaces, scenarioSchema, type ScenarioFile } from './scenario-schema.ts';

@@ -9,7 +9,7 @@ import {
   text,
   variableName,
   wholeNumber,
-} from '../../app/schema-terms.ts';
+} from '../../app/schema/schema-terms.ts';
 import { MOST_USERS } from './scenario.ts';
 import { share } from './share-term.ts';
 

@@ -1,5 +1,5 @@
 /** Finds steps that no user could ever take, because they depend on values that only they or each other keep. Pure. */
-import type { ValidationFinding } from '../../app/finding.ts';
+import type { ValidationFinding } from '../../app/validation/finding.ts';
 import { placeholdersOf, type Scenario, type UserRequest } from './scenario.ts';
 import { GIVEN_NAMES, type Placeholder } from './template.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Statement } from '../migration-set.ts';
+import type { Statement } from '../files/migration-set.ts';
 import {
   backfillStatus,
   describeBackfill,

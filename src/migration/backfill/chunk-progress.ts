@@ -3,7 +3,7 @@
  * last key is valid only for the same statement over the same key column. Pure.
  */
 
-import type { Backfill, Statement } from '../migration-set.ts';
+import type { Backfill, Statement } from '../files/migration-set.ts';
 
 export interface ChunkProgress {
   /** The hash of the statement that was run. */

@@ -4,7 +4,7 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import type { Backfill } from '../migration-set.ts';
+import type { Backfill } from '../files/migration-set.ts';
 import { quoted } from '../own-tables.ts';
 
 export interface KeyColumn {

@@ -11,20 +11,20 @@
 
 import { sleepOrThrow } from '../../base/sleep.ts';
 import { isFatal } from '../../database/server-error.ts';
-import { leadingWords } from '../allowed-statement.ts';
-import { schemaFingerprint } from '../fingerprint.ts';
-import type { SchemaExpectation } from '../journal-writing.ts';
-import { MigrationLeaseLost } from '../lease.ts';
-import type { Backfill } from '../migration-set.ts';
+import { leadingWords } from '../sql/allowed-statement.ts';
+import { schemaFingerprint } from '../schema/fingerprint.ts';
+import type { SchemaExpectation } from '../journal/journal-writing.ts';
+import { MigrationLeaseLost } from '../locks/lease.ts';
+import type { Backfill } from '../files/migration-set.ts';
 import {
   settle,
   transactionAfter,
   type StatementFailure,
   type StatementTask,
   type MigrationContext,
-} from '../run-statement.ts';
-import { connectionLost, pauseBefore } from '../statement-error.ts';
-import { tagged } from '../statement-tag.ts';
+} from '../run/run-statement.ts';
+import { connectionLost, pauseBefore } from '../run/statement-error.ts';
+import { tagged } from '../run/statement-tag.ts';
 import { firstPace, nextPace, pauseAfter, slower, type ChunkPace } from './chunk-pace.ts';
 import { backfillStatus, isProgressOf, type ChunkProgress } from './chunk-progress.ts';
 import { hasRowsAfterEnd, keysOf, markLastRow, nextChunk, rememberEnd } from './chunk-rows.ts';

@@ -1,6 +1,6 @@
 /** The advice that `migrate lint` gives for each finding. Pure. */
 
-import type { ChangeTraits } from './circumstances.ts';
+import type { ChangeTraits } from './change-traits.ts';
 import type { LintRule } from './rules.ts';
 import type { RemovedName } from './schema-names.ts';
 

@@ -4,10 +4,10 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { brokenViews, missing } from '../broken-views.ts';
-import type { Schema } from '../fingerprint.ts';
+import { brokenViews, missing } from '../schema/broken-views.ts';
+import type { Schema } from '../schema/fingerprint.ts';
 import { quoted } from '../own-tables.ts';
-import type { MigrationStep } from '../shadow/rehearsal.ts';
+import type { MigrationStep } from '../shadow/dry-run.ts';
 import { findingOf, type LintFinding } from './finding.ts';
 
 export interface BrokenObjectsContext {

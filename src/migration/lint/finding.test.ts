@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { MigrationStep } from '../shadow/rehearsal.ts';
+import type { MigrationStep } from '../shadow/dry-run.ts';
 import { findingOf } from './finding.ts';
 
 const step = (phase: string): MigrationStep =>

@@ -1,10 +1,10 @@
 /** A finding of `migrate lint`, and how a file's directives affect it. Pure. */
 
 import { shownStatement } from '../migration-failure.ts';
-import type { MigrationStep } from '../shadow/rehearsal.ts';
+import type { MigrationStep } from '../shadow/dry-run.ts';
 import { nameOf, type RecordedStatement } from './recording.ts';
 import { inContract, rewriteOf, withoutGap } from './advice.ts';
-import type { ChangeTraits } from './circumstances.ts';
+import type { ChangeTraits } from './change-traits.ts';
 import { rules, type LintRule } from './rules.ts';
 
 /** How one statement of the running version is affected. */

@@ -5,24 +5,24 @@
 
 import { UserError } from '../../base/errors.ts';
 import type { SeveralServers } from '../../app/several-servers.ts';
-import { readSession } from '../connect.ts';
-import type { MigrationSet } from '../migration-set.ts';
-import type { ShadowSettings } from '../shadow/performed-rehearsal.ts';
-import type { MigrationStep } from '../shadow/rehearsal.ts';
+import { readSession } from '../connection/connect.ts';
+import type { MigrationSet } from '../files/migration-set.ts';
+import type { ShadowSettings } from '../shadow/perform-dry-run.ts';
+import type { MigrationStep } from '../shadow/dry-run.ts';
 import { timeZonesIn } from '../shadow/named-time-zones.ts';
 import { withShadow } from '../shadow/with-shadow.ts';
-import { withTarget } from '../with-target.ts';
-import { observeBaseline } from './baseline.ts';
-import { isAboutNames } from './complaint.ts';
+import { withTarget } from '../connection/with-target.ts';
+import { observeBaseline } from './replay/baseline.ts';
+import { isAboutNames } from './replay/error-signature.ts';
 import type { LintFinding } from './finding.ts';
-import { openConnections } from './lint-place.ts';
+import { openConnections } from './lint-context.ts';
 import { lintSteps, type LintedSteps } from './lint-steps.ts';
-import { fillEmptyTables } from './made-up-rows.ts';
+import { fillEmptyTables } from './values/synthetic-rows.ts';
 import type { StatementRecording } from './recording.ts';
 import { requireKnownRules } from './rules.ts';
 import { wordsOf } from './schema-names.ts';
 import { insertRows, makeSchema } from './shadow-schema.ts';
-import { fromDatabase, fromFiles, type LintInput } from './situation.ts';
+import { fromDatabase, fromFiles, type LintInput } from './lint-input.ts';
 import { notChecked, untriedStatements, type UntriedStatement } from './unchecked.ts';
 
 export interface LintOptions {

@@ -3,18 +3,18 @@
  * change in their behavior is a finding on that migration statement.
  */
 
-import { restoreSession, type SqlSessionSettings } from '../connect.ts';
-import { readSchema } from '../fingerprint.ts';
-import type { MigrationFile } from '../migration-set.ts';
-import type { MigrationStep } from '../shadow/rehearsal.ts';
+import { restoreSession, type SqlSessionSettings } from '../connection/connect.ts';
+import { readSchema } from '../schema/fingerprint.ts';
+import type { MigrationFile } from '../files/migration-set.ts';
+import type { MigrationStep } from '../shadow/dry-run.ts';
 import { chooseWholeTable } from '../shadow/whole-table.ts';
 import { newProblems, type ChangingStep } from '../tables/new-problems.ts';
-import type { ReplayBaseline } from './baseline.ts';
+import type { ReplayBaseline } from './replay/baseline.ts';
 import { BrokenObjects } from './broken-objects.ts';
 import { findingOf, type LintFinding } from './finding.ts';
-import type { LintContext } from './lint-place.ts';
+import type { LintContext } from './lint-context.ts';
 import { runStep, type SchemaAndSizes } from './run-step.ts';
-import { RunningVersion } from './running-version.ts';
+import { RunningVersion } from './replay/running-version.ts';
 
 export interface LintedSteps {
   readonly findings: readonly LintFinding[];

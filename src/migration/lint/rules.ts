@@ -1,7 +1,7 @@
 /** The rules of `migrate lint`. Pure. */
 
 import { InvalidMigrations } from '../migration-failure.ts';
-import type { MigrationSet } from '../migration-set.ts';
+import type { MigrationSet } from '../files/migration-set.ts';
 
 export const rules = {
   fails: 'the statement fails after the earlier ones have run',

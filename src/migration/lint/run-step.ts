@@ -1,20 +1,20 @@
 /** Runs one migration statement on the shadow, and finds what it blocks and which sequences it restarts. */
 
-import { alteredTable } from '../altered-table.ts';
-import { readSchema, type Schema } from '../fingerprint.ts';
-import { describeLocked, lockedRows } from '../locked-rows.ts';
-import { schemaDifference, type SchemaChange } from '../schema-difference.ts';
-import type { MigrationStep } from '../shadow/rehearsal.ts';
-import { smallBytes, type TableSizes } from '../table-sizes.ts';
-import { asksForLock } from './alter-options.ts';
-import { findCostly } from './costly-parts.ts';
+import { alteredTable } from '../sql/altered-table.ts';
+import { readSchema, type Schema } from '../schema/fingerprint.ts';
+import { describeLocked, lockedRows } from '../run/locked-rows.ts';
+import { schemaDifference, type SchemaChange } from '../schema/schema-difference.ts';
+import type { MigrationStep } from '../shadow/dry-run.ts';
+import { smallBytes, type TableSizes } from '../schema/table-sizes.ts';
+import { asksForLock } from './locking/alter-options.ts';
+import { findCostly } from './locking/costly-parts.ts';
 import type { FindingInput } from './finding.ts';
-import type { LintContext } from './lint-place.ts';
-import { lockAdvice } from './lock-advice.ts';
-import { lockFinding, lockRule } from './lock-finding.ts';
-import { tryStatement, type AlterTrial } from './lock-trial.ts';
+import type { LintContext } from './lint-context.ts';
+import { lockAdvice } from './locking/lock-advice.ts';
+import { lockFinding, lockRule } from './locking/lock-finding.ts';
+import { tryStatement, type AlterTrial } from './locking/lock-trial.ts';
 import { readSequences, restarted } from './sequences.ts';
-import { followSizes } from './table-numbers.ts';
+import { followSizes } from './locking/table-ids.ts';
 
 /** The schema and table sizes at one point of a migration. */
 export interface SchemaAndSizes {

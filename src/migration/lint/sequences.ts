@@ -1,7 +1,7 @@
 /** Reads the positions of a database's sequences. Replayed statements consume values, which no rollback returns. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import type { Schema } from '../fingerprint.ts';
+import type { Schema } from '../schema/fingerprint.ts';
 import { quoted } from '../own-tables.ts';
 
 export interface SequenceState {

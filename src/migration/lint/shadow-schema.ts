@@ -3,18 +3,18 @@
 import type { Connection } from 'mysql2/promise';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { isFatal } from '../../database/server-error.ts';
-import { reasonOf, restoreSession, type SqlSessionSettings } from '../connect.ts';
-import { readSchema } from '../fingerprint.ts';
+import { reasonOf, restoreSession, type SqlSessionSettings } from '../connection/connect.ts';
+import { readSchema } from '../schema/fingerprint.ts';
 import { quoted } from '../own-tables.ts';
-import { schemaDifference } from '../schema-difference.ts';
-import type { MigrationStep } from '../shadow/rehearsal.ts';
+import { schemaDifference } from '../schema/schema-difference.ts';
+import type { MigrationStep } from '../shadow/dry-run.ts';
 import { loadSchema } from '../shadow/schema-dump.ts';
 import type { ShadowServer } from '../shadow/shadow-server.ts';
 import { shareFile } from '../shadow/tablespace.ts';
-import { separateHidden } from '../unseen.ts';
-import type { LintConnections } from './lint-place.ts';
+import { separateHidden } from '../schema/hidden-objects.ts';
+import type { LintConnections } from './lint-context.ts';
 import type { RecordedRows } from './recording.ts';
-import type { LintInput } from './situation.ts';
+import type { LintInput } from './lint-input.ts';
 
 /**
  * Builds the schema before the pending statements.

@@ -1,6 +1,6 @@
 /** Reports what a lint run could not check, as messages and as data. Pure. */
 
-import type { ReplayBaseline } from './baseline.ts';
+import type { ReplayBaseline } from './replay/baseline.ts';
 import type { LintFinding } from './finding.ts';
 import { nameOf, type StatementRecording } from './recording.ts';
 

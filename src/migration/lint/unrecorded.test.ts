@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Schema } from '../fingerprint.ts';
-import { schemaDifference } from '../schema-difference.ts';
-import type { MigrationStep } from '../shadow/rehearsal.ts';
+import type { Schema } from '../schema/fingerprint.ts';
+import { schemaDifference } from '../schema/schema-difference.ts';
+import type { MigrationStep } from '../shadow/dry-run.ts';
 import { lostFindings, lostNames, namedUses, requiredColumns } from './unrecorded.ts';
 
 const guests = (...columns: readonly string[]): Schema =>

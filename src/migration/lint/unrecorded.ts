@@ -3,9 +3,9 @@
  * Pure.
  */
 
-import type { Schema } from '../fingerprint.ts';
-import type { ObjectDifference, SchemaChange } from '../schema-difference.ts';
-import type { MigrationStep } from '../shadow/rehearsal.ts';
+import type { Schema } from '../schema/fingerprint.ts';
+import type { ObjectDifference, SchemaChange } from '../schema/schema-difference.ts';
+import type { MigrationStep } from '../shadow/dry-run.ts';
 import { findingOf, type LintFinding } from './finding.ts';
 import type { RecordedStatement } from './recording.ts';
 import {
@@ -17,7 +17,7 @@ import {
   type RemovedName,
   type SchemaNames,
 } from './schema-names.ts';
-import type { BrokenStatement } from './standing.ts';
+import type { BrokenStatement } from './replay/statement-tracker.ts';
 
 export interface Unrecorded {
   /** The schema that the running version knows. */

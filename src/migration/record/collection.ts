@@ -1,6 +1,6 @@
 /** Collects an application's distinct statements, without any user data. Its size is bounded however long it runs. */
 
-import { leadingWords } from '../allowed-statement.ts';
+import { leadingWords } from '../sql/allowed-statement.ts';
 import type { Parameter } from '../lint/recording.ts';
 import { ownTables } from '../own-tables.ts';
 import { normalise, valuesOf, written, type Piece, type NormaliseOptions } from './normalise.ts';

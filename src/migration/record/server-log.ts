@@ -11,7 +11,7 @@ import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { sleep, sleepOrThrow } from '../../base/sleep.ts';
 import { errorNumber } from '../../database/server-error.ts';
-import { connect, disconnect, reasonOf, type DatabaseTarget } from '../connect.ts';
+import { connect, disconnect, reasonOf, type DatabaseTarget } from '../connection/connect.ts';
 import type { LogEntry, ServerThread } from './log-follower.ts';
 
 export interface LogOptions {

@@ -5,7 +5,7 @@
 
 import type { Connection } from 'mysql2/promise';
 import { isFatal } from '../../database/server-error.ts';
-import { textLiteral } from '../lint/execute-text.ts';
+import { textLiteral } from '../lint/replay/execute-text.ts';
 import type { RecordedStatement } from '../lint/recording.ts';
 import type { SeenStatement } from './collection.ts';
 import { mayBeParameters, valuesOf, written, type Piece } from './normalise.ts';

@@ -4,7 +4,7 @@
  * schema are kept. Pure.
  */
 
-import { literal } from '../lint/execute-text.ts';
+import { literal } from '../lint/replay/execute-text.ts';
 import type { Parameter } from '../lint/recording.ts';
 
 /** A replacement value, as a parameter and as an SQL literal for places that allow no parameter. */

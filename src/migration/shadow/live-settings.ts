@@ -1,9 +1,9 @@
 /** Reads the live server's settings that affect a statement's outcome, so that the shadow can use the same ones. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { readMigrators, userOf } from '../migrators.ts';
+import { readMigrators, userOf } from '../journal/migrators.ts';
 import { quoted } from '../own-tables.ts';
-import { readNonDefault, type Variables } from '../server-variables.ts';
+import { readNonDefault, type Variables } from '../connection/server-variables.ts';
 import { namesTimeZones, readTimeZone } from './live-time-zone.ts';
 
 export interface LiveSettings {

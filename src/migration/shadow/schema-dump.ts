@@ -5,8 +5,8 @@
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { errorNumber, refusalNumber } from '../../database/server-error.ts';
-import { reasonOf } from '../connect.ts';
-import { privilegeToShow } from '../unseen.ts';
+import { reasonOf } from '../connection/connect.ts';
+import { privilegeToShow } from '../schema/hidden-objects.ts';
 import { ownTables, quoted } from '../own-tables.ts';
 
 /** One object. `settings` are the session settings that are needed to create it. */

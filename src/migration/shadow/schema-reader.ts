@@ -1,8 +1,8 @@
 /** Tracks the shadow's schema from statement to statement, and rereads only what may have changed. */
 
 import type { Connection } from 'mysql2/promise';
-import { fingerprintOf, readSchema, readTouched, type Schema } from '../fingerprint.ts';
-import { readStamps, touchedBy, type Stamps } from './touched.ts';
+import { fingerprintOf, readSchema, readTouched, type Schema } from '../schema/fingerprint.ts';
+import { readStamps, touchedBy, type Stamps } from './touched-objects.ts';
 
 export interface SchemaReaderOptions {
   /** The connection must allow multiple statements. */
@@ -35,7 +35,7 @@ export class SchemaReader {
     return this.#known;
   }
 
-  /** Returns the schema after a statement that executed `commands`. See rehearsal.ts. */
+  /** Returns the schema after a statement that executed `commands`. See dry-run.ts. */
   async after(commands: readonly string[]): Promise<Schema> {
     const { connection, database, folder, migrators } = this.#options;
     const now = stampsOf(this.#options);

@@ -13,7 +13,7 @@ import { OperationError, errorCode } from '../../base/errors.ts';
 import { requireProgram } from '../../base/programs.ts';
 import { sleep, sleepOrThrow } from '../../base/sleep.ts';
 import { isFatal } from '../../database/server-error.ts';
-import { keepAlive } from '../keep-alive.ts';
+import { keepAlive } from '../connection/keep-alive.ts';
 import { folderPrefix, sweepFolders } from './leftover-folders.ts';
 import type { LiveSettings } from './live-settings.ts';
 import { argumentsOf, bootstrap, socketOf, spawnBound, type ShadowCommand } from './shadow-command.ts';

@@ -2,7 +2,7 @@
 
 import type { Connection } from 'mysql2/promise';
 import { isFatal } from '../../database/server-error.ts';
-import type { Backfill } from '../migration-set.ts';
+import type { Backfill } from '../files/migration-set.ts';
 import { quoted } from '../own-tables.ts';
 
 /** Sets the chunk variables to the table's first and last key. */

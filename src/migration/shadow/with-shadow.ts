@@ -5,7 +5,7 @@
 
 import { OperationError } from '../../base/errors.ts';
 import { isFatal } from '../../database/server-error.ts';
-import { reasonOf } from '../connect.ts';
+import { reasonOf } from '../connection/connect.ts';
 import { startShadow, type ShadowOptions, type ShadowServer } from './shadow-server.ts';
 
 /** Aborting the signal kills the shadow and whatever runs on it. */

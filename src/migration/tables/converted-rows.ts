@@ -5,11 +5,11 @@
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { hasLocalRows } from '../../database/tables/table-safety.ts';
-import { reasonOf } from '../connect.ts';
+import { reasonOf } from '../connection/connect.ts';
 import { MigrationFailure } from '../migration-failure.ts';
 import { quoted } from '../own-tables.ts';
-import type { StatementTask, MigrationContext } from '../run-statement.ts';
-import type { SchemaChange } from '../schema-difference.ts';
+import type { StatementTask, MigrationContext } from '../run/run-statement.ts';
+import type { SchemaChange } from '../schema/schema-difference.ts';
 import { tableChanges } from './new-problems.ts';
 
 /**

@@ -7,8 +7,8 @@ import {
   type TableFacts,
   type TableProblem,
 } from '../../database/tables/table-safety.ts';
-import type { SchemaChange } from '../schema-difference.ts';
-import type { MigrationStep } from '../shadow/rehearsal.ts';
+import type { SchemaChange } from '../schema/schema-difference.ts';
+import type { MigrationStep } from '../shadow/dry-run.ts';
 
 export interface ChangingStep {
   readonly step: MigrationStep;

@@ -6,11 +6,11 @@
 
 import type { SeveralServers } from '../../app/several-servers.ts';
 import { describeProblem } from '../../database/tables/table-safety.ts';
-import { predictPlan, pendingSteps, type PlanPredictionRequest } from '../look.ts';
+import { predictPlan, pendingSteps, type PlanPredictionRequest } from '../run/inspect.ts';
 import { MigrationRefused } from '../migration-failure.ts';
-import type { MigrationFile, Statement } from '../migration-set.ts';
+import type { MigrationFile, Statement } from '../files/migration-set.ts';
 import type { PlannedFile } from '../plan.ts';
-import type { Prediction } from '../shadow/foresight.ts';
+import type { Prediction } from '../shadow/prediction.ts';
 import { asInnodb } from './as-innodb.ts';
 import { newProblems, type ChangingStep, type NewProblem } from './new-problems.ts';
 

@@ -4,7 +4,7 @@
  */
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { keyOf, RESOURCE_TYPES, type KubeObject, type ResourceType } from '../../kube/kube-object.ts';
-import { Informer } from '../../kube/informer.ts';
+import { Informer } from '../../kube/watch/informer.ts';
 import { ClusterView, OWNED_KINDS, type ResourceKind } from './cluster-view.ts';
 import { APP_LABEL } from './objects/names.ts';
 import type { AppObject } from './observe/kinds.ts';

@@ -5,7 +5,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { App } from '../../app/model.ts';
-import { makeGroupCertificate } from '../../database/galera/group-certificate.ts';
+import { makeGroupCertificate } from '../../database/cluster/group-certificate.ts';
 import { requireSameName } from '../../database/same-name.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import { HISTORY_KEY } from '../../routing/router/published-structure.ts';
@@ -17,29 +17,29 @@ import type { ClusterStep } from '../step.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { isNamespaceTerminating, KubeApiError } from '../../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
-import type { AppSessions } from './app-sessions.ts';
+import type { AppSessions } from './handoff/app-sessions.ts';
 import type { ClusterView } from './cluster-view.ts';
-import type { ConfirmedRouters } from './confirmed-routers.ts';
+import type { ConfirmedRouters } from './routers/confirmed-routers.ts';
 import { ClusterWrites } from './cluster-writes.ts';
 import { migrationSource, type RenderContext } from './objects/application-objects.ts';
 import { ownerOf } from './objects/manifest.ts';
 import { commandSetOf, migrationCommand } from './objects/command-job.ts';
 import { migrationSetOf } from './objects/migration-job.ts';
 import { ANNOTATIONS, namesOf } from './objects/names.ts';
-import type { Images } from './objects/pod-parts.ts';
-import type { ClusterResolvedApp } from './objects/prepared.ts';
+import type { Images } from './objects/container-settings.ts';
+import type { ClusterResolvedApp } from './objects/resolved-app.ts';
 import { certificateProblem } from './objects/router-certificate.ts';
 import type { AppObject, ConfigMap, Deployment, Secret } from './observe/kinds.ts';
 import type { AgentReport } from './database/single-agents.ts';
-import type { DatabaseUpgradeQueue } from './database-turns.ts';
+import type { DatabaseUpgradeQueue } from './database/upgrade-queue.ts';
 import { observeApplication } from './observe/observe-application.ts';
 import { databaseNameIn, leaseOf, presentMembers } from './observe/observe-members.ts';
 import { lacksZones } from './observe/placement.ts';
-import type { ReconcileCache } from './round-cache.ts';
-import type { ConnectRouters } from './router-states.ts';
-import type { UnreadyProbes } from './unready-probes.ts';
+import type { ReconcileCache } from './reconcile-cache.ts';
+import type { ConnectRouters } from './routers/router-states.ts';
+import type { UnreadyProbes } from './observe/unready-probes.ts';
 import { appCondition } from './observe/readiness.ts';
-import type { LoadSampler } from '../../scaling/load-looks.ts';
+import type { LoadSampler } from '../../scaling/load-sampler.ts';
 
 export interface ClusterPlatformInput {
   readonly client: KubeClient;

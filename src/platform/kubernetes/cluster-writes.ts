@@ -3,24 +3,24 @@
  * snapshot as its precondition.
  */
 import { defined } from '../../base/defined.ts';
-import { isReplicated } from '../../routing/hand-over/copied-table.ts';
+import { isReplicated } from '../../routing/handoff/replicated-table.ts';
 import type { ClusterStep, PublishTableStep, SessionStep } from '../step.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES, typeOf, versionOf, type KubeObject } from '../../kube/kube-object.ts';
-import type { AppSessions, WrittenTable } from './app-sessions.ts';
+import type { AppSessions, WrittenTable } from './handoff/app-sessions.ts';
 import { OWNED_KINDS, type ClusterView } from './cluster-view.ts';
-import { DatabaseWrites } from './database-writes.ts';
+import { DatabaseWrites } from './database/database-writes.ts';
 import { migrationSource } from './objects/application-objects.ts';
 import { manifest, ownerOf, type Manifest, type DesiredObject } from './objects/manifest.ts';
 import { commandJob, migrationCommand } from './objects/command-job.ts';
 import { migrationJob, type JobExtent } from './objects/migration-job.ts';
-import { ownersData } from './objects/owners-data.ts';
+import { ownersData } from './objects/owner-table-data.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from './objects/names.ts';
-import type { Images } from './objects/pod-parts.ts';
-import { desiredObject, type ClusterResolvedApp } from './objects/prepared.ts';
+import type { Images } from './objects/container-settings.ts';
+import { desiredObject, type ClusterResolvedApp } from './objects/resolved-app.ts';
 import { DELETION_COST } from './observe/observe-instances.ts';
-import type { ReconcileCache } from './round-cache.ts';
-import { scaleAnnotations } from './wishes.ts';
+import type { ReconcileCache } from './reconcile-cache.ts';
+import { scaleAnnotations } from './state/overrides.ts';
 import type { AppObject, ConfigMap, Deployment } from './observe/kinds.ts';
 
 export interface ClusterWritesInput {

@@ -1,7 +1,7 @@
 /** Stores a ledger's checkpoints in its ConfigMap, with one key for each log. */
 import type { CheckpointChange, CheckpointStore } from '../../ledger/checkpoint-store.ts';
 import { MAX_LOGS_ON_KUBERNETES } from '../../ledger/limits.ts';
-import { inClusterConnection, type Environment } from '../../kube/connection.ts';
+import { inClusterConnection, type Environment } from '../../kube/config/connection.ts';
 import { KubeClient } from '../../kube/kube-client.ts';
 import { isConflict } from '../../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';

@@ -1,14 +1,14 @@
 /** Gathers and checks what a new controller needs while the one that it replaces is still running. */
 import { delimiter } from 'node:path';
 import type { App } from '../../app/model.ts';
-import type { MachineContext } from './environment.ts';
-import { SavedPorts } from './kept-ports.ts';
-import { environmentOf, type StartedProcess } from './lock-holder.ts';
-import { resolveMachineApp } from './prepared.ts';
-import type { ProcessView } from './process-table.ts';
-import { fileStateStore } from './settings-file.ts';
-import { scopeOf, type StateFolder } from './state-folder.ts';
-import { ownRunningProcesses } from './survivors.ts';
+import type { MachineContext } from './instances/environment.ts';
+import { SavedPorts } from './ports/saved-ports.ts';
+import { environmentOf, type StartedProcess } from './state/lock-holder.ts';
+import { resolveMachineApp } from './resolve-app.ts';
+import type { ProcessView } from './processes/process-table.ts';
+import { fileStateStore } from './state/file-state-store.ts';
+import { scopeOf, type StateFolder } from './state/state-folder.ts';
+import { ownRunningProcesses } from './processes/own-processes.ts';
 
 /**
  * Returns the old controller's environment, so that an upgrade from another shell does not change `NODE_ENV` or `TZ`

@@ -4,8 +4,8 @@
  */
 import { z } from 'zod';
 import { OperationError } from '../../base/errors.ts';
-import { type ReplicatedTable } from '../hand-over/copied-table.ts';
-import { decodeStored } from '../hand-over/stored-table.ts';
+import { type ReplicatedTable } from '../handoff/replicated-table.ts';
+import { decodeStored } from '../handoff/stored-table.ts';
 import { decodeTable, type OwnerTable } from '../owner-table.ts';
 
 /** The ConfigMap key that holds the structure. */

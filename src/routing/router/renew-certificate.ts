@@ -1,7 +1,7 @@
 /** Replaces the certificate of a running HAProxy, on disk and in memory. */
 import type { HaproxyRouter } from './runtime/haproxy-router.ts';
 import type { RouterFiles } from './router-files.ts';
-import { CommandRefused } from './runtime/runtime-socket.ts';
+import { CommandRefused } from '../../base/haproxy/runtime-socket.ts';
 
 /**
  * The file is written first, so that an HAProxy started from it is correct at any moment.

@@ -11,7 +11,7 @@ import type { BackendSpec, RouterSpec } from './config/router-spec.ts';
 import { renewCertificate } from './renew-certificate.ts';
 import type { RouterFiles } from './router-files.ts';
 import type { HaproxyRouter, NewServer } from './runtime/haproxy-router.ts';
-import { RouterUnreachable } from './runtime/runtime-socket.ts';
+import { RouterUnreachable } from '../../base/haproxy/runtime-socket.ts';
 
 /** How long requests in flight may continue on a server that is being removed, in ms. */
 const REMOVE_GRACE = 1_000;

@@ -6,7 +6,7 @@ import type { OwnerTable } from '../owner-table.ts';
 import { changesFile, EPOCH_ENTRY, freedFile, freedList, mapFile, ownerMap } from './config/router-maps.ts';
 import { CERTIFICATE_FILE } from './config/router-tls.ts';
 import { INSTANCE_SCRIPT, INSTANCE_SCRIPT_FILE } from './config/wait-for-instance.ts';
-import { SYNC_SCRIPT, SYNC_SCRIPT_FILE } from './config/wait-for-pins.ts';
+import { SYNC_SCRIPT, SYNC_SCRIPT_FILE } from './config/wait-for-sync.ts';
 
 export class RouterFiles {
   readonly #folder: string;

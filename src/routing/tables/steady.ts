@@ -8,9 +8,9 @@
  */
 import { NOBODY, slotCounts, type OwnerTable } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
-import { eachRange, type SlotRange } from '../stretch.ts';
+import { eachRange, type SlotRange } from '../slot-range.ts';
 import { nextTable, inOrder, type WeightedMember } from './member.ts';
-import { assignFreeSlots, shortestRanges } from './stretches.ts';
+import { assignFreeSlots, shortestRanges } from './range-assignment.ts';
 
 /** The only `MakeTable` whose result depends on `previous`. */
 export function steadyTable(

@@ -1,11 +1,11 @@
 /** Checks a running instance, in any language, against the rules of docs/session-handoff.md. */
 import { OperationError, UserError } from '../../base/errors.ts';
 import { firstRules, tableRules } from './interface-rules.ts';
-import { CheckPeer } from './other-instance.ts';
+import { CheckPeer } from './check-peer.ts';
 import { requestRules } from './request-rules.ts';
 import type { ProtocolRule } from './rule.ts';
 import { sessionRules } from './session-rules.ts';
-import { ask, readState, RuleBroken, CheckHarness, type CheckedInstance } from './stage.ts';
+import { ask, readState, RuleBroken, CheckHarness, type CheckedInstance } from './harness.ts';
 
 export interface RuleVerdict extends Pick<ProtocolRule, 'id' | 'rule' | 'section'> {
   /** `skipped` means that the rule needs user requests, and none was given. */

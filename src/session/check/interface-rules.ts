@@ -1,7 +1,7 @@
 /** The rules about the API's format and about tables. */
 import { encodeHandoffTable, decodeHandoffTable } from '../../protocol/table-form.ts';
 import type { ProtocolRule } from './rule.ts';
-import { ask, expect, expectSame, lines } from './stage.ts';
+import { ask, expect, expectSame, lines } from './harness.ts';
 
 const INTERFACE = 'The instance API';
 const TABLE = 'PUT /table and GET /table';

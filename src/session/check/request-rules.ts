@@ -1,7 +1,7 @@
 /** The rules about user requests: acknowledged writes are kept, and only one instance serves a user. */
 import { sleep } from '../../base/sleep.ts';
 import type { ProtocolRule } from './rule.ts';
-import { expectSame, RuleBroken, until, type CheckResponse, type CheckHarness } from './stage.ts';
+import { expectSame, RuleBroken, until, type CheckResponse, type CheckHarness } from './harness.ts';
 
 /**
  * A request without a response after this many ms counts as waiting. A slow instance therefore never fails the check.

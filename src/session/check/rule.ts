@@ -1,4 +1,4 @@
-import type { CheckHarness } from './stage.ts';
+import type { CheckHarness } from './harness.ts';
 
 /** One requirement of docs/session-handoff.md. Rules are checked in order, on the same instance. */
 export interface ProtocolRule {

@@ -1,7 +1,7 @@
 /** The rules about handoffs, imports and copies. */
 import { slotOf } from '../../protocol/slot.ts';
 import type { ProtocolRule } from './rule.ts';
-import { expect, expectSame, until, type CheckHarness } from './stage.ts';
+import { expect, expectSame, until, type CheckHarness } from './harness.ts';
 
 const TABLE = 'PUT /table and GET /table';
 const HAND_OVER = 'POST /hand-over';

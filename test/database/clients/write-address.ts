@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { writeProxyFiles } from '../../../src/database/replication/proxy-files.ts';
+import { writeProxyFiles } from '../../../src/database/cluster/proxy-files.ts';
 import { freePort } from '../../support/free-port.ts';
 import { haproxyBinary, HOST } from '../../support/haproxy.ts';
 import { keepLog } from '../../support/kept-logs.ts';

@@ -1,6 +1,6 @@
 /** Deliberately broken members. Each function breaks them in one way for the lifetime of its thread. */
-import { ProxyRoutes } from '../../../src/database/agent/led-proxies.ts';
-import { LeaseKeeper } from '../../../src/database/replication/lease-keeper.ts';
+import { ProxyRoutes } from '../../../src/database/agent/proxy-routes.ts';
+import { LeaseKeeper } from '../../../src/database/cluster/lease-keeper.ts';
 import { believeOwnVolume } from '../variants/believing.ts';
 import { SimulatedMariadb } from './simulated-mariadb.ts';
 

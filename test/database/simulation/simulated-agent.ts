@@ -1,15 +1,11 @@
 /** A member's agent, with the real decision code and simulated surroundings. */
-import { ProxyRoutes } from '../../../src/database/agent/led-proxies.ts';
-import { LeaseKeeper } from '../../../src/database/replication/lease-keeper.ts';
-import type { LeaseStore } from '../../../src/database/replication/lease-store.ts';
-import { ReplicationMember } from '../../../src/database/replication/member.ts';
-import type {
-  MemberAddress,
-  MemberServer,
-  MemberState,
-} from '../../../src/database/replication/member-parts.ts';
-import type { ServerSession } from '../../../src/database/replication/server-session.ts';
-import { DEFAULT_TIMEOUT } from '../../../src/database/replication/timeouts.ts';
+import { ProxyRoutes } from '../../../src/database/agent/proxy-routes.ts';
+import { LeaseKeeper } from '../../../src/database/cluster/lease-keeper.ts';
+import type { LeaseStore } from '../../../src/database/cluster/lease-store.ts';
+import { ReplicationMember } from '../../../src/database/replication/replication-member.ts';
+import type { MemberAddress, MemberServer, MemberState } from '../../../src/database/cluster/member.ts';
+import type { ServerSession } from '../../../src/database/server/server-session.ts';
+import { DEFAULT_TIMEOUT } from '../../../src/database/cluster/timeouts.ts';
 import type { Random } from '../../support/random.ts';
 import { SimulatedData } from './simulated-data.ts';
 import { SimulatedMariadb, type Surroundings } from './simulated-mariadb.ts';
@@ -219,7 +215,7 @@ export class SimulatedAgent {
   }
 
   /**
-   * Waiting writes block a clone. As in free-copy.ts, they are released only while no standby could take over without
+   * Waiting writes block a clone. As in unblock-clone.ts, they are released only while no standby could take over without
    * them.
    */
   #freeClone(server: SimulatedMariadb): void {

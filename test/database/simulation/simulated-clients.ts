@@ -2,8 +2,8 @@
  * Clients of the write address, each behind a proxy that health-checks the agents as HAProxy does. They verify what
  * they observe.
  */
-import { checkTimeout, FALL } from '../../../src/database/replication/proxy-config.ts';
-import { DEFAULT_TIMEOUT } from '../../../src/database/replication/timeouts.ts';
+import { checkTimeout, FALL } from '../../../src/database/cluster/proxy-config.ts';
+import { DEFAULT_TIMEOUT } from '../../../src/database/cluster/timeouts.ts';
 import type { Random } from '../../support/random.ts';
 import type { SimulatedAgent } from './simulated-agent.ts';
 import type { Transaction } from './simulated-data.ts';

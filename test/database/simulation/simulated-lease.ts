@@ -2,8 +2,8 @@
  * A simulated lease store. It may be unreachable for some members, and a response may be lost although the write
  * succeeded.
  */
-import { NO_LEASE, type DatabaseLease } from '../../../src/database/replication/lease.ts';
-import type { LeaseStore } from '../../../src/database/replication/lease-store.ts';
+import { NO_LEASE, type DatabaseLease } from '../../../src/database/cluster/lease.ts';
+import type { LeaseStore } from '../../../src/database/cluster/lease-store.ts';
 import type { Random } from '../../support/random.ts';
 import type { VirtualTime } from '../../simulation/virtual-time.ts';
 

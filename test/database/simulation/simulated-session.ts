@@ -1,5 +1,5 @@
 /** A simulated server's responses to a member's SQL. An unknown statement is a bug in the test. */
-import type { ServerRow } from '../../../src/database/replication/server-session.ts';
+import type { ServerRow } from '../../../src/database/server/server-session.ts';
 import { positionOf } from './simulated-data.ts';
 import type { SimulatedMariadb } from './simulated-mariadb.ts';
 import type { VirtualTime } from '../../simulation/virtual-time.ts';

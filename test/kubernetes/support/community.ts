@@ -18,7 +18,7 @@ import {
   type Pod,
 } from '../../../src/platform/kubernetes/observe/kinds.ts';
 import { SERVICE_LABEL } from '../../../src/platform/kubernetes/objects/names.ts';
-import { restartAnnotations, scaleAnnotations } from '../../../src/platform/kubernetes/wishes.ts';
+import { restartAnnotations, scaleAnnotations } from '../../../src/platform/kubernetes/state/overrides.ts';
 import { until } from '../../cluster/until.ts';
 import type { TestCluster } from './cluster.ts';
 import type { Holdfast } from './holdfast.ts';

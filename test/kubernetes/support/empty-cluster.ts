@@ -1,6 +1,6 @@
 /** The test cluster without Holdfast: only the definition of App, and a namespace with the strictest rules for pods. */
 import assert from 'node:assert/strict';
-import { kubeconfigConnection } from '../../../src/kube/kubeconfig.ts';
+import { kubeconfigConnection } from '../../../src/kube/config/kubeconfig.ts';
 import { KubeClient } from '../../../src/kube/kube-client.ts';
 import { objectPath, typeOf, type KubeObject } from '../../../src/kube/kube-object.ts';
 import { appCustomResourceDefinition } from '../../../src/platform/kubernetes/crd/app-definition.ts';

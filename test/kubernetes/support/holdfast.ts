@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { basename, dirname, join } from 'node:path';
 import { cacheFolder, repository } from '../../cluster/run-script.ts';
 import { until } from '../../cluster/until.ts';
-import { kubeconfigConnection } from '../../../src/kube/kubeconfig.ts';
+import { kubeconfigConnection } from '../../../src/kube/config/kubeconfig.ts';
 import { KubeClient } from '../../../src/kube/kube-client.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
 import type { Manifest } from '../../../src/platform/kubernetes/objects/manifest.ts';

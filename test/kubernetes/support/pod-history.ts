@@ -1,5 +1,5 @@
 /** Records every change of an application's pods and Jobs, in the order in which the API server reports them. */
-import { Informer } from '../../../src/kube/informer.ts';
+import { Informer } from '../../../src/kube/watch/informer.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
 import { conditionOf, type Job, type Pod } from '../../../src/platform/kubernetes/observe/kinds.ts';
 import { SERVICE_LABEL } from '../../../src/platform/kubernetes/objects/names.ts';

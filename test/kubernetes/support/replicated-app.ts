@@ -1,7 +1,7 @@
 /** An App whose database has several servers, in a namespace of its own, and what tests ask of it. */
 import { valueAt } from '../../../src/base/raw-value.ts';
 import { parseConnectionUrl } from '../../../src/database/connection-url.ts';
-import type { DatabaseLease } from '../../../src/database/replication/lease.ts';
+import type { DatabaseLease } from '../../../src/database/cluster/lease.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
 import { leaseIn } from '../../../src/platform/kubernetes/database/config-map-lease.ts';
 import { namesOf } from '../../../src/platform/kubernetes/objects/names.ts';

@@ -1,6 +1,6 @@
 /** Captures an application's objects in a form that can be compared over time and between namespaces. */
 import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
-import { Informer } from '../../../src/kube/informer.ts';
+import { Informer } from '../../../src/kube/watch/informer.ts';
 import { OWNED_KINDS } from '../../../src/platform/kubernetes/cluster-view.ts';
 import type { Secret } from '../../../src/platform/kubernetes/observe/kinds.ts';
 import type { Community } from './community.ts';

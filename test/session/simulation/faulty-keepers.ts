@@ -1,15 +1,19 @@
 /** Keepers that each break one rule. The history checker must catch every one. */
-import type { ReplicationMessage, ReplicationResponse, SessionImport } from '../../../src/session/carried.ts';
+import type {
+  ReplicationMessage,
+  ReplicationResponse,
+  SessionImport,
+} from '../../../src/session/messages.ts';
 import type {
   Admission,
   MayRespond,
   ResolvedTickets,
   RunningRequest,
   SessionWrite,
-} from '../../../src/session/admission.ts';
-import { SessionKeeper, type KeeperOptions } from '../../../src/session/keeper.ts';
-import type { KeeperState } from '../../../src/session/tally.ts';
-import { assignmentOf, type HandoffTable } from '../../../src/protocol/told-table.ts';
+} from '../../../src/session/state/admission.ts';
+import { SessionKeeper, type KeeperOptions } from '../../../src/session/state/keeper.ts';
+import type { KeeperState } from '../../../src/session/state/tally.ts';
+import { assignmentOf, type HandoffTable } from '../../../src/protocol/handoff-table.ts';
 
 /** Accepts copies regardless of their term and order. */
 class TakesOlderTerms extends SessionKeeper {

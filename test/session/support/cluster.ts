@@ -11,7 +11,7 @@ import { createInterface } from 'node:readline';
 import { Looks } from '../../support/looks.ts';
 import { fixture } from '../../support/programs.ts';
 import { slotOf } from '../../../src/protocol/slot.ts';
-import type { Member } from '../../../src/protocol/told-table.ts';
+import type { Member } from '../../../src/protocol/handoff-table.ts';
 import { encoded, nextTable, NO_TABLE, type TestRow, type TestSeat, type TestTable } from './table.ts';
 
 const TOKEN = 'a token of the tests, long enough';

@@ -1,5 +1,5 @@
 /** The network between one controller and the API server. */
-import { REQUEST_TIMEOUT } from '../../../src/kube/exchange.ts';
+import { REQUEST_TIMEOUT } from '../../../src/kube/http/exchange.ts';
 import { KubeUnreachable } from '../../../src/kube/kube-error.ts';
 import type { Random } from '../../support/random.ts';
 import type { SimulatedProcess, VirtualTime } from '../virtual-time.ts';

@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import type { CoordinationLease } from '../../../src/kube/lease.ts';
+import type { CoordinationLease } from '../../../src/kube/election/lease.ts';
 import { CONTROLLER_LEASE } from '../../../src/platform/kubernetes/objects/names.ts';
 import { randomFrom, type Random } from '../../support/random.ts';
 import { LOSSES, release } from '../disturbance.ts';

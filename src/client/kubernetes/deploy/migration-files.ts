@@ -5,9 +5,9 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { UserError } from '../../../base/errors.ts';
-import { placeholderFile } from '../../../migration/placeholders.ts';
-import { readMigrations } from '../../../migration/source.ts';
-import { decodeText } from '../../../migration/text.ts';
+import { placeholderFile } from '../../../migration/files/placeholders.ts';
+import { readMigrations } from '../../../migration/files/source.ts';
+import { decodeText } from '../../../migration/files/text.ts';
 import { digest, manifest, type Manifest } from '../../../platform/kubernetes/objects/manifest.ts';
 import { labelsOf } from '../../../platform/kubernetes/objects/names.ts';
 import type { AppRef } from '../app-access.ts';

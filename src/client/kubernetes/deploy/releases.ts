@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { UserError } from '../../../base/errors.ts';
 import { isMap, keysOf, valueAt } from '../../../base/raw-value.ts';
-import type { PastRelease } from '../../../platform/kubernetes/memory-store.ts';
+import type { PastRelease } from '../../../platform/kubernetes/state/config-map-state-store.ts';
 
 /** This name stands for the migrations' image, in place of a service's name. */
 const MIGRATIONS = 'migrations';

@@ -5,7 +5,7 @@ import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import { ownerOf, type Manifest } from '../../../platform/kubernetes/objects/manifest.ts';
 import { ANNOTATIONS, APP_LABEL, namesOf } from '../../../platform/kubernetes/objects/names.ts';
 import type { AppObject, ConfigMap } from '../../../platform/kubernetes/observe/kinds.ts';
-import { stateEntryText } from '../../../platform/kubernetes/remembered-data.ts';
+import { stateEntryText } from '../../../platform/kubernetes/state/state-encoding.ts';
 import { FILES_PART, unreferenced } from './migration-files.ts';
 
 /** The name contains a hash of the content, so an existing ConfigMap is already correct. */

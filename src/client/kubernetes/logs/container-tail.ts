@@ -2,7 +2,7 @@
 import { sleep } from '../../../base/sleep.ts';
 import type { KubeClient } from '../../../kube/kube-client.ts';
 import { KubeApiError } from '../../../kube/kube-error.ts';
-import { lines } from '../../../kube/lines.ts';
+import { lines } from '../../../kube/watch/lines.ts';
 import type { LogLine } from '../../app-client.ts';
 import { logPath, stampedLine, type LogSource } from './log-source.ts';
 

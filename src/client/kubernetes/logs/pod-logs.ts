@@ -2,7 +2,7 @@
  * Reads container logs through the API server. Following resumes from the last line after a restart or a broken
  * connection, and picks up new pods.
  */
-import { Informer } from '../../../kube/informer.ts';
+import { Informer } from '../../../kube/watch/informer.ts';
 import type { KubeClient } from '../../../kube/kube-client.ts';
 import { apiError } from '../../../kube/kube-error.ts';
 import { keyOf, RESOURCE_TYPES } from '../../../kube/kube-object.ts';

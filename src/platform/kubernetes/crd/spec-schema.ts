@@ -1,7 +1,7 @@
 /**
  * The schema of an application on a cluster. It is the schema of the file, except that every service needs an image.
  */
-import { appJsonSchema } from '../../../app/json-schema.ts';
+import { appJsonSchema } from '../../../app/schema/json-schema.ts';
 import { SPEC_RULES } from './spec-rules.ts';
 import { structuralSchema, type FileSchema } from './structural-schema.ts';
 

@@ -4,7 +4,7 @@ import { FULL } from '../../../../test/simulation/rendered.ts';
 import { appFromData } from '../../../app/parse.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import type { DataStamp } from '../../../database/data-stamp.ts';
-import { NO_LEASE } from '../../../database/replication/lease.ts';
+import { NO_LEASE } from '../../../database/cluster/lease.ts';
 import { acceptance, EXISTED } from '../../../database/server/data-record.ts';
 import type { KubeObject } from '../../../kube/kube-object.ts';
 import { ClusterView, type ResourceKind } from '../cluster-view.ts';

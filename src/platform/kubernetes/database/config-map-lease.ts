@@ -11,8 +11,8 @@ import {
   parseLease,
   type DatabaseLease,
   type LeaseChange,
-} from '../../../database/replication/lease.ts';
-import type { LeaseStore } from '../../../database/replication/lease-store.ts';
+} from '../../../database/cluster/lease.ts';
+import type { LeaseStore } from '../../../database/cluster/lease-store.ts';
 import type { KubeClient } from '../../../kube/kube-client.ts';
 import { isConflict, KubeUnreachable } from '../../../kube/kube-error.ts';
 import { keyOf, RESOURCE_TYPES } from '../../../kube/kube-object.ts';

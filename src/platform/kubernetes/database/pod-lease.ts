@@ -1,8 +1,8 @@
 /** Gives a database pod access to the lease through its service account. */
 import { messageOf } from '../../../base/errors.ts';
 import type { Log } from '../../../base/log.ts';
-import { inClusterConnection, type Environment } from '../../../kube/connection.ts';
-import { Informer } from '../../../kube/informer.ts';
+import { inClusterConnection, type Environment } from '../../../kube/config/connection.ts';
+import { Informer } from '../../../kube/watch/informer.ts';
 import { KubeClient } from '../../../kube/kube-client.ts';
 import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import type { ConfigMap } from '../observe/kinds.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { NewCondition } from '../report-status.ts';
+import type { NewCondition } from '../status/report-status.ts';
 import { roleEvents } from './role-events.ts';
 
 const told = (status: 'True' | 'False', message: string): NewCondition[] => [

@@ -2,8 +2,8 @@
  * Derives Events about database roles from the App's conditions, because the servers change roles without any
  * controller step. Pure.
  */
-import type { AppEvent } from '../events.ts';
-import type { NewCondition } from '../report-status.ts';
+import type { AppEvent } from '../status/events.ts';
+import type { NewCondition } from '../status/report-status.ts';
 
 /** Returns an Event when the primary or the standby has changed, or when there is no longer a standby. */
 export function roleEvents(before: readonly NewCondition[], now: readonly NewCondition[]): AppEvent[] {

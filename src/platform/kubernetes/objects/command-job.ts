@@ -8,7 +8,7 @@ import { defined } from '../../../base/defined.ts';
 import { digest, manifest, type ManifestMeta, type Manifest } from './manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from './names.ts';
 import { jobSpec, onePodAtATime } from './pod.ts';
-import { CONTAINER_SECURITY, resources, seconds } from './pod-parts.ts';
+import { CONTAINER_SECURITY, resources, seconds } from './container-settings.ts';
 import { databaseParts, routerUrl, serviceEnvironment } from './service-environment.ts';
 
 export interface MigrationJobCommand {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { appFromData } from '../../../app/parse.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import { FULL, surroundings } from '../../../../test/simulation/rendered.ts';
-import { NO_LEASE, type DatabaseLease } from '../../../database/replication/lease.ts';
+import { NO_LEASE, type DatabaseLease } from '../../../database/cluster/lease.ts';
 import { foundationLayer } from './application-objects.ts';
 
 function mayBeEvicted(lease: DatabaseLease | undefined): unknown {

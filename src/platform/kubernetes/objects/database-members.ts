@@ -4,11 +4,11 @@ import type { Affinity, Container, ContainerPort, EnvVar } from 'kubernetes-type
 import type { App } from '../../../app/model.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
 import type { MemberSettings } from '../../../database/agent/agent-settings.ts';
-import type { DatabaseLease } from '../../../database/replication/lease.ts';
+import type { DatabaseLease } from '../../../database/cluster/lease.ts';
 import { manifest, serviceAccountObjects, type ManifestMeta, type Manifest } from './manifest.ts';
 import { databaseServers, namesOf, PORTS, selectorOf } from './names.ts';
 import type { PodOptions } from './pod.ts';
-import { httpProbe, podFieldVariable } from './pod-parts.ts';
+import { httpProbe, podFieldVariable } from './container-settings.ts';
 
 /** The settings that are merged over those of a single server. */
 export interface MemberPodSettings {

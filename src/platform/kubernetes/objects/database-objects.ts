@@ -1,12 +1,19 @@
 /** The objects of a managed MariaDB: a StatefulSet with a pod and a volume for each server. Pure. */
 import type { PersistentVolumeClaim, PodSpec, Volume } from 'kubernetes-types/core/v1.js';
 import type { App, ManagedDatabase } from '../../../app/model.ts';
-import type { DatabaseLease } from '../../../database/replication/lease.ts';
+import type { DatabaseLease } from '../../../database/cluster/lease.ts';
 import { manifest, type ManifestMeta, type Manifest, type DesiredObject } from './manifest.ts';
 import { memberBudget, memberObjects, membersOf, type MemberPodSettings } from './database-members.ts';
 import { labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
 import { podSpec } from './pod.ts';
-import { binarySize, HOLDFAST_USER, httpProbe, OWN_SECURITY, resources, type Images } from './pod-parts.ts';
+import {
+  binarySize,
+  HOLDFAST_USER,
+  httpProbe,
+  OWN_SECURITY,
+  resources,
+  type Images,
+} from './container-settings.ts';
 
 export interface DatabaseObjectsInput {
   readonly app: App;

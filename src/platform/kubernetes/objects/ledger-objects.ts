@@ -13,7 +13,14 @@ import {
 } from './manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
 import { podSpec } from './pod.ts';
-import { httpProbe, podFieldVariable, OWN_SECURITY, ownResources, spread, type Images } from './pod-parts.ts';
+import {
+  httpProbe,
+  podFieldVariable,
+  OWN_SECURITY,
+  ownResources,
+  spread,
+  type Images,
+} from './container-settings.ts';
 import { databaseUrl, wildcardAddress, MIGRATOR_KEY } from './service-environment.ts';
 
 export interface LedgerInput {

@@ -5,7 +5,7 @@ import type { OwnerReference } from '../../../kube/kube-object.ts';
 import { manifest, type ManifestMeta, type Manifest } from './manifest.ts';
 import { APP_LABEL, labelsOf, PORTS } from './names.ts';
 import { jobSpec, type PodOptions } from './pod.ts';
-import { OWN_SECURITY, ownResources } from './pod-parts.ts';
+import { OWN_SECURITY, ownResources } from './container-settings.ts';
 import { databaseUrl, MIGRATOR_KEY } from './service-environment.ts';
 
 /** The folder at which the Secret is mounted. */

@@ -1,11 +1,16 @@
 /** The Jobs that apply a migration set, one for each phase. A Job is named after its set and never modified. Pure. */
 import type { App } from '../../../app/model.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
-import { migrationFiles, migratorContainer, SCRATCH_VOLUME, type MigrationFiles } from './added-parts.ts';
+import {
+  migrationFiles,
+  migratorContainer,
+  SCRATCH_VOLUME,
+  type MigrationFiles,
+} from './injected-containers.ts';
 import { digest, manifest, type ManifestMeta, type Manifest } from './manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from './names.ts';
 import { jobSpec, onePodAtATime } from './pod.ts';
-import { HOLDFAST_USER, ownResources, type Images } from './pod-parts.ts';
+import { HOLDFAST_USER, ownResources, type Images } from './container-settings.ts';
 import { migratorEnvironment } from './service-environment.ts';
 
 export interface MigrationJobInput {

@@ -17,7 +17,7 @@ import { accountsSecret } from './database-objects.ts';
 import { ownerOf, type Manifest } from './manifest.ts';
 import { commandJob, migrationCommand } from './command-job.ts';
 import { migrationJob } from './migration-job.ts';
-import type { Images } from './pod-parts.ts';
+import type { Images } from './container-settings.ts';
 import type { Secret } from '../observe/kinds.ts';
 
 export interface OfflineRenderOptions {

@@ -22,7 +22,7 @@ import {
   spread,
   type Images,
   LOCAL_VOLUMES,
-} from './pod-parts.ts';
+} from './container-settings.ts';
 
 export interface RouterObjectsInput {
   readonly app: App;

@@ -12,7 +12,7 @@ import {
 import type { Secret } from '../observe/kinds.ts';
 import { foundationLayer } from './application-objects.ts';
 import type { Manifest } from './manifest.ts';
-import { desiredObjects } from './prepared.ts';
+import { desiredObjects } from './resolved-app.ts';
 
 function secretsIn(objects: readonly Manifest[]): Map<string, Record<string, string>> {
   const secrets = objects.filter(({ kind }) => kind === 'Secret') as (Manifest & Secret)[];

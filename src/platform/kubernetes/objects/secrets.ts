@@ -15,7 +15,7 @@ import {
   serviceUser,
 } from '../../../database/accounts.ts';
 import { connectionUrl } from '../../../database/connection-url.ts';
-import { GROUP_CERTIFICATE } from '../../../database/galera/group-certificate.ts';
+import { GROUP_CERTIFICATE } from '../../../database/cluster/group-certificate.ts';
 import type { OwnerReference } from '../../../kube/kube-object.ts';
 import type { Secret } from '../observe/kinds.ts';
 import { accountsSecret } from './database-objects.ts';

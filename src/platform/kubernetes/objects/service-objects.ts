@@ -10,11 +10,15 @@ import type {
 } from 'kubernetes-types/core/v1.js';
 import type { App, Service } from '../../../app/model.ts';
 import { defined } from '../../../base/defined.ts';
-import { KILL_MARGIN_MS } from '../../../scaling/end-margin.ts';
+import { KILL_MARGIN_MS } from '../../../scaling/kill-margin.ts';
 import { kubernetesRevisionHash } from '../../revision-hash.ts';
 import { RELEASE_TIMEOUT_MS } from './drain-settings.ts';
-import { injectedContainers, SESSION_TOKEN_MOUNT, type InjectedContainerOptions } from './added-parts.ts';
-import { effectiveDrainTime } from './leave-time.ts';
+import {
+  injectedContainers,
+  SESSION_TOKEN_MOUNT,
+  type InjectedContainerOptions,
+} from './injected-containers.ts';
+import { effectiveDrainTime } from './drain-time.ts';
 import {
   disruptionBudget,
   manifest,
@@ -24,7 +28,7 @@ import {
 } from './manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
 import { podSpec } from './pod.ts';
-import { CONTAINER_SECURITY, httpProbe, resources, seconds, spread } from './pod-parts.ts';
+import { CONTAINER_SECURITY, httpProbe, resources, seconds, spread } from './container-settings.ts';
 import { databaseParts, wildcardAddress, routerUrl, serviceEnvironment } from './service-environment.ts';
 
 export interface ServiceInput {

@@ -3,11 +3,11 @@ import type { Container } from 'kubernetes-types/core/v1.js';
 import type { App } from '../../../app/model.ts';
 import type { SeveralServers } from '../../../app/several-servers.ts';
 import { defined } from '../../../base/defined.ts';
-import { PREFLIGHT_COMPONENT } from './database-trial.ts';
+import { PREFLIGHT_COMPONENT } from './database-preflight.ts';
 import { jobSpec, onePodAtATime, type PodOptions } from './pod.ts';
 import { digest, manifest, type ManifestMeta, type Manifest } from './manifest.ts';
 import { labelsOf, namesOf } from './names.ts';
-import { HOLDFAST_USER, OWN_SECURITY, ownResources } from './pod-parts.ts';
+import { HOLDFAST_USER, OWN_SECURITY, ownResources } from './container-settings.ts';
 import { databaseUrl, MIGRATOR_KEY } from './service-environment.ts';
 
 export interface TableCheck {

@@ -5,7 +5,7 @@
  */
 import type { Database } from '../../../app/model.ts';
 import type { KubeObject } from '../../../kube/kube-object.ts';
-import { binarySize } from '../objects/pod-parts.ts';
+import { binarySize } from '../objects/container-settings.ts';
 import { quantity } from '../../../kube/quantity.ts';
 import type { PersistentVolumeClaim } from './kinds.ts';
 

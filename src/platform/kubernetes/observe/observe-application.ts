@@ -16,19 +16,19 @@ import {
   type MigrationsObservation,
   type Observation,
 } from '../../observation.ts';
-import type { LoadSampler } from '../../../scaling/load-looks.ts';
-import type { AppSessions } from '../app-sessions.ts';
+import type { LoadSampler } from '../../../scaling/load-sampler.ts';
+import type { AppSessions } from '../handoff/app-sessions.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { migrationSource } from '../objects/application-objects.ts';
 import { migrationCommand } from '../objects/command-job.ts';
 import { ANNOTATIONS, databaseServers, namesOf, PORTS } from '../objects/names.ts';
-import type { ClusterResolvedApp } from '../objects/prepared.ts';
+import type { ClusterResolvedApp } from '../objects/resolved-app.ts';
 import { claimProblem } from './claim-change.ts';
-import type { ConfirmedRouters } from '../confirmed-routers.ts';
+import type { ConfirmedRouters } from '../routers/confirmed-routers.ts';
 import type { AgentReport } from '../database/single-agents.ts';
-import type { UnreadyProbes } from '../unready-probes.ts';
-import type { ReconcileCache } from '../round-cache.ts';
-import { tokenSecret, type ConnectRouters, type RouterStates } from '../router-states.ts';
+import type { UnreadyProbes } from './unready-probes.ts';
+import type { ReconcileCache } from '../reconcile-cache.ts';
+import { tokenSecret, type ConnectRouters, type RouterStates } from '../routers/router-states.ts';
 import {
   unreachableNodes,
   zonesOf,
@@ -52,9 +52,9 @@ import { observeRedundancy } from './observe-redundancy.ts';
 import { observeRollout } from './observe-rollout.ts';
 import { observeRouter } from './observe-router.ts';
 import { observeScaling } from './observe-scaling.ts';
-import { observePreflight } from './observe-trial.ts';
+import { observePreflight } from './observe-preflight.ts';
 import { observeUsers } from './observe-users.ts';
-import { expectedRouting, servingRouters } from './routing-lack.ts';
+import { expectedRouting, servingRouters } from '../routers/routing-lag.ts';
 
 export interface ApplicationInput extends AppRef {
   readonly view: ClusterView;

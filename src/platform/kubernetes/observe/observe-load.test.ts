@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { appFromData } from '../../../app/parse.ts';
-import { LoadSampler } from '../../../scaling/load-looks.ts';
+import { LoadSampler } from '../../../scaling/load-sampler.ts';
 import type { InstanceObservation } from '../../observation.ts';
 import type { RouterState } from '../../../routing/router/router-state.ts';
 import type { Pod } from './kinds.ts';

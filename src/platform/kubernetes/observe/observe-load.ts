@@ -10,9 +10,9 @@ import {
   type InstanceLoad,
   type LoadSample,
 } from '../../../scaling/load.ts';
-import type { LoadSampler } from '../../../scaling/load-looks.ts';
+import type { LoadSampler } from '../../../scaling/load-sampler.ts';
 import type { InstanceObservation } from '../../observation.ts';
-import type { RouterStates } from '../router-states.ts';
+import type { RouterStates } from '../routers/router-states.ts';
 import type { Pod } from './kinds.ts';
 
 export interface LoadInput {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NO_LEASE, type DatabaseLease } from '../../../database/replication/lease.ts';
+import { NO_LEASE, type DatabaseLease } from '../../../database/cluster/lease.ts';
 import type { Pod, StatefulSet } from './kinds.ts';
 import { memberToReplace } from './observe-members.ts';
 

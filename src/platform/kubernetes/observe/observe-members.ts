@@ -2,10 +2,10 @@
 import { defined } from '../../../base/defined.ts';
 import type { App } from '../../../app/model.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
-import { topologyOf, type DatabaseLease } from '../../../database/replication/lease.ts';
-import { checkResize, type ResizeDecision } from '../../../database/replication/lease-verdict.ts';
-import { nextToRestart } from '../../../database/replication/next-to-replace.ts';
-import { failoverReadiness, type FailoverReadiness } from '../../../database/replication/outlook.ts';
+import { topologyOf, type DatabaseLease } from '../../../database/cluster/lease.ts';
+import { checkResize, type ResizeDecision } from '../../../database/cluster/resize-check.ts';
+import { nextToRestart } from '../../../database/cluster/restart-order.ts';
+import { failoverReadiness, type FailoverReadiness } from '../../../database/cluster/failover-readiness.ts';
 import type { DatabaseObservation } from '../../observation.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { leaseIn } from '../database/config-map-lease.ts';

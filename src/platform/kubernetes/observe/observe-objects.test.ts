@@ -6,8 +6,8 @@ import type { ObjectObservation } from '../../observation.ts';
 import { ClusterView, OWNED_KINDS, type ResourceKind } from '../cluster-view.ts';
 import { manifest, type Manifest } from '../objects/manifest.ts';
 import { labelsOf } from '../objects/names.ts';
-import { desiredObjects } from '../objects/prepared.ts';
-import { ReconcileCache } from '../round-cache.ts';
+import { desiredObjects } from '../objects/resolved-app.ts';
+import { ReconcileCache } from '../reconcile-cache.ts';
 import { observeObjects } from './observe-objects.ts';
 
 const WANTED = prepared(appFromData(FULL));

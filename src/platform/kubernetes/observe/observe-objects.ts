@@ -2,10 +2,10 @@
 import type { ObjectObservation } from '../../observation.ts';
 import type { KubeObject } from '../../../kube/kube-object.ts';
 import { OWNED_KINDS, type AppRef, type ClusterView } from '../cluster-view.ts';
-import { PREFLIGHT_COMPONENT } from '../objects/database-trial.ts';
+import { PREFLIGHT_COMPONENT } from '../objects/database-preflight.ts';
 import { ANNOTATIONS, databaseServers, namesOf } from '../objects/names.ts';
-import { effectiveObjects, type ClusterResolvedApp } from '../objects/prepared.ts';
-import type { ReconcileCache } from '../round-cache.ts';
+import { effectiveObjects, type ClusterResolvedApp } from '../objects/resolved-app.ts';
+import type { ReconcileCache } from '../reconcile-cache.ts';
 import { claimChange } from './claim-change.ts';
 import {
   conditionOf,
@@ -18,7 +18,7 @@ import {
 } from './kinds.ts';
 import { memberToRestart, verdictOf } from './observe-members.ts';
 import { isFinished } from './observe-migrations.ts';
-import { neededPreflightJob } from './observe-trial.ts';
+import { neededPreflightJob } from './observe-preflight.ts';
 
 export interface ObjectsInput extends AppRef {
   readonly view: ClusterView;

@@ -7,7 +7,7 @@ import { defined } from '../../../base/defined.ts';
 import { listeningServices } from '../../../app/listening-services.ts';
 import type { OwnerTable } from '../../../routing/owner-table.ts';
 import type { BackendObservation, InstanceObservation, RouterObservation } from '../../observation.ts';
-import type { ClusterResolvedApp } from '../objects/prepared.ts';
+import type { ClusterResolvedApp } from '../objects/resolved-app.ts';
 import { publicUrl } from '../objects/router-objects.ts';
 import { time, type Deployment, type Pod } from './kinds.ts';
 import { podProblem } from './pod-problem.ts';

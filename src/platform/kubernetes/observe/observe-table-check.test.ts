@@ -5,7 +5,7 @@ import type { App } from '../../../app/model.ts';
 import { appFromData } from '../../../app/parse.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import type { SeveralServers } from '../../../app/several-servers.ts';
-import { NO_LEASE } from '../../../database/replication/lease.ts';
+import { NO_LEASE } from '../../../database/cluster/lease.ts';
 import { foundationLayer } from '../objects/application-objects.ts';
 import type { Manifest } from '../objects/manifest.ts';
 import type { Job, Pod } from './kinds.ts';

@@ -2,10 +2,10 @@
 import { defined } from '../../../base/defined.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
 import type { App } from '../../../app/model.ts';
-import { topologyOf, type DatabaseLease } from '../../../database/replication/lease.ts';
+import { topologyOf, type DatabaseLease } from '../../../database/cluster/lease.ts';
 import type { DatabasePreflight } from '../../observation.ts';
 import type { KubeObject } from '../../../kube/kube-object.ts';
-import { containerOf } from '../objects/database-trial.ts';
+import { containerOf } from '../objects/database-preflight.ts';
 import type { ManifestMeta, Manifest } from '../objects/manifest.ts';
 import { tableCheckJob } from '../objects/table-check-job.ts';
 import { isConditionTrue, type Job, type Pod } from './kinds.ts';

@@ -2,7 +2,7 @@
 import type { App } from '../../../app/model.ts';
 import { instanceCount } from '../../../scaling/instance-count.ts';
 import type { InstanceObservation } from '../../observation.ts';
-import type { RouterStates } from '../router-states.ts';
+import type { RouterStates } from '../routers/router-states.ts';
 
 /**
  * Returns the counts by instance id. The routers are only queried when it matters: an instance is draining, or a

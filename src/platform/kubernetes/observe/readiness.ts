@@ -1,5 +1,5 @@
 /** Summarizes an App's kstatus conditions for a client that waits for it. Pure. */
-import { unadoptedRelease } from '../helm-release.ts';
+import { unadoptedRelease } from '../state/helm-release.ts';
 import type { AppObject, Condition } from './kinds.ts';
 
 export interface Readiness {

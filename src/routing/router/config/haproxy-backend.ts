@@ -17,15 +17,15 @@ import {
   STICK_KEY_VARIABLE,
   STORES_ENDED_FLAG,
 } from './ended-sessions.ts';
-import { address, quoted, token } from './haproxy-words.ts';
+import { address, quoted, token } from '../../../base/haproxy/syntax.ts';
 import { changesFile, freedFile, mapFile, ownerExpression } from './router-maps.ts';
 import type { BackendSpec, RouterSpec, ServerSpec, StatefulSpec } from './router-spec.ts';
 import { xxh64 } from '../../tables/xxh64.ts';
 import { reserveLines } from '../../../protocol/assigned-cookie.ts';
 import { keyLines, keyNeeded, keysSetBy } from '../../../protocol/user-key.ts';
-import { HAS_SUCCESSOR } from './router-end.ts';
+import { HAS_SUCCESSOR } from './router-shutdown.ts';
 import { WAIT_FOR_INSTANCE_LINE } from './wait-for-instance.ts';
-import { IS_SYNCED, WAIT_FOR_SYNC } from './wait-for-pins.ts';
+import { IS_SYNCED, WAIT_FOR_SYNC } from './wait-for-sync.ts';
 
 /** The peers section over which stick tables are replicated. */
 export const PEERS = 'holdfast_peers';

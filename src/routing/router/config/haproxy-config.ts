@@ -8,15 +8,15 @@
  */
 import { backendSection, PEERS } from './haproxy-backend.ts';
 import { clientAddressLines } from './client-address.ts';
-import { address, quoted, token } from './haproxy-words.ts';
+import { address, quoted, token } from '../../../base/haproxy/syntax.ts';
 import { CROWDED_LINE, idleLines, READY_LINES } from './load-balancer.ts';
-import { shutdownSection, CLOSE_ON_SHUTDOWN_LINE } from './router-end.ts';
+import { shutdownSection, CLOSE_ON_SHUTDOWN_LINE } from './router-shutdown.ts';
 import { releasedSection } from './released-instances.ts';
 import { hasStickySessions } from './router-spec.ts';
 import { tlsBindLines, tlsGlobalLines, tlsRules } from './router-tls.ts';
 import type { RouterSpec } from './router-spec.ts';
 import { INSTANCE_SCRIPT_LINE } from './wait-for-instance.ts';
-import { syncScriptLines, syncSection } from './wait-for-pins.ts';
+import { syncScriptLines, syncSection } from './wait-for-sync.ts';
 
 /** The backend that responds with 404. No service can have this name. */
 export const NO_ROUTE_BACKEND = 'holdfast_no_route';

@@ -1,6 +1,6 @@
 /** Settings for load balancers in front of the router: a readiness path, and long-lived idle connections. */
 import type { Router } from '../../../app/model.ts';
-import { NOT_SHUTTING_DOWN } from './router-end.ts';
+import { NOT_SHUTTING_DOWN } from './router-shutdown.ts';
 
 /** The router serves this path itself, even over HTTP when users are redirected to HTTPS. */
 export const ROUTER_READY_PATH = '/.holdfast/ready';

@@ -1,5 +1,5 @@
 /** The names and contents of the map files in which HAProxy looks up users. */
-import { token } from './haproxy-words.ts';
+import { token } from '../../../base/haproxy/syntax.ts';
 import { changedSlots, NOBODY } from '../../owner-table.ts';
 import { SLOTS } from '../../../protocol/slot.ts';
 import type { OwnerTable } from '../../owner-table.ts';

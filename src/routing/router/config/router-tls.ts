@@ -1,7 +1,7 @@
 /**
  * The TLS part of HAProxy's configuration: listener, versions and ciphers, the HTTP redirect, and X-Forwarded-Proto.
  */
-import { address } from './haproxy-words.ts';
+import { address } from '../../../base/haproxy/syntax.ts';
 import type { RouterSpec, TlsSpec } from './router-spec.ts';
 
 /** The file with the chain and the private key. Runtime commands also refer to the certificate by this name. */

@@ -5,10 +5,10 @@
 import { OperationError } from '../../../base/errors.ts';
 import { stickTableKey, serverParameters } from '../config/haproxy-backend.ts';
 import { NO_ROUTE_BACKEND } from '../config/haproxy-config.ts';
-import { stickTableWarning } from './full-pins.ts';
-import { address, token } from '../config/haproxy-words.ts';
+import { stickTableWarning } from './stick-table-warning.ts';
+import { address, token } from '../../../base/haproxy/syntax.ts';
 import type { OwnerTable } from '../../owner-table.ts';
-import { SHUTDOWN_BACKEND, SHUTDOWN_COMMAND } from '../config/router-end.ts';
+import { SHUTDOWN_BACKEND, SHUTDOWN_COMMAND } from '../config/router-shutdown.ts';
 import { changesFile, EPOCH_ENTRY, activeEpoch, mapFile } from '../config/router-maps.ts';
 import type { ServerSpec } from '../config/router-spec.ts';
 import { CERTIFICATE_FILE } from '../config/router-tls.ts';
@@ -21,13 +21,13 @@ import {
   stickyServer,
 } from './runtime-replies.ts';
 import type { ObservedServer } from './runtime-replies.ts';
-import { CommandRefused } from './runtime-socket.ts';
-import type { RuntimeSocket } from './runtime-socket.ts';
-import { clearStickySessions, countStickySessions } from './running-pins.ts';
+import { CommandRefused } from '../../../base/haproxy/runtime-socket.ts';
+import type { RuntimeSocket } from '../../../base/haproxy/runtime-socket.ts';
+import { clearStickySessions, countStickySessions } from './sticky-sessions.ts';
 import { findServer, SERVER_COMMANDS, serversByService } from './running-servers.ts';
 import { ServerRemoval } from './server-removal.ts';
 import { TablePublisher } from './table-publisher.ts';
-import { SYNC_BACKEND } from '../config/wait-for-pins.ts';
+import { SYNC_BACKEND } from '../config/wait-for-sync.ts';
 
 export interface ObservedRouter {
   /** Identifies the active configuration. */

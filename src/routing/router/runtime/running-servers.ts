@@ -2,7 +2,7 @@
 import { OperationError } from '../../../base/errors.ts';
 import { NEXT_WORKER } from '../config/haproxy-backend.ts';
 import { observedServers, type ObservedServer } from './runtime-replies.ts';
-import type { RuntimeSocket } from './runtime-socket.ts';
+import type { RuntimeSocket } from '../../../base/haproxy/runtime-socket.ts';
 
 /**
  * The commands that list all servers and backends with their statistics (columns in chapter 9.1 of the management

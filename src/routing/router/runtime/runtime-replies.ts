@@ -3,7 +3,7 @@
  * Columns are found by name, so later versions may add more.
  */
 import { isLiveEntry } from '../config/ended-sessions.ts';
-import { SYNCED_SERVER } from '../config/wait-for-pins.ts';
+import { SYNCED_SERVER } from '../config/wait-for-sync.ts';
 
 /** A server as the running router sees it. */
 export interface ObservedServer {

@@ -16,7 +16,7 @@ import {
   ownerMap,
 } from '../config/router-maps.ts';
 import { mapValue, preparedVersion } from './runtime-replies.ts';
-import { CommandRefused, type RuntimeSocket } from './runtime-socket.ts';
+import { CommandRefused, type RuntimeSocket } from '../../../base/haproxy/runtime-socket.ts';
 
 /** A command and its payload must fit into HAProxy's 16 KiB buffer. */
 const PAYLOAD_BYTES = 12_000;

@@ -1,0 +1,29 @@
+/** The schema of `holdfast.yaml` for editors and other tools. */
+import { z } from 'zod';
+import { keysOf, valueAt } from '../../base/raw-value.ts';
+import { appFileSchema } from './app-schema.ts';
+
+/**
+ * Returns the JSON Schema (draft-07) of the file. It is more lenient than the parser, because it lacks the bounds of
+ * durations and sizes, the reserved names and the cross-field rules.
+ */
+export function appJsonSchema(): object {
+  return z.toJSONSchema(appFileSchema, { target: 'draft-07', io: 'input' });
+}
+
+/** Returns the keys that the map at `path` allows, or none if the user chooses its keys. */
+export function knownKeys(path: readonly string[]): readonly string[] {
+  return keysIn(appJsonSchema(), path);
+}
+
+/** Like `knownKeys`, for any JSON Schema. */
+export function keysIn(whole: object, path: readonly string[]): readonly string[] {
+  let schema: unknown = whole;
+  for (const key of path) {
+    schema =
+      valueAt(schema, 'properties', key) ??
+      valueAt(schema, 'additionalProperties') ??
+      valueAt(schema, 'items');
+  }
+  return keysOf(valueAt(schema, 'properties'));
+}

@@ -1,0 +1,152 @@
+/**
+ * Building blocks for the schema. Each has one `error` text that completes "expected ...", whichever of its rules
+ * fails.
+ */
+import { z } from 'zod';
+import {
+  CPU_PATTERN,
+  DURATION_PATTERN,
+  parseCpu,
+  parseDuration,
+  parsePercent,
+  parseSize,
+  PERCENT_PATTERN,
+  SIZE_PATTERN,
+} from '../../base/units.ts';
+
+/** Linux limits one environment variable to 128 KiB, including its name. */
+const LONGEST_VARIABLE = 100_000;
+
+/** A map with only these keys. `keys` lists the most important ones for error messages. */
+export function group<Shape extends z.core.$ZodLooseShape>(
+  keys: string,
+  shape: Shape,
+): z.ZodObject<Shape, z.core.$strict> {
+  return z.strictObject(shape, { error: `a map with ${keys}` });
+}
+
+/** A string that matches `pattern`, has at most `longest` UTF-16 units, and can be put into an environment variable. */
+export function text(error: string, rule: { pattern?: RegExp; longest?: number }): z.ZodString {
+  const bounded = z
+    .string({ error })
+    .max(rule.longest ?? LONGEST_VARIABLE, { error })
+    .refine((text) => !text.includes('\0'), { error });
+  return rule.pattern === undefined ? bounded : bounded.regex(rule.pattern, { error });
+}
+
+/** The default size limit of a map. Kubernetes needs one to bound the cost of its validation rules. */
+export const MAX_MAP_ENTRIES = 200;
+
+/** A map with between `least` and `most` entries. */
+export function mapOf<Value extends z.ZodType>(
+  names: z.ZodString,
+  values: Value,
+  words: {
+    readonly error: string;
+    readonly least?: number;
+    readonly most?: number;
+    readonly tooFew?: string;
+  },
+): z.ZodRecord<z.ZodString, Value> {
+  const { error, least = 0, most = MAX_MAP_ENTRIES, tooFew = error } = words;
+  return z
+    .record(names, values, { error })
+    .refine((map) => Object.keys(map).length >= least, { error: tooFew })
+    .refine((map) => Object.keys(map).length <= most, { error: `at most ${most} entries` })
+    .meta({ ...(least === 0 ? {} : { minProperties: least }), maxProperties: most });
+}
+
+/** An integer within inclusive bounds. */
+export function wholeNumber(least: number, most: number, of = ''): z.ZodInt {
+  const error = `a whole number${of === '' ? '' : ` of ${of}`} from ${least} to ${most}`;
+  return z.int({ error }).min(least, { error }).max(most, { error });
+}
+
+/** A duration that parses to ms. The bounds and the default use the file's notation. */
+export function duration(least: string, most: string, initial: string): z.ZodPrefault<QuantitySchema> {
+  return durationWithin(least, most, initial).prefault(initial);
+}
+
+/** Like `duration`, without a default. */
+export function durationWithin(least: string, most: string, example: string): QuantitySchema {
+  const rule = { pattern: DURATION_PATTERN, parse: parseDuration, least, most };
+  return quantity(`a duration from ${least} to ${most} such as ${example}`, rule);
+}
+
+/** A size that parses to bytes. The bounds and the default use the file's notation. */
+export function size(least: string, most: string, initial: string): z.ZodPrefault<QuantitySchema> {
+  return sizeWithin(least, most, initial).prefault(initial);
+}
+
+/** Like `size`, without a default. */
+export function sizeWithin(least: string, most: string, example: string): QuantitySchema {
+  const rule = { pattern: SIZE_PATTERN, parse: parseSize, least, most };
+  return quantity(`a size from ${least} to ${most} such as ${example}`, rule);
+}
+
+/** A CPU quantity that parses to millicores. */
+export function cpuAmount(least: string, most: string): QuantitySchema {
+  const rule = { pattern: CPU_PATTERN, parse: parseCpu, least, most };
+  return quantity(`an amount of CPU from ${least} to ${most} such as 250m, or "1" with quotes`, rule);
+}
+
+/** A whole percentage that parses to a number. */
+export function percent(example: string): QuantitySchema {
+  const rule = { pattern: PERCENT_PATTERN, parse: parsePercent, least: '1%', most: '100%' };
+  return quantity(`a percentage from 1% to 100% such as ${example}`, rule);
+}
+
+export type QuantitySchema = z.ZodPipe<z.ZodString, z.ZodTransform<number, string>>;
+
+function quantity(
+  error: string,
+  rule: { pattern: RegExp; parse: (text: string) => number; least: string; most: string },
+): QuantitySchema {
+  const isWithin = (text: string): boolean =>
+    rule.parse(text) >= rule.parse(rule.least) && rule.parse(text) <= rule.parse(rule.most);
+  return z
+    .string({ error })
+    .regex(rule.pattern, { error })
+    .refine(isWithin, { error })
+    .transform((text) => rule.parse(text));
+}
+
+/** A name that is valid for a Kubernetes Service, which must start with a letter (an RFC 1035 label). */
+export const label = text('a name of at most 40 lower-case letters, digits and -, beginning with a letter', {
+  pattern: /^[a-z]([-a-z0-9]*[a-z0-9])?$/,
+  longest: 40,
+});
+
+/** A POSIX shell variable name. */
+export const variableName = text('a variable name: letters, digits and _', {
+  pattern: /^[A-Za-z_][A-Za-z0-9_]*$/,
+  longest: 250,
+});
+
+/** A name that is valid for most Kubernetes objects (an RFC 1123 subdomain). */
+export function objectName(error: string): z.ZodString {
+  return text(error, { pattern: /^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$/, longest: 253 });
+}
+
+export const imageName = text('the name of an image such as registry.example/shop/web:1.4.0', {
+  pattern: /^[A-Za-z0-9][A-Za-z0-9._:/@-]*$/,
+  longest: 500,
+});
+
+// A path without spaces or control characters, because it is sent in a request line.
+export const httpPath = text('a path that begins with /', { pattern: /^\/[!-~]*$/, longest: 1000 });
+
+export const headerName = text('the name of a request header', {
+  pattern: /^[A-Za-z][A-Za-z0-9-]*$/,
+  longest: 100,
+});
+
+/** A cookie or query parameter name that is safe to embed in HAProxy expressions. */
+export function plainName(of: string): z.ZodString {
+  return text(`the name of a ${of}: letters, digits, -, _ and .`, {
+    pattern: /^[A-Za-z0-9._-]+$/,
+    longest: 100,
+  });
+}
+
+export const filePath = text('a path', { pattern: /./, longest: 4096 });

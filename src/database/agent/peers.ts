@@ -1,0 +1,139 @@
+/** A member's view of its peers: their addresses, the state that they report, and what is recorded about them. */
+import { connect } from 'node:net';
+import { OperationError } from '../../base/errors.ts';
+import type { Log } from '../../base/log.ts';
+import type { Coordination } from '../cluster/lease-store.ts';
+import type { MemberAddress, MemberState } from '../cluster/member.ts';
+import type { MemberSettings } from './agent-settings.ts';
+import { MemberClient, WrongPeer, type MemberResponse } from './member-client.ts';
+import { hasServerExited, startedWithoutTls } from './recorded-server.ts';
+
+/** How long another agent may take to respond, in ms. */
+const RESPONSE_TIMEOUT = 300;
+/** The timeout for requests that no write is waiting on, in ms. */
+const LOGGED_TIMEOUT = 10_000;
+
+export interface PeersDependencies {
+  readonly meeting: Omit<Coordination, 'store'>;
+  /** Scales a timeout to the load of the host. */
+  readonly stretch: (ms: number) => number;
+  /** Returns the members' shared certificate, which can be rotated at any time. */
+  readonly certificate: () => Promise<string | undefined>;
+  readonly log: Log;
+}
+
+export class Peers {
+  /** All members, in a stable order. The first one is the initial primary. */
+  readonly all: readonly MemberSettings[];
+  readonly #deps: PeersDependencies;
+  readonly #client = new MemberClient();
+  readonly #wrongPeers = new Map<string, string>();
+
+  constructor(members: readonly MemberSettings[], deps: PeersDependencies) {
+    this.all = members.map((member) => located(member, deps.meeting));
+    this.#deps = deps;
+  }
+
+  of(id: string): MemberSettings {
+    const found = this.all.find((member) => member.id === id);
+    if (found === undefined) throw new OperationError(`there is no member ${id}`);
+    return found;
+  }
+
+  /** One warning for each member at whose address something else responded last time. */
+  get warnings(): readonly string[] {
+    return [...this.#wrongPeers.values()];
+  }
+
+  /** Returns a member's state, or undefined if its agent does not respond in time or fails authentication. */
+  async fetchState({ id }: MemberAddress): Promise<MemberState | undefined> {
+    try {
+      const { body } = await this.#get(id, '/member', this.#deps.stretch(RESPONSE_TIMEOUT));
+      return JSON.parse(body) as MemberState;
+    } catch {
+      return undefined;
+    }
+  }
+
+  /**
+   * Returns the last GTID of each writer that a member's server has.
+   * @throws if the member does not respond
+   */
+  async logged(id: string): Promise<string> {
+    return (await this.#get(id, '/logged', LOGGED_TIMEOUT)).body;
+  }
+
+  /**
+   * Returns whether any member currently makes its requests over plain HTTP. Only a real member can make this true, so
+   * an outsider cannot force a downgrade.
+   */
+  async hasPlainMember(): Promise<boolean> {
+    if ((await this.#deps.certificate()) === undefined) return true;
+    const { promise, resolve } = Promise.withResolvers<boolean>();
+    const checks = this.all.map(async ({ id }) => {
+      const { isLegacy } = await this.#get(id, '/live', LOGGED_TIMEOUT / 2);
+      if (isLegacy || (await this.lacksCertificate(id))) resolve(true);
+    });
+    return Promise.race([promise, Promise.allSettled(checks).then(() => false)]);
+  }
+
+  async #get(id: string, path: string, timeout: number): Promise<MemberResponse> {
+    const certificate = (await this.lacksCertificate(id)) ? undefined : await this.#deps.certificate();
+    try {
+      const response = await this.#client.get(this.of(id), { path, timeout, certificate });
+      this.#wrongPeers.delete(id);
+      return response;
+    } catch (error) {
+      if (error instanceof WrongPeer && this.#wrongPeers.get(id) !== error.message) {
+        this.#wrongPeers.set(id, error.message);
+        this.#deps.log(error.message, 'warn');
+      }
+      throw error;
+    }
+  }
+
+  /**
+   * Returns whether a member's server has certainly exited. On a machine its process is checked, and a new process that
+   * is not recorded yet counts only once it holds the lease. On Kubernetes a refused connection shows that the agent
+   * has exited, and the server dies with it.
+   */
+  async hasEnded({ id }: MemberAddress): Promise<boolean> {
+    const { identity, host, agentPort } = this.of(id);
+    return identity === undefined ? isRefused(host, agentPort) : hasServerExited(identity);
+  }
+
+  /**
+   * Returns whether a member started without the certificate, as older releases do. This comes from the lease store or
+   * the identity file and never from the network, where an attacker in the middle could claim it.
+   */
+  async lacksCertificate(id: string): Promise<boolean> {
+    const { identity } = this.of(id);
+    return identity === undefined
+      ? this.#deps.meeting.lacksCertificate?.(id) === true
+      : startedWithoutTls(identity);
+  }
+}
+
+/** Resolves the member's host on every access, because its address may change at each restart. */
+function located(member: MemberSettings, { addressOf }: PeersDependencies['meeting']): MemberSettings {
+  if (addressOf === undefined) return member;
+  return {
+    ...member,
+    get host() {
+      return addressOf(member.id) ?? member.host;
+    },
+  };
+}
+
+/** Returns whether a connection to the port is refused. */
+async function isRefused(host: string, port: number): Promise<boolean> {
+  const socket = connect({ host, port, timeout: RESPONSE_TIMEOUT });
+  try {
+    const { promise, resolve } = Promise.withResolvers<boolean>();
+    socket.once('connect', () => resolve(false)).once('timeout', () => resolve(false));
+    socket.once('error', (error: NodeJS.ErrnoException) => resolve(error.code === 'ECONNREFUSED'));
+    return await promise;
+  } finally {
+    socket.destroy();
+  }
+}

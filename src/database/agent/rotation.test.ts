@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parseAccounts, type AccountFiles } from './account-files.ts';
+import { revokeOldValues, generateNextValues, activateNextValues, type FileChanges } from './rotation.ts';
+
+const OLD: AccountFiles = { holdfast: 'a', 'holdfast-migrator': 'b', 'group.pem': 'c' };
+
+/** The files after each of the changes. */
+function steps(files: AccountFiles, changes: FileChanges): AccountFiles[] {
+  const all = [files];
+  for (const [name, value] of Object.entries(changes)) {
+    const { [name]: _, ...others } = all.at(-1) ?? {};
+    all.push(value === null ? others : { ...others, [name]: value });
+  }
+  return all;
+}
+
+function valid(files: AccountFiles): string[] {
+  const { password, also = [] } = parseAccounts('app', files).admin;
+  return [password, ...also];
+}
+
+test('a rotation can be interrupted anywhere and resumed, and every value in use stays valid', () => {
+  const begun = steps(OLD, generateNextValues(OLD)).at(-1) ?? {};
+  const [, next = ''] = valid(begun);
+  assert.notEqual(next, 'a');
+  for (const brokenOff of steps(begun, activateNextValues(begun))) {
+    assert.deepEqual(valid(brokenOff).toSorted(), ['a', next].toSorted());
+    assert.deepEqual(generateNextValues(brokenOff), {}, 'it is not begun anew');
+    const used = steps(brokenOff, activateNextValues(brokenOff)).at(-1) ?? {};
+    assert.deepEqual(valid(used), [next, 'a']);
+    const ended = steps(used, revokeOldValues(used)).at(-1) ?? {};
+    assert.deepEqual(Object.keys(ended).toSorted(), Object.keys(OLD).toSorted());
+    assert.deepEqual(valid(ended), [next]);
+    for (const [name, value] of Object.entries(ended)) assert.notEqual(value, OLD[name], name);
+  }
+});

@@ -1,0 +1,52 @@
+/**
+ * Rotates a database's passwords and certificate while they are in use. First the new values become valid, then clients
+ * are given them, and finally the old values are revoked. Every value that may still be in use is valid at all times,
+ * so a rotation can be interrupted anywhere and resumed. Pure, except for generating the new values.
+ */
+import { randomBytes } from 'node:crypto';
+import { PASSWORD_BYTES } from '../accounts.ts';
+import { GROUP_CERTIFICATE, makeGroupCertificate } from '../cluster/group-certificate.ts';
+import { accountFileNames, BEFORE, NEXT, type AccountFiles } from './account-files.ts';
+
+/** File contents to write in this order. Null removes the file. */
+export type FileChanges = Readonly<Record<string, string | null>>;
+
+/** Galera servers load their trusted certificates only once, so their certificate is not rotated. */
+export function keepsCertificate(topology: string | undefined): boolean {
+  return topology === 'galera';
+}
+
+/** Step 1: generates the new values, unless a rotation is already in progress. */
+export function generateNextValues(files: AccountFiles): FileChanges {
+  const isUnderWay = Object.keys(files).some((name) => name.startsWith(NEXT) || name.startsWith(BEFORE));
+  const names = isUnderWay ? [] : changing(files);
+  return Object.fromEntries(names.map((name) => [NEXT + name, newValue(name)]));
+}
+
+/** Step 2: makes the new values the ones that clients are given. */
+export function activateNextValues(files: AccountFiles): FileChanges {
+  const changes = changing(files).flatMap((name): [string, string | null][] => {
+    const [now, next] = [files[name], files[NEXT + name]];
+    if (now === undefined || next === undefined) return [];
+    // If this step was interrupted, the old value has already been saved.
+    const kept: [string, string][] = now === next ? [] : [[BEFORE + name, now]];
+    return [...kept, [name, next], [NEXT + name, null]];
+  });
+  return Object.fromEntries(changes);
+}
+
+/** Step 3: revokes the old values. */
+export function revokeOldValues(files: AccountFiles): FileChanges {
+  const names = Object.keys(files).filter((name) => name.startsWith(BEFORE));
+  return Object.fromEntries(names.map((name) => [name, null]));
+}
+
+function changing(files: AccountFiles): string[] {
+  return [...accountFileNames(files), ...(GROUP_CERTIFICATE in files ? [GROUP_CERTIFICATE] : [])];
+}
+
+function newValue(name: string): string {
+  return name === GROUP_CERTIFICATE
+    ? makeGroupCertificate()
+    : randomBytes(PASSWORD_BYTES).toString('base64url');
+}

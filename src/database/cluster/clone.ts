@@ -1,0 +1,125 @@
+/**
+ * Clones a running server. The donor streams the output of mariadb-backup, and the recipient unpacks and prepares it.
+ */
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { OperationError } from '../../base/errors.ts';
+import type { Account } from '../accounts.ts';
+import { unfinishedFolder } from '../server/data-folder.ts';
+import { serverPaths } from '../server/server-config.ts';
+import { unblockClone, type DonorOptions } from './unblock-clone.ts';
+import type { MemberAddress } from './member.ts';
+import type { ServerSession } from '../server/server-session.ts';
+import { startTool, withLogin, type ToolEnvironment } from '../server/tools.ts';
+
+export interface CloneTarget extends ToolEnvironment {
+  /** The server's own folder. */
+  readonly folder: string;
+  /** Requests the stream from the donor's agent. */
+  readonly openCloneStream: (member: MemberAddress, signal: AbortSignal) => Promise<Readable>;
+}
+
+/** The file in which mariadb-backup records the clone's position. Its name depends on the release. */
+const INFO_FILES = ['mariadb_backup_binlog_info', 'xtrabackup_binlog_info'];
+
+interface CloneSource extends Pick<DonorOptions, 'hasStandby'> {
+  readonly place: ToolEnvironment;
+  readonly socketPath: string;
+  readonly admin: Account;
+}
+
+/** Streams a backup of the running server to `send`. */
+export async function sendClone(
+  server: ServerSession,
+  { place, socketPath, admin, hasStandby }: CloneSource,
+  send: (stream: Readable) => Promise<void>,
+  signal: AbortSignal,
+): Promise<void> {
+  await withLogin(place, admin, socketPath, async (login) => {
+    const target = await mkdtemp(join(place.scratch, 'copy-'));
+    const over = new AbortController();
+    try {
+      const args = [
+        'mariadb-backup',
+        `--defaults-file=${login}`,
+        '--backup',
+        '--stream=mbstream',
+        `--target-dir=${target}`,
+      ];
+      const { child, done } = startTool(args, place, signal);
+      if (child.stdout === null) throw new OperationError('mariadb-backup has no output');
+      // If the connection is lost, the backup fails too and reports the error.
+      const freeing = unblockClone(server, { admin: admin.user, hasStandby }, over.signal).catch(
+        () => undefined,
+      );
+      await Promise.all([send(child.stdout), done]);
+      over.abort();
+      await freeing;
+    } finally {
+      over.abort();
+      await rm(target, { recursive: true, force: true });
+    }
+  });
+}
+
+export interface CloneOptions<T> {
+  /** Inspects the clone before it replaces the data. */
+  readonly inspect: (folder: string) => Promise<T>;
+  /** The donor is known to have every transaction of the former data. */
+  readonly isRedundant: boolean;
+}
+
+/** Receives a clone and installs it as this member's data. */
+export async function receiveClone<T>(
+  member: MemberAddress,
+  place: CloneTarget,
+  { inspect, isRedundant }: CloneOptions<T>,
+  signal: AbortSignal,
+): Promise<T> {
+  const { folder, openCloneStream } = place;
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  const { data } = serverPaths(folder);
+  const unfinished = await unfinishedFolder(data);
+  try {
+    const stream = await openCloneStream(member, signal);
+    const { child, done } = startTool(['mbstream', '-x', '-C', unfinished], place, signal);
+    if (child.stdin === null) throw new OperationError('mbstream has no input');
+    await Promise.all([pipeline(stream, child.stdin), done]).catch(async (error: unknown) => {
+      // Otherwise mbstream would still be writing to the folder while it is removed.
+      child.kill('SIGKILL');
+      await done.catch(() => undefined);
+      throw error;
+    });
+    await startTool(['mariadb-backup', '--prepare', `--target-dir=${unfinished}`], place, signal).done;
+    const seen = await inspect(unfinished);
+    await keepReplaced(data, isRedundant);
+    await rename(unfinished, data);
+    return seen;
+  } finally {
+    await rm(unfinished, { recursive: true, force: true });
+  }
+}
+
+/**
+ * Moves the former data to `data.replaced`, or to `data.replaced-2` and so on, and never overwrites one. Redundant data
+ * is kept only in the first.
+ */
+async function keepReplaced(data: string, isRedundant: boolean): Promise<void> {
+  if (!existsSync(data)) return;
+  let kept = `${data}.replaced`;
+  for (let number = 2; existsSync(kept); number += 1) kept = `${data}.replaced-${number}`;
+  await rename(data, kept);
+  if (isRedundant && kept !== `${data}.replaced`) await rm(kept, { recursive: true });
+}
+
+/** Returns the GTID position of a clone. */
+export async function clonedPosition(folder: string): Promise<string> {
+  for (const name of INFO_FILES) {
+    const text = await readFile(join(folder, name), 'utf8').catch(() => undefined);
+    if (text !== undefined) return text.trim().split('\t')[2] ?? '';
+  }
+  throw new OperationError('the clone does not record its binary log position');
+}

@@ -1,0 +1,124 @@
+/**
+ * Generates the HAProxy configuration that gives the database two stable addresses: one for writes, which only ever
+ * reaches the primary, and one for reads. HAProxy health-checks the agents, and a server that loses its role loses its
+ * connections.
+ */
+import { address, quoted, token } from '../../base/haproxy/syntax.ts';
+import type { MemberAddress } from './member.ts';
+import { DEFAULT_TIMEOUT } from './timeouts.ts';
+
+export interface ProxySpec {
+  /** The address that the proxy listens on. */
+  readonly host: string;
+  readonly writePort: number;
+  readonly readPort: number;
+  readonly members: readonly (MemberAddress & { readonly agentPort: number })[];
+  /** `database.failoverTimeout` in ms, from which the health check timeouts are derived. */
+  readonly failoverTimeout?: number;
+  /** If set, servers get their addresses through this runtime socket, and are disabled until then. */
+  readonly socket?: string;
+}
+
+/** The maximum lag of a replica that serves reads, in seconds. */
+const MAX_READ_LAG = 10;
+
+/** Each backend lists all servers. */
+const BACKENDS = ['primary', 'replicas'] as const;
+
+/** This many consecutive health checks must fail, so that one lost packet cuts no connection. */
+export const FALL = 2;
+
+/** Returns the timeout of one health check, in ms. `FALL` checks together take less time than a failover. */
+export function checkTimeout(failoverTimeout: number): number {
+  return Math.round((0.7 * failoverTimeout) / FALL);
+}
+
+/**
+ * Returns the configuration. A proxy that was frozen can see a new primary before its checks of the old one time out.
+ * It refuses connections until then, so that no client writes to the new primary while others still read from the old
+ * one. Reads go to the primary while no replica is available.
+ * @param statesFile the file with the content of `initialServerStates`
+ */
+export function proxyConfig(spec: ProxySpec, statesFile: string): string {
+  const { host, writePort, readPort, members, socket, failoverTimeout = DEFAULT_TIMEOUT } = spec;
+  const isDynamic = socket !== undefined;
+  const servers = members.map(
+    // HAProxy can change a server's address only within the same address family.
+    ({ id, port, agentPort, ...member }) =>
+      `  server ${token(id, 'server')} ${address(isDynamic ? host : member.host, port)} check port ${agentPort}` +
+      (isDynamic ? ' disabled' : ''),
+  );
+  return [
+    'global',
+    '  fd-hard-limit 50000',
+    '  max-spread-checks 1',
+    `  server-state-file ${quoted(statesFile)}`,
+    ...(isDynamic ? [`  stats socket ${quoted(socket)} mode 600 level admin`] : []),
+    'defaults',
+    '  load-server-state-from-file global',
+    '  mode tcp',
+    '  option redispatch 1',
+    '  option clitcpka',
+    '  option srvtcpka',
+    '  retries 3',
+    '  timeout connect 1s',
+    `  timeout check ${checkTimeout(failoverTimeout)}ms`,
+    '  timeout client 8h',
+    '  timeout server 8h',
+    `  default-server inter 200ms fastinter 20ms downinter 20ms fall ${FALL} rise 1 on-marked-down shutdown-sessions`,
+    'frontend writes',
+    `  bind ${address(host, writePort)}`,
+    '  tcp-request connection reject if { nbsrv(primary) gt 1 }',
+    '  default_backend primary',
+    'frontend reads',
+    `  bind ${address(host, readPort)}`,
+    '  use_backend replicas if { nbsrv(replicas) gt 0 }',
+    '  default_backend primary',
+    'backend primary',
+    ...healthCheck('/primary'),
+    // An agent of an older release returns 404 while it is a donor, and must keep its connections.
+    '  http-check disable-on-404',
+    ...servers,
+    'backend replicas',
+    '  balance leastconn',
+    // A replica may be behind anyway, so a slow agent is no reason to cut its queries.
+    `  timeout check ${failoverTimeout}ms`,
+    '  default-server inter 500ms fastinter 200ms downinter 500ms',
+    ...healthCheck(`/replica?behind=${MAX_READ_LAG}`),
+    '  http-check disable-on-404',
+    ...servers,
+    '',
+  ].join('\n');
+}
+
+/**
+ * Returns a server state file that marks all servers down (management guide, 9.3, `show servers state`). HAProxy
+ * considers a server healthy until its first check, so it would otherwise treat each one as the primary.
+ */
+export function initialServerStates({ members, socket }: ProxySpec): string {
+  const lines = BACKENDS.flatMap((backend) =>
+    members.map(({ id, port }) => `0 ${backend} 0 ${id} - 0 0 1 1 0 8 2 0 6 0 0 0 - ${port} -`),
+  );
+  return ['1', ...(socket === undefined ? lines : []), ''].join('\n');
+}
+
+/**
+ * Returns the commands that set a server's address. HAProxy also considers a newly enabled server healthy, so it is
+ * drained until it has been marked down.
+ */
+export function addressCommands({ id, host, port }: MemberAddress): string[] {
+  return BACKENDS.flatMap((backend) =>
+    ['state drain', `addr ${host} port ${port}`, 'health down', 'state ready'].map(
+      (change) => `set server ${backend}/${id} ${change}`,
+    ),
+  );
+}
+
+/** Returns the health check lines. Agents reject a request without a Host header. */
+function healthCheck(uri: string): string[] {
+  return [
+    '  option httpchk',
+    `  http-check send meth GET uri ${quoted(uri)} ver HTTP/1.1 hdr Host agent hdr Connection close`,
+    '  http-check send-state',
+  ];
+}

@@ -1,0 +1,76 @@
+/**
+ * Makes a primary read-only for a switchover. Setting `read_only` waits for every running write and blocks all new ones
+ * meanwhile. So the switchover first waits for long writes to finish, while other writes continue.
+ */
+import { errorNumber } from '../server-error.ts';
+import type { DatabaseLease } from './lease.ts';
+import type { LeaseKeeper } from './lease-keeper.ts';
+import type { ServerSession } from '../server/server-session.ts';
+
+/** How long a switchover waits for long writes before it gives up, in ms. */
+export const LONG_WRITE_PATIENCE = 45_000;
+/** After a failed attempt has blocked writes, the next one waits for this many ms. */
+const PAUSE = 4_000;
+const LOCK_WAIT_TIMEOUT = 1205;
+
+/** The statement's text is not selected, since it may contain user data. */
+const LONG_WRITE = `SELECT ID AS id, USER AS user FROM information_schema.PROCESSLIST
+  WHERE TIME >= 1 AND USER <> 'system user' AND STATE NOT LIKE 'Waiting for semi-sync%'
+    AND INFO RLIKE '^[[:space:]]*(INSERT|UPDATE|DELETE|REPLACE|LOAD|ALTER|CREATE|DROP|OPTIMIZE)' ORDER BY TIME DESC LIMIT 1`;
+
+/** Describes the longest-running write, if it has run for at least a second. */
+export async function longWrite(session: ServerSession): Promise<string | undefined> {
+  const [row] = await session.rows(LONG_WRITE);
+  return row && `a long write is running (connection ${row['id']} of ${row['user']})`;
+}
+
+export class SwitchoverGate {
+  readonly #keeper: LeaseKeeper;
+  readonly #clock: () => number;
+  #since: number | undefined;
+  #nextTry = 0;
+
+  constructor(keeper: LeaseKeeper, clock: () => number) {
+    this.#keeper = keeper;
+    this.#clock = clock;
+  }
+
+  /** Called when no switchover is requested. */
+  reset(): void {
+    this.#since = undefined;
+  }
+
+  /**
+   * Returns whether no long write is in the way. Otherwise it records the blocker in the lease, and eventually
+   * withdraws the request.
+   */
+  async isClear(session: ServerSession, lease: DatabaseLease): Promise<boolean> {
+    const obstacle = await longWrite(session);
+    if (obstacle !== undefined) await this.#wait(obstacle, lease);
+    return obstacle === undefined && this.#clock() >= this.#nextTry;
+  }
+
+  /**
+   * Tries to set `read_only`.
+   * @returns whether the server now rejects writes
+   */
+  async close(session: ServerSession, lease: DatabaseLease): Promise<boolean> {
+    const seconds = Math.ceil(this.#keeper.stretch(1_000) / 1_000);
+    try {
+      await session.run(`SET STATEMENT lock_wait_timeout = ${seconds} FOR SET GLOBAL read_only = 1`);
+      return true;
+    } catch (error) {
+      if (errorNumber(error) !== LOCK_WAIT_TIMEOUT) throw error;
+      this.#nextTry = this.#clock() + this.#keeper.stretch(PAUSE);
+      await this.#wait('a write or a table lock does not finish', lease);
+      return false;
+    }
+  }
+
+  async #wait(obstacle: string, lease: DatabaseLease): Promise<void> {
+    this.#since ??= this.#clock();
+    const givesUp = this.#clock() - this.#since > LONG_WRITE_PATIENCE;
+    if (givesUp || obstacle !== lease.obstacle)
+      await this.#keeper.change({ obstacle, ...(givesUp ? { wanted: null } : {}) }, lease);
+  }
+}

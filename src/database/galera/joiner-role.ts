@@ -1,0 +1,289 @@
+/**
+ * The role of a member that is not in Galera's primary component. It starts its server to join or bootstrap the
+ * cluster, clones a donor first, or restores quorum. next-start.ts decides which.
+ */
+import { randomUUID } from 'node:crypto';
+import { restartDelay } from '../../base/backoff.ts';
+import { sleep } from '../../base/sleep.ts';
+import { BlockedNotice } from '../recovery/blocked-notice.ts';
+import type { DataReport, MemberReport, Undecided } from '../recovery/data-report.ts';
+import { nextEpoch } from '../recovery/first-start.ts';
+import { claimOf, type DatabaseLease } from '../cluster/lease.ts';
+import type { MemberState, RunningServer } from '../cluster/member.ts';
+import type { WsrepStatus } from './wsrep-status.ts';
+import type { GaleraDependencies } from './dependencies.ts';
+import { nextStart, reportsOf, type NextStart, type GaleraPeer } from './next-start.ts';
+import { parsePosition, positionText, type GaleraPosition } from './position.ts';
+
+/** All values are in ms. */
+const TIMING = {
+  /** How long partitioned servers get to reconnect by themselves. */
+  reunion: 5_000,
+  /** Servers join one at a time. This is the longest that a member waits for its turn. */
+  turn: 15_000,
+  /** The interval between attempts to read the position of unreadable data. */
+  poll: 1_000,
+} as const;
+
+/** After this many clones without joining, the member reports a problem and backs off before each further clone. */
+const MAX_FAILED_CLONES = 2;
+const CLONE_BACKOFF = { first: 60_000, most: 3_600_000 };
+
+/** A server that has started and responds. */
+interface Started {
+  readonly life: string;
+  /** Whether it bootstrapped the cluster instead of joining it. */
+  readonly begins: boolean;
+}
+
+export class JoinerRole {
+  readonly #deps: GaleraDependencies;
+  readonly #report: (problem: string) => void;
+  #position: GaleraPosition | null | undefined;
+  #aloneSince: number | undefined;
+  readonly #notice: BlockedNotice;
+  /** The members' data reports at the time of the last decision. */
+  #reports: readonly MemberReport[] = [];
+  /** The number of clones since the server was last in the cluster. */
+  #clones = 0;
+  #clonedAt = 0;
+  #bootstrappedAt: number | undefined;
+  #waitsSince: number | undefined;
+  #isCloning = false;
+  #failures = 0;
+  #startsAt = 0;
+  #nextReadAt = 0;
+
+  /** @param report receives problems that only an operator can fix */
+  constructor(deps: GaleraDependencies, report: (problem: string) => void) {
+    this.#deps = deps;
+    this.#report = report;
+    this.#notice = new BlockedNotice(deps.keeper, deps.clock);
+  }
+
+  /** The position of the data while no server runs. Null means that it belongs to no cluster. */
+  get position(): GaleraPosition | null | undefined {
+    return this.#position;
+  }
+
+  get isCloning(): boolean {
+    return this.#isCloning;
+  }
+
+  get needsOperator(): boolean {
+    return this.#notice.text !== undefined || this.#clones >= MAX_FAILED_CLONES;
+  }
+
+  /** Called when the server is connected to the primary component. */
+  onJoined(): void {
+    this.#aloneSince = undefined;
+    this.#bootstrappedAt = undefined;
+    this.#clones = 0;
+    this.#notice.clear();
+  }
+
+  /** Called when the server has exited. */
+  onExited(): void {
+    this.#position = undefined;
+    this.#nextReadAt = 0;
+    this.#aloneSince = undefined;
+    this.#bootstrappedAt = undefined;
+  }
+
+  /** Takes the next step while this member has no running server. */
+  async begin(lease: DatabaseLease): Promise<Started | undefined> {
+    const { clock } = this.#deps;
+    // The other members need this position even while this one is backing off.
+    await this.#readPosition();
+    if (this.#position === undefined || clock() < this.#startsAt) return undefined;
+    const next = await this.#next(lease, this.#position);
+    if (next.kind !== 'ask') this.#notice.clear();
+    if (next.kind !== 'wait') this.#waitsSince = undefined;
+    switch (next.kind) {
+      case 'wait':
+        this.#waitsSince ??= clock();
+        break;
+      case 'ask':
+        await this.#askOperator(next, lease);
+        break;
+      case 'copy':
+        await this.#clone(next);
+        break;
+      case 'join':
+        await this.#deps.withdrawn();
+        return this.#start(false);
+      case 'begin':
+      case 'begin-anew':
+        if (await this.#claim(lease, next.kind)) return this.#start(true);
+    }
+    return undefined;
+  }
+
+  async #readPosition(): Promise<void> {
+    const { clock, server } = this.#deps;
+    if (this.#position !== undefined || clock() < this.#nextReadAt) return;
+    this.#nextReadAt = clock() + TIMING.poll;
+    this.#position = (await server.position()) ?? null;
+    this.#isCloning = false;
+  }
+
+  /**
+   * Handles a running server that has lost quorum. If the other servers have exited and this one has every write, it
+   * bootstraps a new primary component. Otherwise it stops, so that the member with every write can bootstrap.
+   */
+  async restoreQuorum(lease: DatabaseLease, running: RunningServer, status: WsrepStatus): Promise<void> {
+    const { clock, others, fetchState, hasEnded, log, server, keeper } = this.#deps;
+    this.#aloneSince ??= clock();
+    const mayReunite = clock() - this.#aloneSince < keeper.stretch(TIMING.reunion);
+    // Only a server that was running at the time of the partition, and still is, can reconnect.
+    const mayReturn = others.map(async (member) => {
+      const state = await fetchState(member);
+      return state === undefined ? !(await hasEnded(member)) : state.life !== undefined;
+    });
+    if (mayReunite && (await Promise.all(mayReturn)).includes(true)) return;
+    const next = await this.#next(lease, status.position ?? null);
+    if (next.kind === 'ask') return this.#askOperator(next, lease);
+    if (next.kind === 'begin' && this.#bootstrappedAt === undefined) return this.#bootstrap(lease, running);
+    // A server whose donor left in the middle of IST ignores the bootstrap, and only a restart helps.
+    if (clock() - (this.#bootstrappedAt ?? -Infinity) < keeper.stretch(TIMING.reunion)) return;
+    log('kills its server to rejoin the other members', 'warn');
+    server.process.kill();
+  }
+
+  async #bootstrap(lease: DatabaseLease, { session }: RunningServer): Promise<void> {
+    if (!(await this.#claim(lease, 'begin'))) return;
+    await session.run("SET GLOBAL wsrep_provider_options = 'pc.bootstrap=YES'");
+    this.#bootstrappedAt = this.#deps.clock();
+    this.#deps.log('bootstraps a primary component without the servers that have stopped', 'warn');
+  }
+
+  async #next(lease: DatabaseLease, position: GaleraPosition | null): Promise<NextStart> {
+    const { self, others, order, server, fetchState, clock } = this.#deps;
+    const waitedFor = clock() - (this.#waitsSince ?? clock());
+    const peers = others.map(async (other) => galeraPeerOf(other.id, await fetchState(other)));
+    const data: DataReport = {
+      ...(await server.process.describe()),
+      position: position && positionText(position),
+    };
+    const situation = {
+      self: { id: self.id, isPart: false, runs: server.process.isRunning, position, data },
+      others: await Promise.all(peers),
+      order,
+      lease,
+      isInTurn: waitedFor < TIMING.turn,
+    };
+    this.#reports = reportsOf(situation);
+    return nextStart(situation);
+  }
+
+  /** Takes the lease, which ensures that only one member bootstraps. */
+  async #claim(lease: DatabaseLease, how: 'begin' | 'begin-anew'): Promise<boolean> {
+    const { keeper, self } = this.#deps;
+    const epoch = nextEpoch(lease, this.#reports);
+    const isNew = how === 'begin-anew';
+    // A lost lease gets a position at once, because without one the next start would create a new cluster.
+    const position = lease.position ?? this.#reports.find(({ id }) => id === self.id)?.data?.position ?? null;
+    const data = isNew
+      ? { position: null, history: randomUUID(), alone: false }
+      : { position, history: lease.history ?? randomUUID() };
+    const isDone = await keeper.change({ ...claimOf(self.id, epoch), ...data }, lease);
+    if (isDone && isNew) this.#position = null;
+    return isDone;
+  }
+
+  async #clone({ from, isRedundant }: Extract<NextStart, { kind: 'copy' }>): Promise<void> {
+    const { others, server, log, clock } = this.#deps;
+    const member = others.find(({ id }) => id === from);
+    if (member === undefined) return;
+    if (clock() - this.#clonedAt < restartDelay(this.#clones + 1 - MAX_FAILED_CLONES, CLONE_BACKOFF))
+      return this.#report(
+        `it could not join after ${this.#clones} clones, and waits before the next one. Its log says why; under heavy writes, pause them`,
+      );
+    this.#backOff();
+    log(`clones the data of ${from}`);
+    this.#isCloning = true;
+    await server.cloneFrom(member, { isRedundant }).catch((error: unknown) => {
+      this.#isCloning = false;
+      throw error;
+    });
+    this.#position = undefined;
+    [this.#clones, this.#clonedAt] = [this.#clones + 1, clock()];
+    [this.#failures, this.#startsAt] = [0, 0];
+  }
+
+  async #start(begins: boolean): Promise<Started | undefined> {
+    const { server } = this.#deps;
+    const life = randomUUID().slice(0, 8);
+    this.#backOff();
+    const started = server.run({ begins, position: this.#position ?? undefined }, life);
+    const isThere = begins || !(await killIfClusterGone(this.#deps, started));
+    try {
+      if (isThere) await started;
+    } finally {
+      // The server has changed the data, so the position must be read again.
+      this.#position = undefined;
+      this.#nextReadAt = 0;
+    }
+    [this.#failures, this.#startsAt] = [0, 0];
+    return isThere ? { life, begins } : undefined;
+  }
+
+  /** Increases the delay before the next start. */
+  #backOff(): void {
+    this.#failures += 1;
+    this.#startsAt = this.#deps.clock() + restartDelay(this.#failures);
+  }
+
+  /** Publishes that the members are blocked, which lets the operator choose a server. */
+  async #askOperator(undecided: Undecided, lease: DatabaseLease): Promise<void> {
+    // As long as a member may still respond, the lease has to keep saying who the writer was.
+    const more =
+      undecided.awaited === undefined ? ({ primary: null, state: 'released', standby: null } as const) : {};
+    await this.#notice.raise(undecided, this.#reports, lease, more);
+    if (this.#notice.text !== undefined) this.#report(this.#notice.text);
+  }
+}
+
+function galeraPeerOf(id: string, state: MemberState | undefined): GaleraPeer {
+  const { galera, data } = state ?? {};
+  if (galera === undefined) return { id, isPart: false, runs: false, position: undefined };
+  const { position, ...about } = galera;
+  return {
+    id,
+    ...about,
+    data,
+    position: position === undefined ? undefined : (parsePosition(position) ?? null),
+  };
+}
+
+/** All values are in ms. */
+const JOIN_TIMING = {
+  poll: 50,
+  /** The cluster counts as gone when no member has been in it for this long. */
+  vanished: 2_000,
+} as const;
+
+/**
+ * Kills a joining server whose cluster is gone. It would wait for long, and no member can bootstrap while it runs.
+ * @param started settles when the server has joined or failed
+ * @returns whether the server was killed
+ */
+async function killIfClusterGone(
+  { others, fetchState, clock, server, log }: GaleraDependencies,
+  started: Promise<void>,
+): Promise<boolean> {
+  const over = new AbortController();
+  const ended = started.catch(() => undefined).finally(() => over.abort());
+  let seenAt = clock();
+  while (!over.signal.aborted && clock() - seenAt < JOIN_TIMING.vanished) {
+    await sleep(JOIN_TIMING.poll, over.signal);
+    const states = await Promise.all(others.map(fetchState));
+    // A member that does not respond may still be in the cluster.
+    if (states.some((state) => state?.galera?.isPart !== false)) seenAt = clock();
+  }
+  if (over.signal.aborted) return false;
+  log('kills its server: the cluster that it was joining is gone', 'warn');
+  server.process.kill();
+  await ended;
+  return true;
+}

@@ -1,0 +1,319 @@
+/**
+ * The role that makes one Galera server the writer. Galera allows several writers, but their transactions would
+ * conflict. A new writer first applies everything that the cluster has, so a read at the write address always sees
+ * every acknowledged write.
+ */
+import { randomUUID } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import { messageOf } from '../../base/errors.ts';
+import { killConnections, connectionsExcept } from '../cluster/connections.ts';
+import { timeoutsChange } from '../cluster/lease-keeper.ts';
+import { claimOf, type DatabaseLease } from '../cluster/lease.ts';
+import type { MemberState, RunningServer } from '../cluster/member.ts';
+import { SwitchoverGate } from '../cluster/switchover-gate.ts';
+import { isFatal } from '../server-error.ts';
+import type { WsrepStatus } from './wsrep-status.ts';
+import type { GaleraDependencies } from './dependencies.ts';
+import { positionText } from './position.ts';
+
+/** All values are in ms. */
+const TIMING = {
+  /** How long the writer may be unresponsive, or not synced, before a failover. */
+  silent: 1_000,
+  behind: 5_000,
+  /** The head start of the standby that the lease names. */
+  turn: 200,
+  /** How often the writer records its position and the standby in the lease. */
+  note: 1_000,
+  /**
+   * A write is committed at most `commit` after it was sent. The cluster counts as idle after `idle` without a write.
+   */
+  commit: 200,
+  idle: 500,
+} as const;
+
+/**
+ * This query returns once the server has applied all of the cluster's writes, and succeeds only in the primary
+ * component.
+ */
+const CATCH_UP = 'SET STATEMENT wsrep_sync_wait = 1 FOR SELECT 1';
+
+export class WriterRole {
+  readonly #deps: GaleraDependencies;
+  readonly #gate: SwitchoverGate;
+  #recordedAt = 0;
+  #openedAt = 0;
+  /** Membership changes also advance Galera's position, so the position of the last write is tracked separately. */
+  #lastWrite: { readonly count: number; readonly at: number; readonly position: string | null } = {
+    count: -1,
+    at: 0,
+    position: null,
+  };
+  /** The last writer was replaced for being unresponsive. */
+  #hasTimedOut = false;
+  #missingSince: number | undefined;
+  #behindSince: number | undefined;
+  /** This member accepts writes, and the proxies should route them here. */
+  isOpen = false;
+  /**
+   * The server is writable, or a proxy may still route writes here. No other member may become writable until this is
+   * false.
+   */
+  isReachable = false;
+
+  constructor(deps: GaleraDependencies) {
+    this.#deps = deps;
+    this.#gate = new SwitchoverGate(deps.keeper, deps.clock);
+  }
+
+  /** Called when the server has exited. */
+  async onExited(lease: DatabaseLease): Promise<void> {
+    this.isReachable = false;
+    await this.release(lease);
+  }
+
+  /**
+   * Releases the lease when the server is outside the cluster. It rejects all queries then, so another member may take
+   * over at once.
+   */
+  async release(lease: DatabaseLease): Promise<void> {
+    const { keeper, self } = this.#deps;
+    const { primary, state } = lease;
+    this.isOpen = false;
+    this.#missingSince = undefined;
+    if (primary === self.id && state === 'active') await keeper.change({ state: 'released' }, lease);
+  }
+
+  /**
+   * Records the last write before a clean shutdown. Any member that has that write may then bootstrap without this
+   * member's volume.
+   */
+  async stop(
+    lease: DatabaseLease,
+    running: RunningServer,
+    pollStatus: () => Promise<WsrepStatus>,
+  ): Promise<void> {
+    if (await this.#isAnotherJoining()) return;
+    if (!(await this.#gate.close(running.session, lease))) return;
+    this.isOpen = false;
+    this.#followWrites(await pollStatus());
+    await this.#deps.keeper.change(
+      { activity: 'final', position: this.#lastWrite.position ?? lease.position },
+      { epoch: lease.epoch },
+    );
+  }
+
+  #followWrites({ replicated: count, kept }: WsrepStatus): void {
+    const now = this.#deps.clock();
+    const at = count === this.#lastWrite.count ? this.#lastWrite.at : now;
+    if (now - at < TIMING.commit)
+      this.#lastWrite = { count, at, position: kept === undefined ? null : positionText(kept) };
+  }
+
+  /**
+   * Revalidates the writer after it was frozen. Its server may rejoin the cluster before the agent learns of a
+   * failover.
+   */
+  async revalidate(lease: DatabaseLease, { session }: RunningServer): Promise<void> {
+    const { self, server, log } = this.#deps;
+    // It catches up even if it was replaced, because making it read-only while it is still joining could block all
+    // writes.
+    await session.run(CATCH_UP).catch((error: unknown) => {
+      if (lease.primary !== self.id && isFatal(error)) {
+        log(`kills its server: it was replaced and does not catch up (${messageOf(error)})`, 'error');
+        server.process.kill();
+      }
+      throw error;
+    });
+    this.isOpen = await this.#isOnlyWriter(lease);
+  }
+
+  /** @param pollStatus refreshes the server's status */
+  async reconcile(
+    lease: DatabaseLease,
+    running: RunningServer,
+    status: WsrepStatus,
+    pollStatus: () => Promise<unknown>,
+  ): Promise<void> {
+    const { self, log } = this.#deps;
+    if (lease.primary !== self.id) {
+      if (this.isReachable) await this.#stepDown(running);
+      else if (status.isSynced && (await this.#isFree(lease))) await this.#takeOver(lease);
+    } else if (this.isOpen) {
+      if (!(await this.#switchOver(lease, running))) await this.#recordProgress(lease, running, status);
+    } else if (status.isSynced && (await this.#isOnlyWriter(lease))) {
+      await running.session.run(CATCH_UP);
+      // Catching up lasts until the previous writer is evicted. The earlier status would expire just as the first
+      // clients connect, and disconnect them.
+      await pollStatus();
+      await this.#open(lease, running, status);
+      log('is the primary and accepts writes');
+    }
+  }
+
+  /** Returns whether the writer is gone and this member may claim the lease. */
+  async #isFree({ primary, state, standby }: DatabaseLease): Promise<boolean> {
+    const { others, self, fetchState, hasEnded, clock } = this.#deps;
+    const writer = others.find(({ id }) => id === primary);
+    const now = clock();
+    const hasLeft = writer === undefined || state === 'released' || (await hasEnded(writer));
+    const isGone = hasLeft || this.#isLost(await fetchState(writer));
+    this.#hasTimedOut = !hasLeft;
+    if (!isGone) {
+      this.#missingSince = undefined;
+      return false;
+    }
+    this.#missingSince ??= now;
+    return standby?.id === self.id || now - this.#missingSince >= TIMING.turn;
+  }
+
+  #isLost(state: MemberState | undefined): boolean {
+    const now = this.#deps.clock();
+    const { isPart = false, isSynced = false } = state?.galera ?? {};
+    this.#behindSince = isSynced ? undefined : (this.#behindSince ?? now);
+    const behindFor = now - (this.#behindSince ?? now);
+    return behindFor > this.#deps.keeper.stretch(isPart ? TIMING.behind : TIMING.silent);
+  }
+
+  async #takeOver(lease: DatabaseLease): Promise<void> {
+    const { epoch, primary, history } = lease;
+    const { keeper, self, log } = this.#deps;
+    const backoff = this.#hasTimedOut ? keeper.backoff() : {};
+    // A lease that was lost needs a new history.
+    const next = { ...claimOf(self.id, epoch + 1), history: history ?? randomUUID(), ...backoff };
+    if (await keeper.change(next, { epoch }))
+      log(`takes over as the primary from ${primary ?? 'no other member'}`);
+    this.#missingSince = undefined;
+    this.#behindSince = undefined;
+  }
+
+  /**
+   * Returns whether no other member can still be reached as the writer, where clients would miss the writes made here.
+   * A member in an unknown state may have taken over, unless this one can still update the lease.
+   */
+  async #isOnlyWriter(lease: DatabaseLease): Promise<boolean> {
+    const { others, fetchState, hasEnded, keeper } = this.#deps;
+    const roles = await Promise.all(
+      others.map(async (other) => {
+        const [isOver, state] = await Promise.all([hasEnded(other), fetchState(other)]);
+        return isOver ? 'ended' : state?.role;
+      }),
+    );
+    if (roles.includes('primary')) return false;
+    if (roles.every((role) => role === 'replica' || role === 'ended')) return true;
+    return keeper.change({ renewals: lease.renewals + 1 }, lease);
+  }
+
+  /** Makes the server writable. It must already have applied all of the cluster's writes. */
+  async #open(lease: DatabaseLease, { session }: RunningServer, status: WsrepStatus): Promise<void> {
+    const { keeper } = this.#deps;
+    await session.run('SET GLOBAL read_only = 0');
+    this.isOpen = true;
+    this.isReachable = true;
+    this.#recordedAt = 0;
+    this.#openedAt = this.#deps.clock();
+    this.#lastWrite = { count: -1, at: 0, position: null };
+    this.#gate.reset();
+    const position = await durablePosition(session, status);
+    await keeper.insist({ state: 'active', position, activity: 'busy', blocked: null }, lease);
+  }
+
+  /** Rejects writes before killing connections, so that every client has been told whether its write committed. */
+  async #close({ session }: RunningServer): Promise<void> {
+    const { admin, withdrawn } = this.#deps;
+    await session.run('SET GLOBAL read_only = 1');
+    this.isOpen = false;
+    await withdrawn();
+    await killConnections(session, await connectionsExcept(session, [admin.user]));
+    this.isReachable = false;
+  }
+
+  /**
+   * Steps down after another member has taken over. A server that hangs while becoming read-only stops applying writes,
+   * so it is killed and rejoins.
+   */
+  async #stepDown(running: RunningServer): Promise<void> {
+    const { server, log } = this.#deps;
+    await this.#close(running).catch((error: unknown) => {
+      log(`kills its server: it does not become read-only (${messageOf(error)})`, 'error');
+      server.process.kill();
+    });
+  }
+
+  async #switchOver(lease: DatabaseLease, running: RunningServer): Promise<boolean> {
+    const { wanted, epoch, blocked } = lease;
+    const { self, others, fetchState, keeper, log } = this.#deps;
+    // The request is fulfilled. If it stayed, it would move the writer back here after the next failover.
+    if (wanted === self.id) await keeper.change({ wanted: null }, { epoch });
+    if (wanted === null) this.#gate.reset();
+    if (wanted === null || wanted === self.id || blocked !== null) return false;
+    const states = await Promise.all(others.filter(({ id }) => id === wanted).map(fetchState));
+    if (!states.some((state) => state?.galera?.isSynced)) {
+      if (await keeper.change({ wanted: null }, { epoch }))
+        log(`can't switch over to ${wanted}: it is not synced`, 'warn');
+      return false;
+    }
+    if (!(await this.#closeForSwitchover(lease, running))) return false;
+    if (await keeper.insist(claimOf(wanted, epoch + 1), { epoch })) log(`switches over to ${wanted}`);
+    return true;
+  }
+
+  async #closeForSwitchover(lease: DatabaseLease, running: RunningServer): Promise<boolean> {
+    const { session } = running;
+    const mayClose = !(await this.#isAnotherJoining()) && (await this.#gate.isClear(session, lease));
+    if (!mayClose || !(await this.#gate.close(session, lease))) return false;
+    await this.#close(running);
+    return true;
+  }
+
+  /** A server that is made read-only while another one joins can hang forever. */
+  async #isAnotherJoining(): Promise<boolean> {
+    const { others, fetchState } = this.#deps;
+    return (await Promise.all(others.map(fetchState))).some(
+      (state) => state?.galera?.runs === true && !state.galera.isPart,
+    );
+  }
+
+  /** Records the position and the standby in the lease. */
+  async #recordProgress(
+    lease: DatabaseLease,
+    { session }: RunningServer,
+    status: WsrepStatus,
+  ): Promise<void> {
+    const { keeper, others, fetchState, clock } = this.#deps;
+    this.#followWrites(status);
+    const activity = clock() - this.#lastWrite.at > TIMING.idle ? 'idle' : 'busy';
+    // The lease must not go on saying idle while writes are taken.
+    const isOutdated = activity === 'busy' && lease.activity !== 'busy';
+    if (!isOutdated && clock() - this.#recordedAt < TIMING.note) return;
+    this.#recordedAt = clock();
+    const states = await Promise.all(others.map(fetchState));
+    const synced = others.flatMap(({ id }, index) => {
+      const { life = '', galera } = states[index] ?? {};
+      return galera?.isSynced === true ? [{ id, life }] : [];
+    });
+    const standby = synced.find(({ id }) => id === lease.standby?.id) ?? synced[0] ?? null;
+    const position = await durablePosition(session, status);
+    const cleared = lease.blocked === null ? {} : { blocked: null, wanted: null };
+    const next = {
+      standby,
+      position,
+      activity,
+      ...cleared,
+      ...timeoutsChange(keeper, lease, clock() - this.#openedAt),
+    } as const;
+    if (!isDeepStrictEqual({ ...lease, ...next }, lease)) await keeper.change(next, lease);
+  }
+}
+
+/**
+ * Flushes the engine's log and returns a position that survives a crash, because a later bootstrap refuses data that is
+ * behind it.
+ */
+async function durablePosition(
+  session: RunningServer['session'],
+  { kept }: WsrepStatus,
+): Promise<string | null> {
+  await session.run('FLUSH NO_WRITE_TO_BINLOG ENGINE LOGS');
+  return kept === undefined ? null : positionText(kept);
+}

@@ -1,0 +1,344 @@
+/**
+ * The primary's role: it chooses the standby, which is the one replica that acknowledges its writes, and performs
+ * switchovers.
+ */
+import { sleep } from '../../base/sleep.ts';
+import { connectionsOf, killConnections, connectionsExcept } from '../cluster/connections.ts';
+import type { ReplicationDependencies } from './dependencies.ts';
+import { sequenceOf } from './gtid.ts';
+import { nudge } from './heartbeat.ts';
+import type { DatabaseLease } from '../cluster/lease.ts';
+import { addressKey, type MemberAddress, type MemberState, type RunningServer } from '../cluster/member.ts';
+import {
+  acknowledgements,
+  allowOnly,
+  connectedRunIds,
+  replicationConnections,
+  replicaAccounts,
+  binlogSequence,
+  type Acknowledgements,
+} from './replication-sql.ts';
+import { SwitchoverGate } from '../cluster/switchover-gate.ts';
+
+/** All values are in ms at the default failover timeout, and scale with it. */
+const PRIMARY_TIMING = {
+  /** The standby is replaced if it acknowledges nothing for this long while writes are waiting. */
+  stall: 1_500,
+  /** How long a disconnected standby gets to reconnect. It does so at once, if at all. */
+  gone: 60,
+  /** The delay before an extra heartbeat follows an unacknowledged write, and the interval between further ones. */
+  nudge: 60,
+  nudgeAgain: 150,
+  /** How long a new standby may take to receive the writes in flight. */
+  catchUp: 500,
+  /**
+   * How long writes wait for a replica before semi-synchronous replication is turned off, if the settings allow that.
+   */
+  alone: 2_000,
+  /** How long a switchover target may be unresponsive, and how long it gets to catch up. */
+  patience: 2_000,
+  catchUpFirst: 5_000,
+} as const;
+const POLL = 5;
+/** A replica that is more than this many transactions behind must catch up before it can become the standby. */
+const MAX_STANDBY_LAG = 1_000;
+/** A switchover waits until the target is at most this many transactions behind, which it applies in a moment. */
+const MAX_SWITCHOVER_LAG = 20;
+
+interface Candidate {
+  readonly member: MemberAddress;
+  readonly state: MemberState;
+}
+
+export class PrimaryRole {
+  readonly #deps: ReplicationDependencies;
+  readonly #gate: SwitchoverGate;
+  #given = -1;
+  #givenAt = 0;
+  /**
+   * When writes last made progress, when the last extra heartbeat was sent, and since when the standby has been
+   * failing.
+   */
+  #progressedAt = 0;
+  #nudgedAt = 0;
+  #lackingSince: number | undefined;
+  /** When the current switchover request was first seen. */
+  #requestedSince: number | undefined;
+  /** The primary has stopped accepting writes for a switchover. */
+  isClosed = false;
+  /** When the standby was dismissed to make room for the switchover target. */
+  #expectedSince: number | undefined;
+
+  constructor(deps: ReplicationDependencies) {
+    this.#deps = deps;
+    this.#gate = new SwitchoverGate(deps.keeper, deps.clock);
+  }
+
+  /** Resets the state when this member starts to accept writes. */
+  begin(): void {
+    this.#progressedAt = this.#deps.clock();
+    this.#nudgedAt = 0;
+    this.#lackingSince = undefined;
+    this.#requestedSince = undefined;
+    this.#gate.reset();
+    this.isClosed = false;
+    this.#expectedSince = undefined;
+  }
+
+  async reconcile(lease: DatabaseLease, running: RunningServer): Promise<void> {
+    const now = this.#deps.clock();
+    if (lease.wanted === null) {
+      this.#requestedSince = undefined;
+      this.#gate.reset();
+    }
+    const waiting = await acknowledgements(running.session);
+    this.#releaseStuckWrites(waiting, now);
+    if (lease.standby === null) {
+      await this.#chooseStandby(lease, running);
+      await this.#writeAlone(lease, waiting, running);
+    } else if (await this.#isStandbyFailing(lease.standby, running, now))
+      await this.#dismiss(lease, running, 'it does not acknowledge writes');
+    // No write is waiting, yet no heartbeat is acknowledged. The disk may be full, so that heartbeats fail.
+    else if (now - this.#givenAt > this.#limit('stall')) await this.#killIfDiskFull();
+  }
+
+  /**
+   * Kills the server if its disk is full.
+   * @returns whether it was killed
+   */
+  async #killIfDiskFull(): Promise<boolean> {
+    const { server, log } = this.#deps;
+    if (await server.hasRoom()) return false;
+    log('kills its server: its disk is full', 'error');
+    server.kill();
+    return true;
+  }
+
+  /**
+   * Advances a switchover. The target first becomes the standby. Then the primary stops accepting writes and releases
+   * the lease, with every write acknowledged.
+   * @returns whether this member is no longer the primary
+   */
+  async switchOver(lease: DatabaseLease, running: RunningServer): Promise<boolean> {
+    const { wanted, standby } = lease;
+    const { keeper, log, others, withdrawn } = this.#deps;
+    const { session } = running;
+    const member = others.find(({ id }) => id === wanted);
+    if (member === undefined || !(await this.#gate.isClear(session, lease))) return false;
+    if (!(await this.#isTargetReady(member, lease, running))) return false;
+    if (standby !== null && standby.id !== wanted) {
+      await this.#dismiss(lease, running, `${member.id} is the switchover target`);
+      this.#expectedSince = this.#deps.clock();
+    }
+    if (standby?.id !== wanted || !(await this.#gate.close(session, lease))) return false;
+    this.isClosed = true;
+    await withdrawn();
+    if (!(await keeper.insist({ state: 'released' }, lease))) return true;
+    // Kill client connections last, so that every client has already been told whether its write committed.
+    await killConnections(session, await connectionsExcept(session, this.#ownAccounts()));
+    await session.run('SET GLOBAL rpl_semi_sync_master_enabled = 0');
+    await allowOnly(session, this.#accounts(), this.#accounts());
+    log(`switches over to ${member.id}`);
+    return true;
+  }
+
+  /**
+   * Returns whether the switchover target is ready. A lagging target gets a limited time to catch up, since writes will
+   * wait for it afterwards. The request is withdrawn if the target does not respond.
+   */
+  async #isTargetReady(
+    member: MemberAddress,
+    lease: DatabaseLease,
+    { session }: RunningServer,
+  ): Promise<boolean> {
+    const { fetchState, keeper, log, clock } = this.#deps;
+    this.#requestedSince ??= clock();
+    const waitedFor = clock() - this.#requestedSince;
+    const [patience, catchUpFirst] = [this.#limit('patience'), this.#limit('catchUpFirst')];
+    const state = await fetchState(member);
+    if (state !== undefined) {
+      const lacks = (await binlogSequence(session)) - sequenceOf(state.gtid);
+      return lacks <= MAX_SWITCHOVER_LAG || waitedFor > catchUpFirst;
+    }
+    if (waitedFor > patience && (await keeper.change({ wanted: null }, lease)))
+      log(`can't switch over to ${member.id}: it does not respond`, 'warn');
+    return false;
+  }
+
+  /**
+   * Sends an extra heartbeat if writes are stuck. A replica does not acknowledge what it received before
+   * semi-synchronous replication began, but acknowledging a later write releases the earlier ones too.
+   */
+  #releaseStuckWrites({ given, waiting, replicas }: Acknowledgements, now: number): void {
+    if (given !== this.#given || waiting === 0) this.#progressedAt = now;
+    if (given !== this.#given) this.#givenAt = now;
+    this.#given = given;
+    const [after, nudgeAgain] = [this.#limit('nudge'), this.#limit('nudgeAgain')];
+    if (now - this.#progressedAt <= after || replicas === 0 || now - this.#nudgedAt <= nudgeAgain) return;
+    this.#nudgedAt = now;
+    void nudge(this.#deps);
+  }
+
+  /**
+   * Returns whether the standby must be replaced: it is disconnected or acknowledges nothing, and another replica could
+   * take its place.
+   */
+  async #isStandbyFailing(
+    { life }: NonNullable<DatabaseLease['standby']>,
+    { session }: RunningServer,
+    now: number,
+  ): Promise<boolean> {
+    const { others, fetchState } = this.#deps;
+    const stalledFor = now - this.#progressedAt;
+    if ((await connectedRunIds(session)).has(life) && stalledFor < this.#limit('stall')) {
+      this.#lackingSince = undefined;
+      return false;
+    }
+    this.#lackingSince ??= now;
+    if (now - this.#lackingSince < this.#limit('gone')) return false;
+    // A standby that has restarted counts as another member, because its data must be verified again.
+    const states = await Promise.all(others.map(fetchState));
+    const hasAnother = states.some((state) => state?.life !== undefined && state.life !== life);
+    return hasAnother || stalledFor >= 4 * this.#limit('stall');
+  }
+
+  /**
+   * Removes the standby from the lease before other replicas may acknowledge, so that a named standby always has every
+   * write.
+   */
+  async #dismiss(lease: DatabaseLease, { session }: RunningServer, why: string): Promise<void> {
+    const { keeper, log, clock, replica } = this.#deps;
+    const { id = '' } = lease.standby ?? {};
+    // A primary that cannot write is killed while the standby is still named, so that the standby takes over. That
+    // happens here, or when the next statement hangs.
+    if (await this.#killIfDiskFull()) return;
+    await allowOnly(session, this.#accounts(), [replica(id).user]);
+    if (!(await keeper.change({ standby: null }, lease))) return;
+    await allowOnly(session, this.#accounts(), this.#accounts());
+    this.#progressedAt = clock();
+    log(`${id} is no longer the standby: ${why}`);
+  }
+
+  async #chooseStandby(lease: DatabaseLease, running: RunningServer): Promise<void> {
+    const { session } = running;
+    const best = await this.#bestReplica(session);
+    if (best === undefined) return;
+    if (sequenceOf(best.state.received) < (await binlogSequence(session)) - MAX_STANDBY_LAG) return;
+    if (lease.alone) {
+      await session.run('SET GLOBAL rpl_semi_sync_master_enabled = 1');
+      // A renewal may have changed the lease first. The next reconciliation then retries, before any standby is named.
+      if (!(await this.#deps.keeper.change({ alone: false }, lease))) return;
+    }
+    await this.#lockOutOthers(best.member, session);
+    if (await this.#hasEverything(best, await binlogSequence(session)))
+      await this.#appoint(best, lease.epoch);
+    else await allowOnly(session, this.#accounts(), this.#accounts());
+  }
+
+  /**
+   * Turns semi-synchronous replication off if writes are stuck and the settings allow it. No standby is named, so no
+   * failover can lose these writes.
+   */
+  async #writeAlone(
+    lease: DatabaseLease,
+    { waiting }: Acknowledgements,
+    { session }: RunningServer,
+  ): Promise<void> {
+    const { keeper, writesAlone, clock, log } = this.#deps;
+    const isStuck = waiting > 0 && clock() - this.#progressedAt > this.#limit('alone');
+    if (!writesAlone || !isStuck || keeper.hasStandby || lease.alone) return;
+    if (!(await keeper.change({ alone: true }, lease))) return;
+    await session.run('SET GLOBAL rpl_semi_sync_master_enabled = 0');
+    log('no replica acknowledges writes: continuing without semi-synchronous replication', 'warn');
+  }
+
+  /** Disconnects and locks out all other replicas, so that only this one acknowledges writes. */
+  async #lockOutOthers({ id }: MemberAddress, session: RunningServer['session']): Promise<void> {
+    const chosen = this.#deps.replica(id).user;
+    await allowOnly(session, this.#accounts(), [chosen]);
+    const others = this.#accounts().filter((user) => user !== chosen);
+    for (;;) {
+      const connections = await connectionsOf(session, others);
+      if (connections.length === 0) return;
+      await killConnections(session, connections);
+      await sleep(this.#deps.keeper.relax(POLL));
+    }
+  }
+
+  async #hasEverything({ member, state }: Candidate, everything: number): Promise<boolean> {
+    const { clock, fetchState } = this.#deps;
+    const since = clock();
+    while (clock() - since < this.#limit('catchUp')) {
+      const now = await fetchState(member);
+      if (now === undefined || now.life !== state.life) return false;
+      if (sequenceOf(now.received) >= everything) return true;
+      await sleep(this.#deps.keeper.relax(POLL));
+    }
+    return false;
+  }
+
+  async #appoint({ member, state }: Candidate, epoch: number): Promise<void> {
+    const { keeper, log } = this.#deps;
+    const standby = { id: member.id, life: state.life ?? '' };
+    if (await keeper.insist({ standby, lag: 0 }, { epoch })) log(`${member.id} is the standby`);
+    this.begin();
+  }
+
+  /**
+   * Chooses the standby from the healthy replicas that follow this server. It prefers the switchover target, then a
+   * replica on another node, which does not fail together with this one, and then the most advanced.
+   */
+  async #bestReplica(session: RunningServer['session']): Promise<Candidate | undefined> {
+    const { others, fetchState, replica, self, node } = this.#deps;
+    const connected = await replicationConnections(session);
+    const asked = others
+      .filter(({ id }) => connected.has(replica(id).user))
+      .map(async (member) => ({ member, state: await fetchState(member) }));
+    const candidates = (await Promise.all(asked)).flatMap(({ member, state }): Candidate[] =>
+      isFit(state) && state.follows === addressKey(self) ? [{ member, state }] : [],
+    );
+    const wanted = this.#deps.keeper.lease?.wanted;
+    const isBeside = ({ state }: Candidate): number =>
+      Number(state.node !== undefined && state.node === node);
+    const most = candidates.toSorted(
+      (one, other) =>
+        isBeside(one) - isBeside(other) || sequenceOf(other.state.received) - sequenceOf(one.state.received),
+    );
+    return (
+      most.find(({ member }) => member.id === wanted) ?? ((await this.#isExpected()) ? undefined : most[0])
+    );
+  }
+
+  /**
+   * Returns whether to keep waiting for the switchover target, which still has to connect while the other replicas
+   * already have.
+   */
+  async #isExpected(): Promise<boolean> {
+    const { keeper, log, clock } = this.#deps;
+    const { lease } = keeper;
+    const { wanted = null } = lease ?? {};
+    if (this.#expectedSince === undefined || lease === undefined || wanted === null) return false;
+    if (clock() - this.#expectedSince < this.#limit('patience')) return true;
+    if (await keeper.change({ wanted: null }, lease))
+      log(`can't switch over to ${wanted}: it is not replicating`, 'warn');
+    return false;
+  }
+
+  #limit(name: keyof typeof PRIMARY_TIMING): number {
+    return this.#deps.keeper.stretch(PRIMARY_TIMING[name]);
+  }
+
+  #accounts(): string[] {
+    return replicaAccounts(this.#deps);
+  }
+
+  #ownAccounts(): string[] {
+    const { admin, heartbeat } = this.#deps;
+    return [admin.user, heartbeat.user, ...this.#accounts()];
+  }
+}
+
+/** Returns whether a replica could be the standby. */
+function isFit(state: MemberState | undefined): state is MemberState {
+  return state?.receives === true && state.applies === true && state.data?.damage === undefined;
+}

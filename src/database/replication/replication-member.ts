@@ -1,0 +1,413 @@
+/**
+ * Manages one server of a semi-synchronously replicated database. The members decide among themselves through the
+ * lease, and need no controller. Invariants:
+ * - Every acknowledged write is on the primary and on the standby.
+ * - A restarted server stays read-only, and serves no other member, until its data has been compared with the lease and
+ *   with the other members' data.
+ */
+import { randomUUID } from 'node:crypto';
+import { restartDelay } from '../../base/backoff.ts';
+import { messageOf } from '../../base/errors.ts';
+import { sleep } from '../../base/sleep.ts';
+import { GALERA, type DataReport } from '../recovery/data-report.ts';
+import { beginBranch, withBranch } from './branches.ts';
+import { CloneRole } from './clone-role.ts';
+import type { ReplicationDependencies } from './dependencies.ts';
+import { CandidateRole } from './candidate-role.ts';
+import { runHeartbeat } from './heartbeat.ts';
+import { isOpening, isStandby, type DatabaseLease } from '../cluster/lease.ts';
+import type { MemberState, RunningServer, ClusterMember } from '../cluster/member.ts';
+import { allowOnly, appliedPosition, openForWrites, replicaAccounts } from './replication-sql.ts';
+import { PrimaryRole } from './primary-role.ts';
+import { PrimaryReport } from './primary-report.ts';
+import { ReplicaRole } from './replica-role.ts';
+import { StandbyRole } from './standby-role.ts';
+
+/** All values are in ms. */
+const TIMING = {
+  renewal: 300,
+  round: 20,
+  /** A primary whose server does not respond for this long is replaced, if a standby is there. */
+  hang: 3_000,
+  /** How long a member without a server waits for a failover to finish, before it starts the server for an election. */
+  failover: 4_000,
+  /** The minimum interval between the starts of two clones, if the first one fails. */
+  clone: 1_000,
+  answer: 30_000,
+} as const;
+
+export class ReplicationMember implements ClusterMember {
+  readonly #deps: ReplicationDependencies;
+  readonly #primary: PrimaryRole;
+  readonly #replica: ReplicaRole;
+  readonly #standby: StandbyRole;
+  readonly #election: CandidateRole;
+  readonly #clone: CloneRole;
+  #running: RunningServer | undefined;
+  #killed: RunningServer | undefined;
+  /** The server is writable. */
+  #isOpen = false;
+  /** The epoch that this member has claimed, or tried to, with the data that it has now. */
+  #claimed: number | undefined;
+  #downSince = 0;
+  /** How many ms the current reconciliation has lasted, not counting time in which the agent itself was paused. */
+  #stuckFor = 0;
+  #hasHung = false;
+  #failures = 0;
+  #startsAt = 0;
+  #problem: string | undefined;
+
+  constructor(deps: ReplicationDependencies) {
+    this.#deps = deps;
+    this.#primary = new PrimaryRole(deps);
+    this.#replica = new ReplicaRole(deps);
+    this.#standby = new StandbyRole(deps, this.#replica);
+    this.#election = new CandidateRole(deps, () => this.state());
+    this.#clone = new CloneRole(deps);
+  }
+
+  /**
+   * Whether the proxies should route writes here. This is the fence: a primary whose lease has expired gets no
+   * connections, and no write is acknowledged once its standby has stopped receiving. Without a standby, no other
+   * member can have taken over.
+   */
+  get acceptsWrites(): boolean {
+    return this.#mayServe && !this.#primary.isClosed;
+  }
+
+  get #mayServe(): boolean {
+    const { keeper } = this.#deps;
+    return this.#isPrimary && (keeper.validFor > 0 || !keeper.hasStandby);
+  }
+
+  get #isPrimary(): boolean {
+    const { keeper, server, self } = this.#deps;
+    const { lease, held } = keeper;
+    return this.#isOpen && server.isRunning && lease?.primary === self.id && lease.epoch === held;
+  }
+
+  get mayDonate(): boolean {
+    const { lease } = this.#deps.keeper;
+    const life = this.#running?.life;
+    return this.#isPrimary || (lease !== undefined && life !== undefined && isStandby(lease, life));
+  }
+
+  async state(): Promise<MemberState> {
+    const { node, server } = this.#deps;
+    const running = server.isRunning ? this.#running : undefined;
+    const stored = await server.describe();
+    const problem = this.#currentProblem ?? stored.damage;
+    if (running === undefined) return { role: 'down', problem, node, data: this.#withoutServer(stored) };
+    const { session, life } = running;
+    const gtid = await appliedPosition(session).catch(() => undefined);
+    const about = { life, problem, gtid, node };
+    // A fenced primary may have been replaced or may go on, so it has neither a role nor a final position.
+    if (this.#isOpen && !this.#mayServe) return { ...about, role: 'down', data: stored };
+    if (this.#isOpen) return { ...about, role: 'primary', data: { ...stored, position: gtid } };
+    const { data, ...replicating } = await this.#replica.state(session, gtid);
+    return { ...about, ...replicating, role: 'replica', data: { ...stored, ...data } };
+  }
+
+  get #currentProblem(): string | undefined {
+    const { divergence, problem } = this.#replica;
+    return this.#problem ?? this.#election.problem ?? this.#clone.problem ?? divergence ?? problem;
+  }
+
+  #withoutServer(stored: DataReport): DataReport {
+    return canStartOn(stored) ? stored : { ...stored, position: null };
+  }
+
+  /** Runs until the signal is aborted, and leaves the server running. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { keeper, clock } = this.#deps;
+    this.#downSince = clock();
+    const serving = (): RunningServer | undefined => (this.#isPrimary ? this.#running : undefined);
+    const others = [
+      keeper.follow(signal),
+      this.#renew(signal),
+      runHeartbeat(this.#deps, () => this.#isOpen, signal),
+      new PrimaryReport(this.#deps).run(serving, signal),
+    ];
+    while (!signal.aborted) {
+      this.#stuckFor = 0;
+      await this.#reconcile().catch((error: unknown) => this.#failed(error));
+      await sleep(keeper.relax(TIMING.round), signal);
+    }
+    await Promise.all(others);
+  }
+
+  async #reconcile(): Promise<void> {
+    const { keeper, server, clock } = this.#deps;
+    const { lease } = keeper;
+    if (lease === undefined) return;
+    if (this.#running !== undefined && !server.isRunning) this.#onExited();
+    if (this.#isOpen && this.#running !== undefined) await this.#asPrimary(lease, this.#running);
+    else await this.#asOther(lease);
+    if (clock() >= this.#startsAt) this.#problem = undefined;
+  }
+
+  /** Reconciles a member that is not writable. */
+  async #asOther(lease: DatabaseLease): Promise<void> {
+    const isNamed = lease.primary === this.#deps.self.id && lease.state !== 'released';
+    if (isNamed && lease.epoch === this.#claimed) await this.#open(lease);
+    else if (isNamed && !isOpening(lease)) await this.#release(lease);
+    else if (this.#running === undefined) await this.#begin(lease);
+    else await this.#asReplica(lease, this.#running);
+  }
+
+  async #asPrimary(lease: DatabaseLease, running: RunningServer): Promise<void> {
+    const { keeper, self, server } = this.#deps;
+    if (!this.#isPrimary) return this.#kill('kills its server: it no longer holds the lease');
+    const { damage } = await server.describe();
+    if (damage !== undefined && (await this.#hasSuccessor(lease)))
+      return this.#kill(`kills its server: its data is corrupt (${damage})`);
+    // The request is fulfilled. If it stayed, it would move the primary back here after the next failover.
+    if (lease.wanted === self.id) await keeper.change({ wanted: null }, lease);
+    const isAsked = lease.wanted !== null && lease.wanted !== self.id && lease.blocked === null;
+    if (isAsked && (await this.#primary.switchOver(lease, running))) {
+      this.#isOpen = false;
+      this.#claimed = undefined;
+      this.#replica.begin({ hasAll: true });
+    } else await this.#primary.reconcile(lease, running);
+  }
+
+  /**
+   * Releases the lease because the server that held it has stopped, so that a running standby can take over at once.
+   */
+  async #release(lease: DatabaseLease): Promise<void> {
+    const { keeper } = this.#deps;
+    const hung = this.#hasHung ? keeper.backoff() : {};
+    if (await keeper.change({ state: 'released', ...hung }, lease)) this.#hasHung = false;
+  }
+
+  async #asReplica(lease: DatabaseLease, running: RunningServer): Promise<void> {
+    const stored = await this.#deps.server.describe();
+    if (await this.#standby.watch(lease, running, stored.damage)) return this.#takeOver(lease, running);
+    const isActive = lease.state === 'active';
+    if (isActive && belongsTo(lease, stored) && this.#standby.mayReceive)
+      await this.#replica.reconcile(lease, running, stored);
+    const cause = faultOf(lease, stored) ?? this.#replica.divergence;
+    if (cause !== undefined && (await this.#clone.isDue(cause, lease, running))) await this.#replaceData();
+    else if (isActive && this.#replica.isReceiving) this.#election.rest();
+    else await this.#elect(lease, running);
+  }
+
+  /** Promotes this member, which is the standby, because the primary is gone. */
+  async #takeOver(lease: DatabaseLease, running: RunningServer): Promise<void> {
+    this.#claimed = lease.epoch + 1;
+    if (await this.#standby.claim(lease, running)) await this.#openNow();
+  }
+
+  async #elect(lease: DatabaseLease, running: RunningServer | undefined): Promise<void> {
+    const { keeper, log } = this.#deps;
+    const won = await this.#election.hold(lease, this.#replica.hasAll);
+    if (won === undefined) return;
+    const position = running && (await this.#replica.drain(running));
+    const reached =
+      won.isNew || position === undefined
+        ? undefined
+        : { position, branches: withBranch(lease.branches, position, Date.now()) };
+    if (!won.isNew && reached === undefined) return;
+    this.#claimed = won.epoch;
+    if (!(await keeper.change({ ...won.claim, ...reached }, lease))) return;
+    log(
+      reached === undefined
+        ? 'begins a new history with its data'
+        : `has the newest data, at ${reached.position}`,
+    );
+    await this.#openNow();
+  }
+
+  /** Reconciles a member that has no running server. */
+  async #begin(lease: DatabaseLease): Promise<void> {
+    const { server, clock } = this.#deps;
+    const stored = await server.describe();
+    const isLed = await this.#election.isLed(lease);
+    if (clock() < this.#startsAt) return;
+    if (isLed) return this.#join(lease, stored);
+    await this.#elect(lease, undefined);
+    const mayStart = this.#running === undefined && canStartOn(stored);
+    if (mayStart && (await this.#isElectionDue(lease))) await this.#start('primary');
+  }
+
+  /**
+   * Joins as a replica. The primary has every acknowledged write, so this server may discard its unacknowledged ones.
+   */
+  async #join(lease: DatabaseLease, stored: DataReport): Promise<void> {
+    const cause = faultOf(lease, stored) ?? this.#deps.server.obstacle;
+    if (cause !== undefined && (await this.#clone.isDue(cause, lease))) await this.#replaceData();
+    else if (cause === undefined || (belongsTo(lease, stored) && this.#clone.problem !== undefined))
+      await this.#start('replica');
+  }
+
+  /**
+   * For an election the server keeps every transaction of its binary log, since it may have the only copy. A former primary then needs a
+   * clone if another member wins, so it lets a failover that is under way finish first.
+   */
+  async #isElectionDue({ state, primary, standby }: DatabaseLease): Promise<boolean> {
+    const { keeper, self, others, inspect, clock } = this.#deps;
+    const waited = Math.min(keeper.unresponsiveFor, clock() - this.#downSince);
+    if (waited > keeper.stretch(TIMING.failover)) return true;
+    if (state !== 'released') return false;
+    const successor = others.find(({ id }) => id === standby?.id);
+    if (primary !== self.id || successor === undefined) return true;
+    const successorState = await inspect(successor);
+    return successorState !== undefined && successorState.life !== standby?.life;
+  }
+
+  async #replaceData(): Promise<void> {
+    const { server, clock } = this.#deps;
+    server.kill();
+    await server.ended;
+    this.#onExited();
+    this.#startsAt = clock() + TIMING.clone;
+    await this.#clone.clone();
+    [this.#failures, this.#startsAt] = [0, 0];
+  }
+
+  async #start(as: 'primary' | 'replica'): Promise<RunningServer> {
+    const { server, admin, withdrawn, log, clock } = this.#deps;
+    const life = randomUUID().slice(0, 8);
+    // No proxy can be routing to a database that has never existed.
+    if ((await server.describe()).hasData) await withdrawn();
+    // Each failed start increases the delay before the next one.
+    this.#failures += 1;
+    this.#startsAt = clock() + restartDelay(this.#failures);
+    await server.start(as, life);
+    const running = { session: await server.connect(admin, TIMING.answer), life };
+    [this.#failures, this.#startsAt] = [0, 0];
+    await this.#replica.recover(running);
+    log(`its server has started ${as === 'replica' ? 'as a replica' : 'read-only'}`);
+    this.#running = running;
+    return running;
+  }
+
+  async #openNow(): Promise<void> {
+    const { lease } = this.#deps.keeper;
+    if (lease !== undefined && lease.epoch === this.#claimed) await this.#open(lease);
+  }
+
+  /**
+   * Makes this member the writable primary. Every step is idempotent. The data is stamped and the lease has a position
+   * before the first write.
+   */
+  async #open(lease: DatabaseLease): Promise<void> {
+    const { keeper, server, log } = this.#deps;
+    const { epoch, history, alone, branches } = lease;
+    // The response to its claim may have been lost.
+    if (keeper.held !== epoch && !(await keeper.change({ renewals: lease.renewals + 1 }, lease))) return;
+    const { session } = this.#running ?? (await this.#start('primary'));
+    await server.noteHistory(history, epoch);
+    server.acceptDamage();
+    const hasPosition =
+      lease.position !== null ||
+      (await keeper.insist({ position: await appliedPosition(session) }, { epoch }));
+    if (!hasPosition) return;
+    await beginBranch(session, branches);
+    await openForWrites(session, { alone });
+    await allowOnly(session, replicaAccounts(this.#deps), replicaAccounts(this.#deps));
+    this.#primary.begin();
+    this.#replica.begin();
+    this.#election.rest();
+    this.#stuckFor = 0;
+    this.#isOpen = true;
+    if (await keeper.insist({ state: 'active' }, { epoch })) log('is the primary and accepts writes');
+  }
+
+  #onExited(): void {
+    const { keeper, clock } = this.#deps;
+    keeper.dropHold();
+    this.#running?.session.close();
+    this.#running = undefined;
+    this.#claimed = undefined;
+    this.#isOpen = false;
+    this.#replica.begin();
+    this.#downSince = clock();
+  }
+
+  /** Renews the lease through the store whenever the standby's acknowledgements do not renew it. */
+  async #renew(signal: AbortSignal): Promise<void> {
+    const { keeper } = this.#deps;
+    while (!signal.aborted) {
+      await sleep(TIMING.renewal, signal);
+      this.#stuckFor += TIMING.renewal;
+      const { held, lease } = keeper;
+      if (held !== undefined && held === this.#claimed && lease !== undefined)
+        await this.#keepLease(held, lease);
+    }
+  }
+
+  async #keepLease(held: number, lease: DatabaseLease): Promise<void> {
+    const { keeper, self } = this.#deps;
+    if (lease.epoch !== held || lease.primary !== self.id)
+      this.#kill('kills its server: another member is the primary');
+    else if (await this.#isToBeReplaced(lease)) {
+      this.#hasHung = true;
+      this.#kill('ends its server: it does not answer any more');
+    } else if (!this.#isOpen || keeper.validFor < keeper.term / 2)
+      await keeper.change({ renewals: lease.renewals + 1 }, lease);
+  }
+
+  async #isToBeReplaced(lease: DatabaseLease): Promise<boolean> {
+    const hangs = (): boolean => this.#isOpen && this.#stuckFor > this.#deps.keeper.stretch(TIMING.hang);
+    return hangs() && (await this.#hasSuccessor(lease)) && hangs();
+  }
+
+  /** A primary is killed only when the standby is there to replace it. */
+  async #hasSuccessor({ standby }: DatabaseLease): Promise<boolean> {
+    const { others, fetchState } = this.#deps;
+    const successor = others.find(({ id }) => id === standby?.id);
+    const state = successor && (await fetchState(successor));
+    return state !== undefined && state.life === standby?.life && state.data?.damage === undefined;
+  }
+
+  #kill(message: string): void {
+    const { keeper, server, log } = this.#deps;
+    keeper.dropHold();
+    this.#claimed = undefined;
+    // The process takes a moment to exit, so it may already have been killed.
+    if (this.#running !== undefined && this.#killed === this.#running) return;
+    this.#killed = this.#running;
+    server.kill();
+    log(message, 'error');
+  }
+
+  #failed(error: unknown): void {
+    const problem = messageOf(error);
+    if (problem !== this.#problem) this.#deps.log(problem, 'warn');
+    this.#problem = problem;
+    if (this.#running !== undefined) return void this.#reconnect(this.#running);
+    // A start has failed, so whatever was claimed for it has to be decided again.
+    this.#deps.server.kill();
+    this.#onExited();
+  }
+
+  /** Reopens the admin connection, which does not reconnect by itself. */
+  async #reconnect(running: RunningServer): Promise<void> {
+    const { server, admin } = this.#deps;
+    if (!server.isRunning) return;
+    running.session.close();
+    const session = await server.connect(admin, TIMING.answer).catch(() => undefined);
+    if (session === undefined) return;
+    if (this.#running === running) this.#running = { ...running, session };
+    else session.close();
+  }
+}
+
+/** Returns whether the data belongs to the lease's database. */
+function belongsTo({ history }: DatabaseLease, stored: DataReport): boolean {
+  return stored.hasData && (history === null || stored.history === history);
+}
+
+/** Returns why the data must be re-cloned, or undefined if it is usable. */
+function faultOf(lease: DatabaseLease, stored: DataReport): string | undefined {
+  return belongsTo(lease, stored) ? stored.damage : 'it has no data of this database';
+}
+
+/**
+ * Returns whether a server could report a GTID position for this data. Data from a single server or from Galera has
+ * none.
+ */
+function canStartOn({ hasData, history, damage }: DataReport): boolean {
+  return hasData && history !== undefined && history !== GALERA && damage === undefined;
+}

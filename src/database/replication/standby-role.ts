@@ -1,0 +1,97 @@
+/**
+ * The standby's role, in addition to replicating: it watches the primary, and takes the lease when the primary has
+ * stopped or timed out.
+ */
+import type { ReplicationDependencies } from './dependencies.ts';
+import { claimOf, isStandby, type DatabaseLease } from '../cluster/lease.ts';
+import type { RunningServer } from '../cluster/member.ts';
+import { replicaStatus } from './replication-sql.ts';
+import { STOPPED, type ReplicaRole } from './replica-role.ts';
+
+/** Stopping the I/O thread takes a second when the primary hangs, so it begins this many ms before the timeout. */
+const HEAD_START = 1_100;
+
+export class StandbyRole {
+  readonly #deps: ReplicationDependencies;
+  readonly #replica: ReplicaRole;
+  /** The position received at the last poll. Any progress is a sign of life from the primary. */
+  #received = '';
+  /**
+   * The standby has stopped receiving from a primary that is about to time out, so that primary can acknowledge no more
+   * writes.
+   */
+  #hasStopped = false;
+
+  constructor(deps: ReplicationDependencies, replica: ReplicaRole) {
+    this.#deps = deps;
+    this.#replica = replica;
+  }
+
+  /**
+   * A claim that got no response may still have taken effect, and then the standby must not acknowledge anything for
+   * the former primary.
+   */
+  get mayReceive(): boolean {
+    return !this.#hasStopped && !this.#deps.keeper.mayHaveClaimed;
+  }
+
+  /** @returns whether this member is the standby and has to take over */
+  async watch(lease: DatabaseLease, running: RunningServer, damage: string | undefined): Promise<boolean> {
+    if (damage !== undefined) await this.#replica.resign(damage, lease, running);
+    if (damage !== undefined || !isStandby(lease, running.life)) {
+      this.#hasStopped = false;
+      return false;
+    }
+    await this.#listen(lease, running);
+    return (await this.#whyGone(lease)) !== undefined;
+  }
+
+  async #listen(lease: DatabaseLease, running: RunningServer): Promise<void> {
+    const { clock, keeper } = this.#deps;
+    const since = clock();
+    const status = await replicaStatus(running.session);
+    if (status !== undefined && status.received !== this.#received) {
+      this.#received = status.received;
+      keeper.sawPrimaryAlive(since);
+    }
+    if (keeper.unresponsiveFor < Math.max(keeper.timeout - HEAD_START, keeper.timeout / 2))
+      this.#hasStopped = false;
+    else if (lease.state === 'active' && !this.#hasStopped) {
+      this.#hasStopped = true;
+      await this.#replica.stopReceiving(running);
+      this.#received = (await replicaStatus(running.session))?.received ?? '';
+    }
+  }
+
+  /** Returns why the primary is gone, or undefined while it may still be serving. */
+  async #whyGone({ state, primary }: DatabaseLease): Promise<'stopped' | 'timeout' | undefined> {
+    const { keeper, others, hasEnded } = this.#deps;
+    const before = others.find(({ id }) => id === primary);
+    if (state === 'released' || (before !== undefined && (await hasEnded(before)))) return 'stopped';
+    return keeper.unresponsiveFor > keeper.timeout ? 'timeout' : undefined;
+  }
+
+  /**
+   * Applies the relay log and then takes the lease. In this order, the lease still names the member with every write if
+   * it is interrupted.
+   * @returns whether this member now holds the lease
+   */
+  async claim(lease: DatabaseLease, running: RunningServer): Promise<boolean> {
+    const { keeper, self, log } = this.#deps;
+    const position = await this.#replica.drain(running);
+    if (position === undefined) {
+      // Both replication threads have stopped, and starting one would delete the relay log. The former primary still
+      // has those writes.
+      await this.#replica.resign(STOPPED, lease, running);
+      return false;
+    }
+    // The primary may have renewed its lease meanwhile.
+    const why = await this.#whyGone(keeper.lease ?? lease);
+    if (why === undefined) return false;
+    const backoff = why === 'timeout' ? keeper.backoff() : {};
+    const claim = { ...claimOf(self.id, lease.epoch + 1), alone: false, position, ...backoff };
+    const isDone = await keeper.change(claim, lease);
+    if (isDone) log(`takes over as the primary from ${lease.primary ?? 'no other member'} at ${position}`);
+    return isDone;
+  }
+}

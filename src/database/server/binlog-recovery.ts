@@ -1,0 +1,48 @@
+/**
+ * Runs crash recovery with the binary log enabled, before a server continues without one. Only that log shows which
+ * prepared transactions committed, and without it the server would not even start.
+ */
+import { existsSync } from 'node:fs';
+import { open, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { startTool, type ToolEnvironment } from './tools.ts';
+import { offlineServer } from './offline-server.ts';
+
+/** The base name of the binary log. See `replicationLines`. */
+const LOG = 'binlog';
+/** The offset of the flags in a binary log's first event, and the flag that marks a log that was not closed. */
+const FLAGS_AT = 21;
+const IN_USE = 1;
+
+/** @param data the data directory of a server that is not running */
+export async function recoverWithBinlog(
+  data: string,
+  place: ToolEnvironment,
+  signal: AbortSignal,
+): Promise<void> {
+  if (!(await wasNotClosed(data))) return;
+  const ending = join(place.scratch, 'end.sql');
+  await writeFile(ending, 'SHUTDOWN;\n');
+  const args = [
+    ...offlineServer(data, place),
+    '--skip-slave-start',
+    `--log-bin=${LOG}`,
+    `--init-file=${ending}`,
+  ];
+  await startTool(args, place, signal).done;
+}
+
+async function wasNotClosed(data: string): Promise<boolean> {
+  const index = join(data, `${LOG}.index`);
+  if (!existsSync(index)) return false;
+  const last = (await readFile(index, 'utf8')).trim().split('\n').at(-1) ?? '';
+  if (last === '' || !existsSync(join(data, last))) return false;
+  const file = await open(join(data, last));
+  try {
+    const { bytesRead, buffer } = await file.read(Buffer.alloc(1), 0, 1, FLAGS_AT);
+    // A shorter file was just being created when the server crashed.
+    return bytesRead === 0 || ((buffer[0] ?? 0) & IN_USE) !== 0;
+  } finally {
+    await file.close();
+  }
+}

@@ -1,0 +1,184 @@
+/**
+ * Generates the option file and arguments of a MariaDB server, for every topology. The server reads its data, options
+ * and accounts only from its own folders, so nothing in /etc affects it. An acknowledged commit survives a kill and a
+ * power cut.
+ */
+
+import { join } from 'node:path';
+import { UserError } from '../../base/errors.ts';
+import { GROUP_CERTIFICATE } from '../cluster/group-certificate.ts';
+import { galeraLines, type GaleraOptions } from '../galera/options.ts';
+import { quotedOption } from './option-file.ts';
+import { binlogFileSize } from '../storage/binlog-retention.ts';
+import { gcacheSize } from '../storage/gcache.ts';
+
+/** The paths of one server's files. */
+export interface ServerPaths {
+  /** The data directory, created by `initialiseDataFolder`. */
+  readonly data: string;
+  /** The option file. */
+  readonly defaults: string;
+  /** The file with the SQL from `accountsSql`. It contains password hashes, so its mode is 0600. */
+  readonly accounts: string;
+}
+
+/**
+ * The inputs of the configuration. `folder` is the server's own folder, and `memory` is the buffer pool size in bytes.
+ */
+export interface ServerConfigOptions {
+  readonly folder: string;
+  readonly socketPath: string;
+  readonly port: number;
+  readonly memory: number;
+  /** MariaDB refuses to run as root unless it is explicitly told to. */
+  readonly runsAsRoot: boolean;
+  /** The folder for the option and account files, which are rewritten at each start. The default is `folder`. */
+  readonly scratch?: string;
+  /** The address to listen on. The default is loopback, and `*` means every IPv4 and IPv6 address. */
+  readonly bindAddress?: string;
+  /** Set for a replication member. */
+  readonly replication?: ReplicationOptions;
+  /** Set for a Galera member. */
+  readonly galera?: GaleraOptions;
+  /** An existing folder for the temporary files of large sorts and ALTER TABLE. The default is the system's. */
+  readonly temporary?: string;
+  /** The size of the volume in bytes, by which binary logs and the gcache are sized. Without it they get their smallest sizes. */
+  readonly volumeSize?: number;
+}
+
+export interface ReplicationOptions {
+  /** Unique for each member, and at least 1. */
+  readonly serverId: number;
+  /** A server that starts as a replica truncates the transactions that were unacknowledged when it exited. */
+  readonly as: 'primary' | 'replica';
+  /** The run id by which the other members know this start. */
+  readonly life: string;
+  /** The members' shared certificate is stored beside the data directory. */
+  readonly isEncrypted: boolean;
+}
+
+/** The content of the option file, to be written to `paths.defaults`, and the arguments for `mariadbd`. */
+export interface ServerConfig {
+  readonly paths: ServerPaths;
+  readonly defaultsFile: string;
+  readonly args: readonly string[];
+}
+
+/** Linux stores a Unix socket's path in 108 bytes, including the terminating zero. */
+const longestSocketPath = 107;
+
+/** A member's TLS options. Without them MariaDB 11.4 generates a certificate at each start, which takes seconds. */
+const certificateLines = ['ca', 'cert', 'key']
+  .map((part) => `\nssl-${part} = ../${GROUP_CERTIFICATE}`)
+  .join('');
+
+/** Returns the paths for a server in `folder`, whose option and account files are in `scratch`. */
+export function serverPaths(folder: string, scratch = folder): ServerPaths {
+  return {
+    data: join(folder, 'data'),
+    defaults: join(scratch, 'server.cnf'),
+    accounts: join(scratch, 'accounts.sql'),
+  };
+}
+
+/**
+ * Returns the options and arguments with which `mariadbd` is started directly.
+ * @throws UserError if the socket path is longer than the system allows
+ */
+export function serverConfig(options: ServerConfigOptions): ServerConfig {
+  if (Buffer.byteLength(options.socketPath) > longestSocketPath) {
+    throw new UserError(
+      `the database's socket ${options.socketPath} has a longer path than the system allows ` +
+        `(${longestSocketPath} bytes): move the application to a folder with a shorter path`,
+    );
+  }
+  const paths = serverPaths(options.folder, options.scratch);
+  const args = [`--defaults-file=${paths.defaults}`];
+  if (options.runsAsRoot) args.push('--user=root');
+  return { paths, defaultsFile: defaultsFile(options, paths), args };
+}
+
+/** Reads the buffer pool size in bytes from an option file. */
+export function memoryIn(options: string): number | undefined {
+  const [, bytes] = /^innodb-buffer-pool-size = (\d+)$/m.exec(options) ?? [];
+  return bytes === undefined ? undefined : Number(bytes);
+}
+
+function defaultsFile(options: ServerConfigOptions, paths: ServerPaths): string {
+  const { replication, galera, volumeSize = 0 } = options;
+  const value = quotedOption;
+  const temporary = options.temporary === undefined ? '' : `tmpdir = ${value(options.temporary)}\n`;
+  return `# Written by Holdfast at each start; changes here are lost.
+[mariadbd]
+datadir = ${value(paths.data)}
+socket = ${value(options.socketPath)}
+pid-file = ${value(join(paths.data, 'mariadbd.pid'))}
+init-file = ${value(paths.accounts)}
+${temporary}bind-address = ${options.bindAddress ?? '127.0.0.1'}
+port = ${options.port}
+skip-name-resolve
+
+# The value that accountsSql() is written for.
+sql-mode = STRICT_TRANS_TABLES,ERROR_FOR_DIVISION_BY_ZERO,NO_AUTO_CREATE_USER,NO_ENGINE_SUBSTITUTION
+character-set-server = utf8mb4
+max-connections = 500
+
+# A commit is on the disk before it is acknowledged.
+innodb-flush-log-at-trx-commit = 1
+innodb-doublewrite = ON
+sync-binlog = 1
+
+# Rows of a statement that failed, or of a connection that was lost, are never half there.
+default-storage-engine = InnoDB
+innodb-rollback-on-timeout = ON
+
+innodb-buffer-pool-size = ${options.memory}
+innodb-fast-shutdown = 1
+performance-schema = OFF
+${replication === undefined ? '' : replicationLines(replication, volumeSize)}${galera === undefined ? '' : certificateLines + galeraLines(galera, gcacheSize(volumeSize))}`;
+}
+
+/**
+ * Returns the option lines for a replication member.
+ * - It starts read-only, until its agent assigns its role.
+ * - A commit waits for the acknowledgement, without a timeout, before its changes become visible.
+ * - A replica applies a commit group in parallel and keeps the commit order. A single thread would fall behind a busy
+ *   primary, and a new primary must apply its backlog first.
+ * - Migrations may create triggers and functions. Replication is row-based, so they cannot give different results on a
+ *   replica.
+ * - From 11.4 on, a server purges no binary log unless a replica is connected to it. The last replica never has one, so
+ *   that rule is turned off.
+ * - A relay log is rotated with its source binary log, which happens between transactions. Its own size limit stays at
+ *   the maximum, because that limit splits statements, and mariadb-binlog silently drops a split statement during a
+ *   replay.
+ */
+function replicationLines(
+  { serverId, as, life, isEncrypted }: ReplicationOptions,
+  volumeSize: number,
+): string {
+  return `${isEncrypted ? certificateLines : ''}
+read-only = ON
+server-id = ${serverId}
+report-host = ${life}
+log-bin = binlog
+relay-log = relay
+log-slave-updates = ON
+binlog-format = ROW
+log-bin-trust-function-creators = ON
+gtid-strict-mode = ON
+skip-slave-start = ON
+slave-parallel-threads = 8
+slave-parallel-mode = conservative
+slave-net-timeout = 10
+binlog-expire-logs-seconds = 604800
+max-binlog-size = ${binlogFileSize(volumeSize)}
+max-relay-log-size = 1G
+loose-slave-connections-needed-for-purge = 0
+init-rpl-role = ${as === 'primary' ? 'MASTER' : 'SLAVE'}
+rpl-semi-sync-slave-enabled = ON
+rpl-semi-sync-slave-kill-conn-timeout = 1
+rpl-semi-sync-master-wait-point = AFTER_SYNC
+rpl-semi-sync-master-timeout = 18446744073709551615
+rpl-semi-sync-master-wait-no-slave = ON
+`;
+}

@@ -1,0 +1,30 @@
+/** Updates the services' table privileges right after a schema change. */
+import { createConnection } from 'mysql2/promise';
+import { migratorUser } from './accounts.ts';
+import { connectionOptions, parseConnectionUrl } from './connection-url.ts';
+import { SYNC_TABLE_PRIVILEGES } from './table-privileges.ts';
+import { timedQuery } from './timed-query.ts';
+
+/** The timeout for connecting and for the call, in ms. */
+const TIMEOUT = 5_000;
+
+/**
+ * Grants services their privileges on the tables that exist now, if Holdfast runs the server. It never rejects, because
+ * the server's supervisor does the same a moment later.
+ * @param url the migrator's URL
+ */
+export async function syncTablePrivileges(url: string): Promise<void> {
+  if (parseConnectionUrl(url).user !== migratorUser) return;
+  try {
+    const connection = await createConnection({ ...connectionOptions(url), connectTimeout: TIMEOUT });
+    connection.on('error', () => undefined);
+    try {
+      await timedQuery(connection, { sql: SYNC_TABLE_PRIVILEGES, timeout: TIMEOUT });
+      await connection.end();
+    } finally {
+      connection.destroy();
+    }
+  } catch {
+    // The server is unreachable, or Holdfast does not manage it.
+  }
+}

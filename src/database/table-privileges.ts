@@ -1,0 +1,89 @@
+/**
+ * The privileges that services have on single tables. A procedure keeps them up to date, with the privileges of the administrator,
+ * so that a migrator can call it before it exits.
+ *
+ * Many frameworks run `CREATE TABLE IF NOT EXISTS` at their start. It does nothing when the table exists, but needs the privilege
+ * all the same. So services have it for each table, view and sequence that exists. It lets them change nothing, because they
+ * would need DROP to replace one. They lose the privilege with the table, which they could otherwise create again.
+ *
+ * A service may read the ledger's tables and submit entries, and must not change them. MariaDB can't take a table out of a grant
+ * on a whole database. So where the ledger's tables exist, services may write only table by table, and not through a view of
+ * the ledger, which would have the privileges of its definer.
+ */
+import { itemTable, ledgerTables } from './ledger-tables.ts';
+import {
+  accountNames,
+  adminUser,
+  grantPattern,
+  hexText,
+  migratorUser,
+  quotedName,
+  serviceUser,
+  type AccountHosts,
+} from './accounts.ts';
+
+const PROCEDURE = 'mysql.holdfast_table_rights';
+
+/** Grants the privileges for the tables that exist now. */
+export const SYNC_TABLE_PRIVILEGES = `CALL ${PROCEDURE}()`;
+
+/**
+ * Returns the single-line statements that create the procedure behind `SYNC_TABLE_PRIVILEGES`. The administrator must exist at
+ * localhost.
+ */
+export function tablePrivilegesSql(database: string, hosts: AccountHosts): string[] {
+  return migratorProcedure(PROCEDURE, body(database), hosts);
+}
+
+/** Creates a procedure that the migrator may call, and that runs with the privileges of the administrator. */
+export function migratorProcedure(name: string, body: string, hosts: AccountHosts): string[] {
+  return [
+    `CREATE OR REPLACE DEFINER = ${quotedName(adminUser)}@localhost PROCEDURE ${name}() ${body.replaceAll(/\s+/g, ' ')}`,
+    `GRANT EXECUTE ON PROCEDURE ${name} TO ${accountNames(migratorUser, hosts).join(', ')}`,
+  ];
+}
+
+/**
+ * It writes rows and flushes instead of using GRANT, which takes a millisecond for each table and account. Each server has its own
+ * accounts, so none of this is replicated. Names are compared as bytes, because they are case-sensitive. The privileges on tables
+ * are loaded before those on the database are taken away, so that no write is refused in between.
+ */
+function body(database: string): string {
+  const name = hexText(database);
+  const prefix = serviceUser('');
+  const isService = `LEFT(User, ${prefix.length}) = '${prefix}'`;
+  const given = `Db = ${name} AND ${isService}`;
+  const tables = `information_schema.TABLES WHERE TABLE_SCHEMA = ${name}`;
+  const gone = `SELECT BINARY Table_name AS name FROM mysql.tables_priv WHERE ${given} EXCEPT SELECT BINARY TABLE_NAME FROM ${tables}`;
+  const isLedger = `BINARY TABLE_NAME IN (${ledgerTables.map((table) => `'${table}'`).join(', ')})`;
+  const submitted = ['log', 'entry_key', 'payload']
+    .map((column) => `SELECT '${column}' AS name`)
+    .join(' UNION ');
+  return `BEGIN
+    DECLARE logs BOOLEAN DEFAULT @@SESSION.sql_log_bin;
+    DECLARE writes CHAR DEFAULT IF(EXISTS (SELECT 1 FROM ${tables} AND ${isLedger}), 'N', 'Y');
+    DECLARE views TEXT;
+    DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN SET SESSION sql_log_bin = logs; RESIGNAL; END;
+    SET SESSION sql_log_bin = 0;
+    IF writes = 'N' THEN
+      SET views = (SELECT GROUP_CONCAT(HEX(TABLE_NAME)) FROM information_schema.VIEWS
+        WHERE TABLE_SCHEMA = ${name} AND INSTR(VIEW_DEFINITION, 'holdfast_ledger_') > 0);
+    END IF;
+    DELETE given FROM mysql.tables_priv given JOIN (${gone}) gone ON gone.name = given.Table_name WHERE ${given};
+    INSERT INTO mysql.tables_priv (Host, Db, User, Table_name, Table_priv, Column_priv)
+      SELECT Host, ${name}, User, TABLE_NAME,
+        CASE WHEN ${isLedger} THEN 'Select' WHEN FIND_IN_SET(HEX(TABLE_NAME), views) THEN 'Create,Create View'
+          ELSE 'Insert,Update,Delete,Create,Create View' END,
+        IF(BINARY TABLE_NAME = '${itemTable}', 'Insert', '')
+      FROM mysql.global_priv JOIN ${tables} AND ${isService}
+      ON DUPLICATE KEY UPDATE Table_priv = VALUES(Table_priv), Column_priv = VALUES(Column_priv);
+    INSERT IGNORE INTO mysql.columns_priv (Host, Db, User, Table_name, Column_name, Column_priv)
+      SELECT Host, Db, User, Table_name, submitted.name, 'Insert' FROM mysql.tables_priv JOIN (${submitted}) submitted
+      WHERE ${given} AND Table_name = '${itemTable}';
+    FLUSH LOCAL PRIVILEGES;
+    UPDATE mysql.db SET Insert_priv = writes, Update_priv = writes, Delete_priv = writes
+      WHERE Db = ${hexText(grantPattern(database))} AND ${isService} AND Insert_priv <> writes;
+    IF ROW_COUNT() > 0 THEN FLUSH LOCAL PRIVILEGES; END IF;
+    SET SESSION sql_log_bin = logs;
+  END`;
+}

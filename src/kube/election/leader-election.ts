@@ -1,0 +1,131 @@
+/**
+ * Leader election with a Lease. A leader's term ends, by its own monotonic clock, before another can begin, so a
+ * partition or a pause never leaves two processes that both believe they lead. This is not fencing: a request in flight
+ * can still arrive late, so every write keeps its precondition.
+ */
+import { LeaderCandidate } from './candidate.ts';
+import type { KubeClient } from '../kube-client.ts';
+import { LEASE_TIMES, type LeaseTimes } from './lease.ts';
+import { pause } from '../pause.ts';
+import { LeaderTerm } from './term.ts';
+
+export interface LeaderOptions {
+  readonly namespace: string;
+  /** The name of the Lease. */
+  readonly name: string;
+  /** It must be unique for every process, including a restarted one. */
+  readonly identity: string;
+  readonly times?: LeaseTimes;
+  /** Returns a number from 0 to 1, for jitter between candidates. */
+  readonly random: () => number;
+  /** Receives the error of a failed attempt, which is then retried. */
+  readonly onError: (error: unknown) => void;
+}
+
+/**
+ * The leader's work. `signal` is aborted when it must stop. `stillLeading` is accurate immediately, even after the
+ * process was paused, so check it before each action.
+ */
+export type WhileLeading = (signal: AbortSignal, stillLeading: () => boolean) => Promise<void>;
+
+/**
+ * Waits to become the leader and then runs `whileLeading`. After losing a term it campaigns again. When `whileLeading`
+ * returns by itself or after `signal` is aborted, it releases the Lease and returns.
+ * @throws whatever `whileLeading` throws, unless it had been told to stop
+ */
+export async function lead(
+  client: KubeClient,
+  options: LeaderOptions,
+  whileLeading: WhileLeading,
+  signal: AbortSignal,
+): Promise<void> {
+  const times = options.times ?? LEASE_TIMES;
+  const { namespace, name, identity } = options;
+  const candidate = new LeaderCandidate(client, { namespace, name, identity, times });
+  const election = { candidate, times, ...options };
+  for (;;) {
+    const term = await campaign(election, signal);
+    if (term === undefined) return;
+    const wasLost = await serve(election, term, whileLeading, signal);
+    if (!wasLost) return;
+  }
+}
+
+interface Election extends LeaderOptions {
+  readonly candidate: LeaderCandidate;
+  readonly times: LeaseTimes;
+}
+
+/** @returns undefined if the signal was aborted before it became the leader */
+async function campaign(election: Election, signal: AbortSignal): Promise<LeaderTerm | undefined> {
+  const { candidate, times, random, onError } = election;
+  while (!signal.aborted) {
+    const since = performance.now();
+    try {
+      if (await candidate.attempt(times.renewDeadline, signal))
+        return new LeaderTerm(since, times.renewDeadline);
+    } catch (error) {
+      if (!signal.aborted) onError(error);
+    }
+    await pause(times.retry * (1 + random() / 5), signal).catch(() => undefined);
+  }
+  return undefined;
+}
+
+/**
+ * Serves one term.
+ * @returns whether the term was lost although the work should continue
+ */
+async function serve(
+  election: Election,
+  term: LeaderTerm,
+  whileLeading: WhileLeading,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const onAbort = (): void => term.stop(signal.reason);
+  signal.addEventListener('abort', onAbort, { once: true });
+  if (signal.aborted) onAbort();
+  const done = new AbortController();
+  const renewing = keepRenewing(election, term, done.signal);
+  try {
+    await whileLeading(term.signal, () => term.isGoingOn());
+    return term.isLost() && !signal.aborted;
+  } catch (error) {
+    if (term.isGoingOn()) throw error; // Work that was told to stop may end with an error.
+    return !signal.aborted;
+  } finally {
+    done.abort();
+    signal.removeEventListener('abort', onAbort);
+    await renewing;
+    await release(election, term);
+  }
+}
+
+/**
+ * Renewal continues while the work of a stopped term winds down, because the next leader must not start before that.
+ */
+async function keepRenewing(election: Election, term: LeaderTerm, done: AbortSignal): Promise<void> {
+  const { candidate, times, identity, onError } = election;
+  while (!done.aborted && !term.isLost()) {
+    await pause(times.retry, done).catch(() => undefined);
+    if (done.aborted || term.isLost()) return;
+    const since = performance.now();
+    try {
+      if (await candidate.attempt(Math.max(1, term.until - since))) term.renew(since);
+      else if (candidate.holder !== undefined && candidate.holder !== identity) term.lose();
+    } catch (error) {
+      onError(error);
+    }
+  }
+}
+
+async function release({ candidate, times, onError }: Election, term: LeaderTerm): Promise<void> {
+  const wasOurs = !term.isLost();
+  term.close();
+  if (!wasOurs) return;
+  try {
+    await candidate.release(times.renewDeadline);
+  } catch (error) {
+    onError(error); // The other candidates then wait for the Lease to expire.
+  }
+}

@@ -1,0 +1,173 @@
+/**
+ * Sends requests to the API server, with the retries that are always safe. A rejected token (401) is refreshed once, a
+ * read whose connection was reset is retried once, and Retry-After is honoured a limited number of times, as in
+ * client-go.
+ */
+import type { IncomingHttpHeaders } from 'node:http';
+import { errorCode } from '../../base/errors.ts';
+import type { KubeConnection } from '../config/connection.ts';
+import { connectionPool, Exchange, openRequest, type ExchangeRequest } from './exchange.ts';
+import { execRequest, untilClosed, type ContainerCommand } from './exec.ts';
+import { KubeUnreachable, apiError } from '../kube-error.ts';
+import { keyOf } from '../kube-object.ts';
+import { pause } from '../pause.ts';
+
+export interface RawResponse {
+  /** The HTTP status. */
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: Buffer;
+}
+
+export interface StreamOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** Called when the server has accepted the request, before any data arrives. */
+  readonly onOpen?: (() => void) | undefined;
+}
+
+/** The total number of attempts for a request that gets Retry-After. */
+const MAX_ATTEMPTS = 5;
+/** The longest Retry-After that is honoured, in ms. */
+const MAX_RETRY_AFTER_MS = 10_000;
+
+export class Transport {
+  readonly #connection: KubeConnection;
+  readonly #userAgent: string;
+  readonly #agent: ReturnType<typeof connectionPool>;
+
+  constructor(connection: KubeConnection, userAgent: string) {
+    this.#connection = connection;
+    this.#userAgent = userAgent;
+    this.#agent = connectionPool(connection);
+  }
+
+  /**
+   * Sends one request and returns the whole response, whatever its status.
+   * @throws KubeUnreachable, or the signal's reason
+   */
+  async send(request: ExchangeRequest): Promise<RawResponse> {
+    const exchange = await this.#open(request);
+    try {
+      const response = await exchange.response;
+      const body = await exchange.readAll();
+      return { status: response.statusCode ?? 0, headers: response.headers, body };
+    } finally {
+      exchange.close();
+    }
+  }
+
+  /** Returns the response as soon as its headers arrive, whatever its status. After that only the signal ends it. */
+  async open(request: ExchangeRequest): Promise<Response> {
+    const exchange = await this.#open(request);
+    const { statusCode: status = 0, headersDistinct } = await exchange.response;
+    exchange.disarm();
+    const headers = Object.entries(headersDistinct).flatMap(([name, values = []]) =>
+      values.map((value): [string, string] => [name, value]),
+    );
+    return new Response(ReadableStream.from(bodyOf(exchange)), { status, headers });
+  }
+
+  /** Like `send`, with retries where they are harmless and likely to help. */
+  async sendWithRetry(request: ExchangeRequest): Promise<RawResponse> {
+    for (let attempt = 1; ; attempt++) {
+      const response = await this.#sendTwiceIfReading(request);
+      const delay = retryAfter(response);
+      if (delay === undefined || attempt === MAX_ATTEMPTS) return response;
+      await pause(delay, request.signal);
+    }
+  }
+
+  /**
+   * Streams the body until the server ends it. Retry-After is honoured.
+   * @throws KubeApiError when the status is not 2xx
+   */
+  async *stream(path: string, { signal, onOpen }: StreamOptions = {}): AsyncGenerator<Buffer, void> {
+    const exchange = await this.#openWithRetry({ method: 'GET', path, signal });
+    try {
+      const status = (await exchange.response).statusCode ?? 0;
+      if (status >= 300) throw apiError(`read ${path}`, status, await exchange.readAll());
+      exchange.disarm();
+      onOpen?.();
+      yield* exchange.chunks();
+    } finally {
+      exchange.close();
+    }
+  }
+
+  /**
+   * Runs a command in a container until it exits, successfully or not.
+   * @returns its exit code, if that is known
+   */
+  async exec(command: ContainerCommand): Promise<number | undefined> {
+    const credentials = await this.#connection.credentials(false);
+    const request = openRequest(this.#connection, this.#agent, credentials, execRequest(command));
+    return untilClosed(request, `run a command in pod ${keyOf(command.pod)}`);
+  }
+
+  /** Closes idle connections. Those in use close with their requests. */
+  close(): void {
+    this.#agent.destroy();
+  }
+
+  async #sendTwiceIfReading(request: ExchangeRequest): Promise<RawResponse> {
+    try {
+      return await this.send(request);
+    } catch (error) {
+      if (request.method !== 'GET' || !wasReset(error)) throw error;
+      return this.send(request);
+    }
+  }
+
+  async #openWithRetry(request: ExchangeRequest): Promise<Exchange> {
+    for (let attempt = 1; ; attempt++) {
+      const exchange = await this.#open(request);
+      const { statusCode: status = 0, headers } = await exchange.response;
+      const delay = retryAfter({ status, headers });
+      if (delay === undefined || attempt === MAX_ATTEMPTS) return exchange;
+      exchange.close();
+      await pause(delay, request.signal);
+    }
+  }
+
+  /** Starts a request and waits for its status. After a 401 it retries once with fresh credentials. */
+  async #open(request: ExchangeRequest): Promise<Exchange> {
+    const first = await this.#start(request, false);
+    if ((await first.response).statusCode !== 401) return first;
+    first.close();
+    return this.#start(request, true);
+  }
+
+  async #start(request: ExchangeRequest, fresh: boolean): Promise<Exchange> {
+    const credentials = await this.#connection.credentials(fresh);
+    const headers = { 'user-agent': this.#userAgent, ...request.headers };
+    const exchange = new Exchange(this.#connection, this.#agent, credentials, { ...request, headers });
+    try {
+      await exchange.response;
+      return exchange;
+    } catch (error) {
+      exchange.close();
+      throw error;
+    }
+  }
+}
+
+async function* bodyOf(exchange: Exchange): AsyncGenerator<Buffer, void> {
+  try {
+    yield* exchange.chunks();
+  } finally {
+    exchange.close();
+  }
+}
+
+function wasReset(error: unknown): boolean {
+  if (!(error instanceof KubeUnreachable)) return false;
+  const code = errorCode(error.cause);
+  return code === 'ECONNRESET' || code === 'EPIPE';
+}
+
+/** Returns the server's Retry-After in ms, or undefined if it does not ask for a retry. */
+function retryAfter({ status, headers }: Pick<RawResponse, 'status' | 'headers'>): number | undefined {
+  const asked = Number(headers['retry-after'] ?? Number.NaN);
+  if ((status !== 429 && status < 500) || !(asked >= 0)) return undefined;
+  return Math.min(asked * 1000, MAX_RETRY_AFTER_MS);
+}

@@ -1,0 +1,183 @@
+/**
+ * Gathers the inputs of a run: the journal, the live schema, and the predicted effect of the pending statements. It
+ * only reads.
+ */
+
+import type { Connection } from 'mysql2/promise';
+import { clockTimes } from '../shadow/clock-times.ts';
+import type { SqlSessionSettings } from '../connection/connect.ts';
+import { changesElsewhere, definesElsewhere } from '../sql/changes-elsewhere.ts';
+import { fingerprintOf, readSchema, type Schema } from '../schema/fingerprint.ts';
+import type { Journal } from '../journal/journal.ts';
+import type { JournalRow } from '../journal/journal-row.ts';
+import { readExpectedDrift, unexpectedDrift } from '../schema/expected-drift.ts';
+import { lineDifference } from '../schema/line-difference.ts';
+import { MigrationRefused } from '../migration-failure.ts';
+import type { MigrationSet } from '../files/migration-set.ts';
+import { notTransactionalElsewhere, notTransactionalTables } from '../schema/not-transactional.ts';
+import { fileStatuses, planMigrations, runningRow, type MigrationPlan, type PlannedFile } from '../plan.ts';
+import type { LiveSchema } from './recovery.ts';
+import type { MigrationStep } from '../shadow/dry-run.ts';
+import { predict, type Prediction } from '../shadow/prediction.ts';
+import type { ShadowSettings } from '../shadow/perform-dry-run.ts';
+import { changesToForeignObjects } from '../adopt/foreign-object-changes.ts';
+
+/** A database with its journal. */
+export interface JournaledDatabase {
+  readonly connection: Connection;
+  readonly database: string;
+  readonly journal: Journal;
+}
+
+/** Plans against the database's current state. A refusal shows every difference between the files and the journal. */
+export async function inspectAndPlan(
+  { connection, database, journal }: JournaledDatabase,
+  set: MigrationSet,
+): Promise<{
+  readonly plan: MigrationPlan;
+  readonly rows: readonly JournalRow[];
+  readonly live: LiveSchema;
+}> {
+  const rows = await journal.rows();
+  const running = runningRow(rows);
+  const details = running && (await journal.details(running.version, running.statement));
+  const objects = await readSchema(connection, database);
+  const interrupted = running && statementOf(set, running);
+  const elsewhere = interrupted && definesElsewhere(interrupted.sql, database);
+  const live: LiveSchema = {
+    fingerprint: fingerprintOf(objects),
+    objects,
+    notTransactional: [
+      ...(await notTransactionalTables(connection, database)),
+      ...(interrupted ? await keptElsewhere({ connection, database }, objects, interrupted) : []),
+    ],
+    ...(details?.changes === undefined ? {} : { changes: details.changes }),
+    ...(elsewhere === undefined ? {} : { elsewhere }),
+  };
+  const plan = planMigrations(set, rows, live);
+  if (plan.kind === 'run') return { plan, rows, live };
+  const shown = [
+    ...(await changedStatements(journal, set, rows)),
+    ...(await countedHints(journal, set, rows)),
+  ];
+  return { plan: { kind: 'refused', problems: [...plan.problems, ...shown] }, rows, live };
+}
+
+interface Interrupted {
+  readonly sql: string;
+  /** The file's earlier statements. */
+  readonly before: readonly string[];
+}
+
+function statementOf({ files }: MigrationSet, row: JournalRow): Interrupted | undefined {
+  const statements = files.find(({ version }) => version === row.version)?.statements ?? [];
+  const statement = statements[row.statement - 1];
+  return (
+    statement && { sql: statement.sql, before: statements.slice(0, row.statement - 1).map(({ sql }) => sql) }
+  );
+}
+
+/** Returns the non-transactional tables in other databases that the interrupted statement may have changed. */
+async function keptElsewhere(
+  { connection, database }: Pick<JournaledDatabase, 'connection' | 'database'>,
+  schema: Schema,
+  { sql, before }: Interrupted,
+): Promise<string[]> {
+  return notTransactionalElsewhere(connection, changesElsewhere(sql, { database, schema, before }));
+}
+
+/** Explains that a file which was only recorded as applied may be corrected and then baselined again. */
+async function countedHints(
+  journal: Journal,
+  set: MigrationSet,
+  rows: readonly JournalRow[],
+): Promise<string[]> {
+  const counted = await journal.counted();
+  const files = fileStatuses(set, rows).filter(
+    ({ state, version }) => state === 'changed' && counted.has(version),
+  );
+  if (files.length === 0) return [];
+  const names = files.map(({ file = '' }) => file).join(', ');
+  return [
+    `${names}: was recorded as applied, and not run by Holdfast: if the database matches its current content, set a baseline ` +
+      'at the current version: holdfast migrate baseline VERSION DIR --reason WHY',
+  ];
+}
+
+/** Returns a diff for each applied statement that has since been edited, if the journal has its text. */
+export async function changedStatements(
+  journal: Journal,
+  set: MigrationSet,
+  rows: readonly JournalRow[],
+): Promise<string[]> {
+  const shown: string[] = [];
+  for (const { version, differs, file } of fileStatuses(set, rows)) {
+    if (differs === undefined) continue;
+    const { text } = await journal.details(version, differs);
+    const now = set.files.find((file) => file.version === version)?.statements[differs - 1]?.sql;
+    if (text === undefined || now === undefined) continue;
+    const lines = lineDifference(text, now).map((line) => `    ${line}`);
+    shown.push([`${file ?? ''}: - has been applied, + is in the file`, ...lines].join('\n'));
+  }
+  return shown;
+}
+
+/** Returns the pending statements, in order. */
+export function pendingSteps(planned: readonly PlannedFile[]): MigrationStep[] {
+  return planned.flatMap(({ file, from, recovery }) =>
+    file.statements
+      .slice(recovery?.kind === 'applied' ? from : from - 1)
+      .map((statement) => ({ file, statement })),
+  );
+}
+
+/** Returns the applied statements in order, according to the set's files. */
+export function appliedSteps(set: MigrationSet, planned: readonly PlannedFile[]): MigrationStep[] {
+  const pending = new Set(pendingSteps(planned).map(({ statement }) => statement));
+  return set.files.flatMap((file) =>
+    file.statements.filter((statement) => !pending.has(statement)).map((statement) => ({ file, statement })),
+  );
+}
+
+export interface PlanPredictionRequest {
+  readonly site: JournaledDatabase;
+  readonly set: MigrationSet;
+  readonly session: SqlSessionSettings;
+  readonly shadow: ShadowSettings;
+  readonly planned: readonly PlannedFile[];
+  readonly rows: readonly JournalRow[];
+  readonly live: LiveSchema;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Predicts the planned statements' effects on a shadow.
+ * @throws MigrationRefused if they change another application's objects
+ */
+export async function predictPlan(request: PlanPredictionRequest): Promise<Prediction> {
+  const { site, set, session, shadow, planned, rows, live, signal } = request;
+  const { connection, database } = site;
+  const applied = appliedSteps(set, planned);
+  const pending = pendingSteps(planned);
+  const prediction = await predict({
+    shadow,
+    connection,
+    database,
+    session,
+    live: live.objects,
+    applied: applied.some(({ file }) => file.unclear !== undefined) ? [] : applied,
+    pending,
+    times: clockTimes(set.files, rows),
+    settings: planned[0]?.session ?? [],
+    signal,
+  });
+  if (prediction.kind === 'unknown') return prediction;
+  const known = await readExpectedDrift(site, live.objects);
+  const { steps, drift } = prediction;
+  const problems = changesToForeignObjects(pending, (index) => steps.known(index), known.others);
+  if (problems.length > 0) {
+    await steps.abandon();
+    throw new MigrationRefused(problems);
+  }
+  return { ...prediction, drift: unexpectedDrift(drift, known) };
+}

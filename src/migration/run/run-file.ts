@@ -1,0 +1,104 @@
+/** Applies the pending statements of one file. */
+
+import type { Connection } from 'mysql2/promise';
+import { isFatal } from '../../database/server-error.ts';
+import { runBackfill } from '../backfill/run-backfill.ts';
+import { reasonOf } from '../connection/connect.ts';
+import type { Predictions } from './predictions.ts';
+import { MigrationFailure } from '../migration-failure.ts';
+import type { MigrationFile, Statement } from '../files/migration-set.ts';
+import type { PlannedFile } from '../plan.ts';
+import { runStatement, type MigrationContext } from './run-statement.ts';
+import { mayLeaveTraces } from '../session-state/session-traces.ts';
+import type { DryRunStep } from '../shadow/dry-run.ts';
+import { connectionLost } from './statement-error.ts';
+import { keepingRows } from '../tables/converted-rows.ts';
+
+/** A file whose last statement was applied. */
+export interface AppliedFile {
+  readonly version: string;
+  readonly file: string;
+  readonly durationMs: number;
+}
+
+/** Runs the file in a clean session, using the shadow's predictions. Throws like `runStatement`. */
+export async function runFile(
+  work: MigrationContext,
+  planned: PlannedFile,
+  expectations: Predictions,
+): Promise<AppliedFile> {
+  const startedAt = performance.now();
+  const { file } = planned;
+  const from = await beginFile(work, planned);
+  for (const statement of file.statements.slice(from - 1)) {
+    report(work, file, statement.index, { kind: 'statement', statements: file.statements.length });
+    const expected = await expectations.of(statement);
+    const next = nextOf(file, statement, expectations);
+    const task = {
+      file,
+      statement,
+      ...(expected === undefined ? {} : { expected }),
+      ...(next === undefined ? {} : { next }),
+    };
+    const { backfill } = file;
+    if (backfill) await runBackfill(work, { ...task, backfill });
+    else
+      await keepingRows(work, { ...task, changes: expected?.changes ?? [] }, () => runStatement(work, task));
+  }
+  const done = { version: file.version, file: file.file, durationMs: performance.now() - startedAt };
+  work.progress({ kind: 'applied', ...done });
+  return done;
+}
+
+/**
+ * Prepares the journal and the session for starting or resuming the file.
+ * @returns the index of the first statement to run
+ */
+async function beginFile(
+  work: MigrationContext,
+  { file, from, session, recovery, again, journaled }: PlannedFile,
+): Promise<number> {
+  const { journal, lease } = work;
+  if (recovery) report(work, file, from, { kind: 'recovered', outcome: recovery.kind });
+  const interrupted = recovery?.kind === 'applied' ? file.statements[from - 1] : undefined;
+  if (interrupted) await journal.applied({ file, statement: interrupted }, lease);
+  if (again === true) await journal.forget(file.version, lease);
+  else if (journaled === true) await journal.adopt(file, lease);
+  for (const statement of session) await repeat(work.connection, file, statement);
+  return interrupted ? from + 1 : from;
+}
+
+/** Reruns an earlier statement to recreate its session state, which was lost with the previous connection. */
+async function repeat(connection: Connection, file: MigrationFile, statement: Statement): Promise<void> {
+  try {
+    await connection.query(statement.sql);
+  } catch (error) {
+    if (isFatal(error)) throw connectionLost({ file, statement }, error);
+    const reason = `it failed when it was rerun to restore the session of an earlier run: ${reasonOf(error)}`;
+    throw new MigrationFailure(file, statement, reason, { cause: error });
+  }
+}
+
+/** Returns whether the next file needs a session reset. */
+export function leavesTraces({ file, session }: PlannedFile, expected: Predictions): boolean {
+  return session.length > 0 || file.statements.some((one) => mayLeaveTraces(one.sql, expected.known(one)));
+}
+
+function nextOf(
+  file: MigrationFile,
+  { index }: Statement,
+  expected: Predictions,
+): { statement: Statement; expected: DryRunStep } | undefined {
+  const statement = file.statements[index];
+  const known = statement && expected.known(statement);
+  return statement && known && { statement, expected: known };
+}
+
+type Outcome =
+  | { readonly kind: 'statement'; readonly statements: number }
+  | { readonly kind: 'recovered'; readonly outcome: 'applied' | 'not-applied' };
+
+function report(work: MigrationContext, file: MigrationFile, index: number, outcome: Outcome): void {
+  const line = file.statements[index - 1]?.line ?? 1;
+  work.progress({ version: file.version, file: file.file, statement: index, line, ...outcome });
+}

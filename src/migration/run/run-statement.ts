@@ -1,0 +1,212 @@
+/**
+ * Runs one statement exactly once. It is in the journal before it starts, and DML is committed together with its
+ * applied state. A statement that would wait for the application's locks gives up and is retried, so that no query
+ * queues behind it.
+ */
+
+import type { Connection, ResultSetHeader } from 'mysql2/promise';
+import type { SeveralServers } from '../../app/several-servers.ts';
+import { sleepOrThrow } from '../../base/sleep.ts';
+import { isFatal } from '../../database/server-error.ts';
+import { isAtomicSchemaChange, isPlainSetting, leadingWords } from '../sql/allowed-statement.ts';
+import type { SecondConnection } from '../connection/second-connection.ts';
+import { sendGuarded, type LargeTables } from './copy-guard.ts';
+import { schemaFingerprint } from '../schema/fingerprint.ts';
+import { readEitherWay } from '../sql/ignore-space.ts';
+import type { SchemaExpectation } from '../journal/journal-writing.ts';
+import type { Journal } from '../journal/journal.ts';
+import { MigrationLeaseLost, type HeldLease } from '../locks/lease.ts';
+import { warnOfLockedRows } from './locked-rows.ts';
+import { MigrationFailure } from '../migration-failure.ts';
+import type { MigrationFile, Statement } from '../files/migration-set.ts';
+import type { OwnCommits } from '../journal/own-commits.ts';
+import type { ReportProgress } from '../progress.ts';
+import { sendSetting } from '../session-state/send-setting.ts';
+import {
+  blockedTime,
+  connectionLost,
+  explained,
+  isBlocked,
+  pauseBefore,
+  rollBack,
+} from './statement-error.ts';
+import { tagged } from './statement-tag.ts';
+
+/** The context of a migration run. */
+export interface MigrationContext {
+  /** The connection that runs the statements. */
+  readonly connection: Connection;
+  readonly beside: SecondConnection;
+  readonly database: string;
+  readonly journal: Journal;
+  readonly lease: HeldLease;
+  readonly progress: ReportProgress;
+  readonly signal: AbortSignal;
+  /** How long the application may block a statement, in ms. */
+  readonly blockedMs: number;
+  readonly large: LargeTables;
+  readonly ownCommits: OwnCommits;
+  /** The URLs of the replicas that a backfill waits for. */
+  readonly replicas: readonly string[];
+  /** The topology, if Holdfast runs the database with several servers. */
+  readonly topology?: SeveralServers | undefined;
+}
+
+export interface StatementTask {
+  readonly file: MigrationFile;
+  readonly statement: Statement;
+  /** The shadow's prediction. Without one, the schema is read before the statement runs. */
+  readonly expected?: SchemaExpectation;
+  /** The file's next statement, if it has a prediction. */
+  readonly next?: { readonly statement: Statement; readonly expected: SchemaExpectation };
+}
+
+/**
+ * Runs `task` and records it in the journal. It rejects with the signal's reason if it is aborted.
+ * @throws MigrationFailure if the server rejects the statement
+ * @throws OperationError if the connection is lost; the next run then determines the outcome
+ */
+export async function runStatement(work: MigrationContext, task: StatementTask): Promise<void> {
+  await warnOfLockedRows(work, task);
+  let blockedMs = 0;
+  for (let attempt = 1; ; attempt += 1) {
+    work.signal.throwIfAborted();
+    const startedAt = performance.now();
+    const failure = await tryStatement(work, task);
+    if (!failure) return;
+    work.signal.throwIfAborted();
+    blockedMs += blockedTime(task.statement.sql, performance.now() - startedAt);
+    if (!failure.blocked || blockedMs > work.blockedMs) throw failure.error;
+    const { file, statement } = task;
+    work.progress({
+      kind: 'blocked',
+      version: file.version,
+      file: file.file,
+      statement: statement.index,
+      line: statement.line,
+      attempt,
+      reason: failure.error.reason,
+    });
+    await sleepOrThrow(pauseBefore(attempt), work.signal);
+    blockedMs += pauseBefore(attempt);
+  }
+}
+
+/**
+ * Reads the fingerprint on the second connection, which is unaffected by the file's settings and by temporary tables
+ * that hide real ones.
+ */
+async function fingerprintNow({ beside, database }: MigrationContext): Promise<string> {
+  return schemaFingerprint(await beside.connection(), database);
+}
+
+export interface StatementFailure {
+  /** Nothing was applied, and the statement can be retried. */
+  readonly blocked: boolean;
+  readonly error: MigrationFailure;
+}
+
+async function tryStatement(
+  work: MigrationContext,
+  task: StatementTask,
+): Promise<StatementFailure | undefined> {
+  let expected = task.expected;
+  try {
+    expected ??= { before: await fingerprintNow(work) };
+    await open(work, { ...task, expected });
+    work.signal.throwIfAborted();
+    const result = await send(work, task);
+    await finish(work, { ...task, expected }, transactionAfter(result));
+    return undefined;
+  } catch (error) {
+    if (error instanceof MigrationLeaseLost || error === work.signal.reason) throw error;
+    if (isFatal(error)) throw connectionLost(task, error);
+    return await settle(work, task, { error, expected });
+  }
+}
+
+/** Opens the statement's transaction. Its journal row is either already committed or part of that transaction. */
+async function open(
+  { journal, lease, ownCommits }: MigrationContext,
+  task: StatementTask & { readonly expected: SchemaExpectation },
+): Promise<void> {
+  const { expected, statement } = task;
+  if (expected.isSingle === true) return journal.openChange(task, expected, lease);
+  if (ownCommits.suffices(statement.sql)) return journal.openData(task, expected, lease);
+  await journal.starting(task, expected, lease);
+  await journal.beginning(task, lease);
+}
+
+/** @returns the server's response */
+async function send(work: MigrationContext, task: StatementTask): Promise<unknown> {
+  const { sql } = task.statement;
+  const plain = (): Promise<unknown> =>
+    readEitherWay(work.connection, async () => (await work.connection.query(tagged(sql)))[0]);
+  return isPlainSetting(sql) ? sendSetting(work.connection, sql) : sendGuarded(work, plain, task);
+}
+
+/** Records the statement as applied, in the same commit if its transaction is still open. */
+async function finish(
+  { journal, lease, ownCommits }: MigrationContext,
+  task: StatementTask & { readonly expected: SchemaExpectation },
+  transaction: TransactionState,
+): Promise<void> {
+  ownCommits.ran(task.statement.sql, task.expected);
+  if (transaction === 'committed' && isEvident(task.expected)) {
+    journal.deferApplied(task);
+    return;
+  }
+  const { file, next } = task;
+  const needsRow = next?.expected.isSingle === false && !ownCommits.suffices(next.statement.sql);
+  const begins = transaction === 'open' && needsRow ? { file, ...next } : undefined;
+  await journal.finish(task, lease, begins);
+}
+
+/** Returns whether the schema alone would prove after a crash that the statement was applied. See recovery.ts. */
+function isEvident({ before, after, isSingle }: SchemaExpectation): boolean {
+  return isSingle === true && after !== undefined && after !== before;
+}
+
+export type TransactionState = 'open' | 'committed' | 'unknown';
+
+const statusInTransaction = 1;
+
+/** Reads the transaction state from the protocol's SERVER_STATUS_IN_TRANS flag. */
+export function transactionAfter(result: unknown): TransactionState {
+  const { serverStatus } = result as Partial<ResultSetHeader>;
+  if (serverStatus === undefined) return 'unknown';
+  return (serverStatus & statusInTransaction) === 0 ? 'committed' : 'open';
+}
+
+/** Rolls back what it can, and records the outcome in the journal. */
+export async function settle(
+  work: MigrationContext,
+  task: StatementTask,
+  { error, expected }: { error: unknown; expected: SchemaExpectation | undefined },
+): Promise<StatementFailure> {
+  const reason = explained(error);
+  const wrap = (text: string): MigrationFailure =>
+    new MigrationFailure(task.file, task.statement, text, { cause: error });
+  try {
+    const undone = await rollBack(work.connection);
+    const blocked = isBlocked(error);
+    if (expected === undefined) return { blocked, error: wrap(reason) };
+    if (undone && (await leftNothing(work, task, expected.before))) {
+      await work.journal.failed(task, { expected, message: reason }, work.lease);
+      return { blocked, error: wrap(reason) };
+    }
+  } catch (second) {
+    if (isFatal(second) && !(second instanceof MigrationLeaseLost)) throw connectionLost(task, second);
+    throw second;
+  }
+  return { blocked: false, error: wrap(`${reason}; a part of the statement may have been applied`) };
+}
+
+/** A single statement that fails has done nothing, but one that runs other statements may have completed some. */
+async function leftNothing(work: MigrationContext, task: StatementTask, before: string): Promise<boolean> {
+  const { sql } = task.statement;
+  const isSingle = task.expected?.isSingle ?? isAtomicSchemaChange(sql);
+  if (!(await work.journal.hasBegun(task)) || isSingle) return true;
+  const runsOthers = ['CALL', 'BEGIN', 'EXECUTE'].includes(leadingWords(sql, 1)[0] ?? '');
+  return !runsOthers && (await fingerprintNow(work)) === before;
+}

@@ -1,0 +1,71 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { givingInstance } from '../../../test/support/giving-instance.ts';
+import type { Member } from '../../protocol/handoff-table.ts';
+import type { ReplicatedTable } from '../../routing/handoff/replicated-table.ts';
+import { draftOf, tableFromDraft } from '../../routing/handoff/table-draft.ts';
+import { HandoffCoordinator, broadcastTable, type PreEncodedTable } from './coordinator.ts';
+
+test('a table is sent to all instances at once, and only the involved ones are awaited for long', async () => {
+  const told: string[] = [];
+  const taken = new Map<string, () => void>();
+  const tell = (url: string): Promise<void> => {
+    told.push(url);
+    return new Promise((resolve) => taken.set(url, resolve));
+  };
+  let isOver = false;
+  const over = broadcastTable(['new', 'old'], ['deaf', 'slow'], tell).then(() => (isOver = true));
+  assert.deepEqual(told, ['new', 'old', 'deaf', 'slow']);
+  for (const url of ['new', 'slow']) taken.get(url)?.();
+  await Promise.race([over, Promise.resolve()]);
+  assert.equal(isOver, false);
+  taken.get('old')?.();
+  await over;
+});
+
+/** The first member owns every slot, and the second is the backup owner. */
+function tableOf(...members: readonly Member[]): ReplicatedTable {
+  const draft = draftOf(undefined, members);
+  draft.owners.fill(0);
+  draft.seconds.fill(1);
+  return tableFromDraft(undefined, draft, { service: 'login' });
+}
+
+const about = { kind: 'hand-over', service: 'login', epoch: 2, as: 'owner', reason: '' } as const;
+
+test('slots are handed off in batches, and an instance that rejects a delta gets the full table', async () => {
+  await using giver = await givingInstance('a');
+  await using taker = await givingInstance('b', { isPlain: true });
+  const [from, to] = [giver.member, taker.member];
+  const work = new HandoffCoordinator({
+    token: () => Promise.resolve('secret'),
+    urls: () => [from.url, to.url],
+  });
+  const stored: ReplicatedTable[] = [];
+  const store = ({ table }: PreEncodedTable): Promise<void> => Promise.resolve(void stored.push(table));
+  await work.handOver({ ...about, from, to, slots: [1, 2, 3, 4, 5], atATime: 2 }, tableOf(from, to), store);
+  assert.deepEqual(giver.asked, [2, 2, 1]);
+  assert.deepEqual(
+    stored.map(({ epoch, slots }) => [epoch, slots.filter((owner) => owner === 1).length]),
+    [2, 3, 4].map((epoch, step) => [epoch, [2, 4, 5][step]]),
+  );
+  assert.deepEqual(giver.told, ['2 changes', '3 changes', '4 changes']);
+  assert.deepEqual(taker.told, ['2 changes', '2 whole', '3 changes', '3 whole', '4 changes', '4 whole']);
+  assert.equal(work.activity('login').isBusy, false);
+});
+
+test('a handoff stops early when another instance starts draining, but not when its own source does', async () => {
+  for (const [leaving, asked] of [
+    ['b/1', [1]],
+    ['a/1', [1, 1, 1]],
+  ] as const) {
+    const onAsked = (): void => work.giveWay('login', new Set([leaving]));
+    await using giver = await givingInstance('a', { onAsked });
+    const { member: from } = giver;
+    const to = { ...from, id: 'c', incarnation: 'c/1' };
+    const work = new HandoffCoordinator({ token: () => Promise.resolve('secret'), urls: () => [] });
+    const order = { ...about, from, to, slots: [1, 2, 3], atATime: 1 };
+    await work.handOver(order, tableOf(from, to), () => Promise.resolve());
+    assert.deepEqual(giver.asked, asked);
+  }
+});

@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { KubeClient } from '../../../kube/kube-client.ts';
+import type { ClusterView } from '../cluster-view.ts';
+import { DatabaseWrites } from './database-writes.ts';
+import type { Manifest } from '../objects/manifest.ts';
+import type { AppObject } from '../observe/kinds.ts';
+
+interface SetFacts {
+  readonly replicas: number;
+  readonly type?: string;
+}
+
+function setOf({ replicas, type }: SetFacts): Manifest {
+  const metadata = { namespace: 'shop', name: 'shop-database' };
+  const strategy = type === undefined ? {} : { updateStrategy: { type } };
+  return { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata, spec: { replicas, ...strategy } };
+}
+
+/** Returns the writes that precede applying the next StatefulSet. */
+async function doneTo(live: SetFacts, next: SetFacts): Promise<readonly string[]> {
+  const done: string[] = [];
+  const client = {
+    mergePatch: async (_type: unknown, _ref: unknown, { spec }: { readonly spec: object }) =>
+      void done.push(`change ${JSON.stringify(spec)}`),
+    remove: async (_type: unknown, _ref: unknown, { propagation }: { readonly propagation: string }) =>
+      void done.push(`remove ${propagation}`),
+  } as unknown as KubeClient;
+  const object = { metadata: { namespace: 'shop', name: 'shop' } } as AppObject;
+  const writes = new DatabaseWrites({ client, object, view: {} as ClusterView });
+  assert.equal(await writes.replace(setOf(next), setOf(live)), done.length > 0);
+  return done;
+}
+
+test('on a change to a single server the others stop first, and that one is left running', async () => {
+  const single = { replicas: 1 };
+  assert.deepEqual(await doneTo({ replicas: 3, type: 'OnDelete' }, single), ['change {"replicas":1}']);
+  assert.deepEqual(await doneTo({ replicas: 1, type: 'OnDelete' }, single), ['remove Orphan']);
+});
+
+test('a single server’s pod stays while its StatefulSet is recreated for several, and one of the same kind is updated in place', async () => {
+  const several = { replicas: 3, type: 'OnDelete' };
+  assert.deepEqual(await doneTo({ replicas: 1, type: 'RollingUpdate' }, several), ['remove Orphan']);
+  assert.deepEqual(await doneTo({ replicas: 5, type: 'OnDelete' }, several), []);
+  assert.deepEqual(await doneTo({ replicas: 1, type: 'RollingUpdate' }, { replicas: 1 }), []);
+});

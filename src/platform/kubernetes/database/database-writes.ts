@@ -1,0 +1,152 @@
+/** The database writes that are more than applying a rendered object. */
+import { valueAt } from '../../../base/raw-value.ts';
+import type { KubeClient } from '../../../kube/kube-client.ts';
+import { RESOURCE_TYPES, versionOf, type KubeObject } from '../../../kube/kube-object.ts';
+import type { AppRef, ClusterView } from '../cluster-view.ts';
+import { ConfigMapLease } from './config-map-lease.ts';
+import { ownerOf, type Manifest } from '../objects/manifest.ts';
+import { ANNOTATIONS, namesOf } from '../objects/names.ts';
+import type { ClusterResolvedApp } from '../objects/resolved-app.ts';
+import { claimChange } from '../observe/claim-change.ts';
+import { differenceOf } from '../observe/difference.ts';
+import type { AppObject, PersistentVolumeClaim, StatefulSet } from '../observe/kinds.ts';
+import { leaseOf, verdictOf } from '../observe/observe-members.ts';
+import { neededPreflightJob } from '../observe/observe-preflight.ts';
+
+export interface DatabaseWritesInput {
+  readonly client: KubeClient;
+  readonly view: ClusterView;
+  readonly object: AppObject;
+}
+
+/** The timeout for changing the lease, in ms. */
+const LEASE_TIMEOUT_MS = 5_000;
+
+export class DatabaseWrites {
+  readonly #input: DatabaseWritesInput;
+  readonly #ref: AppRef;
+
+  constructor(input: DatabaseWritesInput) {
+    this.#input = input;
+    const { namespace = '', name } = input.object.metadata;
+    this.#ref = { namespace, name };
+  }
+
+  /** @returns true if the object needs special handling, which has then been done */
+  async apply(
+    { object, name }: { readonly object: string; readonly name: string },
+    wanted: ClusterResolvedApp,
+    inForce: ClusterResolvedApp,
+  ): Promise<boolean> {
+    const { successor } = verdictOf(wanted.app, this.#input.view, this.#ref);
+    if (object === 'Pod') await this.#refreshAccounts(name);
+    else if (object === 'PersistentVolumeClaim') await this.#patchClaim(name, wanted);
+    else if (object === 'Job') await this.#createPreflightJob(wanted, inForce);
+    else if (object === 'ConfigMap' && name === namesOf(this.#ref.name).database && successor !== undefined)
+      await this.#requestSwitchover(successor);
+    else return false;
+    return true;
+  }
+
+  /**
+   * @returns true if an apply cannot turn the StatefulSet into `next`, in which case the next preparatory write has
+   * been made
+   */
+  async replace(next: Manifest, live: KubeObject | undefined): Promise<boolean> {
+    if (live === undefined || !needsRecreation(next, live)) return false;
+    const [more, less] = [replicasOf(live), replicasOf(next)];
+    if (more > less) await this.#scaleDown(live, less);
+    else await this.#replaceSet(live);
+    return true;
+  }
+
+  /** Creates the preflight Job, once for each desired server configuration. */
+  async #createPreflightJob(wanted: ClusterResolvedApp, inForce: ClusterResolvedApp): Promise<void> {
+    const { view, object, client } = this.#input;
+    const job = neededPreflightJob({ view, ...this.#ref, wanted, inForce }, ownerOf(object));
+    if (job !== undefined && view.get('Job', job.metadata) === undefined) await client.create(job);
+  }
+
+  /** Requests a switchover to `successor`. */
+  async #requestSwitchover(successor: string): Promise<void> {
+    const { client, view } = this.#input;
+    const lease = leaseOf(view, this.#ref);
+    const store = new ConfigMapLease({ client, ...this.#ref, name: namesOf(this.#ref.name).database });
+    const limit = AbortSignal.timeout(LEASE_TIMEOUT_MS);
+    if (lease !== undefined) await store.change(lease, { wanted: successor }, limit);
+  }
+
+  /** Scales down first, so that the server that remains is not changed while the others are still running. */
+  async #scaleDown(live: KubeObject, replicas: number): Promise<void> {
+    const patch = { metadata: versionOf(live), spec: { replicas } };
+    await this.#input.client.mergePatch(RESOURCE_TYPES.StatefulSet, live.metadata, patch);
+  }
+
+  /**
+   * A StatefulSet's volume claim templates are immutable, so it is deleted with its pod orphaned. The new StatefulSet
+   * adopts the pod.
+   */
+  async #replaceSet({ metadata }: KubeObject): Promise<void> {
+    if (metadata.deletionTimestamp !== undefined) return;
+    const { uid = '', resourceVersion = '' } = metadata;
+    const options = { uid, resourceVersion, propagation: 'Orphan' } as const;
+    await this.#input.client.remove(RESOURCE_TYPES.StatefulSet, metadata, options);
+  }
+
+  async #patchClaim(name: string, { app }: ClusterResolvedApp): Promise<void> {
+    const { view, client } = this.#input;
+    const ref = { namespace: this.#ref.namespace, name };
+    const claim = view.get<PersistentVolumeClaim>('PersistentVolumeClaim', ref);
+    const change = claimChange(app.database, claim, view.all('StorageClass'));
+    if (claim === undefined || change === undefined) return;
+    await client.mergePatch(RESOURCE_TYPES.PersistentVolumeClaim, ref, {
+      ...change.patch,
+      metadata: versionOf(claim),
+    });
+  }
+
+  /** Changing a pod's annotations makes the kubelet refresh its mounted Secrets now instead of up to a minute later. */
+  async #refreshAccounts(name: string): Promise<void> {
+    const { view, client } = this.#input;
+    const ref = { namespace: this.#ref.namespace, name };
+    const pod = view.get('Pod', ref);
+    const secret = view.get('Secret', {
+      namespace: this.#ref.namespace,
+      name: namesOf(this.#ref.name).database,
+    });
+    const version = secret?.metadata.resourceVersion;
+    if (pod === undefined || version === undefined) return;
+    const metadata = { ...versionOf(pod), annotations: { [ANNOTATIONS.accounts]: version } };
+    await client.mergePatch(RESOURCE_TYPES.Pod, ref, { metadata });
+  }
+
+  /** Deletes a server's pod, which the StatefulSet then recreates. A primary does a switchover before it stops. */
+  async deleteServerPod(name: string): Promise<void> {
+    const ref = { namespace: this.#ref.namespace, name };
+    const { uid } = this.#input.view.get('Pod', ref)?.metadata ?? {};
+    if (uid !== undefined) await this.#input.client.remove(RESOURCE_TYPES.Pod, ref, { uid });
+  }
+}
+
+function replicasOf(set: KubeObject): number {
+  return (set as StatefulSet).spec.replicas ?? 1;
+}
+
+/**
+ * Returns whether an immutable field differs. The update strategy counts as one, because an apply would leave the old
+ * strategy's settings behind.
+ */
+function needsRecreation(next: Manifest, live: KubeObject): boolean {
+  if (next.kind !== 'StatefulSet') return false;
+  return (
+    strategyOf(next) !== strategyOf(live) ||
+    ['volumeClaimTemplates', 'podManagementPolicy'].some(
+      (key) => differenceOf(valueAt(next, 'spec', key), valueAt(live, 'spec', key)) !== undefined,
+    )
+  );
+}
+
+/** Kubernetes fills in this default when no strategy is given. */
+function strategyOf(set: KubeObject): unknown {
+  return valueAt(set, 'spec', 'updateStrategy', 'type') ?? 'RollingUpdate';
+}

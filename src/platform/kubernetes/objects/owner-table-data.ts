@@ -1,0 +1,37 @@
+/** Builds the data of a service's owner table ConfigMap: the table and its recent history. Pure. */
+import { OperationError } from '../../../base/errors.ts';
+import { encodeStored } from '../../../routing/handoff/stored-table.ts';
+import type { OwnerTable } from '../../../routing/owner-table.ts';
+import { decodeStoredText, HISTORY_KEY, TABLE_KEY } from '../../../routing/router/published-structure.ts';
+import { parseHistoryText, withChange, type TableChange } from '../../../routing/table-history.ts';
+
+export interface NextTable extends Pick<TableChange, 'at' | 'reason'> {
+  readonly table: OwnerTable;
+  /** The table's storage encoding, if the caller has already computed it. */
+  readonly stored?: object;
+}
+
+/** @param published the ConfigMap's current data, if it exists */
+export function ownersData(
+  published: Readonly<Record<string, string>> | undefined,
+  { table, stored, at, reason }: NextTable,
+  decode = decodeStoredText,
+): Record<string, string> {
+  const { [TABLE_KEY]: text, [HISTORY_KEY]: history } = published ?? {};
+  const before = text === undefined ? undefined : readable(text, decode);
+  const changes = withChange(parseHistoryText(history), before, table, { at, reason });
+  return {
+    [TABLE_KEY]: JSON.stringify(stored ?? encodeStored(table)),
+    [HISTORY_KEY]: JSON.stringify(changes),
+  };
+}
+
+/** A corrupt table counts as missing. */
+function readable(text: string, decode: typeof decodeStoredText): OwnerTable | undefined {
+  try {
+    return decode(text);
+  } catch (error) {
+    if (error instanceof OperationError) return undefined;
+    throw error;
+  }
+}

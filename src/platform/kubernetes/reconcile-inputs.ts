@@ -1,0 +1,158 @@
+/** Assembles the platform and the state store for one reconciliation of one App. */
+import { defined } from '../../base/defined.ts';
+import { UserError } from '../../base/errors.ts';
+import type { App } from '../../app/model.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import { ClusterPlatform } from './cluster-platform.ts';
+import type { ClusterSessions } from './handoff/cluster-sessions.ts';
+import type { ClusterView } from './cluster-view.ts';
+import type { ConfirmedRouters } from './routers/confirmed-routers.ts';
+import { hasOwnDatabase, syncDataRecord } from './database/cluster-record.ts';
+import type { SingleAgents } from './database/single-agents.ts';
+import type { DatabaseUpgradeQueue } from './database/upgrade-queue.ts';
+import { ConfigMapStateStore } from './state/config-map-state-store.ts';
+import { ownerOf } from './objects/manifest.ts';
+import type { LoadSampler } from '../../scaling/load-sampler.ts';
+import { databaseServers, namesOf } from './objects/names.ts';
+import type { PerApp } from './per-app.ts';
+import type { Images } from './objects/container-settings.ts';
+import type { AppObject, ConfigMap, Pod, Secret } from './observe/kinds.ts';
+import type { ReconcileCache } from './reconcile-cache.ts';
+import type { ConnectRouters } from './routers/router-states.ts';
+import type { UnreadyProbes } from './observe/unready-probes.ts';
+
+export interface ReconcileInputs {
+  readonly platform: ClusterPlatform;
+  readonly store: ConfigMapStateStore;
+  readonly wanted: App | UserError;
+  /** Updates the database's data record. */
+  readonly keepRecord: () => Promise<void>;
+}
+
+/** The dependencies that the reconciliations of all Apps share. */
+export interface ReconcileServices {
+  readonly client: KubeClient;
+  readonly cache: { view(): ClusterView };
+  readonly images: Images;
+  /** Whether pods have IPv6 addresses, possibly in addition to IPv4. */
+  readonly ipv6: boolean;
+  readonly routers: ConnectRouters;
+  readonly confirmed: ConfirmedRouters;
+  readonly sessions: ClusterSessions;
+  readonly databaseTurns: DatabaseUpgradeQueue;
+  /** Absent if the controller cannot reach pods. */
+  readonly agents?: SingleAgents | undefined;
+  readonly probes?: PerApp<UnreadyProbes> | undefined;
+  readonly loadLooks: PerApp<LoadSampler>;
+  readonly computed: PerApp<ReconcileCache>;
+  /** Returns the time in ms since the epoch. */
+  readonly now: () => number;
+  /** Returns a secret of this many random bytes, as text that never needs quoting. */
+  readonly random: (bytes: number) => string;
+}
+
+/** @param object the current App object */
+export async function reconcileInputs(
+  context: ReconcileServices,
+  object: AppObject,
+): Promise<ReconcileInputs> {
+  const { client, cache, loadLooks, sessions, agents, probes, ...shared } = context;
+  const { name, namespace = '' } = object.metadata;
+  const key = `${namespace}/${name}`;
+  const computed = context.computed.of(key);
+  const wanted = desiredAppOf(object, computed);
+  const app = wanted instanceof UserError ? undefined : wanted;
+  const view = cache.view();
+  const memory = view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(name).memory });
+  const store = new ConfigMapStateStore({
+    client,
+    object,
+    wanted: app,
+    memory,
+    owner: ownerOf(object),
+    now: shared.now,
+    parse: computed.app,
+  });
+  const { scale, restarts, inForce, accepted } = await store.load();
+  const apps = [app, inForce, accepted].filter((known) => known !== undefined);
+  const current = app ?? inForce;
+  const agent = agents?.of(key, singlePod(current, view, namespace));
+  const platform = new ClusterPlatform({
+    client,
+    view,
+    object,
+    ...shared,
+    scale,
+    restarts,
+    accepted,
+    userSecrets: await userSecrets(client, apps, namespace),
+    sessions: sessions.of(key),
+    loadLooks: loadLooks.of(key),
+    computed,
+    agent,
+    probes: probes?.of(key),
+  });
+  const record = {
+    view,
+    object,
+    namespace,
+    name,
+    memory: defined({ inForce, accepted }),
+    stamp: agent?.stamp,
+  };
+  return {
+    platform,
+    store,
+    wanted,
+    keepRecord: async () => (hasOwnDatabase(current) ? syncDataRecord(client, record) : undefined),
+  };
+}
+
+function singlePod(app: App | undefined, view: ClusterView, namespace: string): Pod | undefined {
+  const [server] = app?.database?.topology === 'single' ? databaseServers(app) : [];
+  return server && view.get<Pod>('Pod', { namespace, name: server.pod });
+}
+
+/** The App's name determines the names of its objects, so `spec.name` must match it. */
+function desiredAppOf({ spec, metadata }: AppObject, computed: ReconcileCache): App | UserError {
+  try {
+    const app = computed.app(spec);
+    if (app.name === metadata.name) return app;
+    return new UserError(`name: it is "${app.name}", but the App is called "${metadata.name}"`);
+  } catch (error) {
+    if (error instanceof UserError) return error;
+    throw error;
+  }
+}
+
+/**
+ * Fetches the user's own Secrets, which have no label that a watch could select. This includes those of the active
+ * spec, because its revision hashes would change without them.
+ */
+async function userSecrets(
+  client: KubeClient,
+  apps: readonly App[],
+  namespace: string,
+): Promise<ReadonlyMap<string, Secret>> {
+  const names = new Set(apps.flatMap(namedSecrets));
+  const found = [...names].map(
+    async (name) => [name, await client.get<Secret>(RESOURCE_TYPES.Secret, { namespace, name })] as const,
+  );
+  return new Map(
+    (await Promise.all(found)).flatMap(([name, secret]) => (secret === undefined ? [] : [[name, secret]])),
+  );
+}
+
+function namedSecrets({ services, database, router }: App): string[] {
+  const inEnvironments = services.flatMap(({ env }) =>
+    Object.values(env).flatMap((source) => (source.kind === 'secret' ? [source.secret] : [])),
+  );
+  const ofDatabase =
+    database?.topology !== 'external'
+      ? database?.existingSecret
+      : database.url.kind === 'secret'
+        ? database.url.secret
+        : undefined;
+  return [...inEnvironments, ofDatabase, router.tls?.secret].filter((name) => name !== undefined);
+}

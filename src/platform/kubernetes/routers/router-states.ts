@@ -1,0 +1,74 @@
+/** A client for the state API of an application's routers. A failed request yields undefined, never an error. */
+import type { z } from 'zod';
+import { inUrl } from '../../../base/host-and-port.ts';
+import {
+  instanceState,
+  routerState,
+  TOKEN_HEADER,
+  type RouterState,
+} from '../../../routing/router/router-state.ts';
+import { namesOf, PORTS } from '../objects/names.ts';
+import { conditionOf, type Pod, type Secret } from '../observe/kinds.ts';
+
+/** The request timeout, in ms. */
+const TIMEOUT = 1_000;
+
+export interface RouterStates {
+  /**
+   * Returns the number of users with a sticky session or a request in flight on an instance. It is the maximum over all
+   * routers.
+   */
+  users(service: string, instance: string): Promise<number | undefined>;
+  /** Returns the configuration that one router is using. */
+  state(router: Pod): Promise<RouterState | undefined>;
+}
+
+/**
+ * @param pods the application's pods
+ * @param secret the application's Secret that holds the token
+ */
+export type ConnectRouters = (pods: readonly Pod[], secret: Secret | undefined) => RouterStates;
+
+/** Sends the requests to the routers' pod IP addresses. */
+export const routerStates: ConnectRouters = (pods, secret) => {
+  const token = Buffer.from(secret?.data?.['token'] ?? '', 'base64').toString();
+  const ask = async <T>(pod: Pod, path: string, schema: z.ZodType<T>): Promise<T | undefined> => {
+    const address = pod.status?.podIP;
+    if (address === undefined) return undefined;
+    return fetchJson(`http://${inUrl(address)}:${PORTS.state}${path}`, token, schema);
+  };
+  const routers = pods.filter(isRouter);
+  return {
+    async users(service, instance) {
+      const asked = routers.map((pod) => ask(pod, `/instances/${service}/${instance}`, instanceState));
+      const counts = (await Promise.all(asked)).flatMap((answer) => answer?.users ?? []);
+      return counts.length === 0 ? undefined : Math.max(...counts);
+    },
+    state: (router) => ask(router, '/state', routerState),
+  };
+};
+
+/** The name of the Secret that holds the token. */
+export function tokenSecret(app: string): string {
+  return namesOf(app).internal;
+}
+
+function isRouter(pod: Pod): boolean {
+  return (
+    pod.metadata.labels?.['app.kubernetes.io/name'] === 'router' &&
+    conditionOf(pod, 'Ready')?.status === 'True'
+  );
+}
+
+async function fetchJson<T>(url: string, token: string, schema: z.ZodType<T>): Promise<T | undefined> {
+  try {
+    const response = await fetch(url, {
+      headers: { [TOKEN_HEADER]: token },
+      signal: AbortSignal.timeout(TIMEOUT),
+    });
+    return response.ok ? schema.parse(await response.json()) : undefined;
+  } catch {
+    // This router is starting, stopping, unreachable or of another version. The others have the same information.
+    return undefined;
+  }
+}

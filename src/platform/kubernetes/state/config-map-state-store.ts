@@ -1,0 +1,177 @@
+/**
+ * Persists the controller's state for one application in a ConfigMap: the active spec, the last known good spec, and
+ * the hash of a rejected one. Specs are stored as the user wrote them and parsed like any other. Manual overrides are
+ * in the App's annotations, where `kubectl` shows them.
+ */
+import { defined } from '../../../base/defined.ts';
+import { UserError } from '../../../base/errors.ts';
+import type { App } from '../../../app/model.ts';
+import type { ControllerState, ControllerStateStore } from '../../platform.ts';
+import type { KubeClient } from '../../../kube/kube-client.ts';
+import type { OwnerReference } from '../../../kube/kube-object.ts';
+import { digest, manifest } from '../objects/manifest.ts';
+import { ANNOTATIONS, labelsOf, namesOf } from '../objects/names.ts';
+import type { AppObject, ConfigMap } from '../observe/kinds.ts';
+import { encodeStateData, stateEntryValue } from './state-encoding.ts';
+
+/** The number of known good specs that are kept for `rollback`. */
+const HISTORY = 5;
+
+export interface PastRelease {
+  /** An RFC 3339 timestamp. */
+  readonly at: string;
+  readonly spec: unknown;
+}
+
+export interface ConfigMapStateInput {
+  readonly client: KubeClient;
+  readonly object: AppObject;
+  /** The parsed `object.spec`, or undefined if it is invalid. */
+  readonly wanted: App | undefined;
+  readonly memory: ConfigMap | undefined;
+  readonly owner: OwnerReference;
+  readonly now: () => number;
+  /**
+   * Parses a spec.
+   * @throws UserError
+   */
+  readonly parse: (spec: unknown) => App;
+}
+
+export class ConfigMapStateStore implements ControllerStateStore {
+  readonly #input: ConfigMapStateInput;
+  /** The spec that each application was parsed from. */
+  readonly #specs = new Map<App, unknown>();
+  readonly #apps = new Map<string, App | undefined>();
+
+  constructor(input: ConfigMapStateInput) {
+    this.#input = input;
+    if (input.wanted !== undefined) this.#specs.set(input.wanted, input.object.spec);
+  }
+
+  load(): Promise<ControllerState> {
+    const { object, memory } = this.#input;
+    const inForce = this.#read('inForce');
+    const accepted = this.#read('accepted');
+    const refused = stateEntryValue(memory?.data?.['refused']) as
+      | { spec: string; reason: string }
+      | undefined;
+    const isRefused = refused?.spec !== undefined && refused.spec === digest(object.spec);
+    return Promise.resolve({
+      ...(inForce === undefined ? {} : { inForce }),
+      ...(accepted === undefined ? {} : { accepted }),
+      ...(isRefused ? { refused: refused.reason } : {}),
+      ...this.#contracting(),
+      scale: scaleOf(object, [this.#input.wanted, inForce]),
+      restarts: restartsOf(object),
+    });
+  }
+
+  async save({ inForce, accepted, refused, contracting }: ControllerState): Promise<void> {
+    const { client, object, memory, owner, now } = this.#input;
+    const name = namesOf(object.metadata.name).memory;
+    const before = historyOf(memory);
+    const last = accepted === undefined ? undefined : this.#specs.get(accepted);
+    const isNew = last !== undefined && digest(last) !== digest(before.at(-1)?.spec ?? null);
+    const history = isNew ? [...before, { at: new Date(now()).toISOString(), spec: last }] : before;
+    const entries = {
+      ...this.#written('inForce', inForce),
+      ...this.#written('accepted', accepted),
+      ...defined({ contracting: JSON.stringify(contracting) }),
+      ...(refused === undefined
+        ? {}
+        : { refused: JSON.stringify({ spec: digest(object.spec), reason: refused }) }),
+    };
+    const data = encodeStateData({ entries, history: history.slice(-HISTORY) });
+    const about = {
+      namespace: object.metadata.namespace ?? '',
+      owner,
+      labels: labelsOf(object.metadata.name, 'controller'),
+    };
+    const next = manifest('v1 ConfigMap', name, about, { data });
+    const version = memory?.metadata.resourceVersion;
+    if (version === undefined) await client.create(next);
+    else await client.replace({ ...next, metadata: { ...next.metadata, resourceVersion: version } });
+  }
+
+  #contracting(): Pick<ControllerState, 'contracting'> {
+    const contracting = stateEntryValue(this.#input.memory?.data?.['contracting']);
+    return typeof contracting === 'string' ? { contracting } : {};
+  }
+
+  /**
+   * Returns the same object for equal specs, so that callers can compare the active and the desired application by
+   * identity.
+   */
+  #read(key: 'inForce' | 'accepted'): App | undefined {
+    if (!this.#apps.has(key))
+      this.#apps.set(key, this.#appOf(stateEntryValue(this.#input.memory?.data?.[key])));
+    return this.#apps.get(key);
+  }
+
+  #appOf(spec: unknown): App | undefined {
+    if (spec === undefined) return undefined;
+    const text = JSON.stringify(spec);
+    for (const [app, known] of this.#specs) if (JSON.stringify(known) === text) return app;
+    const app = readable(spec, this.#input.parse);
+    if (app !== undefined) this.#specs.set(app, spec);
+    return app;
+  }
+
+  #written(key: string, app: App | undefined): Record<string, string> {
+    const spec = app === undefined ? undefined : this.#specs.get(app);
+    return spec === undefined ? {} : { [key]: JSON.stringify(spec) };
+  }
+}
+
+/** Returns the known good specs, oldest first. */
+export function historyOf(memory: ConfigMap | undefined): readonly PastRelease[] {
+  const history = stateEntryValue(memory?.data?.['history']);
+  return Array.isArray(history) ? history.filter(isRelease) : [];
+}
+
+/**
+ * Returns the manual scale overrides. An override lasts until a spec that changes the service's bounds becomes active.
+ * @param apps the desired and the active application
+ */
+export function scaleOf(object: AppObject, apps: readonly (App | undefined)[]): Record<string, number> {
+  const overrides = mapIn(object.metadata.annotations?.[ANNOTATIONS.scale]);
+  const valid = Object.entries(overrides).flatMap(([name, override]) => {
+    const { count, min, max } = (override ?? {}) as Partial<ScaleOverride>;
+    const services = apps.flatMap((app) => app?.services.find((service) => service.name === name) ?? []);
+    const holds = services.some(({ instances }) => instances.min === min && instances.max === max);
+    return holds && Number.isInteger(count) ? [[name, count] as const] : [];
+  });
+  return Object.fromEntries(valid) as Record<string, number>;
+}
+
+/** A scale override, and the service's bounds at the time it was made. */
+export interface ScaleOverride {
+  readonly count: number;
+  readonly min: number;
+  readonly max: number;
+}
+
+export function restartsOf(object: AppObject): Record<string, number> {
+  return mapIn(object.metadata.annotations?.[ANNOTATIONS.restarts]) as Record<string, number>;
+}
+
+function isRelease(value: unknown): value is PastRelease {
+  return typeof value === 'object' && value !== null && 'at' in value && 'spec' in value;
+}
+
+/** Returns an empty map if the annotation is missing or corrupt. */
+function mapIn(text: string | undefined): Readonly<Record<string, unknown>> {
+  const value = stateEntryValue(text);
+  return typeof value === 'object' && value !== null ? (value as Readonly<Record<string, unknown>>) : {};
+}
+
+/** Returns undefined for a spec that an earlier Holdfast version accepted and this one rejects. */
+function readable(spec: unknown, parse: ConfigMapStateInput['parse']): App | undefined {
+  try {
+    return parse(spec);
+  } catch (error) {
+    if (error instanceof UserError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,32 @@
+/** Builds the App annotations that hold manual overrides from `scale` and `restart`. Pure. */
+import type { App } from '../../../app/model.ts';
+import { requireService, requireWithinBounds } from '../../../scaling/override-checks.ts';
+import { restartsOf, scaleOf, type ScaleOverride } from './config-map-state-store.ts';
+import { ANNOTATIONS } from '../objects/names.ts';
+import type { AppObject } from '../observe/kinds.ts';
+
+type Annotations = Readonly<Record<string, string>>;
+
+/**
+ * @param app the App's parsed spec
+ * @throws UserError for an unknown service or a count outside its bounds
+ */
+export function scaleAnnotations(
+  object: AppObject,
+  app: App,
+  counts: Readonly<Record<string, number>>,
+): Annotations {
+  const wanted = { ...scaleOf(object, [app]), ...counts };
+  const overrides = Object.entries(wanted).map(([name, count]): [string, ScaleOverride] => [
+    name,
+    { count, ...requireWithinBounds(app, name, count) },
+  ]);
+  return { [ANNOTATIONS.scale]: JSON.stringify(Object.fromEntries(overrides)) };
+}
+
+/** @throws UserError for an unknown service */
+export function restartAnnotations(object: AppObject, app: App, service: string): Annotations {
+  const { name } = requireService(app, service);
+  const before = restartsOf(object);
+  return { [ANNOTATIONS.restarts]: JSON.stringify({ ...before, [name]: (before[name] ?? 0) + 1 }) };
+}

@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { equallyWeighted } from '../../../routing/tables/member.ts';
+import { makeTable } from '../../../routing/tables/make-table.ts';
+import { eventOf } from './event-of-step.ts';
+import { lossEvents } from './loss-events.ts';
+
+const OWNER = { id: 'cart-a', state: 'ready', incarnation: 'uid/0', share: 0.5 };
+
+function events(now: object | undefined, before: object = {}, service: object = {}): string[] {
+  const cart = { name: 'cart', stateful: true, ...service };
+  const instances = now === undefined ? [] : [{ ...OWNER, ...now }];
+  const found = lossEvents([{ ...cart, instances: [{ ...OWNER, ...before }] }], [{ ...cart, instances }]);
+  return found.map(({ type, reason, note }) => `${type} ${reason} ${note}`);
+}
+
+test('an instance with users that crashes, restarts, dies or vanishes is a Warning', () => {
+  for (const now of [{ state: 'starting' }, { incarnation: 'uid/1' }, { state: 'dead' }, undefined])
+    assert.deepEqual(events(now), [
+      'Warning SessionsLost cart: the sessions of 50 % of the users are lost: cart-a has stopped without a drain',
+    ]);
+});
+
+test('a loss is reported once, and a drain or a pause is no loss', () => {
+  for (const state of ['ready', 'unready', 'leaving']) assert.deepEqual(events({ state }), []);
+  for (const state of ['starting', 'leaving', 'dead']) assert.deepEqual(events(undefined, { state }), []);
+  assert.deepEqual(events(undefined, { share: 0 }), []);
+  assert.deepEqual(events(undefined, {}, { copies: {} }), [], 'the copies may take over');
+});
+
+test('with handoff, the Warning comes from the owner table that drops the sessions', () => {
+  const table = makeTable('steady', undefined, 'cart', equallyWeighted(['cart-a']));
+  const step = { kind: 'publish-table', table, moved: 1, reason: 'cart-b has ended' } as const;
+  const { type, reason } = eventOf({ ...step, losesSessions: true }) ?? {};
+  assert.deepEqual([type, reason, eventOf(step)?.type], ['Warning', 'SessionsLost', 'Normal']);
+});

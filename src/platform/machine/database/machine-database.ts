@@ -1,0 +1,243 @@
+/**
+ * The application's database on a machine. It is either managed, with its data in `.holdfast/database`, or external, in
+ * which case it is only probed.
+ */
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { defined } from '../../../base/defined.ts';
+import { OperationError } from '../../../base/errors.ts';
+import { sleep } from '../../../base/sleep.ts';
+import { readAccountFiles, withCurrentPasswords } from '../../../database/agent/account-files.ts';
+import { probeDatabase } from '../../../database/probe.ts';
+import { DataGuard, GUARD_INTERVAL_MS } from '../../../database/server/data-guard.ts';
+import { mismatchProblem } from '../../../database/server/data-record.ts';
+import type { DesiredServer } from '../../../database/server/prepare-server.ts';
+import type { ServerProcess } from '../../../database/server/server-process.ts';
+import { ServerSupervisor } from '../../../database/server/server-supervisor.ts';
+import { ServerWatch, type ServerProbe } from '../../../database/server/server-watch.ts';
+import { volumeOf } from '../../../database/server/volume.ts';
+import { memoryIn, serverPaths } from '../../../database/server/server-config.ts';
+import { volumeWarnings } from '../../../database/storage/volume-warning.ts';
+import { readIfThere } from '../../../base/files.ts';
+import { databaseOf, type DatabaseMember, type DatabaseObservation } from '../../observation.ts';
+import { ResolvedAppOutdated } from '../../platform.ts';
+import { logFile } from '../instances/machine-instances.ts';
+import { MachineMembers } from './machine-members.ts';
+import { MachineDataRecord } from './data-record.ts';
+import type { ResolvedMembers } from './member-processes.ts';
+import { keepLayout, migrateLayout, removeLease } from './database-layout.ts';
+import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';
+import type { ProcessTable } from '../processes/process-table.ts';
+import { DATABASE } from '../processes/process-record.ts';
+import type { StateFolder } from '../state/state-folder.ts';
+import { exitedBeforeReady, takenPort } from '../ports/taken-port.ts';
+
+/** The database of a resolved application. It contains passwords. */
+export type ResolvedDatabase =
+  | { readonly topology: 'none' }
+  | { readonly topology: 'external'; readonly url: string; readonly address: string }
+  | ({ readonly topology: 'single' } & DesiredServer)
+  | ResolvedMembers;
+
+/** The address on which a managed server listens. */
+const HOST = '127.0.0.1';
+/** The timeout for probing an external server, in ms. */
+const PROBE_TIMEOUT = 2_000;
+/** How long a shutdown may take before the server is killed, in ms. The redo log then recovers the data. */
+const SHUTDOWN_TIMEOUT = 60_000;
+
+export class MachineDatabase {
+  readonly #table: ProcessTable;
+  readonly #state: StateFolder;
+  readonly #onChange: () => void;
+  readonly #end = new AbortController();
+  readonly #server: ServerSupervisor;
+  readonly #record: MachineDataRecord;
+  readonly #guard: DataGuard;
+  #prepared: ResolvedDatabase = { topology: 'none' };
+  #external: ServerWatch | undefined;
+  readonly #members: MachineMembers;
+
+  /**
+   * @param onAccepted called when the server starts on restored data that an operator has accepted, which may lack
+   * migrations
+   */
+  constructor(parts: SupervisorDependencies, onChange: () => void, onAccepted: () => void) {
+    this.#table = parts.table;
+    this.#state = parts.state;
+    this.#onChange = onChange;
+    const process = recordedServer(DATABASE, parts);
+    this.#server = this.#supervisor(process, parts, onAccepted);
+    this.#record = new MachineDataRecord(parts.state);
+    this.#guard = new DataGuard({
+      folder: parts.state.database,
+      records: this.#record,
+      process,
+      query: (sql) => this.#server.query(sql),
+    });
+    this.#members = new MachineMembers(parts, onChange, this.#end.signal);
+  }
+
+  /** Migrates the state folder and starts maintaining it. A dry run does not call this. */
+  async takeControl(): Promise<void> {
+    await this.#record.adopt();
+    await migrateLayout(this.#state, !this.#members.isRunning);
+    void this.#maintain(this.#end.signal);
+  }
+
+  async #maintain(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      // A failure here is retried, and the next server start reports it.
+      await this.#upkeep().catch(() => undefined);
+      await sleep(GUARD_INTERVAL_MS, signal, { ref: false });
+    }
+  }
+
+  async #upkeep(): Promise<void> {
+    if (!this.#members.isRunning) return this.#guard.poll();
+    keepLayout(this.#state);
+    await this.#followLease();
+  }
+
+  async #followLease(): Promise<void> {
+    const primary = this.#members.readyPrimary;
+    if (primary !== undefined) await this.#record.followLease(primary);
+  }
+
+  async observe(prepared: ResolvedDatabase): Promise<DatabaseObservation> {
+    if (!isDeepStrictEqual(prepared, this.#prepared)) {
+      this.#prepared = prepared;
+      this.#server.change();
+      this.#external?.beginAnew();
+    }
+    switch (prepared.topology) {
+      case 'none':
+        return { state: 'none' };
+      case 'external':
+        this.#external ??= this.#watchExternal();
+        return { ...this.#external.state, address: prepared.address };
+      case 'single': {
+        const warnings = volumeWarnings(await volumeOf(this.#state.database));
+        const member = await this.#single(prepared.port);
+        return databaseOf([warnings.length === 0 ? member : { ...member, warnings }]);
+      }
+      case 'replication':
+      case 'galera':
+        return this.#members.observe(prepared);
+    }
+  }
+
+  /** Starts a server, and initializes its data directory the first time. */
+  async start(id: string): Promise<void> {
+    const { topology } = this.#prepared;
+    if (topology === 'replication' || topology === 'galera') return this.#members.start(id);
+    // After a change from several servers to one, the others must stop first.
+    await this.#members.leaveToFirst(this.#end.signal);
+    if (!(await this.#guard.check())) return;
+    if (await this.#isOutdated()) await this.#server.stop(SHUTDOWN_TIMEOUT, new AbortController().signal);
+    await this.#server.start();
+  }
+
+  /** Returns whether the single server is running with a buffer pool size other than the desired one. */
+  async #isOutdated(): Promise<boolean> {
+    const prepared = this.#prepared;
+    if (prepared.topology !== 'single' || !this.#table.isRunning(DATABASE)) return false;
+    const options = await readIfThere(serverPaths(this.#state.database).defaults);
+    return (memoryIn(options ?? '') ?? prepared.memory) !== prepared.memory;
+  }
+
+  /** Shuts the servers down cleanly. They are killed after a minute, or once `hurry` is aborted. */
+  async stop(hurry: AbortSignal): Promise<void> {
+    this.#end.abort();
+    // If the data record cannot be written, it merely lags behind. That must not prevent the shutdown.
+    if (this.#members.isRunning) await this.#followLease().catch(() => undefined);
+    await this.#members.stop(hurry);
+    const wasRunning = this.#table.isRunning(DATABASE);
+    await this.#server.stop(SHUTDOWN_TIMEOUT, hurry);
+    if (wasRunning) await this.#guard.afterStop().catch(() => undefined);
+  }
+
+  close(): void {
+    this.#end.abort();
+  }
+
+  #supervisor(
+    process: ServerProcess,
+    parts: SupervisorDependencies,
+    onAccepted: () => void,
+  ): ServerSupervisor {
+    const { state, searchPath } = parts;
+    return new ServerSupervisor({
+      process,
+      place: { folder: state.database, socketPath: join(state.sockets, `${DATABASE}.sock`), searchPath },
+      wanted: () => this.#wanted(),
+      beforeStart: async () => {
+        if ((await this.#record.read())?.isAccepted === true) onAccepted();
+        await this.#guard.beforeStart();
+        // The lease is only removed after the guard has accepted the data. Until then the members can still resume with
+        // it.
+        removeLease(state);
+      },
+      clock: Date.now,
+      onChange: this.#onChange,
+      signal: this.#end.signal,
+    });
+  }
+
+  async #single(port: number): Promise<DatabaseMember> {
+    const id = DATABASE;
+    if (this.#members.isRunning) return absent(port);
+    if (!this.#table.isRunning(id)) await this.#guard.check();
+    const { mismatch } = this.#guard;
+    if (mismatch === undefined && (await this.#isOutdated())) return absent(port);
+    const { state, problem } =
+      mismatch === undefined
+        ? this.#server.observe()
+        : { state: 'failed' as const, problem: mismatchProblem(id, mismatch) };
+    const { role = 'primary', identity } = this.#table.get(id) ?? {};
+    const pid = this.#table.isRunning(id) ? identity?.pid : undefined;
+    return { id, role, state, address: `${HOST}:${port}`, ...defined({ pid, problem }) };
+  }
+
+  async #wanted(): Promise<DesiredServer> {
+    if (this.#prepared.topology === 'single') {
+      // The passwords are read again, because they can be rotated while everything runs.
+      const files = await readAccountFiles(join(this.#state.generated, 'database'));
+      return { ...this.#prepared, accounts: withCurrentPasswords(this.#prepared.accounts, files) };
+    }
+    throw new OperationError('the application has no managed database');
+  }
+
+  #watchExternal(): ServerWatch {
+    const ask: ServerProbe = async (signal) => {
+      if (this.#prepared.topology !== 'external') return undefined;
+      const answer = await probeDatabase(this.#prepared.url, PROBE_TIMEOUT, signal);
+      return answer.answers ? { state: 'ready' } : { state: 'unready', problem: answer.reason };
+    };
+    return new ServerWatch(ask, this.#onChange, this.#end.signal);
+  }
+}
+
+/** Describes a single server that has yet to replace the processes that are running now. */
+function absent(port: number): DatabaseMember {
+  return { id: DATABASE, role: 'primary', state: 'absent', address: `${HOST}:${port}` };
+}
+
+/** Returns a server process that outlives the controller. The next controller finds it through its record. */
+function recordedServer(id: string, { table, state, searchPath }: SupervisorDependencies): ServerProcess {
+  return {
+    get life() {
+      const record = table.get(id);
+      return record && { ...record, exit: `mariadbd: ${record.exit ?? 'ended'}` };
+    },
+    async start({ program, args, port }) {
+      const taken = exitedBeforeReady(table.get(id)) ? await takenPort(HOST, [port]) : undefined;
+      if (taken !== undefined) throw new ResolvedAppOutdated(`${taken}; the database gets another one`);
+      const about = { id, role: 'primary', host: HOST, port } as const;
+      const output = logFile(state.logs, id);
+      await table.start(about, { program, args, env: { PATH: searchPath }, cwd: state.database, output });
+    },
+    signal: (signal) => table.signal(id, signal),
+    noteReady: (readyAt) => table.update(id, { readyAt }),
+  };
+}

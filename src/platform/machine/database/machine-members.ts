@@ -1,0 +1,285 @@
+/**
+ * A database with several servers on a machine. Each server has an agent, which supervises it and elects the primary
+ * with the other agents, and one proxy sits in front. All of them outlive the controller, which only starts those that
+ * are missing or outdated.
+ */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { defined } from '../../../base/defined.ts';
+import { OperationError } from '../../../base/errors.ts';
+import { sleep } from '../../../base/sleep.ts';
+import { groupCertificate } from '../../../database/agent/account-files.ts';
+import type { MemberSettings } from '../../../database/agent/agent-settings.ts';
+import { MemberClient } from '../../../database/agent/member-client.ts';
+import { startedWithoutTls } from '../../../database/agent/recorded-server.ts';
+import { needsOperator } from '../../../database/recovery/data-report.ts';
+import { FileLeaseStore } from '../../../database/cluster/file-lease-store.ts';
+import { topologyOf, type DatabaseLease } from '../../../database/cluster/lease.ts';
+import type { MemberState } from '../../../database/cluster/member.ts';
+import { nextToRestart } from '../../../database/cluster/restart-order.ts';
+import { ServerWatch } from '../../../database/server/server-watch.ts';
+import { serverState, type ServerState } from '../../../database/server/server-state.ts';
+import { serverPaths } from '../../../database/server/server-config.ts';
+import {
+  blockedDatabase,
+  databaseOf,
+  type DatabaseMember,
+  type DatabaseObservation,
+} from '../../observation.ts';
+import { keepLayout } from './database-layout.ts';
+import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';
+import {
+  HOST,
+  isAgentRecord,
+  memberFolder,
+  startAgent,
+  startProxy,
+  memberRevisionHash,
+  type ResolvedMembers,
+} from './member-processes.ts';
+import { DATABASE, DATABASE_PROXY } from '../processes/process-record.ts';
+import { leaseFolder } from '../state/state-folder.ts';
+
+/** The timeouts for an agent's response, a server's shutdown, and the switchover to the first server, in ms. */
+const PROBE_TIMEOUT = 1_000;
+const SHUTDOWN_TIMEOUT = 60_000;
+const SWITCHOVER_TIMEOUT = 30_000;
+/** A server that has been unready for less than this many ms may only be slow. */
+const BROKEN_AFTER = 10_000;
+const POLL = 20;
+
+export class MachineMembers {
+  readonly #deps: SupervisorDependencies;
+  readonly #onChange: () => void;
+  readonly #signal: AbortSignal;
+  readonly #client = new MemberClient();
+  readonly #watches = new Map<string, ServerWatch>();
+  readonly #states = new Map<string, MemberState>();
+  /** When each process was last seen ready, or else first seen. */
+  readonly #readyAt = new Map<string, number>();
+  #prepared: ResolvedMembers | undefined;
+
+  constructor(deps: SupervisorDependencies, onChange: () => void, signal: AbortSignal) {
+    this.#deps = deps;
+    this.#onChange = onChange;
+    this.#signal = signal;
+  }
+
+  async observe(prepared: ResolvedMembers): Promise<DatabaseObservation> {
+    this.#prepared = prepared;
+    const members = prepared.members.map((member) => this.#member(member));
+    const { table } = this.#deps;
+    const missing = [
+      ...(table.isRunning(DATABASE_PROXY) ? [] : [DATABASE_PROXY]),
+      ...(await this.#outdated(prepared, members)),
+    ];
+    // Without a primary, a replica's problem is the likely cause.
+    const problem = members.find((member) => member.problem !== undefined)?.problem;
+    return {
+      ...defined({ problem: members.some(({ role }) => role === 'primary') ? undefined : problem }),
+      ...databaseOf(members),
+      ...blockedDatabase(members.find((member) => needsOperator(member.problem))?.problem),
+      address: `${HOST}:${prepared.writePort}`,
+      missing,
+      ...(table.isRunning(DATABASE_PROXY) && !this.#isChanging(prepared) ? {} : { state: 'starting' }),
+    };
+  }
+
+  /** During a topology change, the servers keep the old topology until all of them want the new one. */
+  #isChanging({ topology, members }: ResolvedMembers): boolean {
+    return members.some(({ id }) => (this.#states.get(id)?.topology ?? topology) !== topology);
+  }
+
+  /**
+   * Returns the next process to stop or restart. Surplus servers go first, because the restarted ones no longer know
+   * them.
+   */
+  async #outdated(prepared: ResolvedMembers, members: readonly DatabaseMember[]): Promise<string[]> {
+    const { table, state: folder } = this.#deps;
+    const wanted = [{ id: DATABASE_PROXY, state: 'ready' }, ...members];
+    const surplus = table.all().filter(({ id }) => this.#isAgent(id) && wanted.every((one) => one.id !== id));
+    const all = [
+      ...surplus.map(({ id }) => ({ id, isReady: true, isOutdated: true })),
+      ...wanted.map(({ id, state }) => ({
+        id,
+        isReady: state === 'ready',
+        isNew: this.#isNew(id),
+        isOutdated:
+          (surplus.length === 0 || state !== 'ready') && this.#isAgent(id) && !this.#isCurrent(id, prepared),
+      })),
+    ];
+    const now = performance.now();
+    for (const { id, isReady } of all) if (isReady || !this.#readyAt.has(id)) this.#readyAt.set(id, now);
+    const mayBeSlow = all.some(
+      ({ id, isReady, isOutdated }) =>
+        isOutdated && !isReady && now - (this.#readyAt.get(id) ?? now) < BROKEN_AFTER,
+    );
+    if (mayBeSlow || !all.some(({ isOutdated }) => isOutdated)) return [];
+    const next = nextToRestart(all, await new FileLeaseStore(leaseFolder(folder)).read());
+    return next === undefined ? [] : [next];
+  }
+
+  /**
+   * A primary of an earlier version does not report the members that it knows. In that case a member without data
+   * counts as new.
+   */
+  #isNew(id: string): boolean {
+    const { knows } = [...this.#states.values()].find(({ role }) => role === 'primary') ?? {};
+    return !(knows?.includes(id) ?? existsSync(serverPaths(memberFolder(this.#deps.state, id)).data));
+  }
+
+  async start(id: string): Promise<void> {
+    const prepared = this.#prepared;
+    if (prepared === undefined || this.#isCurrent(id, prepared)) return;
+    // A former single server or an outdated agent is stopped, and its data is reused.
+    if (this.#deps.table.isRunning(id)) await this.#end(id, this.#signal);
+    keepLayout(this.#deps.state);
+    if (id === DATABASE_PROXY) return startProxy(this.#deps, prepared);
+    const member = prepared.members.find((candidate) => candidate.id === id);
+    this.#watches.get(id)?.beginAnew();
+    if (member !== undefined) await startAgent(this.#deps, member, prepared);
+  }
+
+  /** The member that last reported being the primary with a responding server. */
+  get readyPrimary(): string | undefined {
+    return [...this.#states].find(([, { role, life }]) => role === 'primary' && life !== undefined)?.[0];
+  }
+
+  /** Whether any agent or the proxy is running. */
+  get isRunning(): boolean {
+    return this.#deps.table.all().some(({ id }) => this.#isAgent(id));
+  }
+
+  /**
+   * Switches over to the first server and then stops all members, so that it can continue as a single server.
+   * @throws OperationError when another server has the latest data
+   */
+  async leaveToFirst(hurry: AbortSignal): Promise<void> {
+    if (!this.isRunning) return;
+    const store = new FileLeaseStore(leaseFolder(this.#deps.state));
+    const limit = AbortSignal.any([hurry, AbortSignal.timeout(SWITCHOVER_TIMEOUT)]);
+    for (
+      let lease = await store.read();
+      !isFirstPrimary(lease) && !limit.aborted;
+      lease = await store.read()
+    ) {
+      if (lease.state === 'active' && lease.wanted === null) await store.change(lease, { wanted: DATABASE });
+      await sleep(POLL);
+    }
+    if (isFirstPrimary(await store.read())) await this.stop(hurry);
+    const { primary } = await store.read();
+    if (this.isRunning || primary !== DATABASE)
+      throw new OperationError(
+        `${DATABASE} cannot continue as a single server yet: ${primary ?? 'another server'} is still the primary`,
+      );
+  }
+
+  /** Stops the replicas before the primary, so that the primary's last writes are acknowledged. */
+  async stop(hurry: AbortSignal): Promise<void> {
+    if (!this.isRunning) return;
+    const { table, state } = this.#deps;
+    const running = table.all().filter(({ id }) => this.#isAgent(id));
+    const store = new FileLeaseStore(leaseFolder(state));
+    const { primary } = await store.read();
+    const end = (isDue: (id: string) => boolean): Promise<unknown> =>
+      Promise.all(running.filter(({ id }) => isDue(id)).map(({ id }) => this.#end(id, hurry)));
+    await end((id) => id === DATABASE_PROXY);
+    await end((id) => id !== DATABASE_PROXY && id !== primary);
+    await this.#removeStandby(store);
+    await end((id) => id === primary);
+  }
+
+  /**
+   * Removes a stopped standby from the lease, because it would otherwise be promoted at the next start. It lacks the
+   * primary's last heartbeat, so the primary would then need a re-clone. It stays in the lease if the primary is down.
+   */
+  async #removeStandby(store: FileLeaseStore): Promise<void> {
+    for (;;) {
+      const lease = await store.read();
+      const { primary, standby, state } = lease;
+      if (standby === null || this.#isAgent(standby.id) || topologyOf(lease) !== 'replication') return;
+      if (primary === null || state !== 'active' || !this.#isAgent(primary)) return;
+      if ((await store.change(lease, { standby: null })).isDone) return;
+    }
+  }
+
+  #isAgent(id: string): boolean {
+    const { table } = this.#deps;
+    const record = table.get(id);
+    return table.isRunning(id) && record !== undefined && isAgentRecord(record);
+  }
+
+  #isCurrent(id: string, prepared: ResolvedMembers): boolean {
+    return this.#isAgent(id) && this.#deps.table.get(id)?.template === memberRevisionHash(id, prepared);
+  }
+
+  #member({ id, port }: MemberSettings): DatabaseMember {
+    const record = this.#deps.table.get(id);
+    const about = { id, address: `${HOST}:${port}`, role: 'replica' } as const;
+    if (record === undefined || !isAgentRecord(record)) return { ...about, state: 'absent' };
+    const watch = this.#watches.get(id) ?? this.#watch(id);
+    const life = { ...record, exit: `its agent: ${record.exit ?? 'ended'}` };
+    const { state, problem } = serverState(life, watch.state, Date.now());
+    const { role, gtid, behind, warnings } = this.#states.get(id) ?? {};
+    const pid = record.exitedAt === undefined ? record.identity?.pid : undefined;
+    return {
+      ...about,
+      state,
+      ...defined({ pid, problem, gtid, behind, warnings }),
+      ...(role === 'primary' ? { role } : {}),
+    };
+  }
+
+  #watch(id: string): ServerWatch {
+    const watch = new ServerWatch(() => this.#probe(id), this.#onChange, this.#signal);
+    this.#watches.set(id, watch);
+    return watch;
+  }
+
+  /** Fetches a server's health and role from its agent. */
+  async #probe(id: string): Promise<ServerState | undefined> {
+    const member = this.#prepared?.members.find((candidate) => candidate.id === id);
+    if (member === undefined || !this.#isAgent(id)) {
+      this.#states.delete(id);
+      return { state: 'unready' };
+    }
+    const before = this.#states.get(id)?.role;
+    try {
+      const told = await this.#stateOf(member);
+      this.#states.set(id, told);
+      if (before !== told.role) this.#onChange();
+      const state = told.life !== undefined && told.role !== 'down' ? 'ready' : 'unready';
+      return { state, ...defined({ problem: told.problem }) };
+    } catch {
+      this.#states.delete(id);
+      return { state: 'unready' };
+    }
+  }
+
+  async #stateOf(member: MemberSettings): Promise<MemberState> {
+    const isPlain = member.identity !== undefined && (await startedWithoutTls(member.identity));
+    const accounts = join(this.#deps.state.generated, 'database');
+    const certificate = isPlain ? undefined : await groupCertificate(accounts);
+    const { body } = await this.#client.get(member, {
+      path: '/member',
+      timeout: PROBE_TIMEOUT,
+      certificate,
+    });
+    return JSON.parse(body) as MemberState;
+  }
+
+  /** Only the agent is signalled, because it shuts its server down itself. */
+  async #end(id: string, hurry: AbortSignal): Promise<void> {
+    const { table } = this.#deps;
+    table.signalLeader(id, 'SIGTERM');
+    const limit = AbortSignal.any([hurry, AbortSignal.timeout(SHUTDOWN_TIMEOUT)]);
+    while (table.isRunning(id)) {
+      if (limit.aborted) table.signal(id, 'SIGKILL');
+      await sleep(POLL);
+    }
+  }
+}
+
+function isFirstPrimary({ primary, state }: DatabaseLease): boolean {
+  return primary === DATABASE && state === 'active';
+}

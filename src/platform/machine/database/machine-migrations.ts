@@ -1,0 +1,214 @@
+/** Runs the migrator in the background of the controller process, and tracks its progress. */
+import { UserError } from '../../../base/errors.ts';
+import { isPermanentFailure } from '../../../migration/migration-failure.ts';
+import { migrationStatus } from '../../../migration/migration-status.ts';
+import { describeProgress, type MigrationProgress } from '../../../migration/progress.ts';
+import {
+  appliedContract,
+  missingContractText,
+  hasContract,
+  type ReleasePhase,
+} from '../../../migration/release-phase.ts';
+import { runMigrations, type MigrationReport } from '../../../migration/run/run.ts';
+import type { ShadowSettings } from '../../../migration/shadow/perform-dry-run.ts';
+import type { ContractObservation, MigrationsObservation } from '../../observation.ts';
+import {
+  stopMigrationCommand,
+  runMigrationCommand,
+  type MigrationCommandContext,
+  type MigrationCommand,
+} from './migration-command.ts';
+import type { MachineResolvedApp } from '../resolve-app.ts';
+
+/** The delay before a retry when the database was unreachable, in ms. */
+const RETRY_AFTER = 1_000;
+
+type Source = NonNullable<MachineResolvedApp['migrations']>;
+
+/** The outcome of a failed run. `held` means that the user must intervene. */
+interface Failure {
+  readonly state: 'held' | 'retry';
+  readonly problem: string;
+  readonly retryAt?: number;
+}
+
+export class MachineMigrations {
+  readonly #shadow: ShadowSettings;
+  readonly #place: MigrationCommandContext;
+  readonly #onChange: () => void;
+  readonly #end = new AbortController();
+  #last: MigrationsObservation = { state: 'unknown', applied: 0, pending: 0 };
+  /** The contract phase of the set that was applied last. */
+  #contract: ContractObservation | undefined;
+  #running: Promise<void> | undefined;
+  /** Whether the running command started before the latest change to its program, which may add migrations. */
+  #isOutdated = false;
+  /** The desired `migrations.timeout`, in ms. */
+  #timeout: number | undefined;
+
+  /** `shadow` configures the shadow database for dry runs, and `place` is where a migration command runs. */
+  constructor(shadow: ShadowSettings, place: MigrationCommandContext, onChange: () => void) {
+    this.#shadow = shadow;
+    this.#place = place;
+    this.#onChange = onChange;
+  }
+
+  observe(prepared: MachineResolvedApp): MigrationsObservation {
+    const contract = this.#contract === undefined ? {} : { contract: this.#contract };
+    const { migrationSet, migrations } = prepared;
+    this.#timeout = prepared.app.migrations?.timeout;
+    if (migrationSet === undefined) return { state: 'none', applied: 0, pending: 0, ...contract };
+    if (this.#last.set !== migrationSet && this.#running === undefined)
+      return { state: 'unknown', applied: 0, pending: migrations?.set.files.length ?? 0, ...contract };
+    return { ...this.#last, ...contract };
+  }
+
+  /** Allows a held set to be retried, and a command to run again. */
+  retry(): void {
+    this.#isOutdated = true;
+    if (this.#running !== undefined) return;
+    this.#last = { state: 'unknown', applied: 0, pending: 0 };
+    if (this.#contract?.state !== 'held') return;
+    const { set, files } = this.#contract;
+    this.#contract = { set, files, state: 'pending' };
+  }
+
+  /**
+   * Starts applying the set or its expand phase, unless a run is in progress. `inForce` is the active application,
+   * whose applied contract may rule out this set.
+   */
+  run(
+    { migrations, migrationCommand }: MachineResolvedApp,
+    extent: 'expand' | 'everything',
+    inForce: Pick<MachineResolvedApp, 'contract'> | undefined,
+  ): void {
+    if (migrations !== undefined) this.#begin(() => this.#apply(migrations, extent, inForce?.contract));
+    else if (migrationCommand !== undefined) this.#begin(() => this.#command(migrationCommand));
+  }
+
+  /** Starts applying the contract migrations, unless a run is in progress. */
+  runContract({ migrations }: MachineResolvedApp): void {
+    if (migrations !== undefined) this.#begin(() => this.#applyContract(migrations));
+  }
+
+  /** Aborts a run. The server either finishes the current statement or rolls it back. */
+  async close(): Promise<void> {
+    this.#end.abort();
+    await this.#running;
+  }
+
+  /** Like `close`, but also stops a command that an earlier controller started. */
+  async end(): Promise<void> {
+    await this.close();
+    await stopMigrationCommand(this.#place.table);
+  }
+
+  #begin(work: () => Promise<void>): void {
+    this.#running ??= work().finally(() => {
+      this.#running = undefined;
+      this.#onChange();
+    });
+  }
+
+  async #apply(source: Source, extent: 'expand' | 'everything', standing: string | undefined): Promise<void> {
+    const { set } = source;
+    const about = { set: set.id, applied: 0, pending: set.files.length };
+    this.#last = { ...about, state: 'running' };
+    const progress = (event: MigrationProgress): void => {
+      this.#last = { ...this.#last, progress: describeProgress(event) };
+      this.#onChange();
+    };
+    const phase = extent === 'expand' ? { phase: extent } : {};
+    const done = await this.#attempt(async (signal) => {
+      await requireAppliedContract(source, standing, signal);
+      return this.#migrate({ ...source, ...phase, progress });
+    });
+    if ('problem' in done) {
+      this.#last = { ...about, ...(done.state === 'held' ? await this.#counts(source) : {}), ...done };
+      return;
+    }
+    const { length } = done.later;
+    this.#last = { set: set.id, state: 'applied', applied: set.files.length - length, pending: length };
+    this.#contract =
+      length > 0
+        ? { set: set.id, state: 'pending', files: done.later }
+        : { set: set.id, ...appliedContract(set.files) };
+  }
+
+  async #command(command: MigrationCommand): Promise<void> {
+    const about = { set: command.id, applied: 0, pending: 0 };
+    this.#isOutdated = false;
+    this.#last = { ...about, state: 'running' };
+    const progress = (event: MigrationProgress): void => {
+      this.#last = { ...about, state: 'running', progress: describeProgress(event) };
+      this.#onChange();
+    };
+    const done = await this.#attempt((signal) =>
+      runMigrationCommand(command, this.#place, { signal, progress, timeout: () => this.#timeout }),
+    );
+    if (done === undefined) this.#contract = { set: command.id, state: 'none', files: [] };
+    if (this.#isOutdated) this.#last = { state: 'unknown', applied: 0, pending: 0 };
+    else this.#last = { ...about, ...(done ?? { state: 'applied' }) };
+  }
+
+  async #applyContract(source: Source): Promise<void> {
+    const { set } = source;
+    const about = { set: set.id, files: this.#contract?.files ?? [] };
+    this.#contract = { ...about, state: 'running' };
+    const progress = (event: MigrationProgress): void => {
+      this.#contract = { ...about, state: 'running', progress: describeProgress(event) };
+      this.#onChange();
+    };
+    const done = await this.#attempt(() => this.#migrate({ ...source, phase: 'contract', progress }));
+    if ('problem' in done) {
+      this.#contract = { ...about, ...done };
+      return;
+    }
+    this.#contract = { set: set.id, ...appliedContract(set.files) };
+    if (this.#last.set === set.id) this.#last = { ...this.#last, applied: set.files.length, pending: 0 };
+  }
+
+  #migrate(
+    run: Source & { readonly phase?: ReleasePhase; readonly progress: (event: MigrationProgress) => void },
+  ): Promise<MigrationReport> {
+    return runMigrations({ ...run, signal: this.#end.signal, shadow: this.#shadow });
+  }
+
+  async #attempt<Report>(work: (signal: AbortSignal) => Promise<Report>): Promise<Report | Failure> {
+    try {
+      return await work(this.#end.signal);
+    } catch (error) {
+      const problem = error instanceof Error ? error.message : String(error);
+      return isPermanentFailure(error)
+        ? { state: 'held', problem }
+        : { state: 'retry', problem, retryAt: Date.now() + RETRY_AFTER };
+    }
+  }
+
+  /** Returns the numbers of applied and pending files, if the journal can be read. */
+  async #counts({ url, set }: Source): Promise<{ applied: number; pending: number } | undefined> {
+    try {
+      const { applied, pending } = await migrationStatus({ url, set });
+      return { applied, pending };
+    } catch {
+      // The failure has already been reported, and the counts are optional.
+      return undefined;
+    }
+  }
+}
+
+/**
+ * Rejects a set that lacks an applied contract. Only the database can tell, because another process may have applied
+ * `standing`, the active application's last contract.
+ */
+async function requireAppliedContract(
+  { url, set }: Source,
+  standing: string | undefined,
+  signal: AbortSignal,
+): Promise<void> {
+  if (standing === undefined || hasContract(set.files, standing)) return;
+  const { files } = await migrationStatus({ url, set, signal });
+  const contract = files.find(({ version, applied }) => version === standing && applied > 0);
+  if (contract !== undefined)
+    throw new UserError(missingContractText(`V${contract.version}__${contract.name}.sql`));
+}

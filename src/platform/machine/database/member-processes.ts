@@ -1,0 +1,139 @@
+/**
+ * Starts the agents and the proxy of a database with several servers on a machine, and computes their revision hashes.
+ */
+import { join } from 'node:path';
+import { defined } from '../../../base/defined.ts';
+import type { SeveralServers } from '../../../app/several-servers.ts';
+import { shortDigest } from '../../../base/digest.ts';
+import type { DatabaseAccounts } from '../../../database/accounts.ts';
+import type { MemberSettings } from '../../../database/agent/agent-settings.ts';
+import { writeProxyFiles } from '../../../database/cluster/proxy-files.ts';
+import { ownBuild } from '../../../base/own-build.ts';
+import { ownCompiledCode, ownProgram } from '../../../base/own-program.ts';
+import { requireProgram } from '../../../base/programs.ts';
+import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';
+import { moveIdentity } from './database-layout.ts';
+import { logFile } from '../instances/machine-instances.ts';
+import { DATABASE, DATABASE_PROXY, type ProcessRecord } from '../processes/process-record.ts';
+import { leaseFolder, type StateFolder } from '../state/state-folder.ts';
+
+export interface ResolvedMembers {
+  readonly topology: SeveralServers;
+  readonly memory: number;
+  readonly accounts: DatabaseAccounts;
+  readonly members: readonly MemberSettings[];
+  readonly writesAlone: boolean;
+  /** In ms, if the file sets it. */
+  readonly failoverTimeout?: number;
+  /** The proxy's ports. */
+  readonly writePort: number;
+  readonly readPort: number;
+}
+
+export const HOST = '127.0.0.1';
+/**
+ * The prefix of an agent's revision hash, by topology. A server whose record has neither was started without an agent
+ * and must be restarted.
+ */
+const AGENTS = { replication: 'agent', galera: 'galera' } as const;
+/**
+ * Increase this when an upgrade must restart the proxy, which drops its connections. Agents are restarted by every
+ * upgrade.
+ */
+const PROXY_REVISION = 2;
+
+export async function startAgent(
+  parts: SupervisorDependencies,
+  member: MemberSettings,
+  prepared: ResolvedMembers,
+): Promise<void> {
+  const { table, state, searchPath } = parts;
+  const { id, port, agentPort, group } = member;
+  const groupPorts = group && [group.groupPort, group.transferPort];
+  const { accounts, memory, members, failoverTimeout } = prepared;
+  moveIdentity(state, id);
+  await table.start(
+    {
+      id,
+      role: 'replica',
+      host: HOST,
+      port,
+      sessionPort: agentPort,
+      template: memberRevisionHash(id, prepared),
+      ...defined({ groupPorts }),
+    },
+    {
+      program: process.execPath,
+      args: [ownProgram, 'agent'],
+      // A member's own folder may be deleted or replaced while its agent runs.
+      cwd: state.root,
+      output: logFile(state.logs, id),
+      env: {
+        PATH: searchPath,
+        NODE_COMPILE_CACHE: ownCompiledCode(state.compiled),
+        HOLDFAST_DATABASE_NAME: accounts.database,
+        HOLDFAST_DATABASE_MEMORY: String(memory),
+        HOLDFAST_ACCOUNTS_FOLDER: join(state.generated, 'database'),
+        HOLDFAST_DATA: memberFolder(state, id),
+        HOLDFAST_FOLDER: join(state.sockets, id),
+        HOLDFAST_DATABASE_PORT: String(port),
+        HOLDFAST_PROBE_PORT: String(agentPort),
+        HOLDFAST_HOST: HOST,
+        HOLDFAST_MEMBER: id,
+        HOLDFAST_TOPOLOGY: prepared.topology,
+        HOLDFAST_MEMBERS: JSON.stringify(members),
+        HOLDFAST_LEASE_FOLDER: leaseFolder(state),
+        HOLDFAST_DATABASE_RECORD: state.databaseRecord,
+        ...(prepared.writesAlone ? { HOLDFAST_WITHOUT_REPLICAS: 'write' } : {}),
+        ...(failoverTimeout === undefined ? {} : { HOLDFAST_FAILOVER_TIMEOUT: `${failoverTimeout}ms` }),
+      },
+    },
+  );
+}
+
+/** The first member uses the folder of a single server, so it inherits that data. */
+export function memberFolder({ database, databaseMembers }: StateFolder, id: string): string {
+  return id === DATABASE ? database : join(databaseMembers, id);
+}
+
+export async function startProxy(parts: SupervisorDependencies, prepared: ResolvedMembers): Promise<void> {
+  const { table, state, searchPath } = parts;
+  const file = join(state.root, 'database-proxy.cfg');
+  await writeProxyFiles(file, { ...prepared, host: HOST });
+  await table.start(
+    {
+      id: DATABASE_PROXY,
+      host: HOST,
+      port: prepared.writePort,
+      sessionPort: prepared.readPort,
+      template: memberRevisionHash(DATABASE_PROXY, prepared),
+    },
+    {
+      program: requireProgram('haproxy', searchPath),
+      args: ['-db', '-f', file],
+      cwd: state.root,
+      output: logFile(state.logs, DATABASE_PROXY),
+      env: { PATH: searchPath },
+    },
+  );
+}
+
+/** Returns whether a record is that of an agent or the proxy, rather than of a single server. */
+export function isAgentRecord({ template = '' }: ProcessRecord): boolean {
+  return Object.values(AGENTS).some((kind) => template.startsWith(kind));
+}
+
+/**
+ * Returns the revision hash of the settings that an agent or the proxy is started with. A change restarts the process.
+ */
+export function memberRevisionHash(id: string, prepared: ResolvedMembers): string {
+  const { topology, members, memory, writesAlone, failoverTimeout } = prepared;
+  // Replicas only have Galera ports until they have finished changing topology, so those ports are not hashed.
+  const known = members.map(({ group, ...member }) => ({
+    ...member,
+    ...(topology === 'galera' ? { group } : {}),
+  }));
+  const revision = id === DATABASE_PROXY ? PROXY_REVISION : ownBuild().code;
+  const told = JSON.stringify([known, memory, ...(writesAlone ? ['alone'] : []), revision, failoverTimeout]);
+  return `${AGENTS[topology]}-${shortDigest(told)}`;
+}

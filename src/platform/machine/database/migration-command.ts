@@ -1,0 +1,154 @@
+/** Runs the application's own migration command, such as a framework's. */
+import { stripVTControlCharacters } from 'node:util';
+import { shortDigest } from '../../../base/digest.ts';
+import { UserError } from '../../../base/errors.ts';
+import type { App } from '../../../app/model.ts';
+import { duration } from '../../../base/format.ts';
+import { sleep } from '../../../base/sleep.ts';
+import { GALERA_REFUSAL } from '../../../database/tables/table-safety.ts';
+import { withMigrationLocks } from '../../../migration/locks/with-migration-locks.ts';
+import type { ReportProgress } from '../../../migration/progress.ts';
+import type { MachineContext } from '../instances/environment.ts';
+import { lastText, sizeOf } from '../processes/log-file.ts';
+import { logFile } from '../instances/machine-instances.ts';
+import type { ProcessTable } from '../processes/process-table.ts';
+import { serviceEnvironment, type Endpoints } from '../instances/service-environment.ts';
+import { shellCommand } from '../processes/shell-command.ts';
+
+/** The id of its process and the name of its log. */
+export const MIGRATIONS = 'migrations';
+
+export interface MigrationCommand {
+  /**
+   * The hash that stands in for a migration set. Holdfast cannot know what the command will do, so it covers the
+   * command and its environment.
+   */
+  readonly id: string;
+  readonly run: string;
+  /** A service's environment, with the account that may change the schema. */
+  readonly env: Readonly<Record<string, string>>;
+  /** The migrator's database URL. */
+  readonly url: string;
+}
+
+/** @param endpoints must use the migrator's account */
+export async function migrationCommand(
+  app: App,
+  endpoints: Endpoints,
+  context: MachineContext,
+): Promise<MigrationCommand | undefined> {
+  const { run, service: name = app.services[0]?.name } = app.migrations ?? {};
+  const service = app.services.find((candidate) => candidate.name === name);
+  const { databaseUrl: url } = endpoints;
+  if (run === undefined || service === undefined || url === undefined) return undefined;
+  const env = { ...(await serviceEnvironment(app, service, endpoints, context)).all, INSTANCE: MIGRATIONS };
+  const entries = Object.entries(env).toSorted(([a], [b]) => (a < b ? -1 : 1));
+  const id = shortDigest(JSON.stringify([run, entries]));
+  return { id, run, env, url };
+}
+
+export interface MigrationCommandContext {
+  readonly table: ProcessTable;
+  readonly folder: string;
+  readonly logs: string;
+}
+
+/** How long the command may take to exit after SIGTERM, in ms. */
+const STOP_TIMEOUT_MS = 10_000;
+const POLL = 20;
+/** The amount of output that an error message shows, in bytes. */
+const SHOWN_OUTPUT_BYTES = 1_500;
+/** The interval between progress reports, in ms. */
+const REPORT_INTERVAL = 1_000;
+/** The longest last line in a progress report, in characters. */
+const LINE_LENGTH = 200;
+
+export interface CommandRun {
+  readonly signal: AbortSignal;
+  readonly progress: ReportProgress;
+  /**
+   * Returns the current `migrations.timeout` in ms. It is polled, so that a new limit applies to a command that is
+   * already hanging.
+   */
+  readonly timeout: () => number | undefined;
+}
+
+/**
+ * Runs the command to completion under the migration lock. It first waits for a command that an earlier controller
+ * started.
+ * @throws UserError when the command fails or times out, which only the user can fix
+ */
+export async function runMigrationCommand(
+  command: MigrationCommand,
+  { table, folder, logs }: MigrationCommandContext,
+  run: CommandRun,
+): Promise<void> {
+  const { signal, progress } = run;
+  const output = logFile(logs, MIGRATIONS);
+  await supervise(table, run, () => outputSince(output, 0));
+  const before = await sizeOf(output);
+  const text = await withMigrationLocks({ url: command.url, signal, progress }, async () => {
+    const { env } = command;
+    await table.start(
+      { id: MIGRATIONS, host: '', port: 0 },
+      { ...shellCommand(command.run), env, cwd: folder, output },
+    );
+    await supervise(table, run, () => outputSince(output, before));
+    return table.get(MIGRATIONS)?.exit;
+  });
+  signal.throwIfAborted();
+  await table.forget(MIGRATIONS);
+  if (text === 'exit code 0') return;
+  const said = await outputSince(output, before);
+  const hint = said.includes('Galera replication not supported') ? `\n${GALERA_REFUSAL}` : '';
+  throw new UserError(`${command.run}: ${text ?? 'ended'}; see: holdfast logs ${MIGRATIONS}\n${said}${hint}`);
+}
+
+export async function stopMigrationCommand(table: ProcessTable): Promise<void> {
+  table.signal(MIGRATIONS, 'SIGTERM');
+  await table.untilEnded(MIGRATIONS, STOP_TIMEOUT_MS, new AbortController().signal);
+}
+
+/** Reports progress until the command exits, and stops it on timeout or abort. */
+async function supervise(
+  table: ProcessTable,
+  { signal, progress, timeout }: CommandRun,
+  output: () => Promise<string>,
+): Promise<void> {
+  let reportAt = 0;
+  while (table.isRunning(MIGRATIONS) && !signal.aborted) {
+    const { startedAt = 0, identity } = table.get(MIGRATIONS) ?? {};
+    const [elapsed, limit = Infinity] = [Date.now() - startedAt, timeout()];
+    if (elapsed > limit) {
+      // The reason replaces the exit code, which may be 0 after SIGTERM.
+      await table.update(MIGRATIONS, { stopReason: `stopped after ${duration(limit)} (migrations.timeout)` });
+      break;
+    }
+    if (identity !== undefined && performance.now() >= reportAt) {
+      reportAt = performance.now() + REPORT_INTERVAL;
+      progress({ kind: 'note', text: describeRunning(identity.pid, elapsed, await output()) });
+    }
+    await sleep(POLL);
+  }
+  await stopMigrationCommand(table);
+}
+
+function describeRunning(pid: number, elapsed: number, output: string): string {
+  const line =
+    stripVTControlCharacters(output)
+      .split(/[\r\n]/)
+      .at(-1)
+      ?.slice(0, LINE_LENGTH) ?? '';
+  const said = line === '' ? 'no output yet' : `last output: ${JSON.stringify(line)}`;
+  return (
+    `the command has been running for ${duration(elapsed)} (pid ${pid}), ${said}. ` +
+    `If it hangs, stop it with kill -TERM -${pid}, or set migrations.timeout`
+  );
+}
+
+/** Returns the end of the output after byte `before`. A log that is now shorter has been rotated. */
+async function outputSince(log: string, before: number): Promise<string> {
+  const size = await sizeOf(log);
+  if (size === 0) return '';
+  return (await lastText(log, Math.min(SHOWN_OUTPUT_BYTES, size < before ? size : size - before))).trim();
+}

@@ -1,0 +1,258 @@
+/**
+ * Resolves an application's database on a machine: its servers and ports, its accounts, and the URLs for the services.
+ */
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { defined } from '../../../base/defined.ts';
+import { hostAndPort } from '../../../base/host-and-port.ts';
+import { UserError } from '../../../base/errors.ts';
+import type { App, ExternalDatabase, ManagedDatabase } from '../../../app/model.ts';
+import {
+  adminUser,
+  heartbeatUser,
+  migratorUser,
+  PASSWORD_BYTES,
+  replicaUser,
+  serviceUser,
+  type Account,
+  type DatabaseAccounts,
+} from '../../../database/accounts.ts';
+import { BEFORE, NEXT } from '../../../database/agent/account-files.ts';
+import type { MemberSettings } from '../../../database/agent/agent-settings.ts';
+import { connectionUrl, parseConnectionUrl } from '../../../database/connection-url.ts';
+import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../../database/cluster/group-certificate.ts';
+import { requireGalera } from '../../../database/galera/provider.ts';
+import { topologyOf } from '../../../database/cluster/lease.ts';
+import { checkResize } from '../../../database/cluster/resize-check.ts';
+import { requireSameName } from '../../../database/same-name.ts';
+import { readIfThere, writeFileSafely } from '../../../base/files.ts';
+import { requireProgram } from '../../../base/programs.ts';
+import type { MachineContext } from '../instances/environment.ts';
+import { externalUrl, replicaUrlsOf } from './external-database.ts';
+import type { SavedPorts } from '../ports/saved-ports.ts';
+import type { ResolvedDatabase } from './machine-database.ts';
+import { leaseIn } from './data-record.ts';
+import {
+  DATABASE,
+  DATABASE_PROXY,
+  isDatabaseServer,
+  type ProcessRecord,
+} from '../processes/process-record.ts';
+import type { ProcessView } from '../processes/process-table.ts';
+import { generatedSecret, generatedValue } from '../state/secret-store.ts';
+import { identityFile, type StateFolder } from '../state/state-folder.ts';
+
+const HOST = '127.0.0.1';
+
+export interface DatabaseForServices {
+  readonly database: ResolvedDatabase;
+  /** The DATABASE_URL of each service, and its DATABASE_READ_URL if there are replicas. */
+  readonly urls: Readonly<Record<string, string>>;
+  readonly readUrls?: Readonly<Record<string, string>>;
+  readonly migratorUrl?: string;
+  readonly migratorReadUrl?: string;
+  readonly replicas?: readonly string[];
+}
+
+export interface ResolveDatabaseInput {
+  readonly app: App;
+  readonly context: MachineContext;
+  readonly ports: SavedPorts;
+  readonly table: ProcessView;
+}
+
+/** @throws UserError when the file refers to something that the machine lacks */
+export async function resolveDatabase(preparation: ResolveDatabaseInput): Promise<DatabaseForServices> {
+  const { app, context, table } = preparation;
+  refuseLeftover(app, table);
+  if (app.database === undefined) return { database: { topology: 'none' }, urls: {} };
+  if (app.database.topology === 'external') return externalDatabase(app, app.database, context);
+  requireServer(context, app.database);
+  await keepDatabaseName(context.state, app.database.name);
+  if (!runs(table)) await refuseOlderData(context.state, app.database);
+  return app.database.topology === 'single'
+    ? singleServer(preparation, app.database)
+    : severalServers(preparation, app.database);
+}
+
+function requireServer({ folder, shell }: MachineContext, { topology }: ManagedDatabase): void {
+  // The shell script that initializes MariaDB treats a backslash as an escape character.
+  if (folder.includes('\\'))
+    throw new UserError(`${folder}: MariaDB cannot be set up in a folder with \\ in its path; rename it`);
+  // Galera puts the path into a single-quoted command, and looks up a program in PATH.
+  if (topology === 'galera' && /[':]/.test(folder))
+    throw new UserError(
+      `${folder}: a Galera cluster cannot be in a folder with ' or : in its path; rename it`,
+    );
+  const programs = ['mariadbd', 'mariadb-install-db'] as const;
+  const more = {
+    single: [],
+    replication: ['mariadb-backup', 'mariadb-binlog', 'mariadb'],
+    galera: ['mariadb-backup'],
+  } as const;
+  for (const program of [...programs, ...more[topology]]) requireProgram(program, shell['PATH'] ?? '');
+  if (topology === 'galera') requireGalera();
+}
+
+async function singleServer(
+  { app, context, ports, table }: ResolveDatabaseInput,
+  own: ManagedDatabase,
+): Promise<DatabaseForServices> {
+  const accounts = await accountsOf(app, own, context.state);
+  const port = await portOf(DATABASE, 'port', { ports, table });
+  return {
+    database: { topology: 'single', port, memory: own.memory, accounts },
+    urls: serviceUrls(app, accounts, port),
+    migratorUrl: urlOf(accounts, accounts.migrator, port),
+  };
+}
+
+/**
+ * A running cluster can switch over to a server that stays. Once it is stopped, a server that is to be removed may have
+ * the latest writes.
+ */
+async function refuseOlderData(state: StateFolder, own: ManagedDatabase): Promise<void> {
+  const facts = { wanted: serverIds(own), running: 'none', present: [], replicas: 0 } as const;
+  const { problem } = checkResize({ ...facts, lease: await leaseIn(state) });
+  if (problem !== undefined) throw new UserError(`${problem}. Then change the file while the servers run.`);
+}
+
+function serverIds({ topology, instances }: ManagedDatabase): string[] {
+  const length = topology === 'single' ? 1 : instances;
+  return Array.from({ length }, (_, index) => (index === 0 ? DATABASE : `${DATABASE}-${index + 1}`));
+}
+
+/** Services get the proxy's addresses, which do not change with the primary. */
+async function severalServers(
+  { app, context, ports, table }: ResolveDatabaseInput,
+  own: ManagedDatabase,
+): Promise<DatabaseForServices> {
+  const kept = { ports, table };
+  const isCluster = own.topology === 'galera' || topologyOf(await leaseIn(context.state)) === 'galera';
+  const members: MemberSettings[] = [];
+  for (const id of serverIds(own)) {
+    const port = await portOf(id, 'port', kept);
+    const agentPort = await portOf(id, 'sessionPort', kept);
+    const identity = identityFile(context.state, id);
+    const group = isCluster ? { group: await groupOf(id, kept) } : {};
+    members.push({ id, host: HOST, port, agentPort, identity, ...group });
+  }
+  await generatedValue(context.state, `database/${GROUP_CERTIFICATE}`, makeGroupCertificate);
+  const login = (user: string): Promise<Account> => account(context.state, user);
+  const replicas = await Promise.all(members.map(({ id }) => login(replicaUser(id))));
+  const accounts = {
+    ...(await accountsOf(app, own, context.state)),
+    members: { replicas, heartbeat: await login(heartbeatUser) },
+  };
+  const writePort = await portOf(DATABASE_PROXY, 'port', kept);
+  const readPort = await portOf(DATABASE_PROXY, 'sessionPort', kept);
+  return {
+    database: {
+      topology: own.topology === 'galera' ? 'galera' : 'replication',
+      memory: own.memory,
+      accounts,
+      members,
+      writesAlone: own.writesAlone === true,
+      ...defined({ failoverTimeout: own.failoverTimeout }),
+      writePort,
+      readPort,
+    },
+    urls: serviceUrls(app, accounts, writePort),
+    readUrls: serviceUrls(app, accounts, readPort),
+    migratorUrl: urlOf(accounts, accounts.migrator, writePort),
+    migratorReadUrl: urlOf(accounts, accounts.migrator, readPort),
+  };
+}
+
+async function accountsOf(
+  app: App,
+  { name }: ManagedDatabase,
+  state: StateFolder,
+): Promise<DatabaseAccounts> {
+  const [admin, migrator] = await Promise.all([account(state, adminUser), account(state, migratorUser)]);
+  const services = await Promise.all(
+    app.services.map((service) => account(state, serviceUser(service.name))),
+  );
+  return { database: name, admin, migrator, services };
+}
+
+async function account(state: StateFolder, user: string): Promise<Account> {
+  return { user, password: await generatedSecret(state, `database/${user}`, PASSWORD_BYTES) };
+}
+
+/** Deletes a service's password files. With several servers, each password file defines an account. */
+export async function removeAccount({ generated }: StateFolder, service: string): Promise<void> {
+  for (const prefix of [NEXT, BEFORE, ''])
+    await rm(join(generated, 'database', prefix + serviceUser(service)), { force: true });
+}
+
+/** A running process keeps its ports. */
+async function portOf(
+  id: string,
+  which: 'port' | 'sessionPort',
+  { ports, table }: Pick<ResolveDatabaseInput, 'ports' | 'table'>,
+): Promise<number> {
+  const record: Partial<ProcessRecord> = (table.isRunning(id) ? table.get(id) : undefined) ?? {};
+  return record[which] ?? ports.port(which === 'port' ? id : `${id}-agent`, HOST);
+}
+
+/** Returns a server's Galera ports. */
+async function groupOf(
+  id: string,
+  { ports, table }: Pick<ResolveDatabaseInput, 'ports' | 'table'>,
+): Promise<NonNullable<MemberSettings['group']>> {
+  const known = (table.isRunning(id) ? table.get(id)?.groupPorts : undefined) ?? [];
+  const groupPort = known[0] ?? (await ports.port(`${id}-group`, HOST));
+  const transferPort = known[1] ?? (await ports.port(`${id}-transfer`, HOST));
+  return { groupPort, transferPort };
+}
+
+function serviceUrls(app: App, accounts: DatabaseAccounts, port: number): Record<string, string> {
+  const { services, migrator } = accounts;
+  return Object.fromEntries(
+    app.services.map(({ name, changesSchema }, index) => [
+      name,
+      urlOf(accounts, (changesSchema ? undefined : services[index]) ?? migrator, port),
+    ]),
+  );
+}
+
+function urlOf({ database }: DatabaseAccounts, login: Account, port: number): string {
+  return connectionUrl({ ...login, host: HOST, port, database });
+}
+
+async function keepDatabaseName(state: StateFolder, name: string): Promise<void> {
+  const file = join(state.root, 'database-name');
+  const kept = await readIfThere(file);
+  // State version 1 had it in the first member's folder.
+  requireSameName((kept ?? (await readIfThere(join(state.database, 'name'))))?.trim(), name);
+  if (kept === undefined) await writeFileSafely(file, `${name}\n`);
+}
+
+function runs(table: ProcessView): boolean {
+  return table.all().some(({ id }) => isDatabaseServer(id) && table.isRunning(id));
+}
+
+/** A server that the file no longer describes would run on unnoticed. Stopping it is the user's decision. */
+function refuseLeftover(app: App, table: ProcessView): void {
+  if ((app.database === undefined || app.database.topology === 'external') && runs(table))
+    throw new UserError(
+      'database.topology: a MariaDB of this application still runs here. Stop everything first (holdfast down), ' +
+        'then bring the application up with the other database; the data here is kept.',
+    );
+}
+
+async function externalDatabase(
+  app: App,
+  external: ExternalDatabase,
+  context: MachineContext,
+): Promise<DatabaseForServices> {
+  const url = await externalUrl(external, context);
+  const { host, port } = parseConnectionUrl(url);
+  return {
+    database: { topology: 'external', url, address: hostAndPort(host, port) },
+    urls: Object.fromEntries(app.services.map((service) => [service.name, url])),
+    migratorUrl: url,
+    replicas: await replicaUrlsOf(external, context),
+  };
+}

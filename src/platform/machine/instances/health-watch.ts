@@ -1,0 +1,118 @@
+/**
+ * Probes one instance's readiness and liveness: often until it is first ready, then every two seconds. A single failure
+ * changes nothing; only consecutive failures do.
+ */
+import type { Health } from '../../../app/model.ts';
+import { sleep } from '../../../base/sleep.ts';
+import { probe } from './probe.ts';
+
+export interface HealthReport {
+  /** Undefined until the first probe has finished. */
+  readonly ready?: boolean;
+  readonly hung: boolean;
+  /** When `ready` last changed, in ms since the epoch. */
+  readonly since: number;
+  /** The result of the last failed probe. */
+  readonly problem?: string;
+}
+
+/** The intervals between probes, in ms. */
+export interface ProbeIntervals {
+  /** The readiness interval until the instance is first ready. */
+  readonly starting: number;
+  readonly ready: number;
+  /** The liveness interval while the instance is ready. */
+  readonly live: number;
+}
+
+const PROBE_INTERVALS: ProbeIntervals = { starting: 50, ready: 2_000, live: 10_000 };
+/** The numbers of consecutive failures after which an instance counts as unready or hung. */
+const UNREADY_AFTER = 2;
+const HUNG_AFTER = 3;
+
+export class HealthWatch {
+  readonly #address: { host: string; port: number };
+  #health: Health;
+  readonly #onChange: () => void;
+  readonly #intervals: ProbeIntervals;
+  readonly #end = new AbortController();
+  #report: HealthReport = { hung: false, since: Date.now() };
+  #wasReady = false;
+  #readyMisses = 0;
+  #liveMisses = 0;
+  /** When the liveness path was last probed, in ms since the epoch. */
+  #lastLivenessProbe = 0;
+
+  constructor(
+    address: { host: string; port: number },
+    health: Health,
+    onChange: () => void,
+    pace: ProbeIntervals = PROBE_INTERVALS,
+  ) {
+    this.#address = address;
+    this.#health = health;
+    this.#onChange = onChange;
+    this.#intervals = pace;
+    void this.#run();
+  }
+
+  get report(): HealthReport {
+    return this.#report;
+  }
+
+  /** Updates the probe settings, which change when the file does. */
+  askBy(health: Health): void {
+    if (health.live === undefined) this.#liveMisses = 0;
+    this.#health = health;
+  }
+
+  stop(): void {
+    this.#end.abort();
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#end;
+    while (!signal.aborted) {
+      await this.#probe();
+      const pause = this.#wasReady ? this.#intervals.ready : this.#intervals.starting;
+      await sleep(pause, signal, { ref: false });
+    }
+  }
+
+  async #probe(): Promise<void> {
+    const unready = await probe(this.#address, this.#health.ready, this.#health);
+    const dead = this.#isLivenessDue(unready) ? await this.#probeLiveness() : undefined;
+    if (this.#end.signal.aborted) return;
+    this.#readyMisses = unready === undefined ? 0 : this.#readyMisses + 1;
+    this.#liveMisses = dead === undefined ? 0 : this.#liveMisses + 1;
+    this.#conclude(unready ?? dead);
+  }
+
+  /**
+   * An instance that passes its readiness probe is almost certainly alive, so its liveness is probed rarely. Otherwise
+   * it is probed every time.
+   */
+  #isLivenessDue(unready: string | undefined): boolean {
+    const due = Date.now() - this.#lastLivenessProbe >= this.#intervals.live;
+    return due || unready !== undefined || this.#liveMisses > 0;
+  }
+
+  async #probeLiveness(): Promise<string | undefined> {
+    const { live } = this.#health;
+    this.#lastLivenessProbe = Date.now();
+    return live === undefined ? undefined : probe(this.#address, live, this.#health);
+  }
+
+  #conclude(problem: string | undefined): void {
+    const before = this.#report;
+    const isReady = this.#readyMisses === 0;
+    const keeps = before.ready === true && this.#readyMisses < UNREADY_AFTER;
+    const ready = isReady || keeps;
+    this.#wasReady ||= ready;
+    const hung = this.#liveMisses >= HUNG_AFTER;
+    const changed = ready !== before.ready || hung !== before.hung;
+    const since = ready === before.ready ? before.since : Date.now();
+    this.#report = { ready, hung, since, ...(problem === undefined ? {} : { problem }) };
+    if (changed) this.#onChange();
+  }
+}

@@ -1,0 +1,75 @@
+/** Samples the load of the autoscaled services on a machine. */
+import { availableParallelism } from 'node:os';
+import { defined } from '../../../base/defined.ts';
+import type { App, Service } from '../../../app/model.ts';
+import { RouterUnreachable } from '../../../base/haproxy/runtime-socket.ts';
+import {
+  isAutoscaled,
+  scalesByStickySessions,
+  type InstanceLoad,
+  type LoadSample,
+} from '../../../scaling/load.ts';
+import { LoadSampler } from '../../../scaling/load-sampler.ts';
+import type { InstanceObservation, RouterObservation } from '../../observation.ts';
+import { readMachine } from '../../../base/process-usage.ts';
+
+export interface LoadSources {
+  /** Returns the number of sticky sessions on each instance of a service. */
+  readonly pinsOf: (service: string) => Promise<Readonly<Record<string, number>>>;
+  /** Returns the time in ms on a monotonic clock. */
+  readonly now: () => number;
+}
+
+export class MachineLoad {
+  readonly #sources: LoadSources;
+  readonly #sampler: LoadSampler;
+
+  constructor(sources: LoadSources) {
+    this.#sources = sources;
+    this.#sampler = new LoadSampler(sources.now);
+  }
+
+  /** Returns the latest sample, or undefined if no service is autoscaled. */
+  async observe(
+    { services }: App,
+    instances: readonly InstanceObservation[],
+    router: RouterObservation,
+  ): Promise<LoadSample | undefined> {
+    const followers = services.filter(isAutoscaled);
+    if (followers.length === 0) return undefined;
+    const ready = instances.filter(({ state }) => state === 'ready');
+    return this.#sampler.newest(async () => {
+      // Without the router all instances are idle, which says nothing about demand.
+      if (router.state !== 'ready') return undefined;
+      try {
+        const looked = followers.map((service) => this.#sample(service, ready, router));
+        return {
+          instances: new Map((await Promise.all(looked)).flat()),
+          processors: availableParallelism(),
+        };
+      } catch (error) {
+        if (error instanceof RouterUnreachable) return undefined;
+        throw error;
+      }
+    });
+  }
+
+  async #sample(
+    service: Service,
+    ready: readonly InstanceObservation[],
+    router: RouterObservation,
+  ): Promise<[string, InstanceLoad][]> {
+    const { name, instances: limits } = service;
+    const own = ready.filter((instance) => instance.service === name);
+    const parts = own.map(({ id, pid }) => ({ name: id, pids: pid === undefined ? [] : [pid] }));
+    const used = new Map(
+      limits.cpu === undefined ? [] : readMachine(parts).parts.map(({ name, cpu }) => [name, cpu * 1000]),
+    );
+    const pins = scalesByStickySessions(service) ? await this.#sources.pinsOf(name) : {};
+    return own.map(({ id, incarnation, session }) => {
+      const served = router.backends[name]?.servers.find((server) => server.name === id)?.served;
+      const sessions = session?.answer?.sessions ?? pins[id];
+      return [incarnation, defined({ cpu: used.get(id), requests: served, sessions })];
+    });
+  }
+}

@@ -1,0 +1,38 @@
+/** Finds the addresses of an application's router, read proxy and ledger, for a process other than its controller. */
+import type { App } from '../../../app/model.ts';
+import { connectionUrl, parseConnectionUrl } from '../../../database/connection-url.ts';
+import { readIfThere } from '../../../base/files.ts';
+import { readSavedPorts } from '../ports/saved-ports.ts';
+import { ledgerFiles, ledgerUrl } from '../ledger/resolve-ledger.ts';
+import { DATABASE_PROXY, LEDGER, ROUTER, type ProcessRecord } from '../processes/process-record.ts';
+import type { Endpoints } from './service-environment.ts';
+import type { StateFolder } from '../state/state-folder.ts';
+import { ownRunningProcesses } from '../processes/own-processes.ts';
+
+/** @param databaseUrl the URL for writes; the URL for reads uses the same account */
+export async function runningEndpoints(
+  app: App,
+  state: StateFolder,
+  databaseUrl: string | undefined,
+): Promise<Endpoints> {
+  const running = new Map<string, ProcessRecord>(
+    (await ownRunningProcesses(state)).map(({ record }) => [record.id, record]),
+  );
+  const readPort = running.get(DATABASE_PROXY)?.sessionPort;
+  return {
+    routerPort: running.get(ROUTER)?.port ?? app.router.port,
+    databaseUrl,
+    readUrl:
+      databaseUrl === undefined || readPort === undefined
+        ? undefined
+        : connectionUrl({ ...parseConnectionUrl(databaseUrl), port: readPort }),
+    ledgerUrl: app.ledger && (await ledgerEndpoint(state, running.get(LEDGER)?.port)),
+  };
+}
+
+/** A restarting ledger comes back on its saved port, and its client retries until then. */
+async function ledgerEndpoint(state: StateFolder, running: number | undefined): Promise<string | undefined> {
+  const port = running ?? (await readSavedPorts(state.ports))[LEDGER];
+  const token = await readIfThere(ledgerFiles(state).token);
+  return port === undefined || token === undefined ? undefined : ledgerUrl(port, token);
+}

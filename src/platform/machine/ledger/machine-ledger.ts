@@ -1,0 +1,134 @@
+/** The ledger on a machine. It is a single process that outlives the controller, like the router and the database. */
+import { existsSync } from 'node:fs';
+import { defined } from '../../../base/defined.ts';
+import { shortDigest } from '../../../base/digest.ts';
+import { serverState, type ServerState } from '../../../database/server/server-state.ts';
+import { ServerWatch } from '../../../database/server/server-watch.ts';
+import type { LedgerObservation } from '../../observation.ts';
+import { ownBuild } from '../../../base/own-build.ts';
+import { ownCompiledCode, ownProgram } from '../../../base/own-program.ts';
+import { ResolvedAppOutdated } from '../../platform.ts';
+import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';
+import { logFile } from '../instances/machine-instances.ts';
+import { LEDGER_HOST, ledgerFiles, type ResolvedLedger } from './resolve-ledger.ts';
+import { LEDGER } from '../processes/process-record.ts';
+import { exitedBeforeReady, takenPort } from '../ports/taken-port.ts';
+
+/** The timeouts for a probe and for shutdown, in ms. */
+const PROBE_TIMEOUT = 2_000;
+const STOP_TIMEOUT = 5_000;
+
+export class MachineLedger {
+  readonly #deps: SupervisorDependencies;
+  readonly #onChange: () => void;
+  readonly #end = new AbortController();
+  #watch: ServerWatch | undefined;
+  /** The run id of the process that is being watched. */
+  #watched: string | undefined;
+  /** Whether the ledger has halted because a log was altered. Only the user can resolve that. */
+  #isHalted = false;
+
+  constructor(deps: SupervisorDependencies, onChange: () => void) {
+    this.#deps = deps;
+    this.#onChange = onChange;
+  }
+
+  /** @param prepared undefined for an application without a ledger */
+  observe(prepared: ResolvedLedger | undefined): LedgerObservation | undefined {
+    const { table } = this.#deps;
+    const record = table.get(LEDGER);
+    // The process creates this folder after its tables.
+    const hasTables = existsSync(ledgerFiles(this.#deps.state).checkpoints);
+    if (record === undefined) return prepared && { state: 'absent', hasTables };
+    const life = { ...record, exit: `the ledger's process: ${record.exit ?? 'ended'}` };
+    const { state, problem } = serverState(life, this.#lastProbe(record.mark), Date.now());
+    const isRunning = table.isRunning(LEDGER);
+    return {
+      state: isRunning && this.#isHalted ? 'failed' : state,
+      address: `${LEDGER_HOST}:${record.port}`,
+      hasTables,
+      isOutdated: isRunning && prepared !== undefined && record.template !== revisionHashOf(prepared),
+      ...defined({ problem, pid: isRunning ? record.identity?.pid : undefined }),
+    };
+  }
+
+  async start(prepared: ResolvedLedger | undefined): Promise<void> {
+    const { table, state, searchPath } = this.#deps;
+    if (prepared === undefined) return;
+    if (table.isRunning(LEDGER)) {
+      if (table.get(LEDGER)?.template === revisionHashOf(prepared)) return;
+      await this.#endProcess();
+    }
+    const { port, app, databaseUrl } = prepared;
+    const taken = exitedBeforeReady(table.get(LEDGER)) ? await takenPort(LEDGER_HOST, [port]) : undefined;
+    if (taken !== undefined) throw new ResolvedAppOutdated(`${taken}; the ledger gets another one`);
+    const files = ledgerFiles(state);
+    await table.start(
+      { id: LEDGER, host: LEDGER_HOST, port, template: revisionHashOf(prepared) },
+      {
+        program: process.execPath,
+        args: [ownProgram, 'ledger', 'serve'],
+        cwd: state.root,
+        output: logFile(state.logs, LEDGER),
+        env: {
+          PATH: searchPath,
+          NODE_COMPILE_CACHE: ownCompiledCode(state.compiled),
+          DATABASE_URL: databaseUrl,
+          HOST: LEDGER_HOST,
+          PORT: String(port),
+          INSTANCE: LEDGER,
+          HOLDFAST_LEDGER_APP: app,
+          HOLDFAST_LEDGER_TOKEN_FILE: files.token,
+          HOLDFAST_LEDGER_KEY_FILE: files.seed,
+          HOLDFAST_LEDGER_CHECKPOINTS: files.checkpoints,
+        },
+      },
+    );
+  }
+
+  /** Stops the process and deletes its record. The ledger's data stays. */
+  async stop(hurry?: AbortSignal): Promise<void> {
+    await this.#endProcess(hurry);
+    await this.#deps.table.forget(LEDGER);
+  }
+
+  close(): void {
+    this.#end.abort();
+  }
+
+  async #endProcess(hurry: AbortSignal = this.#end.signal): Promise<void> {
+    const { table } = this.#deps;
+    table.signal(LEDGER, 'SIGTERM');
+    await table.untilEnded(LEDGER, STOP_TIMEOUT, hurry);
+  }
+
+  #lastProbe(mark: string): ServerState | undefined {
+    if (this.#watched !== mark) {
+      this.#watched = mark;
+      this.#isHalted = false;
+      this.#watch?.beginAnew();
+    }
+    this.#watch ??= new ServerWatch((signal) => this.#probe(signal), this.#onChange, this.#end.signal);
+    return this.#watch.state;
+  }
+
+  async #probe(signal: AbortSignal): Promise<ServerState> {
+    const record = this.#deps.table.get(LEDGER);
+    try {
+      const limit = AbortSignal.any([signal, AbortSignal.timeout(PROBE_TIMEOUT)]);
+      const response = await fetch(`http://${LEDGER_HOST}:${record?.port}/state`, { signal: limit });
+      const { state, problem } = (await response.json()) as { state: string; problem?: string };
+      this.#isHalted = state === 'halted';
+      if (!response.ok) return { state: 'unready', ...defined({ problem }) };
+      if (record?.readyAt === undefined) await this.#deps.table.update(LEDGER, { readyAt: Date.now() });
+      return { state: 'ready' };
+    } catch {
+      return { state: 'unready' };
+    }
+  }
+}
+
+/** Returns a revision hash of the settings and of Holdfast's code, so that an upgrade restarts the ledger. */
+function revisionHashOf(prepared: ResolvedLedger): string {
+  return shortDigest(JSON.stringify([prepared, ownBuild().code]));
+}

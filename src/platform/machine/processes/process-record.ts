@@ -1,0 +1,94 @@
+/**
+ * The record of a process, stored in its own file so that the next controller can adopt it. It is written before the
+ * process starts, so no process exists without a record. Until the pid is recorded, the process can be found by the tag
+ * (`mark`) in its environment.
+ */
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { z } from 'zod';
+import { OperationError } from '../../../base/errors.ts';
+import { readIfThere, removeFile, writeJson } from '../../../base/files.ts';
+
+/** The ids of the built-in components. Further database servers are called `database-2` and so on. */
+export const DATABASE = 'database';
+export const ROUTER = 'router';
+export const LEDGER = 'ledger';
+/** The proxy in front of a database with several servers. */
+export const DATABASE_PROXY = 'database-proxy';
+
+/** Returns whether the id is that of a database server. No service can have such a name. */
+export function isDatabaseServer(id: string): boolean {
+  return /^database(-\d+)?$/.test(id);
+}
+
+const recordSchema = z.object({
+  /** `login-2`, `database` or `router`. */
+  id: z.string(),
+  /** A tag that is unique to this start. The process and all its children carry it in their environment. */
+  mark: z.string(),
+  identity: z.object({ pid: z.number(), startTicks: z.number(), bootId: z.string() }).optional(),
+  service: z.string().optional(),
+  ordinal: z.number().optional(),
+  template: z.string().optional(),
+  /** The role of a database server. It defaults to primary. */
+  role: z.enum(['primary', 'replica']).optional(),
+  /** The structure hash of a running router. */
+  structure: z.string().optional(),
+  host: z.string(),
+  port: z.number(),
+  /** A router's HTTPS port. */
+  tlsPort: z.number().optional(),
+  /** The second port: an instance's handoff port, a database agent's port, or the database proxy's read port. */
+  sessionPort: z.number().optional(),
+  /** A Galera server's ports for group communication and for incremental state transfer (IST). */
+  groupPorts: z.array(z.number()).optional(),
+  startedAt: z.number(),
+  readyAt: z.number().optional(),
+  leavingSince: z.number().optional(),
+  leaveBy: z.number().optional(),
+  stoppingSince: z.number().optional(),
+  /** When it was sent SIGTERM, which is after it was removed from the router. */
+  signalledAt: z.number().optional(),
+  stopReason: z.string().optional(),
+  /** Whether it is being stopped because it failed. */
+  failed: z.boolean().optional(),
+  exitedAt: z.number().optional(),
+  /** A description of how it exited. */
+  exit: z.string().optional(),
+  /** How the previous run exited. */
+  lastExit: z.string().optional(),
+  failures: z.number(),
+});
+
+export type ProcessRecord = z.infer<typeof recordSchema>;
+
+/**
+ * Reads all records in a folder.
+ * @throws OperationError for an unreadable record
+ */
+export async function readRecords(folder: string): Promise<ProcessRecord[]> {
+  const names = (await readdir(folder)).filter((name) => name.endsWith('.json'));
+  return Promise.all(names.map(async (name) => parseRecord(join(folder, name))));
+}
+
+export async function writeRecord(folder: string, record: ProcessRecord): Promise<void> {
+  await writeJson(recordFile(folder, record.id), record);
+}
+
+export async function removeRecord(folder: string, id: string): Promise<void> {
+  await removeFile(recordFile(folder, id));
+}
+
+async function parseRecord(path: string): Promise<ProcessRecord> {
+  try {
+    return recordSchema.parse(JSON.parse((await readIfThere(path)) ?? ''));
+  } catch (error) {
+    throw new OperationError(`${path} is not a process record; remove it once its process has exited`, {
+      cause: error,
+    });
+  }
+}
+
+function recordFile(folder: string, id: string): string {
+  return join(folder, `${id}.json`);
+}

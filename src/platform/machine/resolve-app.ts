@@ -1,0 +1,194 @@
+/**
+ * Resolves an application on a machine: it reads values, chooses ports and creates passwords. The result contains
+ * secrets and is never written or printed.
+ */
+import { join } from 'node:path';
+import { defined } from '../../base/defined.ts';
+import { shortDigest } from '../../base/digest.ts';
+import { UserError } from '../../base/errors.ts';
+import { listeningServices } from '../../app/listening-services.ts';
+import type { App } from '../../app/model.ts';
+import type { MigrationSet } from '../../migration/files/migration-set.ts';
+import { lastContract } from '../../migration/release-phase.ts';
+import { readMigrations } from '../../migration/files/source.ts';
+import { ownBuild } from '../../base/own-build.ts';
+import type { ResolvedApp, ActiveAppState } from '../platform.ts';
+import { machineRevisionHash } from '../revision-hash.ts';
+import { requireProgram } from '../../base/programs.ts';
+import type { MachineContext } from './instances/environment.ts';
+import type { SavedPorts } from './ports/saved-ports.ts';
+import { machineCertificate } from './routing/machine-certificate.ts';
+import type { ResolvedDatabase } from './database/machine-database.ts';
+import { migrationCommand, type MigrationCommand } from './database/migration-command.ts';
+import { resolveDatabase } from './database/resolve-database.ts';
+import { ROUTER } from './processes/process-record.ts';
+import { resolveLedger, type ResolvedLedger } from './ledger/resolve-ledger.ts';
+import type { ProcessView } from './processes/process-table.ts';
+import { serviceEnvironment } from './instances/service-environment.ts';
+import { takenPort } from './ports/taken-port.ts';
+import { requireSafeTables } from './database/topology-tables.ts';
+
+export interface MachineResolvedApp extends ResolvedApp {
+  readonly database: ResolvedDatabase;
+  /** The environment of each service's instances, without the variables that differ between instances. */
+  readonly environments: Readonly<Record<string, Readonly<Record<string, string>>>>;
+  readonly migrations?: MigrationSource;
+  readonly ledger?: ResolvedLedger;
+  /** The command that runs instead of migration files. */
+  readonly migrationCommand?: MigrationCommand;
+  readonly routerPort: number;
+  /** The router's HTTPS port, if HTTPS is on. */
+  readonly tlsPort?: number;
+}
+
+interface MigrationSource {
+  readonly set: MigrationSet;
+  readonly url: string;
+  /** The URLs of the replicas whose lag a backfill must watch. */
+  readonly replicas: readonly string[];
+}
+
+export interface ResolveAppInput {
+  readonly app: App;
+  readonly restarts: Readonly<Record<string, number>>;
+  readonly context: MachineContext;
+  readonly ports: SavedPorts;
+  readonly table: ProcessView;
+  /** Given when the active application is resolved again. */
+  readonly standing?: ActiveAppState<MachineResolvedApp>;
+}
+
+/** @throws UserError when the file refers to something that the machine lacks */
+export async function resolveMachineApp(preparation: ResolveAppInput): Promise<MachineResolvedApp> {
+  const { app, restarts, context } = preparation;
+  requireCommands(app);
+  requireProgram('haproxy', context.shell['PATH'] ?? '');
+  const routerPorts = await resolveRouterPorts(preparation);
+  const {
+    database,
+    urls,
+    readUrls = {},
+    migratorUrl,
+    migratorReadUrl,
+    replicas = [],
+  } = await resolveDatabase(preparation);
+  if (preparation.standing === undefined) await requireSafeTables(app, context);
+  const ledger = await resolveLedger(preparation, migratorUrl);
+  const common = { routerPort: routerPorts.routerPort, ledgerUrl: ledger?.url };
+  const resolved = await Promise.all(
+    app.services.map(async (service) => {
+      const endpoints = { ...common, databaseUrl: urls[service.name], readUrl: readUrls[service.name] };
+      return { service, ...(await serviceEnvironment(app, service, endpoints, context)) };
+    }),
+  );
+  const environments = Object.fromEntries(resolved.map(({ service, all }) => [service.name, all]));
+  const migrations = await resolveMigrations(preparation, migratorUrl, replicas);
+  const asMigrator = { ...common, databaseUrl: migratorUrl, readUrl: migratorReadUrl };
+  const command = await migrationCommand(app, asMigrator, context);
+  const migrationSet = migrations?.set.id ?? command?.id;
+  const contract = contractOf(preparation, migrations);
+  const templates = resolved.map(({ service, significant }) => [
+    service.name,
+    machineRevisionHash(service, significant, { restarts: restarts[service.name] ?? 0, contract }),
+  ]);
+  // The certificate is only validated here. It can be renewed, so the router reads it when it needs it.
+  await machineCertificate(context.state, app);
+  return {
+    app,
+    database,
+    environments,
+    ...routerPorts,
+    templates: Object.fromEntries(templates),
+    structure: structureOf(app, routerPorts),
+    ...defined({ migrations, migrationCommand: command, migrationSet, contract, ledger }),
+  };
+}
+
+function requireCommands(app: App): void {
+  const without = app.services.filter(({ run }) => run === undefined).map(({ name }) => name);
+  if (without.length > 0)
+    throw new UserError(
+      `services.${without.join(', services.')}: a service with only an image runs only on a cluster. ` +
+        'Add `run`, the command that starts one instance on this machine.',
+    );
+}
+
+function contractOf(
+  { standing }: ResolveAppInput,
+  migrations: MachineResolvedApp['migrations'],
+): string | undefined {
+  return standing ? standing.contract : lastContract(migrations?.set.files ?? [])?.version;
+}
+
+/**
+ * The active application keeps the files that were applied, or has none if they are unknown. The folder may hold other
+ * files by now.
+ */
+async function resolveMigrations(
+  { app, context, standing }: ResolveAppInput,
+  url: string | undefined,
+  replicas: readonly string[],
+): Promise<MachineResolvedApp['migrations']> {
+  if (standing !== undefined) return standing.prepared?.migrations;
+  if (app.migrations === undefined || app.migrations.run !== undefined || url === undefined) return undefined;
+  return { set: await readMigrations(join(context.folder, app.migrations.path)), url, replicas };
+}
+
+/** Returns the router's HTTP and HTTPS ports. A running router keeps its automatically chosen ports. */
+async function resolveRouterPorts(
+  preparation: ResolveAppInput,
+): Promise<{ routerPort: number; tlsPort?: number }> {
+  const { app, table } = preparation;
+  const running = table.isRunning(ROUTER) ? table.get(ROUTER) : undefined;
+  const { port, tls } = app.router;
+  const choose = (name: string, wanted: number, key: string, held: number | undefined): Promise<number> =>
+    routerPort(preparation, { name, wanted, key, held });
+  const chosen = await choose(ROUTER, port, 'router.port', running?.port);
+  if (tls === undefined) return { routerPort: chosen };
+  const forTls = await choose(`${ROUTER} tls`, tls.port, 'router.tls.port', running?.tlsPort);
+  if (forTls !== chosen) return { routerPort: chosen, tlsPort: forTls };
+  throw new UserError(`router.tls.port: HTTP already uses port ${chosen} (router.port); choose another one`);
+}
+
+interface PortChoice {
+  readonly name: string;
+  /** 0 means any free port. */
+  readonly wanted: number;
+  /** The port's key in the file. */
+  readonly key: string;
+  /** The port of the running router. */
+  readonly held: number | undefined;
+}
+
+async function routerPort(
+  { app, ports }: ResolveAppInput,
+  { name, wanted, key, held }: PortChoice,
+): Promise<number> {
+  const { host } = app.router;
+  if (wanted === 0) return held ?? ports.port(name, host);
+  const taken = held === wanted ? undefined : await takenPort(host, [wanted]);
+  if (taken === undefined) return wanted;
+  throw new UserError(
+    `${taken}. Stop that program, or choose another port for the router (${key} in the file; 0 takes any free one).`,
+  );
+}
+
+function structureOf(
+  { router: { host, tls, trustedProxies }, routes, services: all }: App,
+  { routerPort: port, tlsPort }: Pick<MachineResolvedApp, 'routerPort' | 'tlsPort'>,
+): string {
+  const services = listeningServices({ services: all }).map(({ name, health, stateful }) => ({
+    name,
+    ready: health.ready,
+    timeout: health.timeout,
+    stateful,
+  }));
+  const secure = tls === undefined ? {} : { tls: { port: tlsPort, redirect: tls.redirect } };
+  // Another Holdfast version may generate another configuration, so an upgrade reloads the router.
+  const { code } = ownBuild();
+  return digest({ host, port, ...secure, ...defined({ trustedProxies }), routes, services, code });
+}
+
+function digest(value: unknown): string {
+  return shortDigest(JSON.stringify(value));
+}

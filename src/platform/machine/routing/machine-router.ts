@@ -1,0 +1,270 @@
+/** The HAProxy process on a machine. It runs in `.holdfast/routing`, next to its configuration and maps. */
+import { basename, join } from 'node:path';
+import { defined } from '../../../base/defined.ts';
+import { sleep } from '../../../base/sleep.ts';
+import { backendsOf } from '../../../routing/router/config/app-backends.ts';
+import { haproxyArguments } from '../../../routing/router/config/haproxy-config.ts';
+import { HaproxyRouter, type ObservedRouter } from '../../../routing/router/runtime/haproxy-router.ts';
+import type { OwnerTable } from '../../../routing/owner-table.ts';
+import { RouterChanges, type RouterStructure } from '../../../routing/router/router-changes.ts';
+import { RouterFiles } from '../../../routing/router/router-files.ts';
+import { isSticky, type RouterSpec } from '../../../routing/router/config/router-spec.ts';
+import { RouterUnreachable, RuntimeSocket } from '../../../base/haproxy/runtime-socket.ts';
+import { stateAfterEnd } from '../../../base/backoff.ts';
+import type {
+  BackendObservation,
+  InstanceObservation,
+  RoutedServer,
+  RouterObservation,
+} from '../../observation.ts';
+import { ResolvedAppOutdated } from '../../platform.ts';
+import { requireProgram } from '../../../base/programs.ts';
+import { machineCertificate, observeCertificate } from './machine-certificate.ts';
+import { logFile } from '../instances/machine-instances.ts';
+import type { MachineResolvedApp } from '../resolve-app.ts';
+import { ROUTER, type ProcessRecord } from '../processes/process-record.ts';
+import type { ProcessTable } from '../processes/process-table.ts';
+import { routerSpec, routerUrl } from './router-spec.ts';
+import type { StateFolder } from '../state/state-folder.ts';
+import { exitedBeforeReady, takenPort } from '../ports/taken-port.ts';
+import type { TableFiles } from './table-files.ts';
+
+/** For this many ms after its start, HAProxy not responding is not reported as a problem. */
+const LISTENS_WITHIN = 2_000;
+/** HAProxy's shutdown timeout, in ms. */
+const STOP_TIMEOUT = 3_000;
+const POLL = 20;
+
+export interface MachineRouterDependencies {
+  readonly table: ProcessTable;
+  readonly tables: TableFiles;
+  readonly state: StateFolder;
+  /** The search path for programs, in the format of PATH. */
+  readonly searchPath: string;
+}
+
+export class MachineRouter {
+  readonly #deps: MachineRouterDependencies;
+  readonly #haproxy: HaproxyRouter;
+  readonly #files: RouterFiles;
+  readonly #changes: RouterChanges;
+  /** The cached exit reason of the last process, and its run id. */
+  #ended: { readonly mark: string; readonly why: string } | undefined;
+
+  constructor(deps: MachineRouterDependencies) {
+    this.#deps = deps;
+    this.#files = new RouterFiles(deps.state.routing);
+    this.#haproxy = new HaproxyRouter(new RuntimeSocket(this.#socket('router')));
+    this.#changes = new RouterChanges({
+      files: this.#files,
+      haproxy: this.#haproxy,
+      program: () => requireProgram('haproxy', deps.searchPath),
+      isRunning: () => deps.table.isRunning(ROUTER),
+      signalReload: () => deps.table.signalLeader(ROUTER, 'SIGUSR2'),
+    });
+  }
+
+  async observe(
+    prepared: MachineResolvedApp,
+    instances: readonly InstanceObservation[],
+    now: number,
+  ): Promise<RouterObservation> {
+    const record = this.#deps.table.get(ROUTER);
+    const url = routerUrl(prepared);
+    if (record === undefined) return { state: 'absent', url, backends: {}, since: now };
+    const about = { url, backends: {}, since: record.startedAt };
+    if (this.#deps.table.isRunning(ROUTER)) {
+      const inForce = this.#changes.certificate;
+      const certificate = await observeCertificate(this.#deps.state, prepared.app, { inForce, now });
+      const asked = await this.#query(instances, now);
+      const problems = [certificate.problem, asked.problem].filter((problem) => problem !== undefined);
+      return {
+        ...about,
+        ...defined({ pid: record.identity?.pid }),
+        ...certificate,
+        ...asked,
+        ...(problems.length === 0 ? {} : { problem: problems.join('; ') }),
+      };
+    }
+    const problem = await this.#exitReason(prepared, record);
+    const died = { since: record.exitedAt ?? 0, failures: record.failures };
+    return { ...about, state: stateAfterEnd(died, now), problem };
+  }
+
+  async start(prepared: MachineResolvedApp, instances: readonly InstanceObservation[]): Promise<void> {
+    if (this.#deps.table.isRunning(ROUTER)) return;
+    await this.#requireChosenPorts(prepared);
+    await this.#changes.writeStructure(await this.#structure(prepared, instances));
+    await this.#deps.table.start(
+      {
+        id: ROUTER,
+        host: prepared.app.router.host,
+        port: prepared.routerPort,
+        structure: prepared.structure,
+        ...defined({ tlsPort: prepared.tlsPort }),
+      },
+      {
+        program: requireProgram('haproxy', this.#deps.searchPath),
+        // The path is relative to the working directory, so that a reload still works after the folder has been moved.
+        args: haproxyArguments(basename(this.#files.config)),
+        env: { PATH: this.#deps.searchPath },
+        cwd: this.#deps.state.routing,
+        output: logFile(this.#deps.state.logs, ROUTER),
+      },
+    );
+  }
+
+  /** Reloads HAProxy after services or routes have changed, without dropping a connection. */
+  async reload(prepared: MachineResolvedApp, instances: readonly InstanceObservation[]): Promise<void> {
+    const dueSince = performance.now();
+    while (!(await this.#changes.mayReload(dueSince))) await sleep(POLL);
+    await this.#changes.reload(await this.#structure(prepared, instances));
+    const { structure, routerPort: port, tlsPort } = prepared;
+    await this.#deps.table.update(ROUTER, { structure, port, tlsPort });
+  }
+
+  /**
+   * Loads the current certificate files into the running HAProxy.
+   * @throws UserError when they are unusable
+   */
+  async renewCertificate({ app }: MachineResolvedApp): Promise<void> {
+    const certificate = await machineCertificate(this.#deps.state, app);
+    if (certificate !== undefined) await this.#changes.renewCertificate(certificate.pem);
+  }
+
+  async route(
+    prepared: MachineResolvedApp,
+    instances: readonly InstanceObservation[],
+    id: string,
+  ): Promise<void> {
+    const instance = instances.find((candidate) => candidate.id === id);
+    if (instance === undefined) return;
+    await this.#changes.writeServers(this.#spec(prepared, instances));
+    const { service, host, port, ordinal } = instance;
+    const stateful = backendsOf(prepared.app).some((one) => one.service === service && isSticky(one));
+    const server = { name: id, id: ordinal, host, port, stateful };
+    await this.#changes.apply({ kind: 'add', service, server });
+  }
+
+  async change(kind: 'drain' | 'undrain' | 'remove', service: string, id: string): Promise<void> {
+    await this.#changes.apply({ kind, service, name: id });
+  }
+
+  /** @param reason a short description of the change */
+  async publish(table: OwnerTable, reason: string): Promise<void> {
+    await this.#deps.tables.publish(table, reason);
+    await this.follow(table);
+  }
+
+  /** Makes HAProxy use a published table, now or from its next start. */
+  async follow(table: OwnerTable): Promise<void> {
+    await this.#changes.apply({ kind: 'publish', table });
+  }
+
+  async pinOf(service: string, key: string): Promise<string | undefined> {
+    return this.#haproxy.pinOf(service, key);
+  }
+
+  /** Returns the number of sticky sessions on each instance. */
+  async pinsOf(service: string): Promise<Record<string, number>> {
+    const { backends } = await this.#haproxy.observe();
+    const counts = (backends[service]?.servers ?? []).map(
+      async ({ name, id }) => [name, await this.#haproxy.pinCount(service, id)] as const,
+    );
+    return Object.fromEntries(await Promise.all(counts));
+  }
+
+  /**
+   * Stops HAProxy without draining, since its backends are stopping too. It is killed if it does not exit in time, or
+   * once `hurry` is aborted.
+   */
+  async stop(hurry: AbortSignal): Promise<void> {
+    this.#deps.table.signal(ROUTER, 'SIGTERM');
+    await this.#deps.table.untilEnded(ROUTER, STOP_TIMEOUT, hurry);
+  }
+
+  /** An automatically chosen port is chosen again if another program bound it before HAProxy did. */
+  async #requireChosenPorts({ app, routerPort, tlsPort }: MachineResolvedApp): Promise<void> {
+    if (!exitedBeforeReady(this.#deps.table.get(ROUTER))) return;
+    const { host, port, tls } = app.router;
+    const chosen = [
+      ...(port === 0 ? [routerPort] : []),
+      ...(tls?.port === 0 && tlsPort !== undefined ? [tlsPort] : []),
+    ];
+    const taken = await takenPort(host, chosen);
+    if (taken !== undefined) throw new ResolvedAppOutdated(`${taken}; the router gets another one`);
+  }
+
+  async #exitReason({ app }: MachineResolvedApp, record: ProcessRecord): Promise<string> {
+    if (this.#ended?.mark === record.mark) return this.#ended.why;
+    const { exit = 'ended', port, tlsPort } = record;
+    const ports = [port, ...(tlsPort === undefined ? [] : [tlsPort])];
+    const taken = exitedBeforeReady(record) ? await takenPort(app.router.host, ports) : undefined;
+    const why = `HAProxy: ${exit}${taken === undefined ? '' : `, ${taken}`}`;
+    this.#ended = { mark: record.mark, why };
+    return why;
+  }
+
+  /** Queries the running HAProxy for its state. */
+  async #query(
+    instances: readonly InstanceObservation[],
+    now: number,
+  ): Promise<Pick<RouterObservation, 'state'> & Partial<RouterObservation>> {
+    try {
+      const found = await this.#haproxy.observe();
+      if (this.#deps.table.get(ROUTER)?.readyAt === undefined)
+        await this.#deps.table.update(ROUTER, { readyAt: now });
+      const backends = await this.#backends(found, instances);
+      const problem = await this.#haproxy.fullPins();
+      return { state: 'ready', backends, ...defined({ structure: found.generation, problem }) };
+    } catch (error) {
+      if (!(error instanceof RouterUnreachable)) throw error;
+      const late = now - (this.#deps.table.get(ROUTER)?.startedAt ?? now) > LISTENS_WITHIN;
+      return { state: 'starting', ...(late ? { problem: error.message } : {}) };
+    }
+  }
+
+  async #backends(
+    found: ObservedRouter,
+    instances: readonly InstanceObservation[],
+  ): Promise<Record<string, BackendObservation>> {
+    const leaving = new Set(instances.filter((i) => i.state === 'leaving').map((i) => i.id));
+    const entries = Object.entries(found.backends).map(async ([service, backend]) => {
+      const servers = backend.servers.map(async (server): Promise<RoutedServer> => {
+        const counted = backend.epoch !== undefined && leaving.has(server.name);
+        const pins = counted ? { pins: await this.#haproxy.pinCount(service, server.id) } : {};
+        const { name, port, currentSessions: requests, allSessions: served } = server;
+        return {
+          name,
+          host: server.address,
+          port,
+          up: server.up,
+          draining: server.admin !== 'ready',
+          requests,
+          served,
+          ...pins,
+        };
+      });
+      return [service, { ...backend, servers: await Promise.all(servers) }] as const;
+    });
+    return Object.fromEntries(await Promise.all(entries));
+  }
+
+  async #structure(
+    prepared: MachineResolvedApp,
+    instances: readonly InstanceObservation[],
+  ): Promise<RouterStructure> {
+    const { state, tables } = this.#deps;
+    const certificate = (await machineCertificate(state, prepared.app))?.pem;
+    return { spec: this.#spec(prepared, instances), tableOf: (service) => tables.get(service), certificate };
+  }
+
+  #spec(prepared: MachineResolvedApp, instances: readonly InstanceObservation[]): RouterSpec {
+    const [runtime, peer, next] = [this.#socket('router'), this.#socket('peer'), this.#socket('next')];
+    return routerSpec(prepared, instances, { runtime, peer, next });
+  }
+
+  #socket(name: string): string {
+    return join(this.#deps.state.sockets, `${name}.sock`);
+  }
+}

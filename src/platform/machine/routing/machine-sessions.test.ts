@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { draftOf, tableFromDraft } from '../../../routing/handoff/table-draft.ts';
+import type { Member } from '../../../protocol/handoff-table.ts';
+import { MachineRouter } from './machine-router.ts';
+import { MachineSessions } from './machine-sessions.ts';
+import { ProcessTable } from '../processes/process-table.ts';
+import { stateFolder } from '../state/state-folder.ts';
+import { openStateFolder } from '../state/open-state-folder.ts';
+import { TableFiles } from './table-files.ts';
+
+const member: Member = { id: 'a', incarnation: 'a/1', url: 'a', http: 'a' };
+
+test('a table that a handoff has superseded is dropped silently, so that the next reconciliation plans again', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'machine-sessions-'));
+  try {
+    const state = stateFolder(folder);
+    await openStateFolder(state);
+    const table = new ProcessTable(state.processes, 'test');
+    const tables = new TableFiles(state.routing);
+    const router = new MachineRouter({ table, tables, state, searchPath: '' });
+    const sessions = new MachineSessions({ table, tables, router, state });
+    const draft = draftOf(undefined, [member]);
+    draft.owners.fill(0);
+    const first = tableFromDraft(undefined, draft, { service: 'login' });
+    await sessions.publish(first, 'the first owners');
+    const next = tableFromDraft(first, draft, { service: 'login' });
+    const handedOver = tableFromDraft(first, draft, { service: 'login' });
+
+    // Both tables derive from the first one, and the handoff's table is being stored when the other arrives.
+    const storing = tables.publish(handedOver, 'a slot has moved');
+    await sessions.publish(next, 'somebody has ended');
+
+    await storing;
+    assert.equal(tables.get('login'), handedOver);
+  } finally {
+    await rm(folder, { recursive: true });
+  }
+});

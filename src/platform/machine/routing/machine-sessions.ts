@@ -1,0 +1,150 @@
+/**
+ * Session handoff on a machine. It polls the instances, sends them owner tables, and moves slots. If two tables are
+ * created concurrently, the epoch in the stored files decides which one wins.
+ */
+import { defined } from '../../../base/defined.ts';
+import { OperationError } from '../../../base/errors.ts';
+import { isReplicated, type ReplicatedTable } from '../../../routing/handoff/replicated-table.ts';
+import { unownedTable } from '../../../routing/handoff/after-handoff.ts';
+import type { HandoffStep } from '../../../routing/handoff/next-change.ts';
+import { SessionWatch, type PollTarget } from '../../../routing/handoff/session-watch.ts';
+import type { Member } from '../../../protocol/handoff-table.ts';
+import { HandoffCoordinator, type StoreTable } from '../../handoff/coordinator.ts';
+import { drainingMembers } from '../../handoff/draining-members.ts';
+import type { HandoffActivity, InstanceObservation } from '../../observation.ts';
+import { runQueueWaitMs } from '../processes/run-queue-wait.ts';
+import { sessionToken } from './session-token.ts';
+import type { MachineRouter } from './machine-router.ts';
+import type { ProcessRecord } from '../processes/process-record.ts';
+import type { ProcessTable } from '../processes/process-table.ts';
+import type { StateFolder } from '../state/state-folder.ts';
+import type { TableFiles } from './table-files.ts';
+
+export interface MachineSessionsDependencies {
+  readonly table: ProcessTable;
+  readonly tables: TableFiles;
+  readonly router: MachineRouter;
+  readonly state: StateFolder;
+}
+
+export class MachineSessions {
+  readonly #deps: MachineSessionsDependencies;
+  readonly #watch = new SessionWatch();
+  readonly #coordinator: HandoffCoordinator;
+  /** The token of each service, cached because every handoff step needs it. */
+  readonly #tokens = new Map<string, string>();
+
+  constructor(deps: MachineSessionsDependencies) {
+    this.#deps = deps;
+    this.#coordinator = new HandoffCoordinator({
+      token: (service) => this.#token(service),
+      urls: (service) =>
+        this.#records().flatMap((record) => (record.service === service ? addresses(record).url : [])),
+      follow: (table) => deps.router.follow(table),
+    });
+  }
+
+  /** Adds each instance's reported session state to its observation. */
+  async observe(instances: readonly InstanceObservation[]): Promise<InstanceObservation[]> {
+    const listened = await Promise.all(this.#records().map((record) => this.#pollTarget(record)));
+    const heard = await this.#watch.listen(listened);
+    const seen = instances.map((instance) => {
+      const about = instance.state === 'dead' ? undefined : heard.get(instance.id);
+      const record = this.#deps.table.get(instance.id);
+      if (about === undefined || record === undefined) return instance;
+      const { isRefused: _, ...session } = about;
+      const { answer } = session;
+      const member = answer && { ...addresses(record), incarnation: answer.incarnation };
+      return { ...instance, session: { ...session, ...defined({ member }) } };
+    });
+    for (const table of Object.values(this.#deps.tables.all()))
+      if (isReplicated(table)) this.#coordinator.giveWay(table.service, drainingMembers(table, seen));
+    return seen;
+  }
+
+  activity(): Record<string, HandoffActivity> {
+    const services = Object.keys(this.#deps.tables.all());
+    return Object.fromEntries(services.map((service) => [service, this.#coordinator.activity(service)]));
+  }
+
+  /**
+   * Sends the active table to an instance.
+   * @throws OperationError when the instance does not accept it
+   */
+  async tell(service: string, id: string): Promise<void> {
+    const table = this.#deps.tables.get(service);
+    const record = this.#deps.table.get(id);
+    if (isReplicated(table) && record !== undefined)
+      await this.#coordinator.tell(table, addresses(record).url);
+  }
+
+  /** Activates a table that needs no handoff. */
+  async publish(table: ReplicatedTable, reason: string): Promise<void> {
+    const { tables } = this.#deps;
+    this.#coordinator.interrupt(table.service);
+    try {
+      const told = await this.#coordinator.publish(table, this.#store(reason));
+      await told();
+    } catch (error) {
+      const inForce = tables.get(table.service);
+      // It is not a failure if a handoff has superseded this table. Failing would delay the next table, which users may
+      // be waiting for.
+      if (inForce === table || table.epoch > (inForce?.epoch ?? 0)) throw error;
+    }
+  }
+
+  /** @throws OperationError when no slot was moved; the next table unfreezes the slots that were frozen */
+  async handOver(order: HandoffStep): Promise<void> {
+    const { service, epoch, reason } = order;
+    const inForce = this.#deps.tables.get(service);
+    if (!isReplicated(inForce) || inForce.epoch !== epoch - 1)
+      throw new OperationError(`the owner table of ${service} has changed meanwhile`);
+    await this.#coordinator.handOver(order, inForce, this.#store(reason));
+  }
+
+  #store(reason: string): StoreTable {
+    return ({ table, told }) => this.#deps.tables.publish(table, reason, told.changes);
+  }
+
+  /**
+   * Tells the instances that the application is shutting down, so that they do not wait for another instance to take
+   * their sessions.
+   */
+  async release(): Promise<void> {
+    const tables = Object.values(this.#deps.tables.all()).filter(isReplicated);
+    const owned = tables.filter(({ members }) => members.length > 0);
+    // If this fails, the instances just exit later, when their `stop` time is over.
+    const released = owned.map((table) => this.publish(unownedTable(table), 'the application ends'));
+    await Promise.allSettled(released);
+  }
+
+  /** Returns the running instances with handoff. Database processes also have a second port, but no service. */
+  #records(): ProcessRecord[] {
+    return this.#deps.table
+      .all()
+      .filter(
+        ({ service, sessionPort, exitedAt }) =>
+          service !== undefined && sessionPort !== undefined && exitedAt === undefined,
+      );
+  }
+
+  async #pollTarget(record: ProcessRecord): Promise<PollTarget> {
+    const { id, url } = addresses(record);
+    const { mark: life, service = '', identity } = record;
+    const newest = (): number => this.#deps.tables.get(service)?.epoch ?? 0;
+    const starved = identity === undefined ? 0 : runQueueWaitMs(identity.pid);
+    return { id, life, url, token: await this.#token(service), newest, starved };
+  }
+
+  async #token(service: string): Promise<string> {
+    const known = this.#tokens.get(service);
+    if (known !== undefined) return known;
+    const token = await sessionToken(this.#deps.state, service);
+    this.#tokens.set(service, token);
+    return token;
+  }
+}
+
+function addresses({ id, host, port, sessionPort }: ProcessRecord): Omit<Member, 'incarnation'> {
+  return { id, url: `http://${host}:${sessionPort ?? 0}`, http: `http://${host}:${port}` };
+}

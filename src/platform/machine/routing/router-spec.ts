@@ -1,0 +1,57 @@
+/** Builds the router's configuration from a resolved application and its instances. Pure. */
+import { defined } from '../../../base/defined.ts';
+import type { App } from '../../../app/model.ts';
+import { backendsOf } from '../../../routing/router/config/app-backends.ts';
+import { isProxied } from '../../../routing/router/config/load-balancer.ts';
+import type { RouterSpec, ServerSpec } from '../../../routing/router/config/router-spec.ts';
+import type { InstanceObservation } from '../../observation.ts';
+import { inUrl } from '../../../base/host-and-port.ts';
+import type { MachineResolvedApp } from '../resolve-app.ts';
+
+/** The fields of a resolved application that the router depends on. */
+export type RoutedApp = Pick<MachineResolvedApp, 'app' | 'routerPort' | 'tlsPort' | 'structure'>;
+
+/** Returns the whole configuration, with the instances that may receive requests. */
+export function routerSpec(
+  { app, routerPort, tlsPort, structure }: RoutedApp,
+  instances: readonly InstanceObservation[],
+  sockets: RouterSpec['sockets'],
+): RouterSpec {
+  return {
+    generation: structure,
+    host: app.router.host,
+    port: routerPort,
+    sockets,
+    ...tlsSpec(app.router, tlsPort),
+    ...defined({ trustedProxies: app.router.trustedProxies }),
+    isProxied: isProxied(app.router),
+    routes: app.routes,
+    backends: backendsOf(app).map((backend) => ({
+      ...backend,
+      servers: instances.filter((i) => i.service === backend.service).flatMap(serverSpec),
+    })),
+  };
+}
+
+/** Returns the application's URL. A wildcard address is shown as localhost. */
+export function routerUrl({ app, routerPort, tlsPort }: RoutedApp): string {
+  const host = isAny(app.router.host) ? 'localhost' : inUrl(app.router.host);
+  return tlsPort === undefined ? `http://${host}:${routerPort}` : `https://${host}:${tlsPort}`;
+}
+
+function tlsSpec({ host, tls }: App['router'], port: number | undefined): Pick<RouterSpec, 'tls'> {
+  if (tls === undefined || port === undefined) return {};
+  const except = [...LOOPBACK, ...(isAny(host) ? [] : [inUrl(host)])];
+  return { tls: { port, ...(tls.redirect ? { redirect: { port, except: [...new Set(except)] } } : {}) } };
+}
+
+/** Requests to these hosts are not redirected to HTTPS, because they never leave the machine. */
+const LOOPBACK = ['127.0.0.1', '[::1]'];
+
+const isAny = (host: string): boolean => host === '0.0.0.0' || host === '::';
+
+function serverSpec(instance: InstanceObservation): ServerSpec[] {
+  const { id: name, ordinal: id, host, port, state } = instance;
+  if (state !== 'ready' && state !== 'unready' && state !== 'leaving') return [];
+  return [{ name, id, host, port, state: state === 'leaving' ? 'drain' : 'ready' }];
+}

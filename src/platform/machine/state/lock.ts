@@ -1,0 +1,26 @@
+/** The lock that allows one controller for each application. The kernel releases it when its process exits. */
+import { readlink } from 'node:fs/promises';
+import { lockFile } from '../../../base/file-lock.ts';
+
+export interface ControllerLock {
+  /** Returns the current path of the locked file, which follows moves of its folder, or undefined if it was deleted. */
+  path(): Promise<string | undefined>;
+  release(): Promise<void>;
+}
+
+/**
+ * Takes the lock, or returns undefined if another process holds it. flock(1) is looked up in `searchPath`.
+ * @throws UserError when flock is not installed
+ */
+export async function tryLock(path: string, searchPath: string): Promise<ControllerLock | undefined> {
+  const file = await lockFile({ path, searchPath, waitSeconds: 0 });
+  if (file === undefined) return undefined;
+  return {
+    async path() {
+      // The kernel tracks the path of an open file (proc(5)).
+      const path = await readlink(`/proc/self/fd/${file.fd}`);
+      return path.endsWith(' (deleted)') ? undefined : path;
+    },
+    release: () => file.close(),
+  };
+}

@@ -1,8 +1,0 @@
-/** Finds an application's running processes, whether or not its controller is running. It changes nothing. */
-import { runningRecords, type RunningRecord } from './living-records.ts';
-import type { StateFolder } from './state-folder.ts';
-
-/** Returns the running processes that this state folder has records of and owns. */
-export async function ownRunningProcesses(state: StateFolder): Promise<RunningRecord[]> {
-  return (await runningRecords(state)).filter(({ whose }) => whose === 'here');
-}

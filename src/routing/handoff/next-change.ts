@@ -1,0 +1,142 @@
+/**
+ * The handoff planner. It derives the next change to an owner table from the active table and the instances' state. It
+ * is level-based and keeps no state between changes, so a new controller simply continues from the active table. Pure.
+ *
+ * Invariants: a slot only leaves a live owner through a handoff, and only leaves a possibly live backup owner after
+ * another instance has the replica. A member is only replaced without either if it has exited, or if it is unresponsive
+ * and its successor has all the sessions.
+ */
+import type { Member } from '../../protocol/handoff-table.ts';
+import { NOBODY } from '../owner-table.ts';
+import { SLOTS } from '../../protocol/slot.ts';
+import { tableFromDraft } from './table-draft.ts';
+import { replaceLost, type PublishChange } from './replace-lost.ts';
+import { bestBackupOwners } from './backup-owners.ts';
+import { chooseMove, countsOf, evenShares } from './shares.ts';
+import { isResponding, placementsOf, viewOf, type HandoffState, type HandoffView } from './handoff-state.ts';
+import { batchSize } from './batch-size.ts';
+
+/** Asks the owner `from` to send slots to `to`, for the epoch after the active one. */
+export interface HandoffStep {
+  readonly kind: 'hand-over';
+  readonly service: string;
+  readonly epoch: number;
+  readonly from: Member;
+  readonly to: Member;
+  readonly as: 'owner' | 'second';
+  /** At least one slot, in ascending order. */
+  readonly slots: readonly number[];
+  /** The batch size. Each batch produces its own table. */
+  readonly atATime: number;
+  /** The reason to record for the resulting table; see `TableChange`. */
+  readonly reason: string;
+}
+
+export type HandoffChange = PublishChange | HandoffStep;
+
+/** Returns the next change, or undefined if the table is settled or nothing can be done now. */
+export function nextChange(situation: HandoffState): HandoffChange | undefined {
+  const view = viewOf(situation);
+  const lost = replaceLost(view);
+  if (lost !== undefined || situation.isBusy) return lost;
+  const first = cancelUnfinished(view) ?? moveOwners(view, 'leaving');
+  if (first !== undefined) return first;
+  const best = bestBackupOwners(view.draft, view.able, placementsOf(view));
+  return (
+    moveReplicas(view, best, 'leaving') ?? moveOwners(view, 'anybody') ?? moveReplicas(view, best, 'anybody')
+  );
+}
+
+/** Slots move off draining instances first, because their time is limited. */
+type From = 'leaving' | 'anybody';
+
+/**
+ * Cancels an unfinished handoff with a table in which nothing moves. That uses up the epoch for which slots were
+ * frozen.
+ */
+function cancelUnfinished({ situation, draft }: HandoffView): PublishChange | undefined {
+  const { inForce, isFrozen, service, after } = situation;
+  if (inForce === undefined || !(isFrozen || after > inForce.epoch)) return undefined;
+  const table = tableFromDraft(inForce, draft, { service, after });
+  return { kind: 'publish', table, reason: 'a hand-over was left half done' };
+}
+
+/** Moves slots from one owner to another. */
+function moveOwners(view: HandoffView, from: From): HandoffStep | undefined {
+  const { draft, able, participants, situation } = view;
+  const { postponed } = situation;
+  if (able.length === 0) return undefined;
+  const shares = evenShares(draft, able);
+  const givers = [...participants.keys()].filter(
+    (place) => isResponding(view, place) && (from === 'anybody' || isLeaving(view, place)),
+  );
+  const move = chooseMove(draft, shares, { givers, postponed });
+  if (move === undefined) return undefined;
+  const reason = isLeaving(view, move.from) ? '{from} leaves' : '{to} gets its share';
+  return requestOf(view, { ...move, as: 'owner', reason });
+}
+
+function isLeaving({ participants }: HandoffView, place: number): boolean {
+  return participants[place]?.state === 'leaving';
+}
+
+/** Moves session replicas from one backup owner to another. */
+function moveReplicas(view: HandoffView, best: Uint16Array, whose: From): HandoffChange | undefined {
+  const { draft, situation } = view;
+  const { inForce, service } = situation;
+  const { owners, seconds } = draft;
+  const moves = new Map<number, number[]>();
+  const dropped: number[] = [];
+  for (const slot of slotsToReplicate(view, best, whose)) {
+    const [owner = NOBODY, to = NOBODY] = [owners[slot], best[slot]];
+    if (to === NOBODY) dropped.push(slot);
+    else gather(moves, owner * (NOBODY + 1) + to, slot);
+  }
+  const [first] = moves;
+  if (first !== undefined) {
+    const [pair, slots] = first;
+    const [from, to] = [Math.floor(pair / (NOBODY + 1)), pair % (NOBODY + 1)];
+    return requestOf(view, { from, to, as: 'second', slots, reason: 'copies are spread' });
+  }
+  if (dropped.length === 0) return undefined;
+  for (const slot of dropped) seconds[slot] = NOBODY;
+  return {
+    kind: 'publish',
+    table: tableFromDraft(inForce, draft, { service }),
+    reason: 'nobody is left to have a copy',
+  };
+}
+
+/**
+ * Returns the slots whose replica is not on the best backup owner. A missing replica is as urgent as one on a draining
+ * instance.
+ */
+function slotsToReplicate(view: HandoffView, best: Uint16Array, whose: From): number[] {
+  const { owners, seconds } = view.draft;
+  const isDue = (second: number): boolean =>
+    whose === 'anybody' || second === NOBODY || isLeaving(view, second);
+  const found: number[] = [];
+  for (let slot = 0; slot < SLOTS; slot += 1) {
+    const [owner = NOBODY, second = NOBODY] = [owners[slot], seconds[slot]];
+    if (best[slot] !== second && isDue(second) && isResponding(view, owner)) found.push(slot);
+  }
+  return found;
+}
+
+function gather(moves: Map<number, number[]>, pair: number, slot: number): void {
+  const slots = moves.get(pair);
+  if (slots === undefined) moves.set(pair, [slot]);
+  else slots.push(slot);
+}
+
+function requestOf(
+  { draft, participants, situation }: HandoffView,
+  move: Pick<HandoffStep, 'as' | 'slots' | 'reason'> & { readonly from: number; readonly to: number },
+): HandoffStep | undefined {
+  const [from, to] = [draft.members[move.from], draft.members[move.to]];
+  const { service, inForce, stepSizes } = situation;
+  if (from === undefined || to === undefined || inForce === undefined) return undefined;
+  const owned = countsOf(draft.owners, draft.members.length)[move.from] ?? 0;
+  const atATime = batchSize({ owned, sessions: participants[move.from]?.sessions }, stepSizes);
+  return { kind: 'hand-over', service, epoch: inForce.epoch + 1, ...move, from, to, atATime };
+}

@@ -1,0 +1,134 @@
+/** The controller's client for the handoff protocol, which docs/session-handoff.md describes. */
+import { z } from 'zod';
+import { errorCode, OperationError } from '../../base/errors.ts';
+import type { Member } from '../../protocol/handoff-table.ts';
+import { isAboutEpoch, type TableEncodings } from '../../protocol/table-encodings.ts';
+
+/**
+ * This equals the time after which an instance counts as unresponsive, so that a late response is not cut off before
+ * then.
+ */
+const STATE_TIMEOUT_MS = 3_000;
+const TABLE_TIMEOUT_MS = 1_000;
+/** This covers two waits of 5 s at the owner, plus the transfer. */
+const HANDOFF_TIMEOUT_MS = 15_000;
+
+const stateResponse = z.object({
+  instance: z.string(),
+  incarnation: z.string().min(1),
+  /** Whether it has been told to stop. */
+  leaving: z.boolean().optional(),
+  epoch: z.int(),
+  frozenFor: z.int(),
+  lacking: z.array(z.int()),
+  incomplete: z.int(),
+  alone: z.int(),
+  sessions: z.int(),
+  pending: z.int(),
+  unreadable: z.int().default(0),
+});
+
+/** The state that an instance reports. The last three fields count sessions, and the other counts are of slots. */
+export type ParticipantState = z.infer<typeof stateResponse>;
+
+const shownTable = z.object({ epoch: z.int() });
+const handoffResponse = z.object({ slots: z.array(z.int()) });
+
+export interface HandoffRequest {
+  readonly epoch: number;
+  readonly slots: readonly number[];
+  readonly to: Pick<Member, 'incarnation' | 'url'>;
+  readonly as: 'owner' | 'second';
+}
+
+/** @throws OperationError when the request fails or the response is invalid */
+export async function fetchParticipantState(url: string, token: string): Promise<ParticipantState> {
+  const answer = await requestJson({
+    url: `${url}/state`,
+    token,
+    method: 'GET',
+    timeoutMs: STATE_TIMEOUT_MS,
+  });
+  return stateResponse.parse(answer);
+}
+
+/**
+ * Returns the epoch of the table that an instance actually holds.
+ * @throws OperationError when it has none
+ */
+export async function fetchTableEpoch(url: string, token: string): Promise<number> {
+  const answer = await requestJson({
+    url: `${url}/table`,
+    token,
+    method: 'GET',
+    timeoutMs: TABLE_TIMEOUT_MS,
+  });
+  return shownTable.parse(answer).epoch;
+}
+
+/**
+ * Sends the delta, or the full table if the instance needs it.
+ * @throws OperationError when the table is not accepted
+ */
+export async function sendTable(url: string, token: string, table: TableEncodings): Promise<void> {
+  const tell = (body: string): Promise<ProtocolResponse> =>
+    send({ url: `${url}/table`, token, method: 'PUT', body, timeoutMs: TABLE_TIMEOUT_MS });
+  const { changes } = table;
+  const answer = changes === undefined ? undefined : await tell(changes);
+  if (answer?.status === 200) return;
+  const last = answer === undefined || !isAboutEpoch(answer.status) ? await tell(table.whole) : answer;
+  if (last.status !== 200) throw new OperationError(`PUT ${url}/table answers ${last.status}: ${last.text}`);
+}
+
+/**
+ * Returns the slots that the owner confirms the target has received.
+ * @throws OperationError
+ */
+export async function requestHandoff(url: string, token: string, order: HandoffRequest): Promise<number[]> {
+  const body = JSON.stringify(order);
+  const timeoutMs = HANDOFF_TIMEOUT_MS;
+  return handoffResponse.parse(
+    await requestJson({ url: `${url}/hand-over`, token, method: 'POST', body, timeoutMs }),
+  ).slots;
+}
+
+/** Returns whether a request failed because the connection was refused. */
+export function isConnectionRefused(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  return errorCode(error) === 'ECONNREFUSED' || isConnectionRefused(error.cause);
+}
+
+interface ProtocolRequest {
+  readonly url: string;
+  readonly token: string;
+  readonly method: 'GET' | 'PUT' | 'POST';
+  readonly body?: string;
+  readonly timeoutMs: number;
+}
+
+interface ProtocolResponse {
+  readonly status: number;
+  readonly text: string;
+}
+
+async function requestJson(question: ProtocolRequest): Promise<unknown> {
+  const { status, text } = await send(question);
+  const { method, url } = question;
+  if (status !== 200) throw new OperationError(`${method} ${url} answers ${status}: ${text.slice(0, 200)}`);
+  try {
+    return JSON.parse(text);
+  } catch (cause) {
+    throw new OperationError(`${method} ${url} does not answer with JSON`, { cause });
+  }
+}
+
+async function send({ url, token, method, body, timeoutMs }: ProtocolRequest): Promise<ProtocolResponse> {
+  const headers = { authorization: `Bearer ${token}` };
+  const signal = AbortSignal.timeout(timeoutMs);
+  try {
+    const answer = await fetch(url, { method, headers, signal, ...(body === undefined ? {} : { body }) });
+    return { status: answer.status, text: await answer.text() };
+  } catch (cause) {
+    throw new OperationError(`${method} ${url}: no answer`, { cause });
+  }
+}

@@ -1,0 +1,89 @@
+/**
+ * The backup owner's side of replication. It accepts an entry only if its table names the sender as the slot's owner
+ * under the entry's term. It accepts a copy only if it is the sender's newest, so late messages change nothing. Every
+ * response grants the sender a serving lease.
+ */
+import { arrived, type SlotState, type Sessions } from './slot-state.ts';
+import type { ReplicationMessage, ReplicationResponse, ReplicationEntry } from '../messages.ts';
+import type { Tally } from './tally.ts';
+import { PROMISE_MS } from '../timing.ts';
+
+export class IncomingCopies {
+  readonly #hold: (slot: number) => SlotState | undefined;
+  readonly #known: { readonly term: (slot: number) => number; readonly tally: Tally };
+  /** The last sequence number from each owner. */
+  readonly #sequences = new Map<string, number>();
+  /** For each owner, the time until which this instance has promised not to take over, in ms. */
+  readonly #promises = new Map<string, number>();
+
+  /** @param known `term` returns a slot's term in the newest table */
+  constructor(
+    hold: (slot: number) => SlotState | undefined,
+    known: { readonly term: (slot: number) => number; readonly tally: Tally },
+  ) {
+    this.#hold = hold;
+    this.#known = known;
+  }
+
+  /** Returns the time, in ms, until which this instance may not serve the slots of `owner`. */
+  promisedUntil(owner: string): number {
+    return this.#promises.get(owner) ?? -Infinity;
+  }
+
+  /** Forgets the senders that the table no longer names, because none of their entries can be accepted. */
+  forgetAllBut(members: ReadonlySet<string>): void {
+    for (const from of this.#sequences.keys()) if (!members.has(from)) this.#sequences.delete(from);
+    for (const owner of this.#promises.keys()) if (!members.has(owner)) this.#promises.delete(owner);
+  }
+
+  /** Applies the acceptable entries. Returns undefined if a newer copy from the same owner has already arrived. */
+  take(copy: ReplicationMessage, epoch: number, now: number): ReplicationResponse | undefined {
+    if (copy.sequence <= (this.#sequences.get(copy.from) ?? 0)) return undefined;
+    this.#sequences.set(copy.from, copy.sequence);
+    const refused = new Map<number, number>();
+    for (const entry of copy.entries) {
+      for (const slot of slotsOf(entry)) {
+        if (!this.#keep(copy.from, slot, { entry, now })) refused.set(slot, this.#known.term(slot));
+      }
+    }
+    this.#promises.set(copy.from, now + PROMISE_MS);
+    return { epoch, refused };
+  }
+
+  #keep(from: string, slot: number, { entry, now }: { entry: ReplicationEntry; now: number }): boolean {
+    const hold = this.#hold(slot);
+    if (hold?.role !== 'second' || hold.owner.incarnation !== from || hold.term !== entry.term) return false;
+    switch (entry.type) {
+      case 'whole':
+        hold.staging = new Map();
+        return true;
+      case 'complete':
+        return complete(hold, this.#known.tally);
+      case 'session':
+        return change(hold, (sessions) => sessions.set(entry.session.key, arrived(entry.session, now)));
+      case 'deleted':
+        return change(hold, (sessions) => sessions.delete(entry.key));
+    }
+  }
+}
+
+/** The old sessions are kept until the full copy is complete, because they have every write acknowledged so far. */
+function complete(hold: SlotState, tally: Tally): boolean {
+  if (hold.staging === undefined) return false;
+  hold.sessions = hold.staging;
+  hold.staging = undefined;
+  hold.isCopied = true;
+  tally.setCurrent(hold);
+  return true;
+}
+
+function change(hold: SlotState, apply: (sessions: Sessions) => void): boolean {
+  if (hold.staging === undefined && !hold.isCopied) return false;
+  apply(hold.staging ?? (hold.sessions ??= new Map()));
+  return true;
+}
+
+function slotsOf(entry: ReplicationEntry): readonly number[] {
+  if (entry.type === 'session') return [entry.session.slot];
+  return entry.type === 'deleted' ? [entry.slot] : entry.slots;
+}

@@ -1,0 +1,307 @@
+/**
+ * The state machine of docs/session-handoff.md for one instance, without network, timers or clock. Times are arguments,
+ * in ms on a monotonic clock. Callers that have to wait ask again after each event, and get resolved write tickets from
+ * `takeNews`.
+ */
+import type { Admission, MayRespond, ResolvedTickets, RunningRequest, SessionWrite } from './admission.ts';
+import type { ReplicationMessage, ReplicationResponse, SessionImport } from '../messages.ts';
+import { applySlotChange, type ServesFrom } from './apply-slot-change.ts';
+import { Handoffs, type Recipient } from './handoffs.ts';
+import type { SlotState, StoredSession } from './slot-state.ts';
+import { IncomingCopies } from './incoming-copies.ts';
+import { OutgoingCopies, type CopyOutcome } from './outgoing-copies.ts';
+import { OwnedSessions } from './owned-sessions.ts';
+import { SLOTS } from '../../protocol/slot.ts';
+import { changedSlots, isUnowned, backupOwnersOf } from './table-differences.ts';
+import { Tally, type KeeperState } from './tally.ts';
+import { assignmentOf, type Member, type HandoffTable } from '../../protocol/handoff-table.ts';
+import { PROMISE_MS } from '../timing.ts';
+
+/** A term that no real slot has, so that the first table changes every slot. */
+const NO_TERMS = new Uint32Array(SLOTS).fill(0xffff_ffff);
+
+export interface KeeperOptions {
+  readonly id: string;
+  /** The run id of this process. */
+  readonly incarnation: string;
+  /** How long an unused session lives, in ms. */
+  readonly idleMs: number;
+}
+
+export class SessionKeeper {
+  readonly #self: KeeperOptions;
+  #table: HandoffTable | undefined;
+  /** The state of each slot of which this instance is a member. */
+  // oxlint-disable-next-line no-new-array -- a hundred times as fast as Array.from, with so many
+  readonly #holds = new Array<SlotState | undefined>(SLOTS).fill(undefined);
+  readonly #handOvers: Handoffs;
+  readonly #outgoing: OutgoingCopies;
+  readonly #incoming: IncomingCopies;
+  readonly #sessions: OwnedSessions;
+  readonly #tally = new Tally();
+  #settled: number[] = [];
+  #lost: number[] = [];
+  #stints = 0;
+  /** The slot that was last swept for idle sessions. */
+  #swept = 0;
+
+  constructor(options: KeeperOptions) {
+    this.#self = options;
+    const holdOf = (slot: number): SlotState | undefined => this.#holds[slot];
+    this.#handOvers = new Handoffs(options.incarnation, (slot) => this.#owned(slot));
+    const tally = this.#tally;
+    const outgoing = new OutgoingCopies(options.incarnation, holdOf, tally);
+    this.#outgoing = outgoing;
+    this.#sessions = new OwnedSessions({ idleMs: options.idleMs, outgoing, tally });
+    this.#incoming = new IncomingCopies(holdOf, {
+      term: (slot) => this.#table?.terms[slot] ?? 0,
+      tally,
+    });
+  }
+
+  /** The newest table's epoch, or 0 before the first. */
+  get epoch(): number {
+    return this.#table?.epoch ?? 0;
+  }
+
+  get table(): HandoffTable | undefined {
+    return this.#table;
+  }
+
+  takeNews(): ResolvedTickets {
+    const news = { settled: this.#settled, lost: this.#lost };
+    this.#settled = [];
+    this.#lost = [];
+    return news;
+  }
+
+  /** Applies a table. Returns false if a newer one is known. */
+  tell(table: HandoffTable, now: number): boolean {
+    if (table.epoch <= this.epoch) return table.epoch === this.epoch;
+    const before = this.#table;
+    this.#table = table;
+    this.#outgoing.keep(backupOwnersOf(table, this.#self.incarnation));
+    const servesFrom: ServesFrom = {
+      imported: now,
+      takenOver: (from) => this.#takesOverAt(from, now),
+      empty: (slot) => (isUnowned(slot, before, table) ? now : now + PROMISE_MS),
+    };
+    for (const slot of changedSlots(before?.terms ?? NO_TERMS, table.terms))
+      this.#follow(slot, table, servesFrom);
+    this.#handOvers.decided(table.epoch);
+    this.#incoming.forgetAllBut(new Set(table.members.map(({ incarnation }) => incarnation)));
+    return true;
+  }
+
+  /** Decides what to do with a request for this slot. */
+  admit(slot: number, now: number): Admission {
+    if (this.#table === undefined) return { to: 'wait' };
+    const hold = this.#holds[slot];
+    if (hold?.role !== 'owner') {
+      const { owner } = assignmentOf(this.#table, slot);
+      // An owner with this instance's id is an earlier run of it.
+      return owner === undefined || owner.id === this.#self.id ? { to: 'nobody' } : { to: 'forward', owner };
+    }
+    return { to: hold.frozenFor === 0 && this.#mayServe(hold, now) ? 'run' : 'wait' };
+  }
+
+  /** Counts an admitted request as running. */
+  begin(slot: number): RunningRequest {
+    const hold = this.#owned(slot);
+    if (hold === undefined) return { slot, stint: 0 };
+    hold.running += 1;
+    return { slot, stint: hold.stint };
+  }
+
+  end({ slot, stint }: RunningRequest): void {
+    const hold = this.#owned(slot);
+    if (hold?.stint === stint) hold.running -= 1;
+  }
+
+  /**
+   * Whether a request's response may be sent. It may wait for the lease only if no other instance has owned the slot
+   * since.
+   */
+  mayAnswer({ slot, stint }: RunningRequest, now: number): MayRespond {
+    const hold = this.#owned(slot);
+    if (hold?.stint !== stint) return 'no';
+    return this.#mayServe(hold, now) ? 'yes' : 'wait';
+  }
+
+  /** Whether this slot's sessions may be read and written here now. */
+  access(slot: number, now: number): 'open' | 'wait' | 'elsewhere' {
+    if (this.#table === undefined) return 'wait';
+    const hold = this.#owned(slot);
+    if (hold === undefined) return 'elsewhere';
+    return hold.exported === undefined && this.#mayServe(hold, now) ? 'open' : 'wait';
+  }
+
+  /** Returns a session, including unacknowledged changes. `access` must have returned `open`. */
+  read(slot: number, key: string, now: number): Readonly<StoredSession> | undefined {
+    const hold = this.#owned(slot);
+    return hold && this.#sessions.read(hold, key, now);
+  }
+
+  /**
+   * Registers `ticket` to be resolved when the session's writes are acknowledged. Returns false if they already are.
+   */
+  await(slot: number, key: string, ticket: number): boolean {
+    const hold = this.#owned(slot);
+    return hold !== undefined && this.#sessions.await(hold, key, ticket);
+  }
+
+  /**
+   * Changes or deletes a session immediately. `access` must have returned `open`. Returns false if the write is already
+   * acknowledged, in which case its ticket is never resolved.
+   */
+  write(slot: number, key: string, change: SessionWrite): boolean {
+    const hold = this.#owned(slot);
+    if (hold === undefined) throw new Error(`slot ${slot} is not owned`);
+    return this.#sessions.write(hold, key, change);
+  }
+
+  /** Expires the idle sessions of the next `slots` slots, continuing where the last call stopped. */
+  sweep(slots: number, now: number): void {
+    const { length } = this.#table?.owners ?? [];
+    for (let n = 0; n < slots; n += 1) {
+      this.#swept = this.#swept + 1 < length ? this.#swept + 1 : 0;
+      this.#endIdle(this.#holds[this.#swept], now);
+    }
+  }
+
+  // Replication
+
+  /** Returns the run ids of this instance's backup owners. */
+  peers(): string[] {
+    return this.#outgoing.peers();
+  }
+
+  nextCopyAt(to: string, now: number): number {
+    return this.#outgoing.nextAt(to, now);
+  }
+
+  nextCopy(to: string, now: number): ReplicationMessage | undefined {
+    return this.#outgoing.next(to, this.epoch, now);
+  }
+
+  copyAnswered(
+    from: string,
+    sequence: number,
+    { answer, now }: { readonly answer: ReplicationResponse | undefined; readonly now: number },
+  ): CopyOutcome['gap'] {
+    const { settled, gap } = this.#outgoing.answered(from, sequence, { answer, epoch: this.epoch, now });
+    this.#settled.push(...settled);
+    return gap;
+  }
+
+  /** Records that a lagging backup owner has received this instance's table. */
+  caughtUp(to: string): void {
+    this.#outgoing.caughtUp(to);
+  }
+
+  takeCopy(copy: ReplicationMessage, now: number): ReplicationResponse | undefined {
+    return this.#incoming.take(copy, this.epoch, now);
+  }
+
+  // Handoff
+
+  /**
+   * Freezes those of `slots` that can be handed off for table `epoch`. Returns undefined if that table is already
+   * known.
+   */
+  freeze(epoch: number, slots: readonly number[], now: number): number[] | undefined {
+    return epoch <= this.epoch ? undefined : this.#handOvers.freeze(epoch, slots, now);
+  }
+
+  /** Whether a frozen slot can be exported. A new owner needs all requests finished and all writes acknowledged. */
+  isReady(slot: number, recipient: Recipient): boolean {
+    return this.#handOvers.isReady(slot, recipient);
+  }
+
+  /** Thaws those of `slots` that have not been exported. */
+  leaveOut(epoch: number, slots: readonly number[]): void {
+    this.#handOvers.leaveOut(epoch, slots);
+  }
+
+  /**
+   * Returns the sessions of the slots that are ready. From now on, only a table with at least this epoch thaws them.
+   */
+  export(
+    epoch: number,
+    slots: readonly number[],
+    { recipient, now }: { recipient: Recipient; now: number },
+  ): SessionImport {
+    const ready = slots.filter((slot) => this.isReady(slot, recipient));
+    return this.#handOvers.export(epoch, ready, { to: recipient.to, now });
+  }
+
+  /**
+   * Stores sessions that a coming table may assign to this instance. Returns false if that table or a later one is
+   * already known.
+   */
+  import(sessions: SessionImport, now: number): boolean {
+    if (sessions.epoch <= this.epoch) return false;
+    this.#handOvers.import(sessions, now);
+    return true;
+  }
+
+  /** Counts the owned sessions whose format is newer than `formatVersion`. */
+  countNewer(formatVersion: number): number {
+    return this.#tally.newer(formatVersion);
+  }
+
+  /** Returns a read-only view of a slot's state. */
+  held(slot: number): Readonly<SlotState> | undefined {
+    return this.#holds[slot];
+  }
+
+  /** Returns an owned session's format version, without counting that as a use. */
+  formatOf(slot: number, key: string): number | undefined {
+    return this.#owned(slot)?.sessions?.get(key)?.formatVersion;
+  }
+
+  state(): KeeperState {
+    const pending = this.#outgoing.pending();
+    return this.#tally.state({ epoch: this.epoch, pending, ...this.#handOvers.frozen() });
+  }
+
+  #owned(slot: number): SlotState | undefined {
+    const hold = this.#holds[slot];
+    return hold?.role === 'owner' ? hold : undefined;
+  }
+
+  #mayServe(hold: SlotState, now: number): boolean {
+    return now >= hold.servesFrom && this.#outgoing.hasLease(hold, now);
+  }
+
+  /** Only the owner expires sessions, and not while another instance might already be serving them. */
+  #endIdle(hold: SlotState | undefined, now: number): void {
+    if (hold?.role !== 'owner' || hold.frozenFor > 0 || !this.#mayServe(hold, now)) return;
+    this.#sessions.endIdle(hold, now);
+  }
+
+  #follow(slot: number, table: HandoffTable, servesFrom: ServesFrom): void {
+    const seat = assignmentOf(table, slot);
+    const held = this.#holds[slot];
+    this.#tally.count(held, -1);
+    const { hold, settled, lost } = applySlotChange(held, {
+      slot,
+      self: this.#self.incarnation,
+      seat,
+      imported: this.#handOvers.importedFor(slot, seat),
+      stint: (this.#stints += 1),
+      servesFrom,
+    });
+    for (const ticket of settled) this.#settled.push(ticket);
+    for (const ticket of lost) this.#lost.push(ticket);
+    this.#tally.count(hold, 1);
+    this.#holds[slot] = hold;
+    if (hold === undefined) return;
+    if (hold.role === 'owner' && (!hold.isCopied || hold.pending !== undefined)) this.#outgoing.due(hold);
+  }
+
+  #takesOverAt({ incarnation }: Member, now: number): number {
+    if (this.#table?.gone.has(incarnation) === true) return now;
+    return Math.max(now, this.#incoming.promisedUntil(incarnation));
+  }
+}

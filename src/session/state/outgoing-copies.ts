@@ -1,0 +1,272 @@
+/**
+ * The owner's side of replication. It tracks what each backup owner still needs, and the serving lease that its
+ * responses grant. At most one copy is in flight per backup owner, and later changes go into the next. A response
+ * counts for a slot only if the slot's term has not changed since the copy was made.
+ */
+import { carried, unsend, type SlotState } from './slot-state.ts';
+import type { ReplicationMessage, ReplicationResponse, ReplicationEntry } from '../messages.ts';
+import { SlotSet } from './slot-set.ts';
+import type { Tally } from './tally.ts';
+import { HEARTBEAT_MS, RETRY_MS, LEASE_MS } from '../timing.ts';
+
+/** The approximate size limit of one copy, in characters. */
+const COPY_CHARACTERS = 2 * 1024 * 1024;
+/** A use is replicated when the last replicated one is older than this fraction of the idle time. */
+export const USE_SHARE = 1 / 8;
+
+/** One slot's share of a copy in flight. */
+interface Part {
+  readonly hold: SlotState;
+  readonly stint: number;
+  readonly term: number;
+  readonly whole: boolean;
+  readonly keys: readonly string[];
+}
+
+interface Peer {
+  readonly due: SlotSet;
+  underWay:
+    | { readonly sequence: number; readonly sentAt: number; readonly parts: readonly Part[] }
+    | undefined;
+  lastSentAt: number;
+  /** The earliest time for a retry after a failure. */
+  notBefore: number;
+  /** The serving lease from the last response. It covers terms up to `epoch`, and expires at `until`. */
+  lease: { readonly epoch: number; readonly until: number };
+}
+
+/** The outcome of a response to a copy. */
+export interface CopyOutcome {
+  readonly settled: readonly number[];
+  /** Whether the peer's table is older or newer than this instance's. */
+  readonly gap: 'behind' | 'ahead' | undefined;
+}
+
+export class OutgoingCopies {
+  readonly #self: string;
+  readonly #hold: (slot: number) => SlotState | undefined;
+  readonly #tally: Tally;
+  readonly #peers = new Map<string, Peer>();
+  #sequence = 0;
+
+  constructor(self: string, hold: (slot: number) => SlotState | undefined, tally: Tally) {
+    this.#self = self;
+    this.#hold = hold;
+    this.#tally = tally;
+  }
+
+  /** Returns the run ids of the backup owners. */
+  peers(): string[] {
+    return [...this.#peers.keys()];
+  }
+
+  /** Sets the backup owners, and forgets any others. */
+  keep(seconds: ReadonlySet<string>): void {
+    for (const peer of this.#peers.keys()) if (!seconds.has(peer)) this.#peers.delete(peer);
+    for (const second of seconds) {
+      if (this.#peers.has(second)) continue;
+      const lease = { epoch: 0, until: 0 };
+      this.#peers.set(second, {
+        due: new SlotSet(),
+        underWay: undefined,
+        lastSentAt: -Infinity,
+        notBefore: -Infinity,
+        lease,
+      });
+    }
+  }
+
+  /** Whether the owner has the serving lease for a slot. */
+  hasLease(hold: SlotState, now: number): boolean {
+    if (hold.second === undefined) return true;
+    const lease = this.#peers.get(hold.second.incarnation)?.lease;
+    return lease !== undefined && lease.epoch >= hold.term && now < lease.until;
+  }
+
+  /** Marks a slot as having something to replicate. */
+  due(hold: SlotState): void {
+    if (hold.second !== undefined) this.#peers.get(hold.second.incarnation)?.due.add(hold.slot);
+  }
+
+  /** Returns when the next copy for this backup owner is due, in ms, or Infinity while one is in flight. */
+  nextAt(to: string, now: number): number {
+    const peer = this.#peers.get(to);
+    if (peer === undefined || peer.underWay !== undefined) return Infinity;
+    return Math.max(peer.notBefore, peer.due.size > 0 ? now : peer.lastSentAt + HEARTBEAT_MS);
+  }
+
+  /** Counts the sessions with changes that a backup owner does not have. */
+  pending(): number {
+    const slots = new Set<number>();
+    for (const { due, underWay } of this.#peers.values()) {
+      for (const slot of due) slots.add(slot);
+      for (const { hold } of underWay?.parts ?? []) slots.add(hold.slot);
+    }
+    let count = 0;
+    for (const slot of slots) count += this.#hold(slot)?.pending?.size ?? 0;
+    return count;
+  }
+
+  /** Returns the copy to send now, if one is due. */
+  next(to: string, epoch: number, now: number): ReplicationMessage | undefined {
+    const peer = this.#peers.get(to);
+    if (peer === undefined || this.nextAt(to, now) > now) return undefined;
+    const parts: Part[] = [];
+    let characters = 0;
+    for (const slot of peer.due) {
+      if (characters > COPY_CHARACTERS) break;
+      peer.due.delete(slot);
+      const hold = this.#hold(slot);
+      if (hold?.role !== 'owner' || hold.second?.incarnation !== to) continue;
+      const part = takePart(hold);
+      parts.push(part);
+      characters += size(part);
+    }
+    this.#sequence += 1;
+    const sequence = this.#sequence;
+    peer.underWay = { sequence, sentAt: now, parts };
+    peer.lastSentAt = now;
+    return { from: this.#self, sequence, epoch, entries: entriesOf(parts, now) };
+  }
+
+  /** Allows an immediate retry, because this backup owner now has the table that it lacked. */
+  caughtUp(to: string): void {
+    const peer = this.#peers.get(to);
+    if (peer !== undefined) peer.notBefore = -Infinity;
+  }
+
+  /** Handles the response to a copy, or its failure if `answer` is undefined. */
+  answered(from: string, sequence: number, known: ReceivedResponse): CopyOutcome {
+    const peer = this.#peers.get(from);
+    const underWay = peer?.underWay;
+    if (peer === undefined || underWay?.sequence !== sequence) return { settled: [], gap: undefined };
+    peer.underWay = undefined;
+    const { answer, epoch, now } = known;
+    if (answer === undefined) {
+      peer.notBefore = now + RETRY_MS;
+      for (const part of underWay.parts) this.#again(part);
+      return { settled: [], gap: undefined };
+    }
+    // A peer with a newer table grants no lease, because its promise may cover other slots than this owner assumes.
+    if (answer.epoch <= epoch) peer.lease = { epoch: answer.epoch, until: underWay.sentAt + LEASE_MS };
+    if (answer.refused.size > 0) peer.notBefore = now + RETRY_MS;
+    const settled = underWay.parts.flatMap((part) => this.#settle(part, answer));
+    return { settled, gap: gapBetween(epoch, answer.epoch) };
+  }
+
+  #settle(part: Part, { refused }: ReplicationResponse): number[] {
+    const { hold } = part;
+    const known = refused.get(hold.slot);
+    if (known !== undefined) {
+      if (known === part.term && this.#isAsSent(part)) this.#tally.setCopied(hold, false);
+      this.#again(part);
+      return [];
+    }
+    if (!this.#isAsSent(part)) return [];
+    if (part.whole) {
+      this.#tally.setCopied(hold, true);
+      hold.isProven = true;
+    }
+    const tickets = part.keys.flatMap((key) => settleKey(hold, key));
+    if (hold.pending !== undefined) this.due(hold);
+    return tickets;
+  }
+
+  #again(part: Part): void {
+    if (!this.#isAsSent(part)) return;
+    for (const key of part.keys) {
+      const pending = part.hold.pending?.get(key);
+      if (pending !== undefined) unsend(pending);
+    }
+    this.due(part.hold);
+  }
+
+  /**
+   * Whether the slot is in the same ownership and term as when it was sent. It may have been lost, and even regained.
+   */
+  #isAsSent({ hold, stint, term }: Part): boolean {
+    return (
+      this.#hold(hold.slot) === hold && hold.role === 'owner' && hold.stint === stint && hold.term === term
+    );
+  }
+}
+
+/** A response to a copy, with the owner's epoch and the time of its arrival. */
+export interface ReceivedResponse {
+  readonly answer: ReplicationResponse | undefined;
+  readonly epoch: number;
+  readonly now: number;
+}
+
+function gapBetween(own: number, theirs: number): CopyOutcome['gap'] {
+  if (theirs === own) return undefined;
+  return theirs < own ? 'behind' : 'ahead';
+}
+
+/** A shared empty list, because most slots in a full copy have no pending keys. */
+const NO_KEYS: readonly string[] = [];
+
+function takePart(hold: SlotState): Part {
+  const { stint, term, pending: all } = hold;
+  const part = { hold, stint, term, whole: !hold.isCopied };
+  if (all === undefined) return { ...part, keys: NO_KEYS };
+  const keys: string[] = [];
+  for (const [key, pending] of all) {
+    if (!pending.isDirty) continue;
+    pending.isDirty = false;
+    pending.sent.push(...pending.tickets);
+    pending.tickets = [];
+    keys.push(key);
+  }
+  return { ...part, keys };
+}
+
+function settleKey(hold: SlotState, key: string): number[] {
+  const pending = hold.pending?.get(key);
+  if (pending === undefined) return [];
+  const { sent } = pending;
+  pending.sent = [];
+  if (!pending.isDirty && pending.tickets.length === 0) hold.pending?.delete(key);
+  if (hold.pending?.size === 0) hold.pending = undefined;
+  return sent;
+}
+
+function size({ hold, whole, keys }: Part): number {
+  if (hold.sessions === undefined) return keys.length * 100;
+  const copied = whole ? [...(hold.sessions?.keys() ?? [])] : keys;
+  return copied.reduce((sum, key) => sum + key.length + (hold.sessions?.get(key)?.text.length ?? 0) + 100, 0);
+}
+
+/** Builds a copy's entries. Full copies come first, grouped by term. */
+function entriesOf(parts: readonly Part[], now: number): ReplicationEntry[] {
+  const entries: ReplicationEntry[] = [];
+  const wholes = Map.groupBy(
+    parts.filter(({ whole }) => whole),
+    ({ term }) => term,
+  );
+  for (const [term, group] of wholes) {
+    const slots = group.map(({ hold }) => hold.slot);
+    entries.push({ type: 'whole', term, slots });
+    for (const { hold } of group) {
+      for (const key of hold.sessions?.keys() ?? []) entries.push(entryOf(hold, key, now));
+    }
+    entries.push({ type: 'complete', term, slots });
+  }
+  for (const { hold, whole, keys } of parts) {
+    if (!whole) for (const key of keys) entries.push(entryOf(hold, key, now));
+  }
+  return entries;
+}
+
+function entryOf(hold: SlotState, key: string, now: number): ReplicationEntry {
+  const { slot, term } = hold;
+  const session = hold.sessions?.get(key);
+  if (session === undefined) return { type: 'deleted', term, slot, key };
+  session.told = session.used;
+  return { type: 'session', term, session: carried(slot, [key, session], now) };
+}
+
+/** Whether a session's use is due for replication. The backup owner does not need every one. */
+export function shouldReplicateUse(session: { readonly told: number }, idleMs: number, now: number): boolean {
+  return now - session.told > idleMs * USE_SHARE;
+}
