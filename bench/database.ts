@@ -11,7 +11,7 @@ import { WriteAddress } from '../test/database/clients/write-address.ts';
 import type { Differences } from '../test/database/placed.ts';
 import { Machines } from '../test/database/machines.ts';
 import { ReplicatedDatabase } from '../test/database/replicated.ts';
-import { until } from '../test/database/verb.ts';
+import { until } from '../test/database/command.ts';
 import { Writers } from '../test/database/writers.ts';
 import type { Bench } from './bench.ts';
 import { median, spread, type Measurement } from './measurement.ts';

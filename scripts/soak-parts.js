@@ -40,7 +40,7 @@ export const PARTS = {
     'test/database/': { DATABASE_FAULTS: 60, GALERA_ENDS: 20, MIGRATION_FAILOVERS: 10 },
   },
   session: { 'test/session/': { SIMULATIONS: 20_000 } },
-  'hand-over': { 'test/hand-over/': { CUTS: 32, SESSIONS: 5_000, LIES: 2, AWAY_SECONDS: 180 } },
+  handoff: { 'test/handoff/': { CUTS: 32, SESSIONS: 5_000, LIES: 2, AWAY_SECONDS: 180 } },
   example: { 'test/example/': {} },
   /** All tests that need a cluster, as `npm run test:kubernetes` runs them. */
   kubernetes: { 'test/kubernetes': {}, 'test/cluster/': {}, 'test/charts/': {} },

@@ -12,7 +12,7 @@ import { accountsDigest, type AccountFiles } from '../../src/database/agent/acco
 import { agentStateSchema, type AgentState } from '../../src/database/agent/agent-state.ts';
 import { freePort } from '../support/free-port.ts';
 import { databaseAnswers } from '../support/mariadb.ts';
-import { startVerb, until, type Verb } from './verb.ts';
+import { startVerb, until, type Verb } from './command.ts';
 
 const never = new AbortController().signal;
 const accounts = {

@@ -9,7 +9,7 @@ import { failoverReadiness } from '../../src/database/cluster/failover-readiness
 import { connected } from './connected.ts';
 import type { Differences } from './placed.ts';
 import { ReplicatedDatabase } from './replicated.ts';
-import { until } from './verb.ts';
+import { until } from './command.ts';
 
 /** Much longer than a write waits before the primary continues alone, in seconds. */
 const WAITS = 8;

@@ -10,7 +10,7 @@ import { binlogsIn } from '../../src/database/storage/disk-watch.ts';
 import { begin } from './by-topology.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { SmallDisk } from './small-disk.ts';
-import { until } from './verb.ts';
+import { until } from './command.ts';
 
 const MIB = 1_048_576;
 const ADMIN = { user: 'holdfast', password: 'password of holdfast' };

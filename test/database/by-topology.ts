@@ -4,7 +4,7 @@ import type { SeveralServers } from '../../src/app/several-servers.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { connected } from './connected.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
-import { until } from './verb.ts';
+import { until } from './command.ts';
 
 /** Starts all servers, with the table that clients write to. */
 export async function begin(database: ReplicatedDatabase): Promise<void> {

@@ -12,7 +12,7 @@ import { connectionOptions } from '../../src/database/connection-url.ts';
 import { requireProgram } from '../../src/base/programs.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites } from './under-writes.ts';
-import { until } from './verb.ts';
+import { until } from './command.ts';
 
 /** These are in seconds. A month is longer than servers keep their binary logs. */
 const HOUR = 3_600;

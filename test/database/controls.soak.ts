@@ -13,7 +13,7 @@ import type { DatabaseLease } from '../../src/database/cluster/lease.ts';
 import { contradictionsIn } from './kept-writes.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { SlowNetwork } from './slow-network.ts';
-import { until } from './verb.ts';
+import { until } from './command.ts';
 import { Writers } from './writers.ts';
 
 type Fault = (database: ReplicatedDatabase, lease: DatabaseLease) => Promise<void>;

@@ -11,7 +11,7 @@ import { asMigrator, begin } from './by-topology.ts';
 import { connected } from './connected.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { SmallDisk } from './small-disk.ts';
-import { until } from './verb.ts';
+import { until } from './command.ts';
 
 const { PATH = '' } = process.env;
 

@@ -6,7 +6,7 @@ import { endAgent } from './by-topology.ts';
 import { connected } from './connected.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites } from './under-writes.ts';
-import { until } from './verb.ts';
+import { until } from './command.ts';
 
 const CLUSTER = { isGalera: true } as const;
 const DEADLOCK = 1213;

@@ -15,7 +15,7 @@ import { contradictionsIn } from './kept-writes.ts';
 import { randomFrom, type Random } from '../support/random.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites, underWrites } from './under-writes.ts';
-import { until } from './verb.ts';
+import { until } from './command.ts';
 
 const ENDS = Number(process.env['HOLDFAST_GALERA_ENDS'] ?? 5);
 const SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);

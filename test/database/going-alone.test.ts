@@ -6,7 +6,7 @@ import { connectionOptions } from '../../src/database/connection-url.ts';
 import { begin } from './by-topology.ts';
 import { contradictionsIn } from './kept-writes.ts';
 import { ReplicatedDatabase } from './replicated.ts';
-import { until } from './verb.ts';
+import { until } from './command.ts';
 import { Writers } from './writers.ts';
 
 test('the primary becomes a single server after a crash, with every acknowledged write', async () => {

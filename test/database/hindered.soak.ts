@@ -8,7 +8,7 @@ import { endAgent } from './by-topology.ts';
 import { connected } from './connected.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites } from './under-writes.ts';
-import { until } from './verb.ts';
+import { until } from './command.ts';
 
 const TOO_MANY_CONNECTIONS = 1040;
 /** Lower than the usual limit, so that it is reached quickly. */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
-import { until } from './verb.ts';
+import { until } from './command.ts';
 import type { Write } from './writers.ts';
 
 /** Returns a message for each contradiction between a write history and a server's rows. */

@@ -15,7 +15,7 @@ import { countOf, seeded } from '../migration/counts.ts';
 import { endRun, endRuns, folderOf, remove } from '../migration/kill-rig.ts';
 import { WriteAddress } from './clients/write-address.ts';
 import { ReplicatedDatabase } from './replicated.ts';
-import { until } from './verb.ts';
+import { until } from './command.ts';
 
 const TIMES = countOf('MIGRATION_FAILOVERS', 10);
 const MIGRATOR = 'holdfast-migrator';

@@ -15,7 +15,7 @@ import { connected } from './connected.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { SmallDisk } from './small-disk.ts';
 import { keepsWrites, type WorkUnderWrites } from './under-writes.ts';
-import { until } from './verb.ts';
+import { until } from './command.ts';
 import type { Writers } from './writers.ts';
 
 /** Longer than the lease lasts without a renewal, in ms. */

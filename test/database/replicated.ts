@@ -13,7 +13,7 @@ import type { MemberState } from '../../src/database/cluster/member.ts';
 import { isAlive, type ProcessIdentity } from '../../src/base/process-identity.ts';
 import { keepLog } from '../support/kept-logs.ts';
 import { asKnownTo, placeMember, type Differences, type Placed } from './placed.ts';
-import { startVerb, until, type Verb } from './verb.ts';
+import { startVerb, until, type Verb } from './command.ts';
 
 const RESTART_AFTER = 500;
 const SERVICE = 'holdfast-service-app';

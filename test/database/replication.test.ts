@@ -14,7 +14,7 @@ import { LogReader } from '../../src/ledger/log-reader.ts';
 import { makeTables } from '../../src/ledger/schema.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites } from './under-writes.ts';
-import { until } from './verb.ts';
+import { until } from './command.ts';
 
 /** Each server has its own accounts, whose privileges follow its tables. */
 async function mayMakeSure(database: ReplicatedDatabase, primary: string): Promise<void> {

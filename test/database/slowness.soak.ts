@@ -5,7 +5,7 @@ import { failoverReadiness } from '../../src/database/cluster/failover-readiness
 import { endAgent } from './by-topology.ts';
 import { connected, isAnybody } from './connected.ts';
 import { keepsWrites, underWrites } from './under-writes.ts';
-import { until } from './verb.ts';
+import { until } from './command.ts';
 import { redundant, spoilVolume, whileDown } from './volumes.ts';
 
 for (const [topology, differences] of [

@@ -12,7 +12,7 @@ import { connected } from './connected.ts';
 import { assertKept, contradictionsIn } from './kept-writes.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { underWrites } from './under-writes.ts';
-import { until } from './verb.ts';
+import { until } from './command.ts';
 import {
   prepareForeign,
   redundant,

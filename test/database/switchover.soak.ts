@@ -15,7 +15,7 @@ import { contradictionsOf } from './clients/history.ts';
 import { WriteAddress } from './clients/write-address.ts';
 import type { Differences } from './placed.ts';
 import { ReplicatedDatabase } from './replicated.ts';
-import { until } from './verb.ts';
+import { until } from './command.ts';
 
 const TIMES = Number(process.env['HOLDFAST_SWITCHOVERS'] ?? 10);
 const VARIANT = fileURLToPath(new URL('variants/hand-over-at-once.ts', import.meta.url));

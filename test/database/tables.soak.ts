@@ -12,7 +12,7 @@ import { setOf } from '../migration/support.ts';
 import { changed, endAgent } from './by-topology.ts';
 import { connected } from './connected.ts';
 import { ReplicatedDatabase } from './replicated.ts';
-import { until } from './verb.ts';
+import { until } from './command.ts';
 
 const ADMIN = 'holdfast';
 

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { isAlive, type ProcessIdentity } from '../../src/base/process-identity.ts';
 import { begin } from './by-topology.ts';
 import { ReplicatedDatabase } from './replicated.ts';
-import { until } from './verb.ts';
+import { until } from './command.ts';
 
 export const VOLUME_FAULTS = ['empty', 'older', 'foreign', 'corrupt', 'corrupt table'] as const;
 export type VolumeFault = (typeof VOLUME_FAULTS)[number];

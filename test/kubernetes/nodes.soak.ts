@@ -23,7 +23,7 @@ import {
   summary,
 } from './support/members.ts';
 import { PodHistory } from './support/pod-history.ts';
-import { routersSay } from './support/routers-say.ts';
+import { routersSay } from './support/router-logs.ts';
 import { VolumeWriters } from './support/volume-writers.ts';
 import { Writer } from './support/writer.ts';
 

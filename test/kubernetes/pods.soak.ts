@@ -26,7 +26,7 @@ import {
 } from './support/members.ts';
 import { killIn } from './support/pod-processes.ts';
 import { PodHistory } from './support/pod-history.ts';
-import { routersSay } from './support/routers-say.ts';
+import { routersSay } from './support/router-logs.ts';
 import { Writer } from './support/writer.ts';
 
 describe('pods under load', () => {

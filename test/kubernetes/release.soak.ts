@@ -12,7 +12,7 @@ import { install, type Holdfast } from './support/holdfast.ts';
 import { assertUnharmedIn, crew, membersSql, startLoad, summary } from './support/members.ts';
 import { loadUnderTags } from './support/more-tags.ts';
 import { PodHistory } from './support/pod-history.ts';
-import { routersSay } from './support/routers-say.ts';
+import { routersSay } from './support/router-logs.ts';
 
 /** The `health.start` of a version that never becomes ready, and the controller's margin on top of it, in ms. */
 const START = 5_000;

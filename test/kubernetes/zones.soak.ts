@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import { until } from '../cluster/until.ts';
-import { NoteLoad } from '../hand-over/note-load.ts';
+import { NoteLoad } from '../handoff/note-load.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { NotesApp } from './support/notes-app.ts';
 

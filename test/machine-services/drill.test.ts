@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AppFolder } from '../support/app-folder.ts';
 import { services } from '../support/services.ts';
-import { drill } from './drill-verb.ts';
+import { drill } from './drill-command.ts';
 import { pidChanges } from './support.ts';
 
 const APP = `name: shop

@@ -9,7 +9,7 @@ import type { Status } from '../../src/platform/status.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { services } from '../support/services.ts';
-import { drill } from './drill-verb.ts';
+import { drill } from './drill-command.ts';
 import { serviceOf } from './support.ts';
 
 const SHOP = `name: shop

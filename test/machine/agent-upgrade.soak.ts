@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { MEMBER_HEADER } from '../../src/database/agent/member-client.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
-import { until } from '../database/verb.ts';
+import { until } from '../database/command.ts';
 import { AppFolder, killNow, VERB_TIMEOUT_MS } from '../support/app-folder.ts';
 import { checkOut, UNSTAMPED } from '../support/released.ts';
 import { services } from '../support/services.ts';

@@ -12,7 +12,7 @@ import { lintMigrations, type LintReport } from '../../src/migration/lint/lint-m
 import { recordingText, type RecordedStatement } from '../../src/migration/lint/recording.ts';
 import { recordStatements, type StatementRecord } from '../../src/migration/record/record-statements.ts';
 import { ServerLog } from '../../src/migration/record/server-log.ts';
-import { startVerb, until } from '../database/verb.ts';
+import { startVerb, until } from '../database/command.ts';
 import { startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
 import { lintFolder } from './lint-folder.ts';
 import { recordedDuring } from './recorded.ts';

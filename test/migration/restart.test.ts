@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { OperationError } from '../../src/base/errors.ts';
 import { migrationStatus } from '../../src/migration/migration-status.ts';
-import { until } from '../database/verb.ts';
+import { until } from '../database/command.ts';
 import { startMariadb, type TestServer } from '../support/mariadb.ts';
 import { setOf, withDatabase, withFilledDatabase } from './support.ts';
 

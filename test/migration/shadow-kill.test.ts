@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { readMigrations } from '../../src/migration/files/source.ts';
-import { until } from '../database/verb.ts';
+import { until } from '../database/command.ts';
 import { startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
 import { countingFiles, requireAppliedOnce } from './counting-set.ts';
 import { withFilledDatabase } from './support.ts';

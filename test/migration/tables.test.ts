@@ -9,7 +9,7 @@ import { definedTable } from '../../src/database/tables/table-safety.ts';
 import { readSchema } from '../../src/migration/schema/fingerprint.ts';
 import { lintMigrations } from '../../src/migration/lint/lint-migrations.ts';
 import { describeProgress } from '../../src/migration/progress.ts';
-import { startVerb } from '../database/verb.ts';
+import { startVerb } from '../database/command.ts';
 import { startMariadb, type TestServer } from '../support/mariadb.ts';
 import { lintFolder } from './lint-folder.ts';
 import { setOf, withDatabase } from './support.ts';

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { environment, installPrograms, root, run } from '../../scripts/set-up.js';
 import { compile } from './compiled.ts';
 import { holdClusters } from './held-clusters.ts';
-import { untilIdle } from './idle-processors.ts';
+import { untilIdle } from './idle-cpus.ts';
 import { alone, here, lint, together } from './jobs.ts';
 import { inLanes, type Lanes } from './lanes.ts';
 import { summary, type Outcome } from './outcome.ts';

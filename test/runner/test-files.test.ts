@@ -18,9 +18,9 @@ test('what is prepared is what the files need, and no more', () => {
 });
 
 test('files of the soak are left to it, and files of packages to their owners', () => {
-  assert.equal(isTestFile('test/hand-over/drill.soak.ts', false), false);
-  assert.equal(isTestFile('test/hand-over/drill.soak.ts', true), true);
-  assert.equal(isTestFile('test/hand-over/hand-over.test.ts', true), true);
+  assert.equal(isTestFile('test/handoff/drill.soak.ts', false), false);
+  assert.equal(isTestFile('test/handoff/drill.soak.ts', true), true);
+  assert.equal(isTestFile('test/handoff/handoff.test.ts', true), true);
   assert.equal(isTestFile('examples/community/node_modules/a/a.test.ts', true), false);
-  assert.equal(isTestFile('test/hand-over/notes-app.ts', true), false);
+  assert.equal(isTestFile('test/handoff/notes-app.ts', true), false);
 });

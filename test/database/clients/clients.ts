@@ -4,7 +4,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../../../src/database/connection-url.ts';
-import { until } from '../verb.ts';
+import { until } from '../command.ts';
 import type { Change, History, Look } from './history.ts';
 
 const READERS = 3;

@@ -8,7 +8,7 @@ import { after, before, describe, it, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { until } from '../cluster/until.ts';
-import { hasWaitedInVain, NoteLoad } from '../hand-over/note-load.ts';
+import { hasWaitedInVain, NoteLoad } from '../handoff/note-load.ts';
 import { runTwice } from '../session/support/load.ts';
 import { inSoak, soak } from '../support/soak.ts';
 import { controllers, killController, leader, successor } from './support/controllers.ts';

@@ -7,7 +7,7 @@ import { after, before, test } from 'node:test';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { lintMigrations, type LintReport } from '../../src/migration/lint/lint-migrations.ts';
 import { parseRecording } from '../../src/migration/lint/recording.ts';
-import { startVerb, until } from '../database/verb.ts';
+import { startVerb, until } from '../database/command.ts';
 import { startMariadb, type TestServer } from '../support/mariadb.ts';
 import { lintFolder } from './lint-folder.ts';
 import { setOf, withDatabase } from './support.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, before, beforeEach, test } from 'node:test';
 import { createConnection, type Connection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
-import { startVerb, until, type Verb } from '../database/verb.ts';
+import { startVerb, until, type Verb } from '../database/command.ts';
 import { startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
 
 const members = { 'V1__members.sql': 'CREATE TABLE member (id INT PRIMARY KEY);' };

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
-import { startVerb } from '../database/verb.ts';
+import { startVerb } from '../database/command.ts';
 import { startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
 
 let server: TestServer;

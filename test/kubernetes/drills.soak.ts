@@ -7,7 +7,7 @@ import { valueAt } from '../../src/base/raw-value.ts';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import type { AppObject } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { until } from '../cluster/until.ts';
-import type { Drilled } from '../machine-services/drill-verb.ts';
+import type { Drilled } from '../machine-services/drill-command.ts';
 import type { AppFolder, Result } from '../support/app-folder.ts';
 import { Community } from './support/community.ts';
 import { query } from './support/database-access.ts';

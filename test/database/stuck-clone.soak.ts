@@ -6,7 +6,7 @@ import { killHungDonor } from '../../src/database/galera/hung-donor.ts';
 import type { MemberServer } from '../../src/database/cluster/member.ts';
 import { ServerSession } from '../../src/database/server/server-session.ts';
 import { ReplicatedDatabase } from './replicated.ts';
-import { until } from './verb.ts';
+import { until } from './command.ts';
 
 const ADMIN = { user: 'holdfast', password: 'password of holdfast' };
 const TIMEOUT = 60_000;
