@@ -1,4 +1,4 @@
-/** The program: runs the verb that the command line names. `bin/holdfast.js` starts it. */
+/** The entry point, which `bin/holdfast.js` loads. It runs the command in the arguments. */
 import { main } from './cli/main.ts';
 
 process.exitCode = await main();

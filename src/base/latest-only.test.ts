@@ -15,7 +15,7 @@ test('of what comes while it is at work only the last has its turn', async () =>
   // Another key does not wait.
   await latest.take('game', 4);
   assert.deepEqual(begun, [1, 4]);
-  assert.equal(latest.isAtWork('login'), true);
+  assert.equal(latest.isBusy('login'), true);
   first.resolve();
   await Promise.all(taken);
   assert.deepEqual(begun, [1, 4, 3]);

@@ -22,7 +22,7 @@ export class LatestOnly<T> {
   }
 
   /** Whether a value for this key is queued, is being processed, or was processed within the pause. */
-  isAtWork(key: string): boolean {
+  isBusy(key: string): boolean {
     return this.#running.has(key);
   }
 

@@ -98,7 +98,7 @@ export class Load {
   }
 
   enough(): void {
-    this.#tell({ do: 'enough' });
+    this.#broadcast({ do: 'enough' });
   }
 
   /** Returns the time on the clock of the requests, in ms. */
@@ -108,10 +108,10 @@ export class Load {
 
   /** Ends the current stage or run early. */
   stop(): void {
-    this.#tell({ do: 'stop' });
+    this.#broadcast({ do: 'stop' });
   }
 
-  #tell(command: LoadCommand): void {
+  #broadcast(command: LoadCommand): void {
     for (const child of this.#processes) if (child.connected) child.send(command);
   }
 

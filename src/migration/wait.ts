@@ -77,9 +77,9 @@ export async function waitForMigrations(input: MigrationWait): Promise<void> {
         // The journal and the lock are read separately, and a migrator may have started or stopped in between. So a
         // failure must be seen twice.
         if (seenFailing === verdict.problem && !throughFailures)
-          throw new OperationError(failureWords(verdict.problem));
+          throw new OperationError(describeFailure(verdict.problem));
         seenFailing = verdict.problem;
-        return failureWords(verdict.problem);
+        return describeFailure(verdict.problem);
     }
   };
   await waitUntil({ ...wait, look: poll, waiting: reportingFailuresOnce(waiting) });
@@ -87,7 +87,7 @@ export async function waitForMigrations(input: MigrationWait): Promise<void> {
 
 const FAILURE = 'a migration failed: ';
 
-function failureWords(problem: string): string {
+function describeFailure(problem: string): string {
   return `${FAILURE}${problem}`;
 }
 

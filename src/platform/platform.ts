@@ -38,11 +38,11 @@ export interface ActiveAppState<P extends ResolvedApp> {
 export interface Platform<P extends ResolvedApp = ResolvedApp> {
   /**
    * Resolves an application's values and files.
-   * @param standing given for the active application, which keeps the migrations that were applied instead of reading
+   * @param state given for the active application, which keeps the migrations that were applied instead of reading
    * the current files
    * @throws UserError when something that the file refers to is missing
    */
-  prepare(app: App, restarts: Readonly<Record<string, number>>, standing?: ActiveAppState<P>): Promise<P>;
+  prepare(app: App, restarts: Readonly<Record<string, number>>, state?: ActiveAppState<P>): Promise<P>;
   /** Observes the current state of the desired and the active application. */
   observe(wanted: P, inForce: P | undefined): Promise<Observation>;
   /**

@@ -61,7 +61,7 @@ export class SessionInstance {
   /** Whether it was told to stop, and is waiting for others to take over its slots. */
   isLeaving = false;
   /** The newest table, encoded for other instances. */
-  #told: TableEncodings | undefined;
+  #encodings: TableEncodings | undefined;
   #isDue = false;
 
   constructor({ id, idleMs, peers }: InstanceOptions) {
@@ -75,7 +75,7 @@ export class SessionInstance {
 
   /** The newest table in its encoded forms, or undefined before the first. */
   get told(): TableEncodings | undefined {
-    return this.#told;
+    return this.#encodings;
   }
 
   /**
@@ -85,20 +85,20 @@ export class SessionInstance {
    */
   take(value: unknown): 'taken' | 'older' | 'unknown' {
     const { table, epoch } = this.keeper;
-    if (!isChanges(value)) return this.#tell(decodeHandoffTable(value)) ? 'taken' : 'older';
+    if (!isChanges(value)) return this.#receiveTable(decodeHandoffTable(value)) ? 'taken' : 'older';
     if (value.epoch <= epoch) return value.epoch === epoch ? 'taken' : 'older';
     const next = applyChanges(table, value);
     if (next === undefined) return 'unknown';
-    this.#tell(next);
+    this.#receiveTable(next);
     return 'taken';
   }
 
   /** Returns false if a newer table is known. */
-  #tell(table: HandoffTable): boolean {
+  #receiveTable(table: HandoffTable): boolean {
     const before = this.keeper.epoch;
     const isTaken = this.keeper.tell(table, now());
     if (this.keeper.epoch > before) {
-      this.#told = new TableEncodings(table);
+      this.#encodings = new TableEncodings(table);
       this.streams.closeWhere((slot) => this.keeper.admit(slot, now()).to === 'forward');
       this.look();
     }
@@ -123,7 +123,7 @@ export class SessionInstance {
   }
 
   /** Exports slots for a table that is not yet published. Returns undefined if that table is already known. */
-  async handOver({ epoch, slots, to, as }: SlotHandoffRequest): Promise<HandoffResult | undefined> {
+  async handOff({ epoch, slots, to, as }: SlotHandoffRequest): Promise<HandoffResult | undefined> {
     const frozen = this.keeper.freeze(epoch, slots, now());
     if (frozen === undefined) return undefined;
     const recipient = { to: to.incarnation, as };
@@ -183,7 +183,8 @@ export class SessionInstance {
   /** Sends this instance's table to a peer that is behind, or fetches the table of one that is ahead. */
   async #closeGap({ url, incarnation }: Member, gap: 'behind' | 'ahead'): Promise<void> {
     if (gap === 'behind') {
-      if (this.#told === undefined || (await this.#peers?.tellTable(url, this.#told)) !== true) return;
+      if (this.#encodings === undefined || (await this.#peers?.sendTable(url, this.#encodings)) !== true)
+        return;
       // Retry at once, because users of newly assigned slots are waiting for this peer's response.
       this.keeper.caughtUp(incarnation);
       return this.due();

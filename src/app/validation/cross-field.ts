@@ -150,9 +150,9 @@ function checkHandoff(data: unknown): ValidationFinding[] {
 function checkWarmUp(data: unknown): ValidationFinding[] {
   return entriesOf(valueAt(data, 'services')).flatMap(([name, service]) => {
     const table = valueAt(service, 'stateful', 'table') ?? 'steady';
-    const handsOver = valueAt(service, 'stateful', 'handoff') === true;
-    if (!handsOver && table === 'steady') return [];
-    const why = handsOver
+    const usesHandoff = valueAt(service, 'stateful', 'handoff') === true;
+    if (!usesHandoff && table === 'steady') return [];
+    const why = usesHandoff
       ? 'with handoff, sessions already arrive gradually'
       : 'warmup needs the steady table';
     return refused(data, ['services', name, 'stateful'], ['warmup'], why);

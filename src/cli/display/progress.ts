@@ -19,7 +19,7 @@ export class Progress {
   /** When each component was first seen ready, in ms since the epoch. */
   readonly #doneAt = new Map<string, number>();
   /** The failures that were already printed. They can alternate, as they do when an image cannot be pulled. */
-  readonly #said = new Map<string, Set<string>>();
+  readonly #printed = new Map<string, Set<string>>();
   #frame = 0;
   /** How long the migrations must have run for the next reminder, in ms. */
   #remindAfter = FIRST_REMINDER;
@@ -42,7 +42,7 @@ export class Progress {
     this.#remindOfMigrations(status);
     this.#frame++;
     if (this.#picture) this.#picture.draw(parts.map((part) => this.#line(part)).join('\n'));
-    else for (const part of parts) this.#sayOnce(part);
+    else for (const part of parts) this.#printOnce(part);
   }
 
   /** Prints a permanent line above the progress display. */
@@ -73,12 +73,12 @@ export class Progress {
   }
 
   /** Without a terminal, prints a component once when it is ready and once for each distinct failure. */
-  #sayOnce(part: PartReadiness): void {
+  #printOnce(part: PartReadiness): void {
     const said = part.done ? 'done' : part.failed ? part.text : undefined;
-    const before = this.#said.get(part.name) ?? new Set();
+    const before = this.#printed.get(part.name) ?? new Set();
     if (said === undefined || before.has(said)) return;
     // The set is reset, so that a failure after the component was ready is printed again.
-    this.#said.set(part.name, part.done ? new Set([said]) : before.add(said));
+    this.#printed.set(part.name, part.done ? new Set([said]) : before.add(said));
     this.#stream.write(`${this.#line(part)}\n`);
   }
 }

@@ -40,9 +40,9 @@ export async function locateMigrations(
   if (folder !== undefined) return { folder, context };
   if (namesDatabase(options, context))
     throw new UserError('which folder has the migrations for the database in DATABASE_URL?');
-  const place = await applicationDatabase(migratorUser, options, context);
-  const env = { ...context.env, DATABASE_URL: place.url };
-  return { folder: place.folder, context: { ...context, env } };
+  const database = await applicationDatabase(migratorUser, options, context);
+  const env = { ...context.env, DATABASE_URL: database.url };
+  return { folder: database.folder, context: { ...context, env } };
 }
 
 /** Whether the command targets the database in DATABASE_URL rather than an application's. */
@@ -61,6 +61,6 @@ async function applicationDatabase(
     throw new UserError(
       `the application migrates with its own command (${app.migrations.run}); use that program instead`,
     );
-  const place = await localDatabase(app, folder, { user, shell: context.env });
-  return { ...place, folder: join(folder, app.migrations.path) };
+  const database = await localDatabase(app, folder, { user, shell: context.env });
+  return { ...database, folder: join(folder, app.migrations.path) };
 }

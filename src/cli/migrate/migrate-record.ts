@@ -41,11 +41,11 @@ export async function migrateRecord(
   context: CommandContext,
 ): Promise<number> {
   const durationMs = durationOf('--for', options.for);
-  const place = await databaseToRecord(folder, options, context);
-  const file = options.recording ?? join(place.folder, recordingName);
+  const database = await databaseToRecord(folder, options, context);
+  const file = options.recording ?? join(database.folder, recordingName);
   // The file is read first, so that an unreadable one is reported before anything is recorded.
   const before = options.anew === true ? nothing : await recordingIn(file);
-  const { url, accounts } = place;
+  const { url, accounts } = database;
   const record = await recordStatements({
     url,
     durationMs,

@@ -21,7 +21,7 @@ export async function migrateRepair(options: MigrateRepairOptions, context: Comm
     throw new UserError('give one of --applied V2:3 and --not-applied V2:3');
   if (reason.trim() === '') throw new UserError('--reason says how you know; it stays in the journal');
   const outcome = applied === undefined ? 'not-applied' : 'applied';
-  const place = parsePlace(applied ?? notApplied ?? '');
+  const place = parseStatementRef(applied ?? notApplied ?? '');
   await repairMigration({
     url: databaseUrl(context),
     ...place,
@@ -42,7 +42,7 @@ export async function migrateRepair(options: MigrateRepairOptions, context: Comm
   return 0;
 }
 
-function parsePlace(text: string): { version: string; statement: number } {
+function parseStatementRef(text: string): { version: string; statement: number } {
   const [, version, statement] = /^V?(\d+(?:[._]\d+)*):([1-9]\d*)$/.exec(text) ?? [];
   if (version === undefined)
     throw new UserError(`"${text}" is not a statement: write V2:3 for the third of version 2`);

@@ -33,7 +33,7 @@ export function unlessGone(error: unknown): undefined {
 
 /** The timeouts of reads and of changes, in ms. Stopping the application is the slowest change. */
 const QUESTION_TIMEOUT = 10_000;
-const WISH_TIMEOUT = 120_000;
+const CHANGE_TIMEOUT = 120_000;
 const PACE = 80;
 
 /** Returns a client for the socket at `path`. Its methods throw NotRunning, UserError or OperationError. */
@@ -91,7 +91,7 @@ interface Exchange {
 
 async function exchange(
   socketPath: string,
-  { method, path, body, timeout = method === 'GET' ? QUESTION_TIMEOUT : WISH_TIMEOUT }: Exchange,
+  { method, path, body, timeout = method === 'GET' ? QUESTION_TIMEOUT : CHANGE_TIMEOUT }: Exchange,
 ): Promise<{ status: number; text: string }> {
   return new Promise((resolve, reject) => {
     const headers = body === undefined ? {} : { 'content-type': 'application/json' };

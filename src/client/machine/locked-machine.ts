@@ -55,7 +55,7 @@ export async function planApplication(setup: LocalSetup): Promise<readonly Named
   if (machine === undefined) return undefined;
   try {
     const controller = new Controller(machine.platform, fileStateStore(setup.state));
-    await controller.wishes.open();
+    await controller.store.open();
     return await controller.preview(app);
   } finally {
     await machine.release();

@@ -42,7 +42,7 @@ const IDLE_INTERVAL = 2_000;
 const BUSY_FOR = 5_000;
 
 export class Controller<P extends ResolvedApp> {
-  readonly wishes: DesiredStore<P>;
+  readonly store: DesiredStore<P>;
   readonly #platform: Platform<P>;
   readonly #listeners = new Set<(event: ControllerEvent) => void>();
   readonly #pause = new Pause();
@@ -58,7 +58,7 @@ export class Controller<P extends ResolvedApp> {
 
   constructor(platform: Platform<P>, store: ControllerStateStore) {
     this.#platform = platform;
-    this.wishes = new DesiredStore(platform, store, () => this.#pause.end());
+    this.store = new DesiredStore(platform, store, () => this.#pause.end());
   }
 
   /**
@@ -66,8 +66,8 @@ export class Controller<P extends ResolvedApp> {
    * @throws UserError when it is not acceptable, in which case nothing changes
    */
   async want(app: App): Promise<void> {
-    await this.wishes.want(app, (wanted) => {
-      const [desired, observed] = [this.wishes.desired, this.#observed];
+    await this.store.want(app, (wanted) => {
+      const [desired, observed] = [this.store.desired, this.#observed];
       const closed = desired && observed && downgradeBlocker(wanted, { desired, observed });
       if (closed !== undefined) throw new UserError(closed);
     });
@@ -78,12 +78,12 @@ export class Controller<P extends ResolvedApp> {
    * @throws UserError for a stateless service
    */
   async explain(question: ExplainRequest): Promise<Explanation> {
-    const { app } = this.wishes;
+    const { app } = this.store;
     return explainOnMachine(question, { app, platform: this.#platform, observed: this.#observed });
   }
 
   status(): Status | undefined {
-    const { desired } = this.wishes;
+    const { desired } = this.store;
     if (desired === undefined || this.#observed === undefined) return undefined;
     const tables = this.#platform.tables();
     const atWork = this.#atWork.parts.some((part) => part !== 'contract');
@@ -112,7 +112,7 @@ export class Controller<P extends ResolvedApp> {
 
   /** Returns the first steps that this version would need, without carrying them out. */
   async preview(app: App): Promise<readonly NamedPhasePlan[]> {
-    const desired = this.wishes.desiredWith(await this.wishes.prepare(app));
+    const desired = this.store.desiredWith(await this.store.prepare(app));
     // Observing for another version would disturb a running controller, so its last observation is used.
     const observed = this.#observed ?? (await this.#platform.observe(desired.wanted, desired.inForce));
     return firstSteps({ desired, observed, tables: this.#platform.tables() });
@@ -148,7 +148,7 @@ export class Controller<P extends ResolvedApp> {
     this.#atWork.observe();
     try {
       // The desired state can change during the reconciliation. Steps must use the one that they were planned for.
-      const { desired } = this.wishes;
+      const { desired } = this.store;
       if (desired !== undefined) await this.#planAndBegin(desired);
     } catch (error) {
       this.#emit('application', 'problem', messageOf(error));
@@ -165,7 +165,7 @@ export class Controller<P extends ResolvedApp> {
       tables: () => this.#platform.tables(),
     };
     const round = await observeAndPlan(desired, { platform, phases: MACHINE_PHASES, scaling: this.#scaling });
-    for (const event of changesBetween(this.#observed, round.observed)) this.#tell(event);
+    for (const event of changesBetween(this.#observed, round.observed)) this.#notify(event);
     this.#observed = round.observed;
     this.#phases = round.phases;
     for (const step of round.steps)
@@ -177,7 +177,7 @@ export class Controller<P extends ResolvedApp> {
   #scale(step: ScaleStep): void {
     const { service, count } = step;
     this.#emit(service, 'step', describeStep(step));
-    void this.wishes.scale({ [service]: count }).catch((error: unknown) => this.#failed(service, error));
+    void this.store.scale({ [service]: count }).catch((error: unknown) => this.#failed(service, error));
   }
 
   /** Starts a step, unless the same component has one in progress or has just failed one. */
@@ -186,21 +186,21 @@ export class Controller<P extends ResolvedApp> {
     if (!this.#atWork.mayBegin(part)) return;
     this.#emit(part, 'step', describeStep(step));
     this.#atWork.begin(part, () =>
-      step.kind === 'admit' ? this.wishes.admit(wanted) : this.#platform.apply(step, wanted, inForce),
+      step.kind === 'admit' ? this.store.admit(wanted) : this.#platform.apply(step, wanted, inForce),
     );
   }
 
   async #failed(part: string, error: unknown): Promise<void> {
     this.#emit(part, 'problem', messageOf(error));
     if (!(error instanceof ResolvedAppOutdated)) return;
-    await this.wishes.renew().catch((cause: unknown) => this.#emit(part, 'problem', messageOf(cause)));
+    await this.store.renew().catch((cause: unknown) => this.#emit(part, 'problem', messageOf(cause)));
   }
 
   #emit(part: string, kind: ControllerEvent['kind'], text: string): void {
-    this.#tell({ at: Date.now(), part, kind, text });
+    this.#notify({ at: Date.now(), part, kind, text });
   }
 
-  #tell(event: ControllerEvent): void {
+  #notify(event: ControllerEvent): void {
     this.#lastChange = event.at;
     for (const listener of this.#listeners) listener(event);
   }

@@ -96,7 +96,7 @@ export class DesiredStore<P extends ResolvedApp> {
       const { name } = requireService(this.app, service);
       const restarts = { ...this.#settings.restarts, [name]: (this.#settings.restarts[name] ?? 0) + 1 };
       const wanted = await this.#platform.prepare(this.app, restarts);
-      const inForce = await this.#inForceAnew(restarts);
+      const inForce = await this.#prepareActiveAgain(restarts);
       await this.#save({ ...this.#settings, restarts });
       [this.#inForce, this.#wanted] = [inForce, wanted];
     });
@@ -105,7 +105,7 @@ export class DesiredStore<P extends ResolvedApp> {
   /** Prepares the desired and the active version again. If that throws, both stay as they were. */
   async renew(): Promise<void> {
     await this.#inTurn(async () => {
-      const inForce = await this.#inForceAnew(this.#settings.restarts);
+      const inForce = await this.#prepareActiveAgain(this.#settings.restarts);
       const wanted = this.#wanted && (await this.prepare(this.#wanted.app));
       [this.#inForce, this.#wanted] = [inForce, wanted];
     });
@@ -121,7 +121,7 @@ export class DesiredStore<P extends ResolvedApp> {
     });
   }
 
-  async #inForceAnew(restarts: ControllerState['restarts']): Promise<P | undefined> {
+  async #prepareActiveAgain(restarts: ControllerState['restarts']): Promise<P | undefined> {
     const prepared = this.#inForce;
     return (
       prepared && this.#platform.prepare(prepared.app, restarts, { contract: prepared.contract, prepared })

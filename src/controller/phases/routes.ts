@@ -15,9 +15,9 @@ import { HANDOFF_PACES, planSessions, unsettledSessions } from './sessions.ts';
 export function planRoutes(input: PhaseInput): PhasePlan<MachineStep> {
   const routes = planRouter(input);
   const services = input.desired.inForce?.app.services ?? [];
-  const handsOver = services.filter(({ stateful }) => stateful?.handoff === true);
-  const sessions = handsOver.flatMap((service) => planSessions(service, input, HANDOFF_PACES.machine));
-  const unsettled = handsOver.flatMap((service) => unsettledSessions(service, input));
+  const usesHandoff = services.filter(({ stateful }) => stateful?.handoff === true);
+  const sessions = usesHandoff.flatMap((service) => planSessions(service, input, HANDOFF_PACES.machine));
+  const unsettled = usesHandoff.flatMap((service) => unsettledSessions(service, input));
   return { steps: [...routes.steps, ...sessions], waiting: [...routes.waiting, ...unsettled] };
 }
 

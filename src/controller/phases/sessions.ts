@@ -31,11 +31,11 @@ export const HANDOFF_PACES = {
 export function planSessions(service: Service, input: PhaseInput, pace: HandoffPace): SessionStep[] {
   const { stepSizes, gatherFor } = pace;
   const view = viewOf(service, input);
-  if (awaitsOthers(view, input.observed.now, gatherFor)) return tellAll(view);
+  if (awaitsOthers(view, input.observed.now, gatherFor)) return sendTableToAll(view);
   const change = nextChange({ ...situationOf(service, view), stepSizes });
   if (change?.kind === 'publish')
     return [{ ...change, kind: 'publish-table', moved: movedSlots(view.inForce, change.table) }];
-  const told = tellAll(view);
+  const told = sendTableToAll(view);
   return change === undefined ? [...told, ...followAgain(view)] : [...told, change];
 }
 
@@ -150,7 +150,7 @@ function situationOf({ name }: Service, view: ServiceView): Omit<HandoffState, '
 }
 
 /** Sends the current table to every instance that has an older one. */
-function tellAll({ inForce, instances, isTelling }: ServiceView): SessionStep[] {
+function sendTableToAll({ inForce, instances, isTelling }: ServiceView): SessionStep[] {
   if (inForce === undefined || isTelling) return [];
   return instances
     .filter(

@@ -42,7 +42,7 @@ export async function runApplication(setup: LocalSetup): Promise<RunningApplicat
   try {
     await machine.platform.takeControl();
     const controller = new Controller(machine.platform, fileStateStore(setup.state));
-    await controller.wishes.open();
+    await controller.store.open();
     // Every `up` retries earlier failures immediately, without their backoff.
     await machine.platform.tryAgain();
     await controller.want(app);
@@ -116,8 +116,8 @@ function controlOf(
     pace: PACE,
     status: async (detail) => (detail === 'full' ? controller.fullStatus() : controller.status()),
     explain: (question) => controller.explain(question),
-    scale: (counts) => statusAfter(controller.wishes.scale(counts)),
-    restart: (service) => statusAfter(controller.wishes.restart(service)),
+    scale: (counts) => statusAfter(controller.store.scale(counts)),
+    restart: (service) => statusAfter(controller.store.restart(service)),
     migrate: () => statusAfter(wantFile()),
     apply: (shell) => statusAfter(wantFile(shell)),
     async preview(shell) {

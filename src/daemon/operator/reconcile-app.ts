@@ -139,8 +139,8 @@ function untilNextPoll(
   result: ReconcileResult,
   { loadLooks, sessions }: ReconcileContext,
 ): number {
-  const nextLook = result.followsLoad === true ? loadLooks.of(key).pause : Infinity;
-  return Math.min(nextLook, sessions.of(key).pause ?? Infinity);
+  const nextSample = result.followsLoad === true ? loadLooks.of(key).pause : Infinity;
+  return Math.min(nextSample, sessions.of(key).pause ?? Infinity);
 }
 
 /** Returns the requeue interval for changes that no watch reports, in ms. */

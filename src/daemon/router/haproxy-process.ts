@@ -19,13 +19,13 @@ export interface HaproxyProcessOptions {
 const STOP_TIMEOUT_MS = 3_000;
 
 export class HaproxyProcess {
-  readonly #place: HaproxyProcessOptions;
+  readonly #options: HaproxyProcessOptions;
   readonly #log: Log;
   #child: ChildProcess | undefined;
   #ended: Promise<void> = Promise.resolve();
 
-  constructor(place: HaproxyProcessOptions, log: Log) {
-    this.#place = place;
+  constructor(options: HaproxyProcessOptions, log: Log) {
+    this.#options = options;
     this.#log = log;
   }
 
@@ -43,7 +43,7 @@ export class HaproxyProcess {
    * @throws UserError when it is not installed
    */
   start(): void {
-    const { folder, config, name, searchPath } = this.#place;
+    const { folder, config, name, searchPath } = this.#options;
     const program = requireProgram('haproxy', searchPath);
     // The kernel signals HAProxy when its parent dies.
     const args = ['--pdeathsig', 'TERM', '--', program, ...haproxyArguments(config, name)];

@@ -215,8 +215,8 @@ export class RouterDriver {
     return performance.now() - this.#startedAt < within && lacksOwners(view, running);
   }
 
-  #recall(view: RouterView, told: HaproxyFacts): TrackedView {
-    return this.#endpoints.recall(view, told, performance.now());
+  #recall(view: RouterView, facts: HaproxyFacts): TrackedView {
+    return this.#endpoints.recall(view, facts, performance.now());
   }
 
   async #observe(signal: AbortSignal): Promise<RunningRouter | undefined> {

@@ -74,8 +74,8 @@ interface ServerInBackend {
 }
 
 /** Sticky sessions are only counted for terminating servers, because that scans the whole table. */
-async function routedServer({ haproxy }: QuerySources, place: ServerInBackend): Promise<RoutedServerState> {
-  const { service, epoch, server, endpoints } = place;
+async function routedServer({ haproxy }: QuerySources, backend: ServerInBackend): Promise<RoutedServerState> {
+  const { service, epoch, server, endpoints } = backend;
   const { name, up, admin, currentSessions: requests, allSessions: served } = server;
   if (epoch === undefined) return { name, up, draining: admin !== 'ready', requests, served };
   const draining = endpoints.some((endpoint) => endpoint.name === name && endpoint.terminating);
@@ -96,8 +96,8 @@ async function instanceState(
   // A service that is no longer routed gets no users.
   if (backend === undefined) return { closed: true, users: 0 };
   const table = view()?.tables.get(service);
-  const isInForce = backend.epoch === (table?.epoch ?? 0);
-  const closed = isInForce && table?.owners.includes(name) !== true;
+  const isActive = backend.epoch === (table?.epoch ?? 0);
+  const closed = isActive && table?.owners.includes(name) !== true;
   const server = backend.servers.find((candidate) => candidate.name === name);
   if (server === undefined) return { closed, users: 0 };
   const pins = await haproxy.pinCount(service, server.id);

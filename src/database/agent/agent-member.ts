@@ -89,12 +89,12 @@ export class AgentMember {
       accountsFolder: settings.accountsFolder,
       isEncrypted: () => this.#start?.isEncrypted === true,
     });
-    const place = this.#copyPlace();
-    this.#unshared = new ErrantFiles({ ...place, serverId: this.#serverId, log, clock, signal });
+    const target = this.#copyPlace();
+    this.#unshared = new ErrantFiles({ ...target, serverId: this.#serverId, log, clock, signal });
     this.#server = new AgentServer({
       child,
       supervisor,
-      place,
+      place: target,
       socketPath: join(settings.scratchFolder, 'mariadb.sock'),
       recordFile: settings.recordFile,
       admin: async () => this.#accounts.admin,

@@ -75,17 +75,17 @@ export interface CloneOptions<T> {
 /** Receives a clone and installs it as this member's data. */
 export async function receiveClone<T>(
   member: MemberAddress,
-  place: CloneTarget,
+  target: CloneTarget,
   { inspect, isRedundant }: CloneOptions<T>,
   signal: AbortSignal,
 ): Promise<T> {
-  const { folder, openCloneStream } = place;
+  const { folder, openCloneStream } = target;
   await mkdir(folder, { recursive: true, mode: 0o700 });
   const { data } = serverPaths(folder);
   const unfinished = await unfinishedFolder(data);
   try {
     const stream = await openCloneStream(member, signal);
-    const { child, done } = startTool(['mbstream', '-x', '-C', unfinished], place, signal);
+    const { child, done } = startTool(['mbstream', '-x', '-C', unfinished], target, signal);
     if (child.stdin === null) throw new OperationError('mbstream has no input');
     await Promise.all([pipeline(stream, child.stdin), done]).catch(async (error: unknown) => {
       // Otherwise mbstream would still be writing to the folder while it is removed.
@@ -93,7 +93,7 @@ export async function receiveClone<T>(
       await done.catch(() => undefined);
       throw error;
     });
-    await startTool(['mariadb-backup', '--prepare', `--target-dir=${unfinished}`], place, signal).done;
+    await startTool(['mariadb-backup', '--prepare', `--target-dir=${unfinished}`], target, signal).done;
     const seen = await inspect(unfinished);
     await keepReplaced(data, isRedundant);
     await rename(unfinished, data);

@@ -87,7 +87,7 @@ function providerOptions(options: Readonly<Record<string, string | number>>): st
  */
 export function galeraLines(options: GaleraOptions, gcacheSize: number): string {
   const { provider, id, address, places, begins, position, failoverTimeout = DEFAULT_TIMEOUT } = options;
-  const { host = '', groupPort = 0, transferPort = 0 } = places.find((place) => place.id === id) ?? {};
+  const { host = '', groupPort = 0, transferPort = 0 } = places.find((address) => address.id === id) ?? {};
   const provided = {
     base_port: groupPort,
     'gmcast.listen_addr': `tcp://${hostAndPort(host, groupPort)}`,

@@ -60,8 +60,8 @@ async function headOf(path: string): Promise<Buffer> {
 }
 
 /** @throws OperationError if the relay log could not be applied completely */
-export async function replayRelayLog(server: ServerSession, place: RelayReplayOptions): Promise<void> {
-  const files = await relayLogs(place.folder);
+export async function replayRelayLog(server: ServerSession, options: RelayReplayOptions): Promise<void> {
+  const files = await relayLogs(options.folder);
   if (files.length === 0) return;
   for (const file of files.slice(1))
     if (continuesStatement(await headOf(file)))
@@ -72,17 +72,17 @@ export async function replayRelayLog(server: ServerSession, place: RelayReplayOp
   const packet = Number(await server.text('@@GLOBAL.max_allowed_packet'));
   await server.rows('SET GLOBAL max_allowed_packet = ?', [LARGEST_PACKET]);
   try {
-    await withLogin(place, place.admin, place.socketPath, async (login) => {
+    await withLogin(options, options.admin, options.socketPath, async (login) => {
       const signal = AbortSignal.timeout(TIMEOUT);
       const from = applied === '' ? [] : [`--start-position=${applied}`];
       const reader = startTool(
         ['mariadb-binlog', '--no-defaults', '--force-read', ...from, ...files],
-        place,
+        options,
         signal,
       );
       const client = startTool(
         ['mariadb', `--defaults-file=${login}`, '--skip-ssl', `--max-allowed-packet=${LARGEST_PACKET}`],
-        place,
+        options,
         signal,
       );
       const { stdout } = reader.child;

@@ -259,11 +259,11 @@ export class ReplicaRole {
     const { receives, applies, receiveError, applyError } = status;
     this.problem = problemOf(status);
     this.isReceiving = receives;
-    const isAtWork = applies || this.#probe !== undefined;
+    const isBusy = applies || this.#probe !== undefined;
     if (applyError.code !== 0) await this.#applyAgain(errorText(applyError), lease, running);
-    else if (receives && !isAtWork && (await this.resign(STOPPED, lease, running)))
+    else if (receives && !isBusy && (await this.resign(STOPPED, lease, running)))
       await startApplying(running.session);
-    const isBroken = !receives && isAtWork && receiveError.code !== 0;
+    const isBroken = !receives && isBusy && receiveError.code !== 0;
     if (isBroken && clock() - this.#connectedAt >= this.#deps.keeper.relax(RECONNECT_DELAY))
       await this.#receiveAgain(receiveError, lease, running);
   }

@@ -17,19 +17,19 @@ const IN_USE = 1;
 /** @param data the data directory of a server that is not running */
 export async function recoverWithBinlog(
   data: string,
-  place: ToolEnvironment,
+  environment: ToolEnvironment,
   signal: AbortSignal,
 ): Promise<void> {
   if (!(await wasNotClosed(data))) return;
-  const ending = join(place.scratch, 'end.sql');
+  const ending = join(environment.scratch, 'end.sql');
   await writeFile(ending, 'SHUTDOWN;\n');
   const args = [
-    ...offlineServer(data, place),
+    ...offlineServer(data, environment),
     '--skip-slave-start',
     `--log-bin=${LOG}`,
     `--init-file=${ending}`,
   ];
-  await startTool(args, place, signal).done;
+  await startTool(args, environment, signal).done;
 }
 
 async function wasNotClosed(data: string): Promise<boolean> {

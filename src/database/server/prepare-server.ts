@@ -29,11 +29,11 @@ export type DesiredServer = Pick<ServerConfigOptions, 'port' | 'memory' | 'repli
 
 /** @throws UserError if MariaDB is not installed, or is older than the version that last used the data */
 export async function prepareServer(
-  place: ServerLocation,
+  location: ServerLocation,
   wanted: DesiredServer,
   signal: AbortSignal,
 ): Promise<{ readonly command: ServerCommand; readonly version: ServerVersion }> {
-  const { folder, searchPath } = place;
+  const { folder, searchPath } = location;
   const program = requireProgram('mariadbd', searchPath);
   const version = await programVersion(program);
   await claimData(folder, version);
@@ -45,7 +45,7 @@ export async function prepareServer(
   const volumeSize = (await volumeOf(folder))?.size ?? 0;
   if (wanted.galera !== undefined) await createSparseGcache(data, volumeSize);
   const { paths, defaultsFile, args } = serverConfig({
-    ...place,
+    ...location,
     ...wanted,
     volumeSize,
     // The path is relative to the data directory, so that it keeps working if the folder is moved.
@@ -53,11 +53,11 @@ export async function prepareServer(
     runsAsRoot: process.getuid?.() === 0,
   });
   await writeFile(paths.defaults, defaultsFile, { mode: 0o600 });
-  const accounts = accountsSql(wanted.accounts, hostsOf(place));
+  const accounts = accountsSql(wanted.accounts, hostsOf(location));
   // Each Galera server has its own accounts, so these statements are not replicated.
   const own = wanted.galera === undefined ? '' : `${WSREP_OFF};\n`;
   // A connection keeps the privileges on the database that it started with, so they are narrowed before the first one is accepted.
-  const routines = [...routinesSql(wanted.accounts.database, hostsOf(place)), SYNC_TABLE_PRIVILEGES];
+  const routines = [...routinesSql(wanted.accounts.database, hostsOf(location)), SYNC_TABLE_PRIVILEGES];
   await writeFile(paths.accounts, `${own}${accounts}${routines.join(';\n')};\n`, { mode: 0o600 });
   return { command: { program, args, port: wanted.port }, version };
 }

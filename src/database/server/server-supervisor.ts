@@ -77,7 +77,7 @@ export class ServerSupervisor {
 
   /** Called when the desired settings change. The server is ready again once it has them. */
   change(): void {
-    this.#watch?.beginAnew();
+    this.#watch?.reset();
   }
 
   /**
@@ -139,7 +139,7 @@ export class ServerSupervisor {
     await process.start(command);
     this.#given = wanted;
     this.#tables = undefined;
-    this.#watch?.beginAnew();
+    this.#watch?.reset();
     this.#watch ??= this.#startProbing();
   }
 

@@ -45,10 +45,10 @@ test('after the desired settings change, only later probes count', async () => {
   const asked = new Asked();
   await asked.answer({ state: 'ready' });
   assert.deepEqual(asked.watch.state, { state: 'ready' });
-  asked.watch.beginAnew();
+  asked.watch.reset();
   assert.deepEqual(asked.watch.state, { state: 'starting' });
   await asked.question();
-  asked.watch.beginAnew();
+  asked.watch.reset();
   await asked.answer({ state: 'ready' });
   assert.deepEqual(asked.watch.state, { state: 'starting' });
   await asked.answer({ state: 'ready' });
@@ -60,7 +60,7 @@ test('probing pauses while no server runs, until the watch is reset', async () =
   const asked = new Asked();
   await asked.answer(undefined);
   assert.equal(asked.changes, 0);
-  asked.watch.beginAnew();
+  asked.watch.reset();
   await asked.answer({ state: 'ready' });
   assert.deepEqual(asked.watch.state, { state: 'ready' });
   asked.end();

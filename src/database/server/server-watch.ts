@@ -32,7 +32,7 @@ export class ServerWatch {
   }
 
   /** Discards earlier results, because the server was restarted or its desired settings changed. */
-  beginAnew(): void {
+  reset(): void {
     this.#state = { state: 'starting' };
     this.#hasResponded = false;
     this.#currentProbe.abort();

@@ -15,18 +15,18 @@ const READ_TIMEOUT_MS = 120_000;
 export async function storedTables(
   data: string,
   database: string,
-  place: ToolEnvironment,
+  environment: ToolEnvironment,
 ): Promise<TableFacts[]> {
-  const scratch = await mkdtemp(join(place.scratch, 'holdfast-tables-'));
+  const scratch = await mkdtemp(join(environment.scratch, 'holdfast-tables-'));
   try {
     const [copy, result] = [join(scratch, 'data'), join(scratch, 'tables')];
     await copyDefinitions(data, copy);
     const command = [
-      ...offlineServer(copy, { ...place, scratch }),
+      ...offlineServer(copy, { ...environment, scratch }),
       '--bootstrap',
       '--innodb-log-file-size=4M',
     ];
-    const { child, done } = startTool(command, place, AbortSignal.timeout(READ_TIMEOUT_MS));
+    const { child, done } = startTool(command, environment, AbortSignal.timeout(READ_TIMEOUT_MS));
     // If it exits before it has read this, `done` says why.
     child.stdin?.on('error', () => undefined);
     child.stdin?.end(

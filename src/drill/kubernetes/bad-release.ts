@@ -38,13 +38,13 @@ export function badRelease(
     const object = await changeApp(client, ref, replacing(name, image, missingImage(image)));
     if (imageOf(object, name) !== missingImage(image)) return `the release of ${name} ${WRONG.replaced}`;
     const [began, limit] = [performance.now(), AbortSignal.any([interrupted, AbortSignal.timeout(patience)])];
-    let fate: ReleaseOutcome = 'waits';
-    while (fate === 'waits' && !limit.aborted) {
+    let outcome: ReleaseOutcome = 'waits';
+    while (outcome === 'waits' && !limit.aborted) {
       await sleep(control.pace);
-      fate = releaseOutcome(await readApp(client, ref), object.metadata.generation);
+      outcome = releaseOutcome(await readApp(client, ref), object.metadata.generation);
     }
     const seconds = Math.round((performance.now() - began) / 1000);
-    if (fate !== 'rolled-back') return `the release of ${name} ${WRONG[fate]} after ${seconds} s`;
+    if (outcome !== 'rolled-back') return `the release of ${name} ${WRONG[outcome]} after ${seconds} s`;
     found.moved.push(`the release of ${name} was rolled back after ${seconds} s`);
     return undefined;
   };

@@ -69,11 +69,11 @@ export async function evictFrom(
   node: string,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  for (let looks = 1; ; looks += 1) {
+  for (let attempts = 1; ; attempts += 1) {
     const left = (await podsOf(client, app, namespace)).filter(
       (pod) => pod.spec.nodeName === node && leavesWithNode(pod, app),
     );
-    if (left.length === 0) return looks === 1 ? `no pod was on ${node} any more` : undefined;
+    if (left.length === 0) return attempts === 1 ? `no pod was on ${node} any more` : undefined;
     if (signal.aborted)
       return `${left.map(({ metadata }) => metadata.name).join(', ')} did not leave ${node}`;
     for (const { metadata } of left)

@@ -20,7 +20,7 @@ import { injectFault, killAll, unreachable } from './processes.ts';
 
 /** @throws DrillNotApplicable */
 export function machineFault(
-  place: ControlledApp,
+  app: ControlledApp,
   name: DrillName,
   drilled: ActiveDrill,
 ): Fault | Promise<Fault> {
@@ -37,9 +37,9 @@ export function machineFault(
     case 'scale':
       return scale(drilled);
     case 'kill-controller':
-      return killController(place, drilled);
+      return killController(app, drilled);
     case 'lose-disk':
-      return loseDisk((member) => machineDisk(place.state, member.id, pidOf(member)), drilled);
+      return loseDisk((member) => machineDisk(app.state, member.id, pidOf(member)), drilled);
     case 'kill-migrator':
       return migratorFault(drilled);
     case 'kill-ledger':

@@ -26,12 +26,12 @@ export interface ControlledApp {
 }
 
 /** @throws DrillNotApplicable */
-export async function killController(place: ControlledApp, { options, target }: ActiveDrill): Promise<Fault> {
-  await replaceable(place);
+export async function killController(app: ControlledApp, { options, target }: ActiveDrill): Promise<Fault> {
+  await replaceable(app);
   return {
     act: async () => {
       // The check is repeated, because the load has run for a while since the first one.
-      const controller = await replaceable(place);
+      const controller = await replaceable(app);
       const undo = registerUndo(['up', '--detach', ...options], controller.env);
       process.kill(controller.pid, 'SIGKILL');
       await sleep(WITHOUT_CONTROLLER, target.interrupted);
@@ -44,13 +44,13 @@ export async function killController(place: ControlledApp, { options, target }: 
  * Returns the controller's process, provided that a new controller would change nothing.
  * @throws DrillNotApplicable
  */
-async function replaceable(place: ControlledApp): Promise<StartedProcess> {
-  const controller = holderOf(place.state.lock);
+async function replaceable(app: ControlledApp): Promise<StartedProcess> {
+  const controller = holderOf(app.state.lock);
   if (controller?.command.includes('controller') !== true)
     throw new DrillNotApplicable(
       'its controller runs in a terminal: stop it there, and start it with holdfast up --detach',
     );
-  const change = await changeBy(controller.env, place).catch((error: unknown) => {
+  const change = await changeBy(controller.env, app).catch((error: unknown) => {
     if (error instanceof UserError) return `no other controller could be started: ${messageOf(error)}`;
     throw error;
   });

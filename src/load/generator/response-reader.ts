@@ -118,10 +118,15 @@ export class ResponseReader {
   #beginBody(status: number, text: string): Phase {
     const isEndless = this.#expected.isGet === true && EVENT_STREAM.test(text);
     const phase = isEndless ? 'done' : this.#bodyPhase(status, text);
-    const mayGoOn = !isEndless && phase !== 'rest' && !/close/i.test(headerOf(text, 'connection') ?? '');
+    const mayContinue = !isEndless && phase !== 'rest' && !/close/i.test(headerOf(text, 'connection') ?? '');
     const cookies = [...text.matchAll(/\r\nset-cookie: *([^\r]*)/gi)].map(([, value = '']) => value);
     const retryAfter = status === UNAVAILABLE ? retryAfterOf(text) : undefined;
-    this.#head = { status, cookies, mayGoOn, ...(retryAfter && { retryAfter: Number(retryAfter) }) };
+    this.#head = {
+      status,
+      cookies,
+      mayGoOn: mayContinue,
+      ...(retryAfter && { retryAfter: Number(retryAfter) }),
+    };
     if (this.#expected.wantsBody) this.#head = { ...this.#head, headers: text };
     return phase;
   }

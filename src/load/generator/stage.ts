@@ -76,8 +76,8 @@ export class Stage {
     let next = after(start);
     let usage = usageSince();
     let isCounting = false;
-    const mayGoOn = (): boolean => !this.#isStopped && this.#underWay.size <= most;
-    for (let now = start; now < end && mayGoOn(); now = clock.now()) {
+    const mayContinue = (): boolean => !this.#isStopped && this.#underWay.size <= most;
+    for (let now = start; now < end && mayContinue(); now = clock.now()) {
       if (!isCounting && now >= counted) {
         usage = usageSince();
         isCounting = true;

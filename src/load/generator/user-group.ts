@@ -176,8 +176,9 @@ export class UserGroup {
 
   async #askPatiently(user: VirtualUser, request: UserRequest): Promise<SeenResponse> {
     for (let attempt = 1; ; attempt += 1) {
-      const told = await this.#ask(user, request, this.#users.length);
-      if (told.failure === undefined || told.status !== UNAVAILABLE || attempt === TRIES) return told;
+      const response = await this.#ask(user, request, this.#users.length);
+      if (response.failure === undefined || response.status !== UNAVAILABLE || attempt === TRIES)
+        return response;
       await new Promise((resolve) => setTimeout(resolve, RETRY_PAUSE * attempt));
     }
   }

@@ -47,7 +47,7 @@ export class VirtualUser {
   /** Returns a placeholder in the request whose value no response has supplied yet. */
   lacks(request: UserRequest): Placeholder | undefined {
     const lookup = this.#lookup(ANY_CHANCE);
-    return placeholdersOf(request).find((place) => lookup(place) === undefined);
+    return placeholdersOf(request).find((placeholder) => lookup(placeholder) === undefined);
   }
 
   /**
@@ -110,9 +110,9 @@ export class VirtualUser {
 
   #lookup({ random, unique, other }: Chance): Lookup {
     const { choices } = this.#scenario.users;
-    return (place: Placeholder) => {
-      const { name, ofOther } = place;
-      const cookie = cookieAt(place);
+    return (placeholder: Placeholder) => {
+      const { name, ofOther } = placeholder;
+      const cookie = cookieAt(placeholder);
       if (cookie !== undefined) return cookieText(this.#cookies.get(cookie));
       if (ofOther) return aboutUser(name, other, this.#scenario);
       if (name === 'unique') return unique;

@@ -57,7 +57,7 @@ export function replayOf(visit: Visit, entries: readonly ArchiveEntry[]): Replay
   const keeps = new Map<ArchiveEntry, Record<string, KeepSource>>();
   const names = new Map<string, string>();
   const [replaced, unknown] = [new Set<string>(), new Set<string>()];
-  const keptPlace = ({ entry, source }: Origin): Placeholder => {
+  const keptPlaceholder = ({ entry, source }: Origin): Placeholder => {
     // A page that was loaded several times is loaded only once for its token.
     const id = JSON.stringify([entry.request.url, visit.start.indexOf(entry), source]);
     const name = names.get(id) ?? `token${names.size + 1}`;
@@ -70,7 +70,7 @@ export function replayOf(visit: Visit, entries: readonly ArchiveEntry[]): Replay
       const earlier = entries.slice(0, entries.indexOf(entry));
       const origin = originOf(token, { entry, earlier, start: visit.start });
       (origin === undefined ? unknown : replaced).add(token.name);
-      return origin && ('entry' in origin ? keptPlace(origin) : origin);
+      return origin && ('entry' in origin ? keptPlaceholder(origin) : origin);
     });
   const [start = [], steps = [], end = []] = [visit.start, visit.steps, visit.end].map((part) =>
     part.map(replay),

@@ -46,7 +46,7 @@ export function placeholdersIn(template: Template): Placeholder[] {
 }
 
 /** Returns a placeholder's value, or undefined while it is unknown. */
-export type Lookup = (place: Placeholder) => string | undefined;
+export type Lookup = (placeholder: Placeholder) => string | undefined;
 
 /** Escapes a value for its context, so that it stays a single value. */
 export type Escape = (value: string) => string;

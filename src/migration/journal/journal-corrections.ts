@@ -58,14 +58,14 @@ export interface AdoptedFiles extends Pick<Repair, 'by' | 'reason'> {
 
 /** Records every statement of the files as applied, with who decided that and why, replacing their earlier rows. */
 export async function recordAsApplied(
-  place: JournalLocation,
+  location: JournalLocation,
   { files, forgotten, by, reason }: AdoptedFiles,
   lease: HeldLease,
 ): Promise<void> {
-  const { connection, table } = place;
-  for (const version of forgotten) await forgetVersion(place, version);
+  const { connection, table } = location;
+  for (const version of forgotten) await forgetVersion(location, version);
   for (const { file, at, by: appliedBy } of files) {
-    await forgetVersion(place, file.version);
+    await forgetVersion(location, file.version);
     const when = (at ?? new Date()).getTime() / 1000;
     for (const statement of file.statements) {
       const row = { ...rowOf({ file, statement }, lease), began: 1, fingerprint_before: '' };

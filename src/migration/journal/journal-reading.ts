@@ -25,10 +25,10 @@ const added = [
 ];
 
 /** Returns all rows, ordered by version (as text) and statement, or none if there is no table yet. */
-export async function readRows(place: JournalLocation): Promise<JournalRow[]> {
+export async function readRows(location: JournalLocation): Promise<JournalRow[]> {
   for (const more of added) {
     try {
-      return await selectRows(place, `${columns}${more}`);
+      return await selectRows(location, `${columns}${more}`);
     } catch (error) {
       if (lacksTable(error)) return [];
       if (!lacksColumn(error) || more === '') throw error;

@@ -65,9 +65,9 @@ function tableLost({ sql }: Statement, key: string, table: TemporaryTable): Foun
   const { name, since, remade, isRenamed = false } = table;
   if (remade || !needsTable(sql, key, table)) return undefined;
   const made = madeTable(sql);
-  const isMadeAnew = made !== undefined && bareName(made) === key;
+  const isRecreated = made !== undefined && bareName(made) === key;
   // If the table is only dropped, an empty stand-in will do.
-  if (isMadeAnew || (!isRenamed && dropsTables(sql))) return undefined;
+  if (isRecreated || (!isRenamed && dropsTables(sql))) return undefined;
   const why =
     `may need the temporary table ${name}, which was lost with the connection that created it. Create it again above that ` +
     `statement, from what is in the database now (DROP TEMPORARY TABLE IF EXISTS ${name}; CREATE TEMPORARY TABLE ${name} …)`;

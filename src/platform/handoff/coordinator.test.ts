@@ -43,7 +43,7 @@ test('slots are handed off in batches, and an instance that rejects a delta gets
   });
   const stored: ReplicatedTable[] = [];
   const store = ({ table }: PreEncodedTable): Promise<void> => Promise.resolve(void stored.push(table));
-  await work.handOver({ ...about, from, to, slots: [1, 2, 3, 4, 5], atATime: 2 }, tableOf(from, to), store);
+  await work.handOff({ ...about, from, to, slots: [1, 2, 3, 4, 5], atATime: 2 }, tableOf(from, to), store);
   assert.deepEqual(giver.asked, [2, 2, 1]);
   assert.deepEqual(
     stored.map(({ epoch, slots }) => [epoch, slots.filter((owner) => owner === 1).length]),
@@ -65,7 +65,7 @@ test('a handoff stops early when another instance starts draining, but not when 
     const to = { ...from, id: 'c', incarnation: 'c/1' };
     const work = new HandoffCoordinator({ token: () => Promise.resolve('secret'), urls: () => [] });
     const order = { ...about, from, to, slots: [1, 2, 3], atATime: 1 };
-    await work.handOver(order, tableOf(from, to), () => Promise.resolve());
+    await work.handOff(order, tableOf(from, to), () => Promise.resolve());
     assert.deepEqual(giver.asked, asked);
   }
 });

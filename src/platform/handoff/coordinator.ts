@@ -104,16 +104,16 @@ export class HandoffCoordinator {
   readonly #sendQueues = new Map<string, Promise<void>>();
   readonly #router: LatestOnly<ReplicatedTable>;
 
-  constructor(place: HandoffPlatform) {
-    this.#platform = place;
-    const follow = (table: ReplicatedTable): Promise<void> => place.follow?.(table) ?? Promise.resolve();
+  constructor(platform: HandoffPlatform) {
+    this.#platform = platform;
+    const follow = (table: ReplicatedTable): Promise<void> => platform.follow?.(table) ?? Promise.resolve();
     this.#router = new LatestOnly(follow, ROUTER_PAUSE_MS);
   }
 
   activity(service: string): HandoffActivity {
     return {
       isBusy: this.#busy.has(service),
-      isPublishing: this.#publishing.has(service) || this.#router.isAtWork(service),
+      isPublishing: this.#publishing.has(service) || this.#router.isBusy(service),
       postponed: this.#postponed.of(service),
     };
   }
@@ -161,7 +161,7 @@ export class HandoffCoordinator {
    * @param inForce the table that the order was planned from
    * @throws OperationError when no slot was moved; the next table unfreezes the slots that were frozen
    */
-  async handOver(order: HandoffStep, inForce: ReplicatedTable, store: StoreTable): Promise<void> {
+  async handOff(order: HandoffStep, inForce: ReplicatedTable, store: StoreTable): Promise<void> {
     const { service, slots, atATime, from } = order;
     if (this.#busy.has(service)) throw new OperationError(`${service} already has a handoff in progress`);
     const end = new AbortController();
@@ -209,9 +209,9 @@ export class HandoffCoordinator {
   }
 
   #encode(table: ReplicatedTable): PreEncodedTable {
-    const told = new TableEncodings(toWireTable(table));
-    told.prepare();
-    return { table, told, stored: this.#platform.storedForm?.(table) };
+    const encodings = new TableEncodings(toWireTable(table));
+    encodings.prepare();
+    return { table, told: encodings, stored: this.#platform.storedForm?.(table) };
   }
 
   async #publish(

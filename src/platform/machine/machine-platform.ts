@@ -56,13 +56,13 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
   #observed: Observation | undefined;
   #logTimer: NodeJS.Timeout | undefined;
 
-  constructor(place: MachinePlatformOptions) {
-    const { state, shell } = place;
+  constructor(options: MachinePlatformOptions) {
+    const { state, shell } = options;
     const searchPath = shell['PATH'] ?? '';
     const scope = scopeOf(state);
     const changed = (): void => this.#changed();
-    this.#context = place;
-    this.#shell = place.shell;
+    this.#context = options;
+    this.#shell = options.shell;
     this.#table = new ProcessTable(state.processes, scope);
     this.#tables = new TableFiles(state.routing);
     this.#ports = new SavedPorts(state.ports, scope);
@@ -72,7 +72,7 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
     );
     this.#ledger = new MachineLedger({ table: this.#table, state, searchPath }, changed);
     const shadow = { temporary: tmpdir(), searchPath, cache: state.rehearsals };
-    const commandPlace = { table: this.#table, folder: place.folder, logs: state.logs };
+    const commandPlace = { table: this.#table, folder: options.folder, logs: state.logs };
     this.#migrations = new MachineMigrations(shadow, commandPlace, changed);
     const processes = { table: this.#table, tables: this.#tables, state };
     this.#router = new MachineRouter({ ...processes, searchPath });
@@ -127,7 +127,7 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
     const now = Date.now();
     this.#app = inForce?.app ?? wanted.app;
     // This is read first. If it shows no handoff, then the instances' responses are newer than the last handoff.
-    const handOvers = this.#sessions.activity();
+    const handoffs = this.#sessions.activity();
     const seen = this.#instances.observe(this.#app);
     const [instances, router] = await Promise.all([
       this.#sessions.observe(seen),
@@ -143,7 +143,7 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
       migrations: this.#migrations.observe(wanted),
       router,
       processors: availableParallelism(),
-      handOvers,
+      handOvers: handoffs,
     };
     return this.#observed;
   }
@@ -199,7 +199,7 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
       case 'tell-table':
         return this.#sessions.tell(step.service, step.id);
       case 'hand-over':
-        return this.#sessions.handOver(step);
+        return this.#sessions.handOff(step);
     }
   }
 

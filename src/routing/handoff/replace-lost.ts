@@ -73,10 +73,10 @@ function dropLost(view: HandoffView): number[] | undefined {
 }
 
 /** Returns the slots that may have lost a member. This loop runs at every reconciliation and usually finds none. */
-function suspectSlots({ owners, seconds }: TableDraft, heard: Uint8Array, living: Uint8Array): number[] {
+function suspectSlots({ owners, seconds }: TableDraft, responding: Uint8Array, living: Uint8Array): number[] {
   const found: number[] = [];
   for (let slot = 0; slot < owners.length; slot += 1)
-    if (heard[owners[slot] ?? 0] !== 1 || living[seconds[slot] ?? 0] !== 1) found.push(slot);
+    if (responding[owners[slot] ?? 0] !== 1 || living[seconds[slot] ?? 0] !== 1) found.push(slot);
   return found;
 }
 
@@ -84,14 +84,14 @@ function suspectSlots({ owners, seconds }: TableDraft, heard: Uint8Array, living
  * Returns two flags for each member index: whether it responds, and whether it may be alive. `NOBODY` counts as alive.
  */
 function livenessFlags(view: HandoffView): [heard: Uint8Array, living: Uint8Array] {
-  const heard = new Uint8Array(NOBODY + 1);
+  const responding = new Uint8Array(NOBODY + 1);
   const living = new Uint8Array(NOBODY + 1);
   view.participants.forEach((participant, place) => {
-    heard[place] = Number(isResponding(view, place));
+    responding[place] = Number(isResponding(view, place));
     living[place] = Number(participant !== undefined);
   });
   living[NOBODY] = 1;
-  return [heard, living];
+  return [responding, living];
 }
 
 /**

@@ -40,27 +40,27 @@ export function planServers<Wanted extends DesiredBackendServer, Present extends
   isSame,
 }: ComparedBackend<Wanted, Present>): ServerPlan<Wanted, Present> {
   const changes = wanted.flatMap((server) => {
-    const place = present.find(({ name }) => name === server.name);
-    if (place !== undefined && !isSame(server, place)) return [];
-    const kind = changeOf(server, place, isStateful);
+    const existing = present.find(({ name }) => name === server.name);
+    if (existing !== undefined && !isSame(server, existing)) return [];
+    const kind = changeOf(server, existing, isStateful);
     return kind === undefined ? [] : [{ kind, server }];
   });
-  const isWanted = (place: Present): boolean =>
-    wanted.some((server) => server.name === place.name && isSame(server, place));
-  return { changes, removals: present.filter((place) => !isWanted(place)) };
+  const isWanted = (existing: Present): boolean =>
+    wanted.some((server) => server.name === existing.name && isSame(server, existing));
+  return { changes, removals: present.filter((existing) => !isWanted(existing)) };
 }
 
 function changeOf(
   server: DesiredBackendServer,
-  place: PresentServer | undefined,
+  existing: PresentServer | undefined,
   isStateful: boolean,
 ): 'add' | 'drain' | 'undrain' | undefined {
   if (server.state === 'unchanged') return undefined;
-  if (server.state === 'drain' && !isStateful) return place?.draining === false ? 'drain' : undefined;
-  if (place === undefined || !hasSameAddress(server, place)) return 'add';
-  return place.draining ? 'undrain' : undefined;
+  if (server.state === 'drain' && !isStateful) return existing?.draining === false ? 'drain' : undefined;
+  if (existing === undefined || !hasSameAddress(server, existing)) return 'add';
+  return existing.draining ? 'undrain' : undefined;
 }
 
-export function hasSameAddress(server: DesiredBackendServer, place: PresentServer): boolean {
-  return server.host === place.host && server.port === place.port;
+export function hasSameAddress(server: DesiredBackendServer, existing: PresentServer): boolean {
+  return server.host === existing.host && server.port === existing.port;
 }

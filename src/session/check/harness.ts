@@ -132,7 +132,7 @@ export class CheckHarness {
   async given(key: string): Promise<unknown> {
     const slot = slotOf(key);
     this.other.imported.delete(key);
-    expect(await this.handOver(slot), 200, { epoch: this.epoch + 1, slots: [slot] });
+    expect(await this.handOff(slot), 200, { epoch: this.epoch + 1, slots: [slot] });
     await this.publish({ owner: this.self });
     const text = this.other.imported.get(key)?.text;
     return text === undefined ? undefined : (JSON.parse(text) as unknown);
@@ -147,7 +147,7 @@ export class CheckHarness {
   }
 
   /** Requests the handoff of a slot to the peer, by default for the next table. */
-  handOver(slot: number, as: 'owner' | 'second' = 'owner', epoch = this.epoch + 1): Promise<CheckResponse> {
+  handOff(slot: number, as: 'owner' | 'second' = 'owner', epoch = this.epoch + 1): Promise<CheckResponse> {
     const { incarnation, url } = this.other.member;
     return this.ask(
       'POST',

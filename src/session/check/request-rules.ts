@@ -62,7 +62,7 @@ export const requestRules: readonly ProtocolRule[] = [
       const { key, slot } = stage.newUser();
       await stage.own([]);
       expectDone(await write(stage, key));
-      await stage.handOver(slot);
+      await stage.handOff(slot);
       const late = write(stage, key);
       await expectWaiting(late, 'the slot is frozen');
       const before = stage.other.forwarded.length;
@@ -80,7 +80,7 @@ export const requestRules: readonly ProtocolRule[] = [
     async check(stage) {
       const { key, slot } = stage.newUser();
       await stage.own([]);
-      await stage.handOver(slot, 'second');
+      await stage.handOff(slot, 'second');
       const late = write(stage, key);
       await expectWaiting(late, 'the new backup owner does not have this write');
       await stage.publish({ owner: stage.self, second: stage.other.member });

@@ -58,12 +58,12 @@ export const sessionRules: readonly ProtocolRule[] = [
     async check(stage) {
       const { key, slot } = stage.newUser();
       await stage.own([key]);
-      expect(await stage.handOver(slot), 200, { epoch: stage.epoch + 1, slots: [slot], sessions: 1 });
+      expect(await stage.handOff(slot), 200, { epoch: stage.epoch + 1, slots: [slot], sessions: 1 });
       const { frozen, frozenFor } = await stage.state();
       expectSame('frozen and frozenFor', [[slot], stage.epoch + 1], [frozen, frozenFor]);
       await stage.publish({ owner: stage.self });
       expectSame('frozen after the table', [], (await stage.state()).frozen);
-      expect(await stage.handOver(slot, 'owner', stage.epoch), 409, { epoch: stage.epoch });
+      expect(await stage.handOff(slot, 'owner', stage.epoch), 409, { epoch: stage.epoch });
     },
   },
   {
@@ -96,7 +96,7 @@ export const sessionRules: readonly ProtocolRule[] = [
       const { key, slot } = stage.newUser();
       await stage.own([key]);
       const sent = { epoch: stage.epoch + 1, slots: [slot], sessions: 1 };
-      expect(await stage.handOver(slot, 'second'), 200, sent);
+      expect(await stage.handOff(slot, 'second'), 200, sent);
       await stage.publish({ owner: stage.self, second: stage.other.member });
       const { owned, frozen } = await stage.state();
       expectSame('owned and frozen', [65_537, []], [owned, frozen]);

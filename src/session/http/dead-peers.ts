@@ -70,7 +70,7 @@ export class DeadPeerDetector {
   #peer(http: string): Peer {
     const known = this.#peers.get(http);
     if (known !== undefined) return known;
-    const timer = setInterval(() => void this.#look(http), QUIET_MS);
+    const timer = setInterval(() => void this.#probe(http), QUIET_MS);
     timer.unref();
     const peer: Peer = { watched: new Set(), timer, failures: 0, isAsked: false };
     this.#peers.set(http, peer);
@@ -82,7 +82,7 @@ export class DeadPeerDetector {
     if (this.#peers.get(http) === peer) this.#peers.delete(http);
   }
 
-  async #look(http: string): Promise<void> {
+  async #probe(http: string): Promise<void> {
     const peer = this.#peers.get(http);
     if (peer === undefined || peer.isAsked) return;
     if (hasReceivedData(peer)) {
@@ -98,14 +98,14 @@ export class DeadPeerDetector {
 }
 
 function hasReceivedData({ watched }: Peer): boolean {
-  let isHeard = false;
+  let hasResponded = false;
   for (const one of watched) {
     const { bytesRead } = one.socket;
     if (bytesRead === one.bytesRead) continue;
-    isHeard = true;
+    hasResponded = true;
     one.bytesRead = bytesRead;
   }
-  return isHeard;
+  return hasResponded;
 }
 
 function isHostAlive(http: string): Promise<boolean> {

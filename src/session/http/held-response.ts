@@ -81,10 +81,10 @@ class HeldCalls {
     // A held response must look started, so that the framework does not begin another one.
     if (!this.#response.headersSent)
       Object.defineProperty(this.#response, 'headersSent', { configurable: true, value: true });
-    void this.#gate.decided().then((may) => this.#goOn(may));
+    void this.#gate.decided().then((may) => this.#proceed(may));
   }
 
-  #goOn(may: 'yes' | 'no'): void {
+  #proceed(may: 'yes' | 'no'): void {
     const calls = this.#waiting ?? [];
     this.#waiting = undefined;
     Reflect.deleteProperty(this.#response, 'headersSent');

@@ -111,7 +111,7 @@ function routesOf({ instance, formatVersion, upgrade }: InstanceServerOptions): 
     [
       'POST /hand-over',
       async (request) => {
-        const given = await instance.handOver(readHandOver(parse(await readText(request))));
+        const given = await instance.handOff(readHandoffRequest(parse(await readText(request))));
         return given === undefined ? stale(keeper.epoch) : { status: 200, body: given };
       },
     ],
@@ -131,7 +131,7 @@ function gone(incarnation: string): Answer {
   return { status: 410, body: { error: `${incarnation} is not here any more` } };
 }
 
-function readHandOver(value: unknown): SlotHandoffRequest {
+function readHandoffRequest(value: unknown): SlotHandoffRequest {
   const { epoch, slots, to, as = 'owner' } = (value ?? {}) as Record<string, unknown>;
   const { incarnation, url } = (to ?? {}) as Record<string, unknown>;
   const isComplete =

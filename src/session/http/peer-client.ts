@@ -60,7 +60,7 @@ export class PeerClient {
   }
 
   /** Returns whether the peer confirmed the table. */
-  async tellTable(url: string, table: TableEncodings): Promise<boolean> {
+  async sendTable(url: string, table: TableEncodings): Promise<boolean> {
     const tell = (body: string): Promise<PeerAnswer | undefined> =>
       this.#ask({ url, method: 'PUT', path: '/table', body, timeoutMs: TABLE_TIMEOUT_MS });
     const { changes } = table;

@@ -34,7 +34,7 @@ export class SessionKeeper {
   /** The state of each slot of which this instance is a member. */
   // oxlint-disable-next-line no-new-array -- a hundred times as fast as Array.from, with so many
   readonly #holds = new Array<SlotState | undefined>(SLOTS).fill(undefined);
-  readonly #handOvers: Handoffs;
+  readonly #handoffs: Handoffs;
   readonly #outgoing: OutgoingCopies;
   readonly #incoming: IncomingCopies;
   readonly #sessions: OwnedSessions;
@@ -48,7 +48,7 @@ export class SessionKeeper {
   constructor(options: KeeperOptions) {
     this.#self = options;
     const holdOf = (slot: number): SlotState | undefined => this.#holds[slot];
-    this.#handOvers = new Handoffs(options.incarnation, (slot) => this.#owned(slot));
+    this.#handoffs = new Handoffs(options.incarnation, (slot) => this.#owned(slot));
     const tally = this.#tally;
     const outgoing = new OutgoingCopies(options.incarnation, holdOf, tally);
     this.#outgoing = outgoing;
@@ -88,7 +88,7 @@ export class SessionKeeper {
     };
     for (const slot of changedSlots(before?.terms ?? NO_TERMS, table.terms))
       this.#follow(slot, table, servesFrom);
-    this.#handOvers.decided(table.epoch);
+    this.#handoffs.decided(table.epoch);
     this.#incoming.forgetAllBut(new Set(table.members.map(({ incarnation }) => incarnation)));
     return true;
   }
@@ -210,17 +210,17 @@ export class SessionKeeper {
    * known.
    */
   freeze(epoch: number, slots: readonly number[], now: number): number[] | undefined {
-    return epoch <= this.epoch ? undefined : this.#handOvers.freeze(epoch, slots, now);
+    return epoch <= this.epoch ? undefined : this.#handoffs.freeze(epoch, slots, now);
   }
 
   /** Whether a frozen slot can be exported. A new owner needs all requests finished and all writes acknowledged. */
   isReady(slot: number, recipient: Recipient): boolean {
-    return this.#handOvers.isReady(slot, recipient);
+    return this.#handoffs.isReady(slot, recipient);
   }
 
   /** Thaws those of `slots` that have not been exported. */
   leaveOut(epoch: number, slots: readonly number[]): void {
-    this.#handOvers.leaveOut(epoch, slots);
+    this.#handoffs.leaveOut(epoch, slots);
   }
 
   /**
@@ -232,7 +232,7 @@ export class SessionKeeper {
     { recipient, now }: { recipient: Recipient; now: number },
   ): SessionImport {
     const ready = slots.filter((slot) => this.isReady(slot, recipient));
-    return this.#handOvers.export(epoch, ready, { to: recipient.to, now });
+    return this.#handoffs.export(epoch, ready, { to: recipient.to, now });
   }
 
   /**
@@ -241,7 +241,7 @@ export class SessionKeeper {
    */
   import(sessions: SessionImport, now: number): boolean {
     if (sessions.epoch <= this.epoch) return false;
-    this.#handOvers.import(sessions, now);
+    this.#handoffs.import(sessions, now);
     return true;
   }
 
@@ -262,7 +262,7 @@ export class SessionKeeper {
 
   state(): KeeperState {
     const pending = this.#outgoing.pending();
-    return this.#tally.state({ epoch: this.epoch, pending, ...this.#handOvers.frozen() });
+    return this.#tally.state({ epoch: this.epoch, pending, ...this.#handoffs.frozen() });
   }
 
   #owned(slot: number): SlotState | undefined {
@@ -288,7 +288,7 @@ export class SessionKeeper {
       slot,
       self: this.#self.incarnation,
       seat,
-      imported: this.#handOvers.importedFor(slot, seat),
+      imported: this.#handoffs.importedFor(slot, seat),
       stint: (this.#stints += 1),
       servesFrom,
     });

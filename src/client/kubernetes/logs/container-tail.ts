@@ -44,7 +44,7 @@ export class ContainerTail {
   async #read(source: LogSource, signal: AbortSignal): Promise<void> {
     const path = logPath(source, { follow: 'true', timestamps: 'true', ...this.#from() });
     try {
-      for await (const line of lines(this.#client.stream(path, signal))) this.#tell(source.id, line);
+      for await (const line of lines(this.#client.stream(path, signal))) this.#emitLine(source.id, line);
     } catch (error) {
       if (!signal.aborted && !isRestarting(error)) this.#options.onError(error);
     }
@@ -56,7 +56,7 @@ export class ContainerTail {
     return tailLines === undefined ? {} : { tailLines: String(tailLines) };
   }
 
-  #tell(id: string, line: string): void {
+  #emitLine(id: string, line: string): void {
     const { at, text } = stampedLine(line);
     if (at !== '' && at <= this.#last) return;
     if (at !== '') this.#last = at;

@@ -49,16 +49,16 @@ export async function observeBaseline(
   recorded: readonly RecordedStatement[],
 ): Promise<ReplayBaseline> {
   const tables = await knownTables(connection, database);
-  const place = await beginReplay(connection, tables);
+  const session = await beginReplay(connection, tables);
   const statements: BaselineStatement[] = [];
   const untried: UntriedRecord[] = [];
   for (const one of recorded) {
     signal.throwIfAborted();
-    const known = await observeStatement(place, one);
+    const known = await observeStatement(session, one);
     if (typeof known === 'string') untried.push({ recorded: one, reason: known });
     else statements.push(known);
   }
-  return { tables, rows: place.rows, statements, untried };
+  return { tables, rows: session.rows, statements, untried };
 }
 
 /** These return server state, connection state or random values, and not application data. */
@@ -78,18 +78,18 @@ function isAboutServer(statement: string): boolean {
 
 /** Returns the statement's behavior, or the reason why it cannot be observed. */
 async function observeStatement(
-  place: ReplaySession,
+  session: ReplaySession,
   sent: RecordedStatement,
 ): Promise<BaselineStatement | string> {
-  const asSent = await replay(place, sent);
-  const recorded = await chooseValues(place, sent, asSent);
-  const first = recorded === sent ? asSent : await replay(place, recorded);
+  const asSent = await replay(session, sent);
+  const recorded = await chooseValues(session, sent, asSent);
+  const first = recorded === sent ? asSent : await replay(session, recorded);
   if (first.kind === 'refused') return first.message;
-  const second = await replay(place, recorded);
+  const second = await replay(session, recorded);
   if (second.kind === 'refused') return second.message;
   const tried =
     first.affected !== undefined
-      ? await tryVariations(place.connection, recorded, variations(recorded.parameters))
+      ? await tryVariations(session.connection, recorded, variations(recorded.parameters))
       : [];
   return {
     recorded,

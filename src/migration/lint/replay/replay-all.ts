@@ -70,16 +70,16 @@ export async function replayAll(
  * emptied first. A statement with a name has hand-written values, so its collisions are real.
  */
 async function sendAgain(
-  place: ReplaySession,
+  session: ReplaySession,
   tracker: StatementTracker,
   isData: boolean,
 ): Promise<StatementOutcome> {
   const { known, sent, refusal } = tracker;
-  const observed = await replay(place, sent);
+  const observed = await replay(session, sent);
   const isMadeUp = isData && refusal === undefined && known.recorded.name === undefined;
   if (!isMadeUp || observed.kind === 'done' || observed.code !== duplicateEntry) return observed;
-  for (const candidate of withEmptiedTable(known.recorded, place.tables)) {
-    const again = await replay(place, candidate);
+  for (const candidate of withEmptiedTable(known.recorded, session.tables)) {
+    const again = await replay(session, candidate);
     if (again.kind === 'refused') continue;
     tracker.sent = candidate;
     return again;

@@ -29,8 +29,8 @@ export async function beginReplay(
 }
 
 /** Runs one statement. It rejects only if the connection is lost. */
-export async function replay(place: ReplaySession, recorded: PreparedReplay): Promise<StatementOutcome> {
-  const { connection, tables } = place;
+export async function replay(session: ReplaySession, recorded: PreparedReplay): Promise<StatementOutcome> {
+  const { connection, tables } = session;
   const first = ['START TRANSACTION', ...preparationOf(recorded)];
   const sql = [
     ...first,
@@ -42,7 +42,7 @@ export async function replay(place: ReplaySession, recorded: PreparedReplay): Pr
   ].join(';\n');
   try {
     const [sets, fields] = await connection.query<RowDataPacket[][]>({ sql, typeCast: asText });
-    const before = { tables, rows: rowsBefore(recorded, place) };
+    const before = { tables, rows: rowsBefore(recorded, session) };
     return observationOf(before, {
       sets: sets.slice(first.length),
       fields: (fields as unknown as (FieldPacket[] | undefined)[]).slice(first.length),

@@ -20,39 +20,40 @@ import { variations } from './variation.ts';
  * without a warning. It keeps the recorded values if they are no worse.
  */
 export async function chooseValues(
-  place: ReplaySession,
+  session: ReplaySession,
   sent: RecordedStatement,
   asSent: StatementOutcome,
 ): Promise<PreparedReplay> {
   if (asSent.kind === 'done' && !hasUnknown(sent)) {
     if (hasVisibleEffect(asSent)) return sent;
-    return (await firstWithEffect(place, sent, presentParameters(sent.parameters, place.rows))) ?? sent;
+    return (await firstWithEffect(session, sent, presentParameters(sent.parameters, session.rows))) ?? sent;
   }
   return asSent.kind === 'refused' && asSent.code === endsTransaction
     ? sent
-    : otherwiseSent(place, sent, asSent);
+    : otherwiseSent(session, sent, asSent);
 }
 
 async function otherwiseSent(
-  place: ReplaySession,
+  session: ReplaySession,
   sent: RecordedStatement,
   asSent: StatementOutcome,
 ): Promise<PreparedReplay> {
-  const usable = await usableValues(place, sent);
-  const telling = (await firstWithEffect(place, sent, usable)) ?? (await withRoomMade(place, sent, asSent));
+  const usable = await usableValues(session, sent);
+  const telling =
+    (await firstWithEffect(session, sent, usable)) ?? (await withRoomMade(session, sent, asSent));
   const [first] = usable;
   return telling ?? (first ? { ...sent, parameters: [...first] } : sent);
 }
 
 /** Returns values that the server accepts. */
 async function usableValues(
-  place: ReplaySession,
+  session: ReplaySession,
   sent: RecordedStatement,
 ): Promise<(readonly Parameter[])[]> {
-  const alone = await accepted(place, sent, allOthers(sent.parameters));
-  const taken = alone.length > 0 ? alone : await acceptedTogether(place, sent);
+  const alone = await accepted(session, sent, allOthers(sent.parameters));
+  const taken = alone.length > 0 ? alone : await acceptedTogether(session, sent);
   const [first] = taken;
-  return first ? [...taken, ...presentParameters(first, place.rows)] : [];
+  return first ? [...taken, ...presentParameters(first, session.rows)] : [];
 }
 
 /** Ordinary values come first, because an extreme value that a migration may forbid is a poor substitute. */
@@ -81,17 +82,17 @@ async function acceptedTogether(
 
 /** Empties tables for a row that collides whatever its values are, or that other rows reference. */
 async function withRoomMade(
-  place: ReplaySession,
+  session: ReplaySession,
   sent: RecordedStatement,
   asSent: StatementOutcome,
 ): Promise<PreparedReplay | undefined> {
   if (asSent.kind === 'done' || !isAboutRows(errorSignatureOf(asSent.code, asSent.message))) return undefined;
-  const waiting: PreparedReplay[] = [sent, ...withEmptiedTable(sent, place.tables)];
+  const waiting: PreparedReplay[] = [sent, ...withEmptiedTable(sent, session.tables)];
   for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-    const observed = await replay({ ...place, tables: [], rows: [] }, next);
+    const observed = await replay({ ...session, tables: [], rows: [] }, next);
     if (observed.kind === 'done' && hasVisibleEffect(observed)) return next;
     if (observed.kind === 'done') continue;
-    const further = withoutReferrers(next, errorSignatureOf(observed.code, observed.message), place.tables);
+    const further = withoutReferrers(next, errorSignatureOf(observed.code, observed.message), session.tables);
     if (further) waiting.unshift(further);
   }
   return undefined;
@@ -128,14 +129,14 @@ async function accepted(
 }
 
 async function firstWithEffect(
-  place: ReplaySession,
+  session: ReplaySession,
   recorded: RecordedStatement,
   candidates: readonly (readonly Parameter[])[],
 ): Promise<RecordedStatement | undefined> {
   for (const parameters of candidates.slice(0, mostCandidates)) {
     const candidate = { ...recorded, parameters: [...parameters] };
     // The tables are not read here, because the affected-row count is enough.
-    const observed = await replay({ ...place, tables: [], rows: [] }, candidate);
+    const observed = await replay({ ...session, tables: [], rows: [] }, candidate);
     if (observed.kind === 'done' && observed.warnings.length === 0 && hasVisibleEffect(observed))
       return candidate;
   }

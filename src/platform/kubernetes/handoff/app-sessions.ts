@@ -165,7 +165,7 @@ export class AppSessions {
     });
     for (const [service, { table }] of this.#stored)
       if (isReplicated(table)) this.#coordinator.giveWay(service, drainingMembers(table, seen));
-    const handOvers = [...liveness].map(([service, ofService]) => {
+    const handoffs = [...liveness].map(([service, ofService]) => {
       const missing = this.#members.missing(ofService, seen);
       const activity = this.#coordinator.activity(service);
       // A reconciliation must not plan anything if another table has become active since it started.
@@ -174,11 +174,11 @@ export class AppSessions {
     });
     // A finished step triggers a reconciliation, which may still see the pause after that step. No event marks the end
     // of the pause, so another one is scheduled.
-    this.#isUnsettled = handOvers.some(
+    this.#isUnsettled = handoffs.some(
       ([, { isBusy, isPublishing, missing, postponed }]) =>
         isBusy || isPublishing || missing.length > 0 || postponed.length > 0,
     );
-    return { instances: seen, handOvers: Object.fromEntries(handOvers) };
+    return { instances: seen, handOvers: Object.fromEntries(handoffs) };
   }
 
   /**
@@ -199,7 +199,7 @@ export class AppSessions {
       case 'hand-over': {
         const inForce = this.#planned.get(step.service)?.table;
         if (!isReplicated(inForce) || inForce.epoch !== step.epoch - 1) return;
-        this.#inBackground(this.#coordinator.handOver(step, inForce, this.#store(step, write)));
+        this.#inBackground(this.#coordinator.handOff(step, inForce, this.#store(step, write)));
       }
     }
   }
@@ -224,8 +224,8 @@ export class AppSessions {
    * step was planned with.
    */
   #store(step: PublishTableStep | HandoffStep, write: WriteTable): StoreTable {
-    const isHandOver = step.kind === 'hand-over';
-    const service = isHandOver ? step.service : step.table.service;
+    const isHandoff = step.kind === 'hand-over';
+    const service = isHandoff ? step.service : step.table.service;
     let from = this.#planned.get(service);
     return async ({ table, stored }) => {
       if (!this.#deps.mayAct()) throw new OperationError('this controller may no longer be the leader');

@@ -34,12 +34,12 @@ export function pollTargetOf(
  */
 export function reviveIfResponding(
   instance: InstanceObservation,
-  heard: PollResult | undefined,
+  result: PollResult | undefined,
 ): InstanceObservation {
   const { id, state, mayRun } = instance;
-  if (state !== 'dead' || mayRun !== true || heard === undefined) return instance;
-  const isHeard = !heard.isSilent && heard.isRefused !== true && responseOf(id, heard) !== undefined;
-  return isHeard ? { ...instance, state: 'leaving' } : instance;
+  if (state !== 'dead' || mayRun !== true || result === undefined) return instance;
+  const hasResponded = !result.isSilent && result.isRefused !== true && responseOf(id, result) !== undefined;
+  return hasResponded ? { ...instance, state: 'leaving' } : instance;
 }
 
 /** Until an instance has reported its run id, it is assumed to be the member with its name. */
@@ -50,22 +50,22 @@ export function isMember({ id, state, session }: InstanceObservation, member: Me
 }
 
 /** Ignores a response from another process that has been given a deleted pod's IP address. */
-export function responseOf(id: string, heard: PollResult | undefined): PollResult['answer'] {
-  return heard?.answer?.instance === id ? heard.answer : undefined;
+export function responseOf(id: string, result: PollResult | undefined): PollResult['answer'] {
+  return result?.answer?.instance === id ? result.answer : undefined;
 }
 
 /** Returns undefined for an instance whose run has ended, even if its pod or its name still exists. */
 export function sessionOf(
   { id, host, port }: InstanceObservation,
-  heard: PollResult,
+  result: PollResult,
   { members, byIncarnation }: TableLiveness,
 ): SessionObservation | undefined {
-  const answer = responseOf(id, heard);
+  const answer = responseOf(id, result);
   const incarnation = answer?.incarnation ?? members.find((member) => member.id === id)?.incarnation;
   if (incarnation !== undefined && byIncarnation.get(incarnation) === 'ended') return undefined;
   // A refused connection counts as unresponsive, not as dead. The successor of an instance that may be alive must wait
   // until that instance is no longer allowed to respond.
-  const isSilent = heard.isSilent || heard.isRefused === true;
+  const isSilent = result.isSilent || result.isRefused === true;
   if (answer === undefined) return { isSilent };
   const url = `http://${inUrl(host)}:${PORTS.sessions}`;
   const http = `http://${inUrl(host)}:${port}`;

@@ -34,8 +34,12 @@ export class MemberLivenessTracker {
       const answer = responseOf(pod.metadata.name, heard.get(pod.metadata.name));
       const uid = pod.metadata.uid ?? '';
       if (answer === undefined || answer === this.#lastResponses.get(uid)) continue;
-      const heardAt = performance.now();
-      this.#sightings.set(answer.incarnation, { uid, restarts: this.#restartsOf(pod, answer), heardAt });
+      const respondedAt = performance.now();
+      this.#sightings.set(answer.incarnation, {
+        uid,
+        restarts: this.#restartsOf(pod, answer),
+        heardAt: respondedAt,
+      });
       this.#lastResponses.set(uid, answer);
     }
     const uids = new Set(pods.map(({ metadata }) => metadata.uid ?? ''));
@@ -73,9 +77,9 @@ export class MemberLivenessTracker {
     const now = performance.now();
     return members.filter((member) => {
       const { incarnation } = member;
-      const fate = byIncarnation.get(incarnation);
+      const outcome = byIncarnation.get(incarnation);
       const isSeen = instances.some((instance) => isMember(instance, member));
-      if (fate !== 'missing') return fate === 'there' && !isSeen;
+      if (outcome !== 'missing') return outcome === 'there' && !isSeen;
       const since = this.#missing.get(incarnation) ?? now;
       this.#missing.set(incarnation, since);
       return now - since < MISSING_MS;

@@ -171,23 +171,23 @@ function escaped(value: string): string {
   return value.replaceAll('$', '$$$$');
 }
 
-function variable(name: string, source: ValueSource, place: VariableLocation): EnvVar {
-  const where = `services.${place.service}.env.${place.name}`;
+function variable(name: string, source: ValueSource, location: VariableLocation): EnvVar {
+  const where = `services.${location.service}.env.${location.name}`;
   switch (source.kind) {
     case 'value':
       return { name, value: escaped(source.value) };
     case 'generate':
       return secretVariable(name, {
-        secret: namesOf(place.app.name).generated,
-        key: `${place.service}.${place.name}`,
+        secret: namesOf(location.app.name).generated,
+        key: `${location.service}.${location.name}`,
       });
     case 'secret':
       return secretVariable(name, source);
     case 'service': {
-      const other = place.app.services.find((s) => s.name === source.service)?.env[source.key];
+      const other = location.app.services.find((s) => s.name === source.service)?.env[source.key];
       if (other === undefined)
         throw new UserError(`${where}: the service "${source.service}" has no ${source.key}`);
-      return variable(name, other, { ...place, service: source.service, name: source.key });
+      return variable(name, other, { ...location, service: source.service, name: source.key });
     }
     case 'from':
     case 'file':

@@ -170,13 +170,13 @@ function environment({ app, service, ipv6 }: ServiceInput): EnvVar[] {
 
 function ownContainer(input: ServiceInput): Container {
   const { service } = input;
-  const handsOver = service.stateful?.handoff === true;
+  const usesHandoff = service.stateful?.handoff === true;
   return {
     name: service.name,
     ...defined({ image: service.image }),
     env: environment(input),
-    ...(service.isWorker ? {} : { ports: listeningPorts(handsOver) }),
-    ...(handsOver ? { volumeMounts: [SESSION_TOKEN_MOUNT] } : {}),
+    ...(service.isWorker ? {} : { ports: listeningPorts(usesHandoff) }),
+    ...(usesHandoff ? { volumeMounts: [SESSION_TOKEN_MOUNT] } : {}),
     resources: resources(service.resources, DEFAULT_RESOURCES),
     ...(service.isWorker ? {} : { ...probes(service), lifecycle: { preStop: preStopHook(service) } }),
     // This lets the status show why the container exited.
@@ -185,10 +185,10 @@ function ownContainer(input: ServiceInput): Container {
   };
 }
 
-function listeningPorts(handsOver: boolean): ContainerPort[] {
+function listeningPorts(usesHandoff: boolean): ContainerPort[] {
   return [
     { name: 'http', containerPort: PORTS.service, protocol: 'TCP' },
-    ...(handsOver ? [{ name: 'sessions', containerPort: PORTS.sessions, protocol: 'TCP' }] : []),
+    ...(usesHandoff ? [{ name: 'sessions', containerPort: PORTS.sessions, protocol: 'TCP' }] : []),
   ];
 }
 

@@ -18,12 +18,12 @@ interface FieldPosition {
   readonly settled: FieldTree | undefined;
 }
 
-function difference(wanted: unknown, live: unknown, place: FieldPosition): string | undefined {
-  if (wanted === undefined || isSettled(place)) return undefined;
-  if (Array.isArray(wanted)) return differenceOfLists(wanted, live, place);
-  if (isMap(wanted)) return differenceOfMaps(wanted, live, place);
-  const isSame = isSameValue(wanted, live) || isSameAmount(wanted, live, place.path);
-  return isSame ? undefined : where(place.path);
+function difference(wanted: unknown, live: unknown, position: FieldPosition): string | undefined {
+  if (wanted === undefined || isSettled(position)) return undefined;
+  if (Array.isArray(wanted)) return differenceOfLists(wanted, live, position);
+  if (isMap(wanted)) return differenceOfMaps(wanted, live, position);
+  const isSame = isSameValue(wanted, live) || isSameAmount(wanted, live, position.path);
+  return isSame ? undefined : where(position.path);
 }
 
 function isSettled({ settled }: FieldPosition): boolean {
@@ -47,11 +47,12 @@ function differenceOfMaps(
 function differenceOfLists(
   wanted: readonly unknown[],
   live: unknown,
-  place: FieldPosition,
+  position: FieldPosition,
 ): string | undefined {
-  const { path, settled } = place;
+  const { path, settled } = position;
   const keys = Object.keys(settled ?? {}).filter((step) => step.startsWith('k:'));
-  if (keys.length > 0) return differenceByKeys(wanted, Array.isArray(live) ? live : [], { ...place, keys });
+  if (keys.length > 0)
+    return differenceByKeys(wanted, Array.isArray(live) ? live : [], { ...position, keys });
   if (!Array.isArray(live)) return wanted.length === 0 && live === undefined ? undefined : where(path);
   const list: readonly unknown[] = live;
   if (wanted.length > 0 && wanted.every((item) => nameOf(item) !== undefined)) {

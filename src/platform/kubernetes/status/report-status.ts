@@ -64,9 +64,9 @@ interface Migrations {
 function withCounts(next: unknown, before: unknown): unknown {
   const { applied = 0, pending = 0, ...rest } = (next ?? {}) as Migrations;
   if (rest.state !== 'applied' || applied + pending > 0) return next;
-  const told = (before ?? {}) as Migrations;
-  return told.state === 'applied'
-    ? { ...rest, ...defined({ applied: told.applied, pending: told.pending }) }
+  const migrations = (before ?? {}) as Migrations;
+  return migrations.state === 'applied'
+    ? { ...rest, ...defined({ applied: migrations.applied, pending: migrations.pending }) }
     : rest;
 }
 

@@ -108,7 +108,7 @@ export class MachineDatabase {
     if (!isDeepStrictEqual(prepared, this.#prepared)) {
       this.#prepared = prepared;
       this.#server.change();
-      this.#external?.beginAnew();
+      this.#external?.reset();
     }
     switch (prepared.topology) {
       case 'none':

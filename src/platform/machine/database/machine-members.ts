@@ -136,7 +136,7 @@ export class MachineMembers {
     keepLayout(this.#deps.state);
     if (id === DATABASE_PROXY) return startProxy(this.#deps, prepared);
     const member = prepared.members.find((candidate) => candidate.id === id);
-    this.#watches.get(id)?.beginAnew();
+    this.#watches.get(id)?.reset();
     if (member !== undefined) await startAgent(this.#deps, member, prepared);
   }
 

@@ -34,7 +34,7 @@ interface Failure {
 
 export class MachineMigrations {
   readonly #shadow: ShadowSettings;
-  readonly #place: MigrationCommandContext;
+  readonly #context: MigrationCommandContext;
   readonly #onChange: () => void;
   readonly #end = new AbortController();
   #last: MigrationsObservation = { state: 'unknown', applied: 0, pending: 0 };
@@ -47,9 +47,9 @@ export class MachineMigrations {
   #timeout: number | undefined;
 
   /** `shadow` configures the shadow database for dry runs, and `place` is where a migration command runs. */
-  constructor(shadow: ShadowSettings, place: MigrationCommandContext, onChange: () => void) {
+  constructor(shadow: ShadowSettings, context: MigrationCommandContext, onChange: () => void) {
     this.#shadow = shadow;
-    this.#place = place;
+    this.#context = context;
     this.#onChange = onChange;
   }
 
@@ -100,7 +100,7 @@ export class MachineMigrations {
   /** Like `close`, but also stops a command that an earlier controller started. */
   async end(): Promise<void> {
     await this.close();
-    await stopMigrationCommand(this.#place.table);
+    await stopMigrationCommand(this.#context.table);
   }
 
   #begin(work: () => Promise<void>): void {
@@ -144,7 +144,7 @@ export class MachineMigrations {
       this.#onChange();
     };
     const done = await this.#attempt((signal) =>
-      runMigrationCommand(command, this.#place, { signal, progress, timeout: () => this.#timeout }),
+      runMigrationCommand(command, this.#context, { signal, progress, timeout: () => this.#timeout }),
     );
     if (done === undefined) this.#contract = { set: command.id, state: 'none', files: [] };
     if (this.#isOutdated) this.#last = { state: 'unknown', applied: 0, pending: 0 };

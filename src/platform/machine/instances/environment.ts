@@ -56,18 +56,18 @@ interface VariableLocation {
   readonly context: MachineContext;
 }
 
-async function resolveValue(source: ValueSource, place: VariableLocation): Promise<string> {
-  const where = `services.${place.service.name}.env.${place.name}`;
+async function resolveValue(source: ValueSource, location: VariableLocation): Promise<string> {
+  const where = `services.${location.service.name}.env.${location.name}`;
   if (source.kind === 'generate')
-    return generatedSecret(place.context.state, `${place.service.name}/${place.name}`, source.bytes);
+    return generatedSecret(location.context.state, `${location.service.name}/${location.name}`, source.bytes);
   if (source.kind === 'service') {
-    const other = place.app.services.find((service) => service.name === source.service);
+    const other = location.app.services.find((service) => service.name === source.service);
     const value = other?.env[source.key];
     if (other === undefined || value === undefined)
       throw new UserError(`${where}: the service "${source.service}" has no ${source.key}`);
-    return resolveValue(value, { ...place, name: source.key, service: other });
+    return resolveValue(value, { ...location, name: source.key, service: other });
   }
-  return resolveSource(source, where, place.context);
+  return resolveSource(source, where, location.context);
 }
 
 /** Resolves a value that does not depend on a service. `where` is its key in the file, for error messages. */

@@ -106,7 +106,7 @@ export class MachineLedger {
     if (this.#watched !== mark) {
       this.#watched = mark;
       this.#isHalted = false;
-      this.#watch?.beginAnew();
+      this.#watch?.reset();
     }
     this.#watch ??= new ServerWatch((signal) => this.#probe(signal), this.#onChange, this.#end.signal);
     return this.#watch.state;

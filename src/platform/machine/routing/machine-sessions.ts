@@ -94,12 +94,12 @@ export class MachineSessions {
   }
 
   /** @throws OperationError when no slot was moved; the next table unfreezes the slots that were frozen */
-  async handOver(order: HandoffStep): Promise<void> {
+  async handOff(order: HandoffStep): Promise<void> {
     const { service, epoch, reason } = order;
     const inForce = this.#deps.tables.get(service);
     if (!isReplicated(inForce) || inForce.epoch !== epoch - 1)
       throw new OperationError(`the owner table of ${service} has changed meanwhile`);
-    await this.#coordinator.handOver(order, inForce, this.#store(reason));
+    await this.#coordinator.handOff(order, inForce, this.#store(reason));
   }
 
   #store(reason: string): StoreTable {
