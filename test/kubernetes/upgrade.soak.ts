@@ -1,9 +1,9 @@
-/** The first release, with its own chart, images and example, is upgraded to this version while members use the application. */
+/** A release, with its own chart, images and example, is upgraded to this version while members use the application. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { test, type TestContext } from 'node:test';
 import { runScript } from '../cluster/run-script.ts';
-import { checkOut, RELEASED } from '../support/released.ts';
+import { checkOut, RELEASED, UNSTAMPED } from '../support/released.ts';
 import { Community, isReady, READY_WITHIN } from './support/community.ts';
 import { query } from './support/database-access.ts';
 import { migrationsWithMembers } from './support/example.ts';
@@ -15,17 +15,21 @@ import { Writer } from './support/writer.ts';
 const BUILD_TIMEOUT = 1_800_000;
 const THINK = 2_000;
 
-test('what the first release runs on a cluster goes on under this version, with each session and payment', async (t) => {
-  await using released = await checkOut(RELEASED, ['.']);
-  if (released === undefined) return t.skip(`this clone lacks the commit ${RELEASED}: git fetch --unshallow`);
+for (const commit of [RELEASED, UNSTAMPED])
+  test(`takes over a cluster of ${commit}, and keeps every instance, session and payment`, (t) =>
+    upgrade(t, commit));
+
+async function upgrade(t: TestContext, commit: string): Promise<void> {
+  await using released = await checkOut(commit, ['.']);
+  if (released === undefined) return t.skip(`this clone lacks the commit ${commit}: git fetch --unshallow`);
   await using holdfast = await startHoldfast();
-  await installReleased(holdfast, released.folder);
+  await installReleased(holdfast, released.folder, commit);
   await using app = await Community.in(holdfast, 'upgrade', await migrationsWithMembers());
   await app.apply((spec) => {
-    Object.assign(spec, { testing: undefined, ledger: undefined });
+    if (commit === RELEASED) Object.assign(spec, { testing: undefined, ledger: undefined });
     spec.services.community.instances = { min: 2, max: 2 };
     for (const [name, service] of Object.entries(spec.services))
-      service.image = `localhost/community/${name}:${RELEASED}`;
+      service.image = `localhost/community/${name}:${commit}`;
   });
   // That release may take minutes to report that a handoff is done.
   await app.until('it is accepted', READY_WITHIN, async () =>
@@ -38,7 +42,7 @@ test('what the first release runs on a cluster goes on under this version, with 
   const writer = await Writer.start(url, 'member-290@example.org', 'member-291@example.org');
   t.after(() => writer.end());
   const instances = await instancesOf(app);
-  assert.deepEqual(await versionsOfOwnParts(app), [RELEASED]);
+  assert.deepEqual(await versionsOfOwnParts(app), [commit]);
 
   await install(holdfast);
   await app.until(
@@ -67,19 +71,19 @@ test('what the first release runs on a cluster goes on under this version, with 
   t.diagnostic(
     `${writer.acknowledged.length} payments; requests that failed: ${JSON.stringify(summary(load.failed))}`,
   );
-});
+}
 
-async function installReleased(holdfast: Holdfast, folder: string): Promise<void> {
+async function installReleased(holdfast: Holdfast, folder: string, commit: string): Promise<void> {
   const built = join(folder, 'built');
   await runScript(join(folder, 'test/cluster/build-images'), [built], {
     env: process.env,
     timeoutMs: BUILD_TIMEOUT,
   });
   for (const name of ['bases', 'holdfast', 'holdfast-database', 'login', 'community'])
-    await loadUnderTags(holdfast.cluster, join(built, `${name}.tar`), [RELEASED]);
+    await loadUnderTags(holdfast.cluster, join(built, `${name}.tar`), [commit]);
   const values = {
-    image: { repository: 'localhost/holdfast', tag: RELEASED, pullPolicy: 'Never' },
-    databaseImage: { repository: 'localhost/holdfast-database', tag: RELEASED },
+    image: { repository: 'localhost/holdfast', tag: commit, pullPolicy: 'Never' },
+    databaseImage: { repository: 'localhost/holdfast-database', tag: commit },
   };
   await install(holdfast, { chart: join(folder, 'charts/holdfast'), values });
 }
