@@ -123,6 +123,8 @@ export interface ManagedDatabase {
   readonly instances: number;
   /** Set if the primary commits when no replica can acknowledge. Otherwise writes wait. */
   readonly writesAlone?: true;
+  /** Set if every Galera server accepts writes. Otherwise only the primary does. */
+  readonly isMultiPrimary?: true;
   /** How long the primary may be unresponsive before a failover, in ms, if the file sets it. */
   readonly failoverTimeout?: number;
   /** The schema's name on the server. */

@@ -1,5 +1,4 @@
 /** Converts a validated file into the model, with lists instead of maps, tagged value sources, and all defaults. */
-import { defaultDatabaseName } from './validation/cross-field.ts';
 import { defined } from '../base/defined.ts';
 import type {
   App,
@@ -19,6 +18,7 @@ import type {
 import type { AppFile } from './schema/app-schema.ts';
 import type { KeyInFile } from './schema/service-schema.ts';
 import type { EnvSource } from './schema/value-source.ts';
+import { defaultDatabaseName } from './validation/cross-field.ts';
 
 /** `file` must have passed the schema and the cross-field validation. */
 export function toApp(file: AppFile): App {
@@ -149,6 +149,7 @@ function toDatabase(database: NonNullable<AppFile['database']>, appName: string)
     memory,
     storage,
     ...(withoutReplicas === 'write' ? { writesAlone: true } : {}),
+    ...(server.writers === 'all' ? { isMultiPrimary: true } : {}),
     ...defined({ failoverTimeout, storageClass, existingSecret, resources: toResources(resources) }),
   };
 }

@@ -8,7 +8,7 @@ import { externalUrl } from '../platform/machine/database/external-database.ts';
 import { checkStateFolder } from '../platform/machine/state/open-state-folder.ts';
 import { stateFolder } from '../platform/machine/state/state-folder.ts';
 import { notRunning } from './machine/app-folder.ts';
-import { databaseEndpoint, storedPassword } from './machine/database.ts';
+import { databaseEndpoint, storedPassword, writePort } from './machine/database.ts';
 
 export interface LocalDatabase {
   /** The URL contains a password. */
@@ -33,7 +33,8 @@ export async function localDatabase(
   await checkStateFolder(state);
   const password = await storedPassword(state, user);
   if (password === undefined) throw await notRunning({ state });
-  const { host, port } = await databaseEndpoint(state);
+  const endpoint = await databaseEndpoint(state);
+  const [host, port] = [endpoint.host, writePort(endpoint, database, user)];
   return {
     url: connectionUrl({ user, password, host, port, database: database.name }),
     accounts: app.services.map(({ name }) => serviceUser(name)),

@@ -1,5 +1,5 @@
 /**
- * Probes a database by opening a new connection and running SELECT 1. This serves as a server's readiness and liveness
+ * Probes a database by opening a new connection and running a statement. This serves as a server's readiness and liveness
  * check, and says nothing about replication.
  */
 
@@ -44,7 +44,8 @@ export async function probeDatabase(
   ended.addEventListener('abort', onAbort, { once: true });
   const ask = async (): Promise<DatabaseProbeResult> => {
     connection = await createConnection({ ...options, connectTimeout: timeoutMs });
-    if (!ended.aborted) await connection.query('SELECT 1');
+    // A SELECT would wait for the other Galera servers (see causal-reads.ts).
+    if (!ended.aborted) await connection.query('SET @probe = 1');
     // Close gracefully, because the server logs a warning for each aborted connection.
     await connection.end();
     return { answers: true };

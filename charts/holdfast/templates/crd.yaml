@@ -487,6 +487,12 @@ spec:
                         - wait
                         - write
                       description: Whether writes wait (the default) or commit on the primary alone when no replica can acknowledge them.
+                    writers:
+                      type: string
+                      enum:
+                        - one
+                        - all
+                      description: Whether one Galera server takes all writes (the default), or every server accepts them.
                     failoverTimeout:
                       type: string
                       pattern: ^[0-9]{1,9}(ms|s|m|h)$
@@ -603,6 +609,8 @@ spec:
                       message: "failoverTimeout: only topology replication and galera have it"
                     - rule: self.topology == 'replication' || !has(self.withoutReplicas)
                       message: "withoutReplicas: only topology replication has it"
+                    - rule: self.topology == 'galera' || !has(self.writers)
+                      message: "writers: only topology galera has it"
                     - rule: self.topology != 'galera' || !has(self.instances) || self.instances % 2 == 1
                       message: "instances: topology galera has an odd number of servers, 3, 5, 7 or 9"
                     - rule: self.topology == 'external' || !has(self.replicas)

@@ -24,6 +24,10 @@ export const database = group('topology and more', {
     .describe(
       'Whether writes wait (the default) or commit on the primary alone when no replica can acknowledge them.',
     ),
+  writers: z
+    .enum(['one', 'all'], { error: 'one or all' })
+    .optional()
+    .describe('Whether one Galera server takes all writes (the default), or every server accepts them.'),
   failoverTimeout: durationWithin('1s', '60s', '2s')
     .optional()
     .describe('How long the primary may be unresponsive before a failover, by default 2s.'),

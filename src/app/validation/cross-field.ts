@@ -3,10 +3,10 @@
  * has only the keys of its topology. It reads the raw data, so that these findings are reported together with the
  * schema's. Values that the schema rejects anyway are skipped. Pure.
  */
-import type { ValidationFinding } from './finding.ts';
 import { nearestName } from '../../base/nearest-name.ts';
 import { entriesOf, isMap, keysOf, valueAt } from '../../base/raw-value.ts';
 import { isFreeDatabaseName } from '../schema/database-schema.ts';
+import type { ValidationFinding } from './finding.ts';
 
 /** Returns the findings in no particular order. */
 export function crossFieldFindings(data: unknown): ValidationFinding[] {
@@ -176,7 +176,9 @@ function checkDatabase(data: unknown): ValidationFinding[] {
   const one = 'topology single is one server; several need topology replication or galera';
   return [
     ...(topology === 'single' ? refused(data, ['database'], SEVERAL_SERVER_KEYS, one) : []),
-    ...(topology === 'galera' ? checkGalera(data) : []),
+    ...(topology === 'galera'
+      ? checkGalera(data)
+      : refused(data, ['database'], ['writers'], 'only topology galera has it')),
     ...refused(data, ['database'], ['url', 'replicas'], 'only topology external has it'),
     ...checkDefaultName(data),
   ];
@@ -202,6 +204,7 @@ const SEVERAL_SERVER_KEYS = ['instances', 'withoutReplicas', 'failoverTimeout'];
 /** The keys that apply only to a server that Holdfast manages. */
 const MANAGED_SERVER_KEYS = [
   ...SEVERAL_SERVER_KEYS,
+  'writers',
   'name',
   'memory',
   'storage',

@@ -9,7 +9,13 @@ import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { ConfigMapLease } from '../../platform/kubernetes/database/config-map-lease.ts';
 import { accountsSecret, RECORD_KEY } from '../../platform/kubernetes/objects/database-objects.ts';
-import { ANNOTATIONS, APP_LABEL, namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
+import {
+  ANNOTATIONS,
+  APP_LABEL,
+  namesOf,
+  PORTS,
+  writePort,
+} from '../../platform/kubernetes/objects/names.ts';
 import type { Job, Secret } from '../../platform/kubernetes/observe/kinds.ts';
 import type { DatabaseClient, Target, UrlRequest } from '../app-client.ts';
 import { withAgentReports } from './agent-reports.ts';
@@ -38,13 +44,13 @@ async function urlOf(request: UrlRequest, { client, ref }: ClusterApp): Promise<
   if (database === undefined || database.topology === 'external')
     throw new UserError('this application has no database that Holdfast runs');
   const isForReads = request.read === true && hasSeveralServers(database);
+  const user = request.login === 'migrator' ? migratorUser : serviceUser(request.login ?? '');
   const address = {
     host: `${namesOf(app.name).database}.${ref.namespace}.svc`,
-    port: isForReads ? PORTS.databaseReads : PORTS.database,
+    port: isForReads ? PORTS.databaseReads : writePort(app, user),
     database: database.name,
   };
   if (request.login === undefined) return connectionUrl({ user: '', password: '', ...address });
-  const user = request.login === 'migrator' ? migratorUser : serviceUser(request.login);
   const secret = await client.get<Secret>(RESOURCE_TYPES.Secret, { ...ref, name: accountsSecret(app) });
   const password = secret?.data?.[user];
   if (password === undefined) throw new UserError(`--login is a service or migrator, not "${request.login}"`);

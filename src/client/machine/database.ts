@@ -1,18 +1,20 @@
 /** Reaches the database of an application on this machine, through the records in its state folder. */
 import { join } from 'node:path';
 import { loadApp } from '../../app/load.ts';
+import type { Database } from '../../app/model.ts';
+import { isMultiPrimary } from '../../app/several-servers.ts';
 import { UserError } from '../../base/errors.ts';
 import { readIfThere, writeJson } from '../../base/files.ts';
 import { migratorUser, serviceUser } from '../../database/accounts.ts';
-import { connectionUrl } from '../../database/connection-url.ts';
 import { FileLeaseStore } from '../../database/cluster/file-lease-store.ts';
+import { connectionUrl } from '../../database/connection-url.ts';
+import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
 import {
   DATABASE_PROXY,
   isDatabaseServer,
   type ProcessRecord,
 } from '../../platform/machine/processes/process-record.ts';
 import { leaseFolder, type StateFolder } from '../../platform/machine/state/state-folder.ts';
-import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
 import type { DatabaseClient, Target, UrlRequest } from '../app-client.ts';
 import { notRunning, type AppFolder } from './app-folder.ts';
 
@@ -34,13 +36,14 @@ async function urlOf({ read, login }: UrlRequest, state: StateFolder, target: Ta
   const { database } = (await loadApp(target.app, target.cwd)).app;
   if (database === undefined || database.topology === 'external')
     throw new UserError('this application has no database that Holdfast runs');
-  const { host, port, sessionPort } = await databaseEndpoint(state);
+  const endpoint = await databaseEndpoint(state);
+  const { host, port, sessionPort } = endpoint;
   const account = login === undefined ? { user: '', password: '' } : await accountOf(state, login);
   // The proxy's record keeps its read port in the field for a process's second port.
   return connectionUrl({
     ...account,
     host,
-    port: read === true ? (sessionPort ?? port) : port,
+    port: read === true ? (sessionPort ?? port) : writePort(endpoint, database, account.user),
     database: database.name,
   });
 }
@@ -50,6 +53,11 @@ async function accountOf(state: StateFolder, name: string): Promise<{ user: stri
   const password = await storedPassword(state, user);
   if (password !== undefined) return { user, password };
   throw new UserError(`--login is a service or migrator, not "${name}"`);
+}
+
+/** Returns the port on which an account writes. The migrator's connections never spread over several servers. */
+export function writePort({ port, primaryPort }: ProcessRecord, database: Database, user: string): number {
+  return user === migratorUser && isMultiPrimary(database) ? (primaryPort ?? port) : port;
 }
 
 export function storedPassword(state: StateFolder, user: string): Promise<string | undefined> {

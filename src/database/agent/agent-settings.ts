@@ -1,9 +1,9 @@
 /** Reads the agent's settings from its environment variables. */
 import { z } from 'zod';
-import { defined } from '../../base/defined.ts';
-import { UserError } from '../../base/errors.ts';
-import { durationIn, textIn, type Environment } from '../../base/environment.ts';
 import type { SeveralServers } from '../../app/several-servers.ts';
+import { defined } from '../../base/defined.ts';
+import { durationIn, textIn, type Environment } from '../../base/environment.ts';
+import { UserError } from '../../base/errors.ts';
 
 export interface AgentSettings {
   /** The application's database. */
@@ -55,12 +55,14 @@ export interface Membership {
   readonly lease: LeaseLocation;
   /** Whether the primary keeps accepting writes when no replica can acknowledge them. */
   readonly writesAlone: boolean;
+  /** Whether every Galera server should accept writes. */
+  readonly isMultiPrimary: boolean;
   /** How long the primary may be unresponsive before a failover, in ms. Overload can raise it (see timeouts.ts). */
   readonly failoverTimeout: number;
   /** The Kubernetes node that this member runs on. */
   readonly node?: string;
   /** The ports of this member's own proxy, if it has one. */
-  readonly proxy?: { readonly writePort: number; readonly readPort: number };
+  readonly proxy?: { readonly writePort: number; readonly readPort: number; readonly primaryPort?: number };
 }
 
 /**
@@ -108,6 +110,7 @@ function membershipIn(env: Environment): Membership | undefined {
     members,
     lease: leaseLocationIn(env),
     writesAlone,
+    isMultiPrimary: env['HOLDFAST_WRITERS'] === 'all',
     failoverTimeout,
     ...optional,
   };
@@ -128,7 +131,9 @@ function leaseLocationIn(env: Environment): LeaseLocation {
 function proxyIn(env: Environment): Membership['proxy'] {
   if (env['HOLDFAST_PROXY_PORT'] === undefined) return undefined;
   const port = (name: string): number => wholeNumber(env, name, 0, largestPort);
-  return { writePort: port('HOLDFAST_PROXY_PORT'), readPort: port('HOLDFAST_PROXY_READ_PORT') };
+  const primary =
+    'HOLDFAST_PROXY_PRIMARY_PORT' in env ? { primaryPort: port('HOLDFAST_PROXY_PRIMARY_PORT') } : {};
+  return { writePort: port('HOLDFAST_PROXY_PORT'), readPort: port('HOLDFAST_PROXY_READ_PORT'), ...primary };
 }
 
 function wholeNumber(env: Environment, name: string, usual: number, most: number): number {

@@ -14,11 +14,12 @@ import { sleep, sleepOrThrow } from '../../base/sleep.ts';
 import type { DatabaseUse } from '../activity/database-use.ts';
 import { watchFor } from '../activity/database-watch.ts';
 import { provesWatch } from '../activity/watch-request.ts';
+import type { Coordination } from '../cluster/lease-store.ts';
 import { storedData } from '../data-stamp.ts';
 import { pathWithSstScript } from '../galera/sst-script.ts';
 import { metricsText } from '../metrics/mysqld-metrics.ts';
 import { readServerSnapshot } from '../metrics/server-snapshot.ts';
-import type { Coordination } from '../cluster/lease-store.ts';
+import { ChildServer } from '../server/child-server.ts';
 import { DataGuard, GUARD_INTERVAL_MS } from '../server/data-guard.ts';
 import { mismatchProblem } from '../server/data-record.ts';
 import { volumeProblem } from '../server/diagnosis.ts';
@@ -37,7 +38,6 @@ import {
 import { AgentMember } from './agent-member.ts';
 import type { AgentSettings, Membership } from './agent-settings.ts';
 import type { AgentState } from './agent-state.ts';
-import { ChildServer } from '../server/child-server.ts';
 import { asOwner, lockFolder, makeFolder } from './data-volume.ts';
 import { runMemberProxy } from './member-proxy.ts';
 import { mountedRecord } from './mounted-record.ts';
@@ -204,9 +204,12 @@ export class DatabaseAgent {
     const { membership, scratchFolder: folder } = settings;
     const { addressOf } = meeting ?? {};
     if (membership?.proxy === undefined || addressOf === undefined) return;
-    const { members, self, proxy } = membership;
+    const { members, self, proxy, isMultiPrimary } = membership;
     const host = addressOf(self) ?? '';
-    await runMemberProxy({ ...proxy, host, members, folder, searchPath, addressOf, log }, signal);
+    await runMemberProxy(
+      { ...proxy, isMultiPrimary, host, members, folder, searchPath, addressOf, log },
+      signal,
+    );
   }
 
   /** The member, if the database has several servers. */

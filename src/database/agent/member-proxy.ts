@@ -5,9 +5,9 @@
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { messageOf } from '../../base/errors.ts';
+import { RuntimeSocket } from '../../base/haproxy/runtime-socket.ts';
 import type { Log } from '../../base/log.ts';
 import { sleep } from '../../base/sleep.ts';
-import { RuntimeSocket } from '../../base/haproxy/runtime-socket.ts';
 import { addressCommands, type ProxySpec } from '../cluster/proxy-config.ts';
 import { writeProxyFiles } from '../cluster/proxy-files.ts';
 import { startTool } from '../server/tools.ts';
@@ -18,7 +18,7 @@ const RESTART_DELAY = 500;
 
 export interface MemberProxyOptions extends Pick<
   ProxySpec,
-  'host' | 'writePort' | 'readPort' | 'members' | 'failoverTimeout'
+  'host' | 'writePort' | 'readPort' | 'primaryPort' | 'isMultiPrimary' | 'members' | 'failoverTimeout'
 > {
   /** The folder for HAProxy's configuration and socket. */
   readonly folder: string;

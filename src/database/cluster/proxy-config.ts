@@ -12,6 +12,10 @@ export interface ProxySpec {
   readonly host: string;
   readonly writePort: number;
   readonly readPort: number;
+  /** Leads to the primary, even when `writePort` spreads its connections. */
+  readonly primaryPort?: number;
+  /** Whether `writePort` spreads its connections over all members that accept writes. */
+  readonly isMultiPrimary?: boolean;
   readonly members: readonly (MemberAddress & { readonly agentPort: number })[];
   /** `database.failoverTimeout` in ms, from which the health check timeouts are derived. */
   readonly failoverTimeout?: number;

@@ -1,6 +1,7 @@
 /** A connection to a member's own server over its Unix socket. A query that times out closes it. */
 import { createConnection, type Connection } from 'mysql2/promise';
 import type { Account } from '../accounts.ts';
+import { skipCausalReads } from '../causal-reads.ts';
 import { isFatal } from '../server-error.ts';
 import { timedQuery } from '../timed-query.ts';
 
@@ -21,6 +22,7 @@ export class ServerSession {
     const { user, password } = account;
     const connection = await createConnection({ socketPath, user, password, connectTimeout: timeout });
     connection.on('error', () => undefined);
+    await skipCausalReads(connection, timeout);
     return new ServerSession(connection, timeout);
   }
 

@@ -7,24 +7,25 @@ import { createConnection } from 'mysql2/promise';
 import { messageOf } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import { accountsChangeSql, adoptAccountsSql, type DatabaseAccounts } from '../accounts.ts';
+import { skipCausalReads } from '../causal-reads.ts';
 import { connectionOptions, connectionUrl } from '../connection-url.ts';
 import { probeDatabase, type DatabaseProbeResult } from '../probe.ts';
-import { serverPaths } from './server-config.ts';
 import { SYNC_TABLE_PRIVILEGES } from '../table-privileges.ts';
+import { tablesFingerprint } from '../tables/tables-fingerprint.ts';
 import { timedQuery } from '../timed-query.ts';
 import {
   hostsOf,
-  WSREP_OFF,
   prepareServer,
   routinesSql,
-  type ServerLocation,
+  WSREP_OFF,
   type DesiredServer,
+  type ServerLocation,
 } from './prepare-server.ts';
-import { isRunning, type ServerRun, type ServerProcess } from './server-process.ts';
+import { serverPaths } from './server-config.ts';
+import { isRunning, type ServerProcess, type ServerRun } from './server-process.ts';
 import { serverState, type ServerState } from './server-state.ts';
 import type { ServerVersion } from './server-version.ts';
 import { ServerWatch } from './server-watch.ts';
-import { tablesFingerprint } from '../tables/tables-fingerprint.ts';
 
 export interface ServerSupervisorDependencies {
   readonly process: ServerProcess;
@@ -210,6 +211,7 @@ async function execute(url: string, statements: readonly string[]): Promise<unkn
   const connection = await createConnection(connectionOptions(url));
   connection.on('error', () => undefined);
   try {
+    await skipCausalReads(connection, CHANGE_TIMEOUT);
     // Each member has its own accounts, so these statements are not replicated.
     await connection.query('SET SESSION sql_log_bin = 0');
     let rows: unknown;

@@ -2,13 +2,13 @@
 import type { StatefulSetSpec } from 'kubernetes-types/apps/v1.js';
 import type { Affinity, Container, ContainerPort, EnvVar } from 'kubernetes-types/core/v1.js';
 import type { App } from '../../../app/model.ts';
-import { hasSeveralServers } from '../../../app/several-servers.ts';
+import { hasSeveralServers, isMultiPrimary } from '../../../app/several-servers.ts';
 import type { MemberSettings } from '../../../database/agent/agent-settings.ts';
 import type { DatabaseLease } from '../../../database/cluster/lease.ts';
-import { manifest, serviceAccountObjects, type ManifestMeta, type Manifest } from './manifest.ts';
+import { httpProbe, podFieldVariable } from './container-settings.ts';
+import { manifest, serviceAccountObjects, type Manifest, type ManifestMeta } from './manifest.ts';
 import { databaseServers, namesOf, PORTS, selectorOf } from './names.ts';
 import type { PodOptions } from './pod.ts';
-import { httpProbe, podFieldVariable } from './container-settings.ts';
 
 /** The settings that are merged over those of a single server. */
 export interface MemberPodSettings {
@@ -48,10 +48,12 @@ export function membersOf(app: App): MemberPodSettings | undefined {
       { name: 'HOLDFAST_DATABASE_PORT', value: String(PORTS.member) },
       { name: 'HOLDFAST_PROXY_PORT', value: String(PORTS.database) },
       { name: 'HOLDFAST_PROXY_READ_PORT', value: String(PORTS.databaseReads) },
+      { name: 'HOLDFAST_PROXY_PRIMARY_PORT', value: String(PORTS.databasePrimary) },
       { name: 'HOLDFAST_LEASE_CONFIG_MAP', value: database },
       { name: 'HOLDFAST_TOPOLOGY', value: app.database.topology },
       { name: 'HOLDFAST_MEMBERS', value: JSON.stringify(members) },
       ...(app.database.writesAlone === true ? [{ name: 'HOLDFAST_WITHOUT_REPLICAS', value: 'write' }] : []),
+      ...(isMultiPrimary(app.database) ? [{ name: 'HOLDFAST_WRITERS', value: 'all' }] : []),
       ...(failoverTimeout === undefined
         ? []
         : [{ name: 'HOLDFAST_FAILOVER_TIMEOUT', value: `${failoverTimeout}ms` }]),
@@ -62,6 +64,7 @@ export function membersOf(app: App): MemberPodSettings | undefined {
     ports: [
       { name: 'member', containerPort: PORTS.member, protocol: 'TCP' },
       { name: 'mysql-read', containerPort: PORTS.databaseReads, protocol: 'TCP' },
+      { name: 'mysql-primary', containerPort: PORTS.databasePrimary, protocol: 'TCP' },
       { name: 'group', containerPort: PORTS.group, protocol: 'TCP' },
       { name: 'transfer', containerPort: PORTS.transfer, protocol: 'TCP' },
     ],

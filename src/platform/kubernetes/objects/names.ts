@@ -1,5 +1,7 @@
 /** The names of an application's objects, and their labels, annotations and ports. Pure. */
 import type { App } from '../../../app/model.ts';
+import { isMultiPrimary } from '../../../app/several-servers.ts';
+import { migratorUser } from '../../../database/accounts.ts';
 
 /** The label on every object of an application. */
 export const APP_LABEL = 'holdfast.dev/app';
@@ -51,16 +53,22 @@ export const PORTS = {
   sessions: 7071,
   ledger: 8082,
   /**
-   * With several servers, each pod's proxy listens on `database` and `databaseReads`, and the server itself on
-   * `member`.
+   * With several servers, each pod's proxy listens on `database`, `databaseReads` and `databasePrimary`, and the server
+   * itself on `member`.
    */
   database: 3306,
   member: 3307,
   databaseReads: 3308,
+  databasePrimary: 3309,
   /** Galera's ports for group communication and for incremental state transfer (IST). */
   group: 4567,
   transfer: 4568,
 } as const;
+
+/** Returns the port on which an account writes. Migrations take locks that are local to one server, so they never spread. */
+export function writePort({ database }: App, user: string): number {
+  return user === migratorUser && isMultiPrimary(database) ? PORTS.databasePrimary : PORTS.database;
+}
 
 export interface ObjectNames {
   readonly database: string;

@@ -2,10 +2,9 @@
  * Renders an application's Secrets. Existing values are kept, and missing ones are generated from the given source of
  * randomness. Pure.
  */
-import { UserError } from '../../../base/errors.ts';
-import { SecretIsMissing } from '../../platform.ts';
 import type { App } from '../../../app/model.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
+import { UserError } from '../../../base/errors.ts';
 import {
   adminUser,
   heartbeatUser,
@@ -14,13 +13,14 @@ import {
   replicaUser,
   serviceUser,
 } from '../../../database/accounts.ts';
-import { connectionUrl } from '../../../database/connection-url.ts';
 import { GROUP_CERTIFICATE } from '../../../database/cluster/group-certificate.ts';
+import { connectionUrl } from '../../../database/connection-url.ts';
 import type { OwnerReference } from '../../../kube/kube-object.ts';
+import { SecretIsMissing } from '../../platform.ts';
 import type { Secret } from '../observe/kinds.ts';
 import { accountsSecret } from './database-objects.ts';
 import { manifest, type DesiredObject } from './manifest.ts';
-import { databaseServers, labelsOf, namesOf, PORTS } from './names.ts';
+import { databaseServers, labelsOf, namesOf, PORTS, writePort } from './names.ts';
 import {
   generatedValues,
   LEDGER_URL_KEY,
@@ -158,15 +158,27 @@ function databaseUrls(app: App, passwords: Values): Values {
     return Object.fromEntries(users.map(([key = '']) => [key, url.value]));
   }
   const host = namesOf(app.name).database;
-  const urls = (keyOf: (key: string) => string, port: number): Values =>
+  const urls = (keyOf: (key: string) => string, portOf: (user: string) => number): Values =>
     Object.fromEntries(
       users.map(([key = '', user = '']) => [
         keyOf(key),
-        connectionUrl({ user, password: passwords[user] ?? '', host, port, database: database.name }),
+        connectionUrl({
+          user,
+          password: passwords[user] ?? '',
+          host,
+          port: portOf(user),
+          database: database.name,
+        }),
       ]),
     );
-  const forReads = hasSeveralServers(database) ? urls(readKey, PORTS.databaseReads) : {};
-  return { ...urls((key) => key, PORTS.database), ...forReads };
+  const forReads = hasSeveralServers(database) ? urls(readKey, () => PORTS.databaseReads) : {};
+  return {
+    ...urls(
+      (key) => key,
+      (user) => writePort(app, user),
+    ),
+    ...forReads,
+  };
 }
 
 /** Returns the replica URLs that are written in the file. URLs in the user's own Secret are not copied. */

@@ -1,12 +1,12 @@
 /** The environment of a service's containers. Plain values are inlined, and secrets are referenced. Pure. */
 import type { EnvVar } from 'kubernetes-types/core/v1.js';
 import { getsDatabaseParts } from '../../../app/database-variables.ts';
-import { UserError } from '../../../base/errors.ts';
 import type { App, Service, ValueSource } from '../../../app/model.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
+import { UserError } from '../../../base/errors.ts';
 import { migratorUser, serviceUser } from '../../../database/accounts.ts';
 import { sessionVariables } from '../../../protocol/session-variables.ts';
-import { namesOf, PORTS } from './names.ts';
+import { namesOf, PORTS, writePort } from './names.ts';
 
 /**
  * The migrator's keys in the Secret of URLs. They cannot clash with a service's key: `migrator` is reserved, and
@@ -103,14 +103,15 @@ function readUrl({ name: app }: App, { name, changesSchema }: Service): EnvVar {
  * Returns the parts of `DATABASE_URL` as separate variables, except those that the file sets. An external database gets
  * none, because its URL is a single Secret value.
  */
-export function databaseParts({ name: app, database }: App, service: Service): EnvVar[] {
+export function databaseParts(app: App, service: Service): EnvVar[] {
+  const { database } = app;
   if (database === undefined || database.topology === 'external' || !getsDatabaseParts(service)) return [];
   const { name, changesSchema, env } = service;
-  const host = namesOf(app).database;
+  const host = namesOf(app.name).database;
   const user = changesSchema ? migratorUser : serviceUser(name);
   const parts: EnvVar[] = [
     { name: 'DATABASE_HOST', value: host },
-    { name: 'DATABASE_PORT', value: String(PORTS.database) },
+    { name: 'DATABASE_PORT', value: String(writePort(app, user)) },
     { name: 'DATABASE_NAME', value: database.name },
     { name: 'DATABASE_USER', value: user },
     secretVariable('DATABASE_PASSWORD', { secret: database.existingSecret ?? host, key: user }),

@@ -2,20 +2,20 @@
  * Starts the agents and the proxy of a database with several servers on a machine, and computes their revision hashes.
  */
 import { join } from 'node:path';
-import { defined } from '../../../base/defined.ts';
 import type { SeveralServers } from '../../../app/several-servers.ts';
+import { defined } from '../../../base/defined.ts';
 import { shortDigest } from '../../../base/digest.ts';
-import type { DatabaseAccounts } from '../../../database/accounts.ts';
-import type { MemberSettings } from '../../../database/agent/agent-settings.ts';
-import { writeProxyFiles } from '../../../database/cluster/proxy-files.ts';
 import { ownBuild } from '../../../base/own-build.ts';
 import { ownCompiledCode, ownProgram } from '../../../base/own-program.ts';
 import { requireProgram } from '../../../base/programs.ts';
-import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';
-import { moveIdentity } from './database-layout.ts';
+import type { DatabaseAccounts } from '../../../database/accounts.ts';
+import type { MemberSettings } from '../../../database/agent/agent-settings.ts';
+import { writeProxyFiles } from '../../../database/cluster/proxy-files.ts';
 import { logFile } from '../instances/machine-instances.ts';
 import { DATABASE, DATABASE_PROXY, type ProcessRecord } from '../processes/process-record.ts';
+import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';
 import { leaseFolder, type StateFolder } from '../state/state-folder.ts';
+import { moveIdentity } from './database-layout.ts';
 
 export interface ResolvedMembers {
   readonly topology: SeveralServers;
@@ -23,11 +23,13 @@ export interface ResolvedMembers {
   readonly accounts: DatabaseAccounts;
   readonly members: readonly MemberSettings[];
   readonly writesAlone: boolean;
+  readonly isMultiPrimary: boolean;
   /** In ms, if the file sets it. */
   readonly failoverTimeout?: number;
   /** The proxy's ports. */
   readonly writePort: number;
   readonly readPort: number;
+  readonly primaryPort: number;
 }
 
 export const HOST = '127.0.0.1';
@@ -85,6 +87,7 @@ export async function startAgent(
         HOLDFAST_LEASE_FOLDER: leaseFolder(state),
         HOLDFAST_DATABASE_RECORD: state.databaseRecord,
         ...(prepared.writesAlone ? { HOLDFAST_WITHOUT_REPLICAS: 'write' } : {}),
+        ...(prepared.isMultiPrimary ? { HOLDFAST_WRITERS: 'all' } : {}),
         ...(failoverTimeout === undefined ? {} : { HOLDFAST_FAILOVER_TIMEOUT: `${failoverTimeout}ms` }),
       },
     },
@@ -106,6 +109,7 @@ export async function startProxy(parts: SupervisorDependencies, prepared: Resolv
       host: HOST,
       port: prepared.writePort,
       sessionPort: prepared.readPort,
+      primaryPort: prepared.primaryPort,
       template: memberRevisionHash(DATABASE_PROXY, prepared),
     },
     {
@@ -134,6 +138,7 @@ export function memberRevisionHash(id: string, prepared: ResolvedMembers): strin
     ...(topology === 'galera' ? { group } : {}),
   }));
   const revision = id === DATABASE_PROXY ? PROXY_REVISION : ownBuild().code;
-  const told = JSON.stringify([known, memory, ...(writesAlone ? ['alone'] : []), revision, failoverTimeout]);
+  const modes = [...(writesAlone ? ['alone'] : []), ...(prepared.isMultiPrimary ? ['multi-primary'] : [])];
+  const told = JSON.stringify([known, memory, ...modes, revision, failoverTimeout]);
   return `${AGENTS[topology]}-${shortDigest(told)}`;
 }

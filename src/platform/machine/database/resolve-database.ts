@@ -3,10 +3,13 @@
  */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { defined } from '../../../base/defined.ts';
-import { hostAndPort } from '../../../base/host-and-port.ts';
-import { UserError } from '../../../base/errors.ts';
 import type { App, ExternalDatabase, ManagedDatabase } from '../../../app/model.ts';
+import { isMultiPrimary } from '../../../app/several-servers.ts';
+import { defined } from '../../../base/defined.ts';
+import { UserError } from '../../../base/errors.ts';
+import { readIfThere, writeFileSafely } from '../../../base/files.ts';
+import { hostAndPort } from '../../../base/host-and-port.ts';
+import { requireProgram } from '../../../base/programs.ts';
 import {
   adminUser,
   heartbeatUser,
@@ -19,19 +22,14 @@ import {
 } from '../../../database/accounts.ts';
 import { BEFORE, NEXT } from '../../../database/agent/account-files.ts';
 import type { MemberSettings } from '../../../database/agent/agent-settings.ts';
-import { connectionUrl, parseConnectionUrl } from '../../../database/connection-url.ts';
 import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../../database/cluster/group-certificate.ts';
-import { requireGalera } from '../../../database/galera/provider.ts';
 import { topologyOf } from '../../../database/cluster/lease.ts';
 import { checkResize } from '../../../database/cluster/resize-check.ts';
+import { connectionUrl, parseConnectionUrl } from '../../../database/connection-url.ts';
+import { requireGalera } from '../../../database/galera/provider.ts';
 import { requireSameName } from '../../../database/same-name.ts';
-import { readIfThere, writeFileSafely } from '../../../base/files.ts';
-import { requireProgram } from '../../../base/programs.ts';
 import type { MachineContext } from '../instances/environment.ts';
-import { externalUrl, replicaUrlsOf } from './external-database.ts';
 import type { SavedPorts } from '../ports/saved-ports.ts';
-import type { ResolvedDatabase } from './machine-database.ts';
-import { leaseIn } from './data-record.ts';
 import {
   DATABASE,
   DATABASE_PROXY,
@@ -41,6 +39,9 @@ import {
 import type { ProcessView } from '../processes/process-table.ts';
 import { generatedSecret, generatedValue } from '../state/secret-store.ts';
 import { identityFile, type StateFolder } from '../state/state-folder.ts';
+import { leaseIn } from './data-record.ts';
+import { externalUrl, replicaUrlsOf } from './external-database.ts';
+import type { ResolvedDatabase } from './machine-database.ts';
 
 const HOST = '127.0.0.1';
 
@@ -146,6 +147,9 @@ async function severalServers(
   };
   const writePort = await portOf(DATABASE_PROXY, 'port', kept);
   const readPort = await portOf(DATABASE_PROXY, 'sessionPort', kept);
+  const primaryPort = await portOf(DATABASE_PROXY, 'primaryPort', kept);
+  // Migrations take locks that are local to one server, so their connections never spread.
+  const migratorPort = isMultiPrimary(own) ? primaryPort : writePort;
   return {
     database: {
       topology: own.topology === 'galera' ? 'galera' : 'replication',
@@ -153,13 +157,15 @@ async function severalServers(
       accounts,
       members,
       writesAlone: own.writesAlone === true,
+      isMultiPrimary: isMultiPrimary(own),
       ...defined({ failoverTimeout: own.failoverTimeout }),
       writePort,
       readPort,
+      primaryPort,
     },
-    urls: serviceUrls(app, accounts, writePort),
+    urls: serviceUrls(app, accounts, writePort, migratorPort),
     readUrls: serviceUrls(app, accounts, readPort),
-    migratorUrl: urlOf(accounts, accounts.migrator, writePort),
+    migratorUrl: urlOf(accounts, accounts.migrator, migratorPort),
     migratorReadUrl: urlOf(accounts, accounts.migrator, readPort),
   };
 }
@@ -186,14 +192,17 @@ export async function removeAccount({ generated }: StateFolder, service: string)
     await rm(join(generated, 'database', prefix + serviceUser(service)), { force: true });
 }
 
+/** The suffixes under which a process's ports are saved. */
+const PORT_SUFFIXES = { port: '', sessionPort: '-agent', primaryPort: '-primary' } as const;
+
 /** A running process keeps its ports. */
 async function portOf(
   id: string,
-  which: 'port' | 'sessionPort',
+  which: keyof typeof PORT_SUFFIXES,
   { ports, table }: Pick<ResolveDatabaseInput, 'ports' | 'table'>,
 ): Promise<number> {
   const record: Partial<ProcessRecord> = (table.isRunning(id) ? table.get(id) : undefined) ?? {};
-  return record[which] ?? ports.port(which === 'port' ? id : `${id}-agent`, HOST);
+  return record[which] ?? ports.port(id + PORT_SUFFIXES[which], HOST);
 }
 
 /** Returns a server's Galera ports. */
@@ -207,12 +216,19 @@ async function groupOf(
   return { groupPort, transferPort };
 }
 
-function serviceUrls(app: App, accounts: DatabaseAccounts, port: number): Record<string, string> {
+function serviceUrls(
+  app: App,
+  accounts: DatabaseAccounts,
+  port: number,
+  migratorPort = port,
+): Record<string, string> {
   const { services, migrator } = accounts;
   return Object.fromEntries(
     app.services.map(({ name, changesSchema }, index) => [
       name,
-      urlOf(accounts, (changesSchema ? undefined : services[index]) ?? migrator, port),
+      changesSchema
+        ? urlOf(accounts, migrator, migratorPort)
+        : urlOf(accounts, services[index] ?? migrator, port),
     ]),
   );
 }

@@ -40,6 +40,8 @@ const recordSchema = z.object({
   tlsPort: z.number().optional(),
   /** The second port: an instance's handoff port, a database agent's port, or the database proxy's read port. */
   sessionPort: z.number().optional(),
+  /** The database proxy's port that always leads to the primary. */
+  primaryPort: z.number().optional(),
   /** A Galera server's ports for group communication and for incremental state transfer (IST). */
   groupPorts: z.array(z.number()).optional(),
   startedAt: z.number(),

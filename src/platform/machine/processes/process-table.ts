@@ -32,7 +32,12 @@ export interface ProcessCommand {
 
 /** The fields of a record that the caller of `start` provides. */
 export type NewRecord = Pick<ProcessRecord, 'id' | 'host' | 'port'> &
-  Partial<Pick<ProcessRecord, 'service' | 'ordinal' | 'template' | 'role' | 'structure' | 'sessionPort'>>;
+  Partial<
+    Pick<
+      ProcessRecord,
+      'service' | 'ordinal' | 'template' | 'role' | 'structure' | 'sessionPort' | 'primaryPort'
+    >
+  >;
 
 /** The read-only part of the table. */
 export type ProcessView = Pick<ProcessTable, 'all' | 'get' | 'isRunning'>;
