@@ -23,6 +23,7 @@ import { router } from './router.ts';
 import { routing } from './routing.ts';
 import { session } from './session.ts';
 import { up } from './up.ts';
+import { writers } from './writers.ts';
 
 const benches: Readonly<Record<string, Bench>> = {
   up,
@@ -39,6 +40,7 @@ const benches: Readonly<Record<string, Bench>> = {
   backfill,
   database,
   galera,
+  writers,
   overload,
   'database-cluster': databaseCluster,
   kubernetes,

@@ -1,11 +1,18 @@
 /**
  * Kills and freezes random servers and agents under writes: primaries, standbys, other replicas, and several at once.
- * Every third fault hits a volume or the lease. HOLDFAST_DATABASE_FAULTS sets their number, and HOLDFAST_SEED the seed.
+ * Every third fault hits a volume or the lease. With `writers: all`, clients write on every member, also to the ledger.
+ * HOLDFAST_DATABASE_FAULTS sets their number, and HOLDFAST_SEED the seed.
  */
+import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { DatabaseLease } from '../../src/database/cluster/lease.ts';
 import { randomFrom, type Random } from '../support/random.ts';
+import { runDrill, type Drill } from '../ledger/drill.ts';
+import { LedgerProcesses } from '../ledger/ledger-processes.ts';
+import { asMigrator } from './by-topology.ts';
+import type { WriteAddress } from './clients/write-address.ts';
+import type { Writers } from './writers.ts';
 import type { Differences } from './placed.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites } from './under-writes.ts';
@@ -51,41 +58,72 @@ const FROZEN = [1_500, 3_000, 6_000];
 for (const [topology, differences] of [
   ['replication', {}],
   ['galera', { isGalera: true }],
+  ['writers: all', { isGalera: true, isMultiPrimary: true }],
 ] as const)
   test(`${FAULTS} faults in a row lose no acknowledged write with ${topology} (seed ${SEED})`, (t) =>
     bearFaults(t, differences));
 
 async function bearFaults(t: TestContext, differences: Differences): Promise<void> {
   const random = randomFrom(SEED);
-  await keepsWrites(async (database, writers) => {
+  await keepsWrites(async (database, writers, address) => {
     await prepareStorageFaults(database);
     database.keepStarting();
-    for (let n = 0; n < FAULTS; n += 1) {
-      if (n % 3 === 2) {
-        const what = await storageFault(database, random);
-        t.diagnostic(`${what}: ${Math.round(await writers.goOn())} ms`);
-        await redundant(database);
-        continue;
-      }
-      const kind = random.pick(KINDS);
-      const duration = random.pick(FROZEN);
-      const lease = await database.lease();
-      const since = performance.now();
-      for (const pid of pidsOf(kind, lease, database)) {
-        if (kind.what === 'kill') signal(pid, 'SIGKILL');
-        else {
-          signal(pid, 'SIGSTOP');
-          setTimeout(() => signal(pid, 'SIGCONT'), duration);
-        }
-      }
-      const pause = await writers.goOn();
-      t.diagnostic(`${kind.what} ${kind.parts.join('+')} of ${kind.who.join('+')}: ${Math.round(pause)} ms`);
-      if (random.pick([true, true, false])) await database.healthy();
-      await delay(random.pick([0, 300, 1_500]));
-      if (kind.what === 'freeze') await delay(Math.max(0, duration - (performance.now() - since)));
-    }
+    const faults = Array.from({ length: FAULTS }, (_, n) => async (): Promise<void> => {
+      if (n % 3 !== 2) return t.diagnostic(await processFault(database, writers, random));
+      const what = await storageFault(database, random);
+      t.diagnostic(`${what}: ${Math.round(await writers.goOn())} ms`);
+      await redundant(database);
+    });
+    if (database.isMultiPrimary)
+      t.diagnostic(`${await withLedger(database, address, faults)} ledger entries`);
+    else for (const inject of faults) await inject();
     t.diagnostic(`${writers.acknowledged} writes were acknowledged`);
   }, differences);
+}
+
+/** @returns the number of entries */
+async function withLedger(
+  database: ReplicatedDatabase,
+  address: WriteAddress,
+  faults: Drill['faults'],
+): Promise<number> {
+  await asMigrator(database, async (migrator) => {
+    await migrator.query(
+      'CREATE TABLE IF NOT EXISTS business (id INT AUTO_INCREMENT PRIMARY KEY, name VARCHAR(190))',
+    );
+  });
+  await using ledgers = await LedgerProcesses.create();
+  await ledgers.start('one', address.migratorUrl);
+  await ledgers.until('one', 'leading');
+  const { violations, entries } = await runDrill({
+    application: () => address.url,
+    ledgers,
+    names: ['one'],
+    faults,
+    seed: SEED,
+  });
+  assert.deepEqual(violations, []);
+  return entries;
+}
+
+/** @returns a description of the fault, with the pause of writes */
+async function processFault(database: ReplicatedDatabase, writers: Writers, random: Random): Promise<string> {
+  const kind = random.pick(KINDS);
+  const duration = random.pick(FROZEN);
+  const lease = await database.lease();
+  const since = performance.now();
+  for (const pid of pidsOf(kind, lease, database)) {
+    if (kind.what === 'kill') signal(pid, 'SIGKILL');
+    else {
+      signal(pid, 'SIGSTOP');
+      setTimeout(() => signal(pid, 'SIGCONT'), duration);
+    }
+  }
+  const pause = await writers.goOn();
+  if (random.pick([true, true, false])) await database.healthy();
+  await delay(random.pick([0, 300, 1_500]));
+  if (kind.what === 'freeze') await delay(Math.max(0, duration - (performance.now() - since)));
+  return `${kind.what} ${kind.parts.join('+')} of ${kind.who.join('+')}: ${Math.round(pause)} ms`;
 }
 
 async function prepareStorageFaults(database: ReplicatedDatabase): Promise<void> {
@@ -109,7 +147,8 @@ async function storageFault(database: ReplicatedDatabase, random: Random): Promi
   const victim = random.pick([primary, primary, standby, random.pick(ids), 'lease']);
   const other = random.pick(ids.filter((id) => id !== victim));
   // When all servers of a Galera cluster crash under writes, only the writer's volume is certain to have the last ones.
-  const mayAllCrash = database.topology === 'replication' || victim !== primary;
+  const isWriter = victim === primary || (database.isMultiPrimary && victim !== 'lease');
+  const mayAllCrash = database.topology === 'replication' || !isWriter;
   const crashed = random.pick([[], [other], mayAllCrash ? ids : [other]]);
   const fault = random.pick(victim === 'lease' ? (['empty', 'older', 'corrupt'] as const) : VOLUME_FAULTS);
   await whileDown(database, [victim, ...crashed], async () => {

@@ -19,6 +19,8 @@ export interface Differences {
   readonly machines?: Machines;
   /** The members form a Galera cluster. */
   readonly isGalera?: true;
+  /** Every Galera member accepts writes. */
+  readonly isMultiPrimary?: true;
 }
 
 export interface Placed {

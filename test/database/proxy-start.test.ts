@@ -66,7 +66,7 @@ async function startProxy(
   const reached = (): Promise<string | undefined> => text(connect(writePort, HOST)).catch(() => undefined);
   await eventually('the proxy listens', async () => (await reached()) !== undefined);
   const commands = members
-    .flatMap(addressCommands)
+    .flatMap((member) => addressCommands(member))
     .filter((one) => callsDown || !one.endsWith('health down'));
   if (isTold) await new RuntimeSocket(socket).ask(commands.join('; '));
   return { reached, letAgentsAnswer: answers.resolve };

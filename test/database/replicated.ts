@@ -25,6 +25,7 @@ export class ReplicatedDatabase {
   readonly agents = new Map<string, Verb>();
   /** The topology of the agents that are started from now on. */
   topology: SeveralServers;
+  readonly isMultiPrimary: boolean;
   /** All agent processes, including those that have exited, for their output. */
   readonly #said: Verb[] = [];
 
@@ -35,6 +36,7 @@ export class ReplicatedDatabase {
   private constructor(folder: string, members: readonly Placed[], differences: Differences) {
     this.#differences = differences;
     this.topology = differences.isGalera ? 'galera' : 'replication';
+    this.isMultiPrimary = differences.isMultiPrimary === true;
     this.folder = folder;
     this.members = members;
     this.store = new FileLeaseStore(join(folder, 'lease'));
@@ -115,6 +117,7 @@ export class ReplicatedDatabase {
     return {
       HOLDFAST_MEMBER: id,
       HOLDFAST_TOPOLOGY: this.topology,
+      HOLDFAST_WRITERS: this.isMultiPrimary ? 'all' : 'one',
       HOLDFAST_MEMBERS: JSON.stringify(this.members.map((other) => asKnownTo(this.#member(id), other))),
       HOLDFAST_LEASE_FOLDER: this.#wayToLease(id),
     };
@@ -155,6 +158,7 @@ export class ReplicatedDatabase {
       () => `all servers take part: ${this.told()}`,
       async () => {
         const states = await Promise.all(this.members.map(({ id }) => this.stateOf(id)));
+        if (this.isMultiPrimary && !states.every((state) => state?.galera?.isCoWriter === true)) return false;
         return states.every((state) => state?.role === 'primary' || state?.applies === true);
       },
     );

@@ -24,15 +24,20 @@ export async function underWrites(work: WorkUnderWrites, differences: Difference
  * Like `underWrites`, and then checks that writes resume, that every server has every acknowledged write, and that
  * clients saw nothing that a single server could not have shown.
  */
-export function keepsWrites(work: WorkUnderWrites, differences: Differences = {}): Promise<void> {
+export function keepsWrites(
+  work: (database: ReplicatedDatabase, writers: Writers, address: WriteAddress) => Promise<void>,
+  differences: Differences = {},
+): Promise<void> {
   return underWrites(async (database, writers) => {
     // Cloning the third server may kill connections, and faults need a running server to hit.
     await database.complete();
     await asMigrator(database, (migrator) => AddressClients.prepare(migrator));
     await using address = await WriteAddress.open(database, { from: '127.0.0.2' });
-    await using clients = new AddressClients(address.url, address.url);
+    await using clients = new AddressClients(address.url, address.url, {
+      payers: database.isMultiPrimary ? 3 : 1,
+    });
     await clients.lookAnew();
-    await work(database, writers);
+    await work(database, writers, address);
     await database.healthy();
     await writers.goOn();
     await writers[Symbol.asyncDispose]();

@@ -1,4 +1,7 @@
-/** Clients that write to the current primary, and record each row's outcome outside the database. */
+/**
+ * Clients that write to the current primary, or with `writers: all` each to a member of its own. They record each row's outcome
+ * outside the database.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
@@ -22,6 +25,7 @@ export interface Write {
 const REFUSALS = new Set([1290, 1836]);
 const PAUSE = 8;
 const LOOK = 10;
+const RECONNECT = 100;
 
 export class Writers implements AsyncDisposable {
   readonly writes: Write[] = [];
@@ -39,7 +43,12 @@ export class Writers implements AsyncDisposable {
   constructor(database: ReplicatedDatabase, count: number, { pause = PAUSE } = {}) {
     this.#database = database;
     this.#pause = pause;
-    this.#all = Promise.all([this.#watch(), ...Array.from({ length: count }, () => this.#write())]);
+    this.#all = Promise.all([
+      this.#watch(),
+      ...Array.from({ length: count }, (_, n) =>
+        database.isMultiPrimary ? this.#writeToMember(n) : this.#write(),
+      ),
+    ]);
   }
 
   get acknowledged(): number {
@@ -92,7 +101,8 @@ export class Writers implements AsyncDisposable {
   async #watch(): Promise<void> {
     while (!this.#over.signal.aborted) {
       const lease = await this.#database.lease();
-      if (this.#lease !== undefined && lease.epoch !== this.#lease.epoch) this.#cut();
+      if (this.#lease !== undefined && lease.epoch !== this.#lease.epoch && !this.#database.isMultiPrimary)
+        this.#cut();
       this.#lease = lease;
       await delay(LOOK);
     }
@@ -115,6 +125,16 @@ export class Writers implements AsyncDisposable {
       const connection = await this.#connect(lease.primary);
       if (connection === undefined) await delay(LOOK);
       else await this.#writeTo(connection, { server: lease.primary, epoch: lease.epoch });
+    }
+  }
+
+  async #writeToMember(n: number): Promise<void> {
+    const { members } = this.#database;
+    const server = members[n % members.length]?.id ?? '';
+    while (!this.#over.signal.aborted) {
+      const connection = await this.#connect(server);
+      if (connection !== undefined) await this.#writeTo(connection, { server, epoch: 0 });
+      await delay(RECONNECT);
     }
   }
 

@@ -1,6 +1,7 @@
 /**
  * Transfers in MariaDB. Each is one transaction that locks both members' rows in id order. So transfers cannot deadlock
- * with each other, and a balance cannot change between its check and the update.
+ * with each other, and a balance cannot change between its check and the update. With `writers: all` those locks hold on
+ * one server only. Galera then commits the first of two transfers that change the same member, and the other is retried.
  */
 import type { Pool } from 'mysql2/promise';
 import { inTransaction, withConnection, type Sql } from '../shared/database.ts';

@@ -1,15 +1,17 @@
 /**
  * Database access for both services. The pool connects on demand and drops dead connections, so a restart or failover
- * fails only the requests in flight. A connection is destroyed after any error, which makes the server roll back.
+ * fails only the requests in flight. A connection is destroyed after an error, which makes the server roll back.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { createPool, type Connection, type Pool } from 'mysql2/promise';
 
 const CONNECTIONS = 4;
 const WAITING_REQUESTS = 200;
 const CONNECT_TIMEOUT_MS = 2_000;
 const STATEMENT_TIMEOUT_MS = 5_000;
-/** The number of attempts at a transaction. */
-const TRIES = 3;
+/** The number of attempts at a transaction, and how much the longest pause between two of them grows each time. */
+const TRIES = 20;
+const RETRY_PAUSE_MS = 5;
 
 export function openPool(url: string): Pool {
   return createPool({
@@ -31,14 +33,17 @@ export async function withConnection<T>(pool: Pool, work: (sql: Sql) => Promise<
     connection.release();
     return result;
   } catch (error) {
-    connection.destroy();
+    // After a deadlock the server has rolled back already.
+    if (isDeadlock(error)) connection.release();
+    else connection.destroy();
     throw error;
   }
 }
 
 /**
- * Like `withConnection`, in a transaction that commits unless `work` throws. Deadlocks are retried, because altering a
- * table aborts transactions that hold row locks in tables it references.
+ * Like `withConnection`, in a transaction that commits unless `work` throws. Deadlocks are retried. With
+ * `writers: all`, Galera reports one when another server has changed the same row first, even at COMMIT. Altering a table also aborts
+ * transactions that hold row locks in tables it references.
  */
 export async function inTransaction<T>(pool: Pool, work: (sql: Sql) => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt++) {
@@ -46,6 +51,8 @@ export async function inTransaction<T>(pool: Pool, work: (sql: Sql) => Promise<T
       return await transactOnce(pool, work);
     } catch (error) {
       if (attempt === TRIES || !isDeadlock(error)) throw error;
+      // A random pause keeps the same transactions from colliding again.
+      await sleep(Math.random() * attempt * RETRY_PAUSE_MS);
     }
   }
 }

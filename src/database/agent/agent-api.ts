@@ -9,14 +9,18 @@ import { TLSSocket } from 'node:tls';
 import { createAdaptorServer, type HttpBindings } from '@hono/node-server';
 import { Hono, type Context } from 'hono';
 import { stream } from 'hono/streaming';
+import type { agent } from '../../daemon/agent.ts';
 import { LONGEST_WATCH, PROOF_HEADER } from '../activity/watch-request.ts';
-import type { DatabaseAgent } from './database-agent.ts';
 import type { AgentState } from './agent-state.ts';
-import { listenHttpAndHttps, type AgentListener } from './http-and-https.ts';
+import type { DatabaseAgent } from './database-agent.ts';
 import { groupTls } from './group-tls.ts';
+import { listenHttpAndHttps, type AgentListener } from './http-and-https.ts';
 import { MEMBER_HEADER } from './member-client.ts';
 
 const ONLY_MEMBERS = 'only for members of this database';
+
+/** After a 404 the proxy sends no new connections, but keeps the open ones. */
+const WRITER_STATUS = { up: 200, draining: 404, down: 503 } as const;
 
 export type AgentApi = Hono<{ Bindings: HttpBindings }>;
 
@@ -28,9 +32,9 @@ export type AgentApi = Hono<{ Bindings: HttpBindings }>;
  * - `POST /watch?for=MS` returns a DatabaseUse, for `holdfast capacity`.
  *
  * A member also serves:
- * - `/primary` and `/replica?behind=SECONDS`, which return 200 while it should get write or read connections.
- * - `/member` (a MemberState), `/logged` (the last GTID of each writer) and `/copy` (a clone of its data). Other
- *   members request these three with the shared certificate.
+ * - `/primary`, `/writer` (with `writers: all`) and `/replica?behind=SECONDS`, which return 200 while it should get such connections.
+ * - `/member` (a MemberState), `/logged` (the last GTID of each writer), `/events` (its scheduled events) and `/copy` (a clone of
+ *   its data). Other members request these with the shared certificate.
  *
  * @param self this member's id
  */
@@ -59,6 +63,10 @@ export function agentApi(
     if (isPrimary) return c.text('primary');
     return c.text('no', 503);
   });
+  api.get('/writer', (c) => {
+    const health = meantMember(c)?.coWriter ?? 'down';
+    return c.text(health, WRITER_STATUS[health]);
+  });
   api.get('/replica', async (c) => {
     const { role, applies, behind = Infinity } = (await meantMember(c)?.state()) ?? {};
     if (role !== 'replica') return c.text('no', 503);
@@ -80,6 +88,11 @@ export function agentApi(
       return c.text(ONLY_MEMBERS, 403);
     const logged = await agent.member?.logged().catch(() => undefined);
     return logged === undefined ? c.text('its server does not respond', 503) : c.text(logged);
+  });
+  api.get('/events', async (c) => {
+    if (!hasCertificate(c)) return c.text(ONLY_MEMBERS, 403);
+    const events = await agent.member?.events.read().catch(() => undefined);
+    return events === undefined ? c.text('its server does not respond', 503) : c.json(events);
   });
   api.get('/copy', async (c) => {
     const { member } = agent;

@@ -10,31 +10,33 @@ import { hostAndPort } from '../../base/host-and-port.ts';
 import type { Log } from '../../base/log.ts';
 import { sleep } from '../../base/sleep.ts';
 import { liveAccount, type DatabaseAccounts } from '../accounts.ts';
-import { GaleraMember } from '../galera/galera-member.ts';
-import { GaleraServer } from '../galera/galera-server.ts';
-import type { GaleraDependencies } from '../galera/dependencies.ts';
-import type { GaleraOptions } from '../galera/options.ts';
-import { requireGalera } from '../galera/provider.ts';
-import { killHungDonor } from '../galera/hung-donor.ts';
 import { AgentServer, type ServerStart } from '../cluster/agent-server.ts';
 import { sendClone, type CloneTarget } from '../cluster/clone.ts';
 import { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { Coordination } from '../cluster/lease-store.ts';
-import type { MemberState, ClusterMember } from '../cluster/member.ts';
-import { ReplicationMember } from '../replication/replication-member.ts';
+import type { ClusterMember, CoWriterHealth, MemberState } from '../cluster/member.ts';
 import { checkTimeout } from '../cluster/proxy-config.ts';
 import { longWrite } from '../cluster/switchover-gate.ts';
+import { EventKeeper } from '../events/event-keeper.ts';
+import { mayStartScheduler } from '../events/event-plan.ts';
+import type { GaleraDependencies } from '../galera/dependencies.ts';
+import { GaleraMember } from '../galera/galera-member.ts';
+import { GaleraServer } from '../galera/galera-server.ts';
+import { killHungDonor } from '../galera/hung-donor.ts';
+import type { GaleraOptions } from '../galera/options.ts';
+import { requireGalera } from '../galera/provider.ts';
 import { ErrantFiles } from '../replication/errant-files.ts';
-import type { ServerSupervisor } from '../server/server-supervisor.ts';
+import { ReplicationMember } from '../replication/replication-member.ts';
+import type { ChildServer } from '../server/child-server.ts';
 import type { ReplicationOptions } from '../server/server-config.ts';
+import type { ServerSupervisor } from '../server/server-supervisor.ts';
 import { DiskWatch } from '../storage/disk-watch.ts';
 import { TableWatch } from '../tables/table-watch.ts';
-import type { AgentSettings, Membership } from './agent-settings.ts';
-import type { ChildServer } from '../server/child-server.ts';
+import type { AgentSettings, MemberSettings, Membership } from './agent-settings.ts';
 import { requestClone } from './clone-request.ts';
+import { MemberAuth } from './member-auth.ts';
 import { Peers } from './peers.ts';
 import { ProxyRoutes } from './proxy-routes.ts';
-import { MemberAuth } from './member-auth.ts';
 import { recordServer } from './recorded-server.ts';
 import { allWantTopology, commitTopologyChange } from './topology-change.ts';
 
@@ -60,6 +62,7 @@ export interface AgentMemberDependencies {
 export class AgentMember {
   readonly proxies = new ProxyRoutes(clock);
   readonly logins: MemberAuth;
+  readonly events: EventKeeper;
   readonly #deps: AgentMemberDependencies;
   readonly #members: Peers;
   readonly #server: AgentServer;
@@ -115,16 +118,29 @@ export class AgentMember {
       ...upkeep,
       database: settings.database,
       isPrimary: () => this.acceptsWrites,
-      others: () =>
-        Promise.all(
-          this.#members.all
-            .filter(({ id }) => id !== membership.self)
-            .map((one) => this.#members.fetchState(one)),
-        ),
+      others: () => this.#otherStates(),
+    });
+    this.events = new EventKeeper({
+      ...upkeep,
+      database: settings.database,
+      isRunning: () => this.#server.isRunning,
+      isPrimary: () => this.acceptsWrites,
+      mayStart: async () => mayStartScheduler(await this.#member.state(), await this.#otherStates()),
+      peerEvents: async () =>
+        (await Promise.all(this.#others.map(({ id }) => this.#members.events(id)))).flat(),
+      clock,
     });
     this.#topology = membership.topology;
     this.#keeper = this.#newKeeper();
     this.#member = this.#newMember();
+  }
+
+  get #others(): readonly MemberSettings[] {
+    return this.#members.all.filter(({ id }) => id !== this.#deps.membership.self);
+  }
+
+  #otherStates(): Promise<(MemberState | undefined)[]> {
+    return Promise.all(this.#others.map((member) => this.#members.fetchState(member)));
   }
 
   #newKeeper(): LeaseKeeper {
@@ -164,15 +180,16 @@ export class AgentMember {
     return new GaleraMember({
       ...this.#sharedDeps(),
       server,
+      isMultiPrimary: this.#deps.membership.isMultiPrimary,
       fetchState: (member) => this.#members.fetchState(member),
     });
   }
 
-  #sharedDeps(): Omit<GaleraDependencies, 'server' | 'fetchState'> {
+  #sharedDeps(): Omit<GaleraDependencies, 'server' | 'fetchState' | 'isMultiPrimary'> {
     const { membership, log } = this.#deps;
     return {
       self: this.#members.of(membership.self),
-      others: this.#members.all.filter(({ id }) => id !== membership.self),
+      others: this.#others,
       order: this.#members.all.map(({ id }) => id),
       admin: liveAccount(() => this.#accounts.admin),
       keeper: this.#keeper,
@@ -211,8 +228,16 @@ export class AgentMember {
     const places = this.#members.all.flatMap(({ id, host, group }) =>
       group ? [{ id, host, ...group }] : [],
     );
-    const { self: id, failoverTimeout } = membership;
-    return { ...start, provider, failoverTimeout, id, address: hostAndPort(host, port), places };
+    const { self: id, failoverTimeout, isMultiPrimary } = membership;
+    return {
+      ...start,
+      provider,
+      failoverTimeout,
+      isMultiPrimary,
+      id,
+      address: hostAndPort(host, port),
+      places,
+    };
   }
 
   hasPlainMember(): Promise<boolean> {
@@ -221,6 +246,10 @@ export class AgentMember {
 
   get acceptsWrites(): boolean {
     return this.#member.acceptsWrites;
+  }
+
+  get coWriter(): CoWriterHealth {
+    return this.#member.coWriter ?? 'down';
   }
 
   get mayDonate(): boolean {
@@ -239,9 +268,17 @@ export class AgentMember {
 
   /** Runs until the agent stops. A primary then switches over first, if there is a standby. */
   async run(): Promise<void> {
-    const { membership, signal } = this.#deps;
+    const { signal } = this.#deps;
     void this.#disk.run(signal);
     void this.#tables.run(signal);
+    // The scheduler has to stop during the switchover that follows the signal.
+    const stopped = new AbortController();
+    void this.events.run(stopped.signal);
+    await this.#runTopologies().finally(() => stopped.abort());
+  }
+
+  async #runTopologies(): Promise<void> {
+    const { membership, signal } = this.#deps;
     for (;;) {
       const over = new AbortController();
       const running = this.#member.run(over.signal);
@@ -274,14 +311,11 @@ export class AgentMember {
   }
 
   async #mayLead(): Promise<boolean> {
-    const { topology, self } = this.#deps.membership;
+    const { topology } = this.#deps.membership;
     if (topology === this.#topology || !this.acceptsWrites) return false;
     const { state, standby = null } = this.#keeper.lease ?? {};
     if (state !== 'active' || standby === null) return false;
-    const others = this.#members.all
-      .filter(({ id }) => id !== self)
-      .map((member) => this.#members.fetchState(member));
-    if (!allWantTopology(topology, await Promise.all(others))) return false;
+    if (!allWantTopology(topology, await this.#otherStates())) return false;
     return (await this.#tables.allows(topology)) && !(await this.#hasLongWrite().catch(() => true));
   }
 
@@ -326,12 +360,14 @@ export class AgentMember {
     const warnings = [
       ...this.#disk.warnings,
       ...this.#tables.warnings,
+      ...this.events.warnings,
       ...peers.filter((one) => one !== cause),
     ];
     return {
       ...state,
       problem: state.problem ?? this.#unshared.problem ?? cause,
       warnings: warnings.length === 0 ? undefined : warnings,
+      runsEvents: this.events.isScheduling || undefined,
       topology: this.#topology,
       wanted,
       knows: members.map(({ id }) => id),

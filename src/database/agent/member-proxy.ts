@@ -48,16 +48,17 @@ export async function runMemberProxy(deps: MemberProxyOptions, signal: AbortSign
 }
 
 async function syncAddresses(
-  { members, addressOf }: MemberProxyOptions,
+  options: MemberProxyOptions,
   socket: RuntimeSocket,
   signal: AbortSignal,
 ): Promise<void> {
+  const { members, addressOf } = options;
   const known = new Map<string, string>();
   while (!signal.aborted) {
     for (const { id, port } of members) {
       const host = addressOf(id);
       if (host === undefined || isIP(host) === 0 || host === known.get(id)) continue;
-      const commands = addressCommands({ id, host, port });
+      const commands = addressCommands({ id, host, port }, options);
       // HAProxy may not be listening yet.
       const isUpdated = await socket.ask(commands.join('; '), signal).then(
         () => true,

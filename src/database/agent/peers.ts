@@ -4,6 +4,7 @@ import { OperationError } from '../../base/errors.ts';
 import type { Log } from '../../base/log.ts';
 import type { Coordination } from '../cluster/lease-store.ts';
 import type { MemberAddress, MemberState } from '../cluster/member.ts';
+import type { StoredEvent } from '../events/event-plan.ts';
 import type { MemberSettings } from './agent-settings.ts';
 import { MemberClient, WrongPeer, type MemberResponse } from './member-client.ts';
 import { hasServerExited, startedWithoutTls } from './recorded-server.ts';
@@ -61,6 +62,17 @@ export class Peers {
    */
   async logged(id: string): Promise<string> {
     return (await this.#get(id, '/logged', LOGGED_TIMEOUT)).body;
+  }
+
+  /** Returns the events that a member's server has, or none if it does not respond. */
+  async events(id: string): Promise<readonly StoredEvent[]> {
+    try {
+      return JSON.parse(
+        (await this.#get(id, '/events', this.#deps.stretch(RESPONSE_TIMEOUT))).body,
+      ) as StoredEvent[];
+    } catch {
+      return [];
+    }
   }
 
   /**

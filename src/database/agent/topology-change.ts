@@ -6,7 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import type { Account } from '../accounts.ts';
-import { killConnections, connectionsExcept } from '../cluster/connections.ts';
+import { connectionsExcept, killConnections } from '../cluster/connections.ts';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import { claimOf } from '../cluster/lease.ts';
 import type { MemberServer, MemberState } from '../cluster/member.ts';
@@ -49,6 +49,7 @@ export async function commitTopologyChange(
     ...claimOf(lease.primary, lease.epoch + 1),
     position: null,
     branches: [],
+    writers: 'one',
     // No other member has a clone yet.
     history: randomUUID(),
     alone: true,

@@ -39,7 +39,10 @@ function ofMembers(topology: string, lease: DatabaseLease, lag: number): Failove
     };
   if (state !== 'active')
     return {
-      sentence: 'No server accepts writes right now: a failover or switchover is in progress.',
+      sentence:
+        lease.writers === 'all'
+          ? 'There is no primary for migrations and events right now: a failover or switchover is in progress.'
+          : 'No server accepts writes right now: a failover or switchover is in progress.',
       isSafe: false,
     };
   if (alone)
@@ -56,7 +59,8 @@ function ofMembers(topology: string, lease: DatabaseLease, lag: number): Failove
     };
   }
   const takesOver = `If ${primary} failed now, ${standby.id} would take over: it has every write that was acknowledged.`;
-  return withFailoverTime(takesOver, lease, lag);
+  const shared = lease.writers === 'all' ? 'Every synced server accepts writes. ' : '';
+  return withFailoverTime(shared + takesOver, lease, lag);
 }
 
 function withFailoverTime(takesOver: string, { timeouts }: DatabaseLease, lag: number): FailoverReadiness {

@@ -66,6 +66,11 @@ export interface DatabaseLease {
   readonly obstacle: string | null;
   /** On Galera: `idle` when nothing is being written beyond `position`, and `final` when the writer has stopped there cleanly. */
   readonly activity: 'busy' | 'idle' | 'final';
+  /**
+   * On Galera, whether the other members accept writes too. The primary sets `all` before they may, and `closing` to make them
+   * stop. It sets `one` only when it has all of their writes on its own disk.
+   */
+  readonly writers: 'one' | 'all' | 'closing';
 }
 
 /** The stored form of the lease. */
@@ -88,6 +93,7 @@ const leaseSchema: z.ZodType<DatabaseLease> = z.object({
   lag: z.number().default(0),
   obstacle: z.string().nullable().default(null),
   activity: z.enum(['busy', 'idle', 'final']).default('busy'),
+  writers: z.enum(['one', 'all', 'closing']).default('one'),
 });
 
 /** Only the restore of a lost lease sets `version`. Otherwise the store increments it. */
@@ -122,6 +128,7 @@ export const NO_LEASE: DatabaseLease = {
   lag: 0,
   obstacle: null,
   activity: 'busy',
+  writers: 'one',
 };
 
 /** Returns the change that makes a member the primary. */

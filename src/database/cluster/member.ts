@@ -57,6 +57,8 @@ export interface MemberState {
   readonly data?: DataReport | undefined;
   /** Set only for a Galera member. */
   readonly galera?: GaleraState | undefined;
+  /** Its server's event scheduler may be running. */
+  readonly runsEvents?: boolean | undefined;
   /** Its active topology and its desired topology. */
   readonly topology?: SeveralServers;
   readonly wanted?: SeveralServers;
@@ -79,12 +81,20 @@ export interface GaleraState {
   readonly keptFrom?: number | undefined;
   /** It is currently cloning another member. */
   readonly copies?: boolean;
+  /** The number of servers in its component. */
+  readonly size?: number | undefined;
+  /** Its server is writable because of `writers: all`. */
+  readonly isCoWriter?: boolean;
 }
+
+export type CoWriterHealth = 'up' | 'draining' | 'down';
 
 /** Manages a member's server, and decides with the other members which one accepts writes. */
 export interface ClusterMember {
   /** Whether the proxies should route writes here. */
   readonly acceptsWrites: boolean;
+  /** With `writers: all`, whether the proxies should give it new connections, leave it its open ones, or cut them. */
+  readonly coWriter?: CoWriterHealth;
   /** Whether its data is verified, so that other members may clone it. */
   readonly mayDonate: boolean;
   state(): Promise<MemberState>;

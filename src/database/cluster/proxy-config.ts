@@ -1,7 +1,7 @@
 /**
  * Generates the HAProxy configuration that gives the database two stable addresses: one for writes, which only ever
- * reaches the primary, and one for reads. HAProxy health-checks the agents, and a server that loses its role loses its
- * connections.
+ * reaches the primary, and one for reads. With `writers: all` the first spreads over all members, and a third leads to the primary.
+ * HAProxy health-checks the agents, and a server that loses its role loses its connections.
  */
 import { address, quoted, token } from '../../base/haproxy/syntax.ts';
 import type { MemberAddress } from './member.ts';
@@ -27,7 +27,9 @@ export interface ProxySpec {
 const MAX_READ_LAG = 10;
 
 /** Each backend lists all servers. */
-const BACKENDS = ['primary', 'replicas'] as const;
+function backendsOf({ isMultiPrimary }: Pick<ProxySpec, 'isMultiPrimary'>): string[] {
+  return ['primary', 'replicas', ...(isMultiPrimary === true ? ['writers'] : [])];
+}
 
 /** This many consecutive health checks must fail, so that one lost packet cuts no connection. */
 export const FALL = 2;
@@ -37,6 +39,24 @@ export function checkTimeout(failoverTimeout: number): number {
   return Math.round((0.7 * failoverTimeout) / FALL);
 }
 
+const TO_PRIMARY = [
+  '  tcp-request connection reject if { nbsrv(primary) gt 1 }',
+  '  default_backend primary',
+];
+/** Until the members have opened, such as during a rolling change of `writers`, clients get the primary. */
+const TO_WRITERS = [
+  '  tcp-request connection reject if { nbsrv(primary) gt 1 } { nbsrv(writers) eq 0 }',
+  '  use_backend writers if { nbsrv(writers) gt 0 }',
+  '  default_backend primary',
+];
+const WRITERS_BACKEND = [
+  'backend writers',
+  '  balance leastconn',
+  '  default-server downinter 200ms',
+  ...healthCheck('/writer'),
+  '  http-check disable-on-404',
+];
+
 /**
  * Returns the configuration. A proxy that was frozen can see a new primary before its checks of the old one time out.
  * It refuses connections until then, so that no client writes to the new primary while others still read from the old
@@ -45,6 +65,7 @@ export function checkTimeout(failoverTimeout: number): number {
  */
 export function proxyConfig(spec: ProxySpec, statesFile: string): string {
   const { host, writePort, readPort, members, socket, failoverTimeout = DEFAULT_TIMEOUT } = spec;
+  const { primaryPort, isMultiPrimary = false } = spec;
   const isDynamic = socket !== undefined;
   const servers = members.map(
     // HAProxy can change a server's address only within the same address family.
@@ -72,8 +93,10 @@ export function proxyConfig(spec: ProxySpec, statesFile: string): string {
     `  default-server inter 200ms fastinter 20ms downinter 20ms fall ${FALL} rise 1 on-marked-down shutdown-sessions`,
     'frontend writes',
     `  bind ${address(host, writePort)}`,
-    '  tcp-request connection reject if { nbsrv(primary) gt 1 }',
-    '  default_backend primary',
+    ...(isMultiPrimary ? TO_WRITERS : TO_PRIMARY),
+    ...(primaryPort === undefined
+      ? []
+      : ['frontend primary_only', `  bind ${address(host, primaryPort)}`, ...TO_PRIMARY]),
     'frontend reads',
     `  bind ${address(host, readPort)}`,
     '  use_backend replicas if { nbsrv(replicas) gt 0 }',
@@ -91,6 +114,7 @@ export function proxyConfig(spec: ProxySpec, statesFile: string): string {
     ...healthCheck(`/replica?behind=${MAX_READ_LAG}`),
     '  http-check disable-on-404',
     ...servers,
+    ...(isMultiPrimary ? [...WRITERS_BACKEND, ...servers] : []),
     '',
   ].join('\n');
 }
@@ -99,8 +123,9 @@ export function proxyConfig(spec: ProxySpec, statesFile: string): string {
  * Returns a server state file that marks all servers down (management guide, 9.3, `show servers state`). HAProxy
  * considers a server healthy until its first check, so it would otherwise treat each one as the primary.
  */
-export function initialServerStates({ members, socket }: ProxySpec): string {
-  const lines = BACKENDS.flatMap((backend) =>
+export function initialServerStates(spec: ProxySpec): string {
+  const { members, socket } = spec;
+  const lines = backendsOf(spec).flatMap((backend) =>
     members.map(({ id, port }) => `0 ${backend} 0 ${id} - 0 0 1 1 0 8 2 0 6 0 0 0 - ${port} -`),
   );
   return ['1', ...(socket === undefined ? lines : []), ''].join('\n');
@@ -110,8 +135,11 @@ export function initialServerStates({ members, socket }: ProxySpec): string {
  * Returns the commands that set a server's address. HAProxy also considers a newly enabled server healthy, so it is
  * drained until it has been marked down.
  */
-export function addressCommands({ id, host, port }: MemberAddress): string[] {
-  return BACKENDS.flatMap((backend) =>
+export function addressCommands(
+  { id, host, port }: MemberAddress,
+  spec: Pick<ProxySpec, 'isMultiPrimary'> = {},
+): string[] {
+  return backendsOf(spec).flatMap((backend) =>
     ['state drain', `addr ${host} port ${port}`, 'health down', 'state ready'].map(
       (change) => `set server ${backend}/${id} ${change}`,
     ),

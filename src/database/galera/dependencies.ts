@@ -10,6 +10,8 @@ export interface GaleraDependencies {
   readonly others: readonly MemberAddress[];
   /** The ids of all members, in a stable order. */
   readonly order: readonly string[];
+  /** The file says `writers: all`, and the server is configured for it. */
+  readonly isMultiPrimary: boolean;
   readonly admin: Account;
   readonly server: GaleraServer;
   readonly keeper: LeaseKeeper;

@@ -1,20 +1,27 @@
 /**
  * Manages one server of a Galera cluster. Galera itself ensures that all servers have the same writes and that only a
- * quorum continues. The members use the lease to decide which single server accepts writes, and which one bootstraps
- * after all have stopped.
+ * quorum continues. The members use the lease to decide which server is the primary, and which one bootstraps after all
+ * have stopped. Only the primary accepts writes, unless the file says `writers: all`.
  */
 import { errorCode } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import type { DatabaseLease } from '../cluster/lease.ts';
-import type { GaleraState, MemberState, RunningServer, ClusterMember } from '../cluster/member.ts';
+import type {
+  ClusterMember,
+  CoWriterHealth,
+  GaleraState,
+  MemberState,
+  RunningServer,
+} from '../cluster/member.ts';
 import { DEFAULT_TIMEOUT } from '../cluster/timeouts.ts';
-import { JoinerRole } from './joiner-role.ts';
-import { wsrepStatus, type WsrepStatus } from './wsrep-status.ts';
+import { CoWriterRole } from './co-writer-role.ts';
 import type { GaleraDependencies } from './dependencies.ts';
+import { JoinerRole } from './joiner-role.ts';
 import { evsTimeouts } from './options.ts';
 import { positionText } from './position.ts';
 import { RecentProblems } from './recent-problems.ts';
 import { WriterRole } from './writer-role.ts';
+import { readWsrepStatus, type WsrepStatus } from './wsrep-status.ts';
 
 /** All values are in ms. */
 const TIMING = {
@@ -33,6 +40,7 @@ export class GaleraMember implements ClusterMember {
   readonly #deps: GaleraDependencies;
   readonly #entry: JoinerRole;
   readonly #writer: WriterRole;
+  readonly #coWriter: CoWriterRole;
   readonly #problems = new RecentProblems();
   #running: RunningServer | undefined;
   #lastStatus: TimedStatus | undefined;
@@ -45,7 +53,8 @@ export class GaleraMember implements ClusterMember {
   constructor(deps: GaleraDependencies) {
     this.#deps = deps;
     this.#entry = new JoinerRole(deps, (problem) => this.#report(problem));
-    this.#writer = new WriterRole(deps);
+    this.#coWriter = new CoWriterRole(deps);
+    this.#writer = new WriterRole(deps, () => this.#coWriter.isWanted);
   }
 
   /**
@@ -55,6 +64,10 @@ export class GaleraMember implements ClusterMember {
     const { isSynced = false, isDonor = false } = this.#status ?? {};
     const { keeper, self } = this.#deps;
     return this.#writer.isOpen && keeper.lease?.primary === self.id && (isSynced || isDonor);
+  }
+
+  get coWriter(): CoWriterHealth {
+    return this.#coWriter.health;
   }
 
   get mayDonate(): boolean {
@@ -78,21 +91,22 @@ export class GaleraMember implements ClusterMember {
 
   #galeraState(): GaleraState {
     const runs = this.#deps.server.process.isRunning;
-    const { isPart = false, isSynced = false, keptFrom, position: running } = this.#status ?? {};
+    const { isPart = false, isSynced = false, keptFrom, size, position: running } = this.#status ?? {};
     // A server that is still joining has no acknowledged write that the others lack.
     const position = this.#running === undefined ? this.#entry.position : running;
-    const about = { runs, isPart, isSynced, keptFrom, copies: this.#entry.isCloning };
-    return { ...about, position: position && positionText(position) };
+    const about = { runs, isPart, isSynced, keptFrom, size, copies: this.#entry.isCloning };
+    return { ...about, isCoWriter: this.#coWriter.isOpen, position: position && positionText(position) };
   }
 
   async run(signal: AbortSignal): Promise<void> {
     const { keeper } = this.#deps;
     const following = keeper.follow(signal);
+    const coWriting = this.#coWriter.run(() => this.#running !== undefined, signal);
     while (!signal.aborted) {
       await this.#reconcile().catch((error: unknown) => this.#failed(error));
       await sleep(keeper.relax(TIMING.round), signal);
     }
-    await following;
+    await Promise.all([following, coWriting]);
   }
 
   async prepareStop(): Promise<void> {
@@ -183,17 +197,15 @@ export class GaleraMember implements ClusterMember {
 
   async #pollStatus(lease: DatabaseLease, running: RunningServer, hasCaughtUp = false): Promise<WsrepStatus> {
     const at = this.#deps.clock();
-    const rows = await running.session.rows("SHOW GLOBAL STATUS LIKE 'wsrep%'");
-    const status = wsrepStatus(
-      new Map(rows.map((row) => [String(row['Variable_name']), String(row['Value'])])),
-    );
+    const status = await readWsrepStatus(running.session);
     // A server that was frozen reports itself as synced until it notices that the others have moved on.
     if (!hasCaughtUp && this.#writer.isOpen && status.isPart && this.#status === undefined) {
       await this.#writer.revalidate(lease, running);
       return this.#pollStatus(lease, running, true);
     }
     this.#lastStatus = { status, at };
-    this.#problems.note(status, at);
+    // Conflicts are normal when every member accepts writes.
+    this.#problems.note(this.#deps.isMultiPrimary ? { ...status, conflicts: 0 } : status, at);
     return status;
   }
 
@@ -203,6 +215,7 @@ export class GaleraMember implements ClusterMember {
     this.#running = undefined;
     this.#problems.forget();
     this.#entry.onExited();
+    this.#coWriter.onExited();
     await this.#writer.onExited(lease);
   }
 

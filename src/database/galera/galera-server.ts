@@ -2,14 +2,15 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeFileSafely } from '../../base/files.ts';
-import { GALERA } from '../recovery/data-report.ts';
 import type { AgentServer } from '../cluster/agent-server.ts';
 import { receiveClone, type CloneTarget } from '../cluster/clone.ts';
 import type { MemberAddress } from '../cluster/member.ts';
-import { startTool, ToolFailure } from '../server/tools.ts';
+import { GALERA } from '../recovery/data-report.ts';
 import { diagnose } from '../server/diagnosis.ts';
 import { offlineServer } from '../server/offline-server.ts';
 import { serverPaths } from '../server/server-config.ts';
+import { startTool, ToolFailure } from '../server/tools.ts';
+import { tablesFingerprint } from '../tables/tables-fingerprint.ts';
 import { recoveredPosition, savedState, type GaleraPosition } from './position.ts';
 import { writeSstScript } from './sst-script.ts';
 
@@ -42,6 +43,11 @@ export class GaleraServer {
 
   get process(): AgentServer {
     return this.#deps.server;
+  }
+
+  /** Returns a value that changes when a table is created or dropped. */
+  tablesFingerprint(): Promise<string> {
+    return tablesFingerprint(serverPaths(this.#deps.place.folder).data);
   }
 
   /**

@@ -94,6 +94,19 @@ test("without the writer's volume the others continue only if they must have app
   assert.equal(kindOf(6, { activity: 'idle' }), 'ask');
 });
 
+test('after `writers: all`, any lost volume may have had the last write', () => {
+  const kindOf = (lease: Partial<DatabaseLease>, runs = false): string =>
+    next([standing('a', 7, { runs }), standing('b', null), standing('c', 7)], lease).kind;
+  assert.equal(kindOf({ writers: 'one' }), 'begin');
+  assert.equal(kindOf({ writers: 'all' }), 'ask');
+  assert.equal(kindOf({ writers: 'closing' }), 'ask');
+  assert.equal(kindOf({ writers: 'all' }, true), 'begin');
+  assert.equal(
+    next([standing('a', 7), standing('b', 6), standing('c', 7)], { writers: 'all' }).kind,
+    'begin',
+  );
+});
+
 test('no server bootstraps while another may have later writes, or when writes are missing', () => {
   assert.equal(next([standing('a', 9), standing('b', 8), standing('c', undefined)]).kind, 'ask');
   const behind = next([standing('a', 4), standing('b', 3), standing('c', null)]);

@@ -3,9 +3,9 @@
  * with the latest writes bootstraps, and only after all members have reported their positions, so no acknowledged write
  * is lost. Pure.
  */
+import type { DatabaseLease } from '../cluster/lease.ts';
 import type { DataReport, MemberReport, Undecided } from '../recovery/data-report.ts';
 import { chosenByOperator, firstStart, isRolledBack, type NewHistory } from '../recovery/first-start.ts';
-import type { DatabaseLease } from '../cluster/lease.ts';
 import { parsePosition, type GaleraPosition } from './position.ts';
 
 /** What is known about a member. */
@@ -138,15 +138,18 @@ function restartCluster({ self, others, order, lease }: GaleraView): NextStart {
 
 /**
  * Galera acknowledges a write once the writer has committed it and the others have received it. Their disks get it a moment later, so
- * after a crash of all servers only the writer's is certain to have it. A server that still runs has applied all that it received.
+ * after a crash of all servers only the writer's is certain to have it. With `writers: all`, that can be any member. A server that still
+ * runs has applied all that it received.
  */
 function isComplete(
   all: readonly GaleraPeer[],
-  { primary, position, activity }: DatabaseLease,
+  { primary, position, activity, writers: mode }: DatabaseLease,
   least: GaleraPosition,
 ): boolean {
   const current = all.filter((member) => hasReached(member, least));
-  const writers = all.filter(({ id }) => primary === null || position === null || id === primary);
+  const writers = all.filter(
+    ({ id }) => mode !== 'one' || primary === null || position === null || id === primary,
+  );
   if (writers.every((writer) => current.includes(writer))) return true;
   if (position === null) return false;
   const isUnchanged =

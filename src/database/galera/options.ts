@@ -1,8 +1,9 @@
 /** Generates the Galera section of a server's option file. Pure. */
 import { hostAndPort } from '../../base/host-and-port.ts';
-import { quotedOption } from '../server/option-file.ts';
-import { DEFAULT_TIMEOUT } from '../cluster/timeouts.ts';
+import { ALL_STATEMENTS } from '../causal-reads.ts';
 import { GROUP_CERTIFICATE } from '../cluster/group-certificate.ts';
+import { DEFAULT_TIMEOUT } from '../cluster/timeouts.ts';
+import { quotedOption } from '../server/option-file.ts';
 import { positionText, type GaleraPosition } from './position.ts';
 import { SST_METHOD } from './sst-script.ts';
 
@@ -29,6 +30,8 @@ export interface GaleraOptions {
   readonly position: GaleraPosition | undefined;
   /** How long a member may be unresponsive before a failover, in ms. The default is 2000. */
   readonly failoverTimeout?: number;
+  /** Whether other servers may accept writes at the same time. */
+  readonly isMultiPrimary?: boolean;
 }
 
 /**
@@ -41,6 +44,17 @@ const PROVIDER = {
   'pc.recovery': 'false',
   'pc.wait_prim_timeout': 'PT10S',
 } as const;
+
+/** With only one writer, AUTO_INCREMENT values need no gaps between servers. */
+const SINGLE_WRITER = 'wsrep-auto-increment-control = OFF';
+
+/**
+ * Each server takes its own AUTO_INCREMENT values. Causal reads let a client use any connection for its next statement.
+ * An autocommit statement that loses a conflict can safely be run again.
+ */
+const MULTI_PRIMARY = `wsrep-auto-increment-control = ON
+wsrep-sync-wait = ${ALL_STATEMENTS}
+wsrep-retry-autocommit = 4`;
 
 /** Below this many ms, the derived periods would be shorter than Galera allows. */
 const SHORTEST_FAILOVER_TIMEOUT = 1_000;
@@ -79,7 +93,6 @@ function providerOptions(options: Readonly<Record<string, string | number>>): st
 /**
  * Returns the option lines for a Galera server.
  * - Like a replica, it starts read-only until its agent makes it the writer.
- * - There is only one writer, so AUTO_INCREMENT values need no gaps between servers.
  * - A schema change aborts a clone in progress, which is then retried. Otherwise the schema change would fail.
  * - MariaDB 11's wsrep-provider plugin is off, because with it the agent could not bootstrap a running server.
  *
@@ -116,7 +129,7 @@ wsrep-node-name = ${id}
 wsrep-node-address = ${hostAndPort(host, groupPort)}
 wsrep-node-incoming-address = ${address}
 wsrep-slave-threads = 4
-wsrep-auto-increment-control = OFF
+${options.isMultiPrimary === true ? MULTI_PRIMARY : SINGLE_WRITER}
 # Refuses new tables whose rows Galera would not replicate. REPLICATE_MYISAM is no alternative: it loses prepared statements.
 wsrep-mode = BF_ABORT_MARIABACKUP,STRICT_REPLICATION
 wsrep-sst-method = ${SST_METHOD}

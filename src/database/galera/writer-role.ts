@@ -1,20 +1,21 @@
 /**
- * The role that makes one Galera server the writer. Galera allows several writers, but their transactions would
- * conflict. A new writer first applies everything that the cluster has, so a read at the write address always sees
- * every acknowledged write.
+ * The role that makes one Galera server the primary, which by default is the only writer. A new primary first applies everything
+ * that the cluster has, so a read at the write address always sees every acknowledged write. With `writers: all` the primary still
+ * runs migrations and events and keeps the lease, but a server stays writable when it loses this role.
  */
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../base/errors.ts';
-import { killConnections, connectionsExcept } from '../cluster/connections.ts';
+import { migratorUser } from '../accounts.ts';
+import { connectionsExcept, connectionsOf, killConnections } from '../cluster/connections.ts';
 import { timeoutsChange } from '../cluster/lease-keeper.ts';
 import { claimOf, type DatabaseLease } from '../cluster/lease.ts';
 import type { MemberState, RunningServer } from '../cluster/member.ts';
 import { SwitchoverGate } from '../cluster/switchover-gate.ts';
 import { isFatal } from '../server-error.ts';
-import type { WsrepStatus } from './wsrep-status.ts';
 import type { GaleraDependencies } from './dependencies.ts';
 import { positionText } from './position.ts';
+import type { WsrepStatus } from './wsrep-status.ts';
 
 /** All values are in ms. */
 const TIMING = {
@@ -41,6 +42,7 @@ const CATCH_UP = 'SET STATEMENT wsrep_sync_wait = 1 FOR SELECT 1';
 export class WriterRole {
   readonly #deps: GaleraDependencies;
   readonly #gate: SwitchoverGate;
+  readonly #staysWritable: () => boolean;
   #recordedAt = 0;
   #openedAt = 0;
   /** Membership changes also advance Galera's position, so the position of the last write is tracked separately. */
@@ -61,8 +63,10 @@ export class WriterRole {
    */
   isReachable = false;
 
-  constructor(deps: GaleraDependencies) {
+  /** @param staysWritable returns whether the server accepts writes without this role too */
+  constructor(deps: GaleraDependencies, staysWritable: () => boolean) {
     this.#deps = deps;
+    this.#staysWritable = staysWritable;
     this.#gate = new SwitchoverGate(deps.keeper, deps.clock);
   }
 
@@ -94,6 +98,11 @@ export class WriterRole {
     pollStatus: () => Promise<WsrepStatus>,
   ): Promise<void> {
     if (await this.#isAnotherJoining()) return;
+    if (lease.writers !== 'one') {
+      await running.session.run(CATCH_UP);
+      // Other members may go on writing.
+      if ((await pollStatus()).size > 1) return;
+    }
     if (!(await this.#gate.close(running.session, lease))) return;
     this.isOpen = false;
     this.#followWrites(await pollStatus());
@@ -103,7 +112,8 @@ export class WriterRole {
     );
   }
 
-  #followWrites({ replicated: count, kept }: WsrepStatus): void {
+  #followWrites({ replicated, received, kept }: WsrepStatus): void {
+    const count = replicated + (this.#deps.isMultiPrimary ? received : 0);
     const now = this.#deps.clock();
     const at = count === this.#lastWrite.count ? this.#lastWrite.at : now;
     if (now - at < TIMING.commit)
@@ -192,11 +202,16 @@ export class WriterRole {
    * A member in an unknown state may have taken over, unless this one can still update the lease.
    */
   async #isOnlyWriter(lease: DatabaseLease): Promise<boolean> {
-    const { others, fetchState, hasEnded, keeper } = this.#deps;
+    const { others, fetchState, hasEnded, keeper, isMultiPrimary } = this.#deps;
+    if (!isMultiPrimary && lease.writers === 'all') {
+      await keeper.change({ writers: 'closing' }, lease);
+      return false;
+    }
     const roles = await Promise.all(
       others.map(async (other) => {
         const [isOver, state] = await Promise.all([hasEnded(other), fetchState(other)]);
-        return isOver ? 'ended' : state?.role;
+        if (isOver) return 'ended';
+        return !isMultiPrimary && state?.galera?.isCoWriter === true ? 'primary' : state?.role;
       }),
     );
     if (roles.includes('primary')) return false;
@@ -215,16 +230,21 @@ export class WriterRole {
     this.#lastWrite = { count: -1, at: 0, position: null };
     this.#gate.reset();
     const position = await durablePosition(session, status);
-    await keeper.insist({ state: 'active', position, activity: 'busy', blocked: null }, lease);
+    const writers = this.#deps.isMultiPrimary ? 'all' : 'one';
+    await keeper.insist({ state: 'active', position, activity: 'busy', blocked: null, writers }, lease);
   }
 
   /** Rejects writes before killing connections, so that every client has been told whether its write committed. */
   async #close({ session }: RunningServer): Promise<void> {
     const { admin, withdrawn } = this.#deps;
-    await session.run('SET GLOBAL read_only = 1');
+    const staysWritable = this.#staysWritable();
+    if (!staysWritable) await session.run('SET GLOBAL read_only = 1');
     this.isOpen = false;
     await withdrawn();
-    await killConnections(session, await connectionsExcept(session, [admin.user]));
+    const connections = staysWritable
+      ? connectionsOf(session, [migratorUser])
+      : connectionsExcept(session, [admin.user]);
+    await killConnections(session, await connections);
     this.isReachable = false;
   }
 
@@ -261,7 +281,7 @@ export class WriterRole {
   async #closeForSwitchover(lease: DatabaseLease, running: RunningServer): Promise<boolean> {
     const { session } = running;
     const mayClose = !(await this.#isAnotherJoining()) && (await this.#gate.isClear(session, lease));
-    if (!mayClose || !(await this.#gate.close(session, lease))) return false;
+    if (!mayClose || !(this.#staysWritable() || (await this.#gate.close(session, lease)))) return false;
     await this.#close(running);
     return true;
   }

@@ -1,4 +1,5 @@
-/** Interprets a server's wsrep status variables. Pure. */
+/** Reads and interprets a server's wsrep status variables. */
+import type { ServerSession } from '../server/server-session.ts';
 import { parsePosition, type GaleraPosition } from './position.ts';
 
 export interface WsrepStatus {
@@ -9,11 +10,15 @@ export interface WsrepStatus {
   /** The server is Synced. A donor is not. */
   readonly isSynced: boolean;
   readonly isDonor: boolean;
+  /** The number of servers in its component. */
+  readonly size: number;
   readonly position: GaleraPosition | undefined;
   /** The position that the storage engine has recorded. It is durable once the engine's log is flushed. */
   readonly kept: GaleraPosition | undefined;
   /** How many transactions the server has sent to the cluster since it started. */
   readonly replicated: number;
+  /** How many write-sets and membership changes it has received. */
+  readonly received: number;
   /** The oldest write-set in its gcache, from which it can serve IST. */
   readonly keptFrom: number;
   /**
@@ -39,17 +44,25 @@ export function wsrepStatus(values: ReadonlyMap<string, string>): WsrepStatus {
     isPart,
     isSynced: isPart && state === 'Synced',
     isDonor: isPart && /^(?:Donor|Joined)/.test(state),
+    size: Number(text('cluster_size')),
     position,
     // Older releases, such as 11.4.5, do not report the checkpoint. Without any position, a crashed cluster would be
     // bootstrapped from arbitrary data.
     kept: values.has('wsrep_se_checkpoint') ? parsePosition(text('se_checkpoint')) : position,
     replicated: Number(text('replicated')),
+    received: Number(text('received')),
     keptFrom: Number(text('local_cached_downto')),
     pauses: Number(text('flow_control_sent')),
     pausedFor: Number(text('flow_control_paused_ns')) / 1_000_000,
     conflicts: Number(text('local_cert_failures')) + Number(text('local_bf_aborts')),
     isPausing: text('flow_control_requested') === 'true',
   };
+}
+
+/** Queries a server's status. */
+export async function readWsrepStatus(session: Pick<ServerSession, 'rows'>): Promise<WsrepStatus> {
+  const rows = await session.rows("SHOW GLOBAL STATUS LIKE 'wsrep%'");
+  return wsrepStatus(new Map(rows.map((row) => [String(row['Variable_name']), String(row['Value'])])));
 }
 
 /** Short flow control pauses are normal. Users notice them above this fraction of the time. */

@@ -29,14 +29,14 @@ export class AddressClients implements AsyncDisposable {
    * The tables must exist, and the accounts need privileges on them.
    * @param writesAt the address for the writers; `looksAt` is the one for the readers
    */
-  constructor(writesAt: string, looksAt: string) {
+  constructor(writesAt: string, looksAt: string, { payers = 1 } = {}) {
     const { register, list } = this.history;
     const change = (changes: Change[], statements: (value: number) => readonly string[]): Promise<void> =>
       this.#change(writesAt, changes, statements);
     this.#all = Promise.all([
       change(register, (value) => [`UPDATE register SET value = GREATEST(value, ${value})`]),
       change(list, (value) => [`UPDATE list SET items = CONCAT(items, ' ${value}')`]),
-      change([], (value) => transfer(value)),
+      ...Array.from({ length: payers }, (_, payer) => change([], (value) => transfer(value + payer))),
       ...Array.from({ length: READERS }, () => this.#look(looksAt)),
     ]);
   }

@@ -14,27 +14,40 @@ import type { ReplicatedDatabase } from '../replicated.ts';
 export class WriteAddress implements AsyncDisposable {
   /** The URL of an account that may read and write all tables. */
   readonly url: string;
+  /** The migrator's URL, which always leads to the primary. */
+  readonly migratorUrl: string;
   readonly #end: () => Promise<void>;
 
-  private constructor(url: string, end: () => Promise<void>) {
+  private constructor(url: string, migratorUrl: string, end: () => Promise<void>) {
     this.url = url;
+    this.migratorUrl = migratorUrl;
     this.#end = end;
   }
 
   /** @param about `from` is the proxy's source address, and `interval` its health check interval */
   static async open(
     database: ReplicatedDatabase,
-    { from, interval = '200ms' }: { readonly from: string; readonly interval?: string },
+    {
+      from,
+      interval = '200ms',
+      ...timeout
+    }: { readonly from: string; readonly interval?: string; readonly failoverTimeout?: number },
   ): Promise<WriteAddress> {
-    const { folder, members } = database;
-    const [writePort, readPort] = [await freePort(), await freePort()];
+    const { folder, members, isMultiPrimary } = database;
+    const ports = { writePort: await freePort(), readPort: await freePort(), primaryPort: await freePort() };
     const network = new SlowNetwork({ latency: 0, from });
     const seen = members.map(async (member) => ({
       ...member,
       agentPort: member.host === HOST ? await network.reach(member.agentPort) : member.agentPort,
     }));
     const file = join(folder, `proxy-${from}.cfg`);
-    await writeProxyFiles(file, { host: HOST, writePort, readPort, members: await Promise.all(seen) });
+    await writeProxyFiles(file, {
+      host: HOST,
+      ...ports,
+      ...timeout,
+      isMultiPrimary,
+      members: await Promise.all(seen),
+    });
     const config = await readFile(file, 'utf8');
     await writeFile(file, config.replace(' inter 200ms ', ` inter ${interval} `));
     const haproxy = spawn(await haproxyBinary(), ['-db', '-f', file], {
@@ -42,11 +55,15 @@ export class WriteAddress implements AsyncDisposable {
     });
     const said = text(haproxy.stderr);
     await once(haproxy, 'spawn');
-    return new WriteAddress(database.urlAt(writePort), async () => {
-      haproxy.kill('SIGKILL');
-      keepLog(`the proxy at ${from}`, await said);
-      network[Symbol.dispose]();
-    });
+    return new WriteAddress(
+      database.urlAt(ports.writePort),
+      database.urlAt(ports.primaryPort, 'holdfast-migrator'),
+      async () => {
+        haproxy.kill('SIGKILL');
+        keepLog(`the proxy at ${from}`, await said);
+        network[Symbol.dispose]();
+      },
+    );
   }
 
   [Symbol.asyncDispose](): Promise<void> {

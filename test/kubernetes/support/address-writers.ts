@@ -29,6 +29,7 @@ const CONNECT_TIMEOUT = 250;
 const DNS_PORT = 53;
 const PAUSE = 10;
 const GIVE_UP = 120_000;
+const SAMPLED_CONNECTIONS = 20;
 
 /**
  * Returns a resolver that queries the cluster's DNS pod directly, because its Service may lead through a node that a
@@ -52,16 +53,23 @@ export async function clusterResolver(client: KubeClient): Promise<Resolver> {
   return resolver;
 }
 
+export interface HostResolver {
+  resolve4(host: string): Promise<string[]>;
+}
+
+/** For the addresses on a machine. */
+export const NUMERIC_HOSTS: HostResolver = { resolve4: (host) => Promise.resolve([host]) };
+
 export class AddressWriters implements AsyncDisposable {
   readonly writes: Write[] = [];
-  readonly #resolver: Resolver;
+  readonly #resolver: HostResolver;
   readonly #url: ReturnType<typeof parseConnectionUrl>;
   readonly #over = new AbortController();
   readonly #all: Promise<unknown>;
   #ids = 0;
 
   /** @param url whose host the resolver knows; the table `written (id BIGINT PRIMARY KEY)` has to be there */
-  constructor(resolver: Resolver, url: string, count = 4) {
+  constructor(resolver: HostResolver, url: string, count = 4) {
     this.#resolver = resolver;
     this.#url = parseConnectionUrl(url);
     this.#all = Promise.all(Array.from({ length: count }, () => this.#write()));
@@ -110,6 +118,25 @@ export class AddressWriters implements AsyncDisposable {
     }
   }
 
+  /** Returns the distinct values of an expression over several connections that are open at the same time. */
+  async across(expression: string, port = this.#url.port): Promise<string[]> {
+    const connections: Connection[] = [];
+    const values = new Set<string>();
+    try {
+      for (let n = 0; n < SAMPLED_CONNECTIONS; n += 1) {
+        const connection = await this.#connect(port);
+        connections.push(connection);
+        const [[row]] = await connection.query<RowDataPacket[]>(`SELECT ${expression} AS value`);
+        values.add(String(row?.['value']));
+      }
+      return [...values].toSorted();
+    } catch {
+      return [];
+    } finally {
+      for (const connection of connections) connection.destroy();
+    }
+  }
+
   async end(): Promise<void> {
     this.#over.abort();
     await this.#all;
@@ -146,8 +173,8 @@ export class AddressWriters implements AsyncDisposable {
     }
   }
 
-  async #connect(): Promise<Connection> {
-    const { host, port, user, password, database } = this.#url;
+  async #connect(port = this.#url.port): Promise<Connection> {
+    const { host, user, password, database } = this.#url;
     const stream = await this.#reach(host, port);
     // mysql2 waits for ever for the greeting of a stream that it was given, also once that has ended.
     const { promise: over, reject } = Promise.withResolvers<never>();

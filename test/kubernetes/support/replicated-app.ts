@@ -155,18 +155,18 @@ export class ReplicatedApp implements AsyncDisposable {
     return stdout;
   }
 
-  /** Returns the migrator's URL, as pods have it. */
-  async url(): Promise<string> {
+  /** Returns the URL of the migrator or of a service, as pods have it. */
+  async url(account = 'migrator'): Promise<string> {
     const secret = await this.#holdfast.client.get<Secret>(
       RESOURCE_TYPES.Secret,
       this.#ref(namesOf(NAME).urls),
     );
-    return Buffer.from(secret?.data?.['migrator'] ?? '', 'base64').toString();
+    return Buffer.from(secret?.data?.[account] ?? '', 'base64').toString();
   }
 
-  async writers(): Promise<AddressWriters> {
+  async writers(account?: string): Promise<AddressWriters> {
     const { client } = this.#holdfast;
-    const url = await this.url();
+    const url = await this.url(account);
     const { host } = parseConnectionUrl(url);
     const name = `${host}.${this.#namespace.name}.svc.cluster.local`;
     return new AddressWriters(await clusterResolver(client), url.replace(`@${host}:`, `@${name}:`));

@@ -1,0 +1,117 @@
+/**
+ * The role that makes every synced member writable with `writers: all`. Galera's certification keeps their transactions apart, and
+ * causal reads make a member that lags or was frozen wait, so this role needs no lease of its own. It has its own loop and session,
+ * so that a failover, which can block the member's other roles for seconds, cuts no connection to this server.
+ */
+import { messageOf } from '../../base/errors.ts';
+import { sleep } from '../../base/sleep.ts';
+import { connectionsExcept, killConnections } from '../cluster/connections.ts';
+import type { CoWriterHealth } from '../cluster/member.ts';
+import { isFatal } from '../server-error.ts';
+import type { ServerSession } from '../server/server-session.ts';
+import { SYNC_TABLE_PRIVILEGES } from '../table-privileges.ts';
+import type { GaleraDependencies } from './dependencies.ts';
+import { readWsrepStatus, type WsrepStatus } from './wsrep-status.ts';
+
+/** All values are in ms. */
+const TIMING = {
+  round: 100,
+  answer: 5_000,
+  /** A server that takes longer than this to report its status gets no clients. */
+  silent: 1_000,
+} as const;
+
+export class CoWriterRole {
+  readonly #deps: GaleraDependencies;
+  #session: ServerSession | undefined;
+  #status: WsrepStatus | undefined;
+  /** When the status query was sent that is still waiting for its response. */
+  #askedAt: number | undefined;
+  /** The fingerprint of the tables on which the services have their privileges. */
+  #tables: string | undefined;
+  /** The server is writable because of this role. */
+  isOpen = false;
+
+  constructor(deps: GaleraDependencies) {
+    this.#deps = deps;
+  }
+
+  /** Whether every member should accept writes now. */
+  get isWanted(): boolean {
+    return this.#deps.isMultiPrimary && this.#deps.keeper.lease?.writers === 'all';
+  }
+
+  /** A donor lags behind, so it gets no new connections. */
+  get health(): CoWriterHealth {
+    const { clock, keeper, server } = this.#deps;
+    const isSilent = clock() - (this.#askedAt ?? Infinity) > keeper.stretch(TIMING.silent);
+    if (!this.isOpen || !this.isWanted || !server.process.isRunning || isSilent) return 'down';
+    if (this.#status?.isSynced === true) return 'up';
+    return this.#status?.isDonor === true ? 'draining' : 'down';
+  }
+
+  /**
+   * Runs until the signal is aborted.
+   * @param hasJoined returns whether the member has a server that has responded since its start
+   */
+  async run(hasJoined: () => boolean, signal: AbortSignal): Promise<void> {
+    const { keeper, isMultiPrimary } = this.#deps;
+    if (!isMultiPrimary) return;
+    while (!signal.aborted) {
+      // The member's own loop reports a server that fails.
+      if (hasJoined()) await this.#reconcile().catch(() => this.#disconnect());
+      await sleep(keeper.relax(TIMING.round), signal);
+    }
+    this.#disconnect();
+  }
+
+  /** Called when the server has exited. The next one starts read-only. */
+  onExited(): void {
+    this.isOpen = false;
+    this.#tables = undefined;
+    this.#disconnect();
+  }
+
+  async #reconcile(): Promise<void> {
+    const { server, admin, keeper, clock, self } = this.#deps;
+    this.#askedAt = clock();
+    const session = (this.#session ??= await server.process.connect(admin, keeper.stretch(TIMING.answer)));
+    const status = await readWsrepStatus(session);
+    [this.#status, this.#askedAt] = [status, undefined];
+    if (this.isWanted && status.isSynced) await this.#open(session);
+    else if (!this.isWanted && this.isOpen && keeper.lease?.primary !== self.id) await this.#close(session);
+  }
+
+  async #open(session: ServerSession): Promise<void> {
+    const { server, log } = this.#deps;
+    // The migrator grants the privileges on new tables only on the server that it is connected to.
+    const tables = await server.tablesFingerprint();
+    if (tables !== this.#tables) await session.run(SYNC_TABLE_PRIVILEGES);
+    this.#tables = tables;
+    // This is checked every time, because a step-down that began earlier may have made the server read-only.
+    if ((await session.text('@@read_only + 0')) !== '0') await session.run('SET GLOBAL read_only = 0');
+    if (!this.isOpen) log('accepts writes together with the other members');
+    this.isOpen = true;
+  }
+
+  /** A server that hangs while becoming read-only stops applying writes, so it is killed and rejoins. */
+  async #close(session: ServerSession): Promise<void> {
+    const { server, admin, log } = this.#deps;
+    await killConnections(session, await connectionsExcept(session, [admin.user]));
+    try {
+      await session.run('SET STATEMENT lock_wait_timeout = 1 FOR SET GLOBAL read_only = 1');
+    } catch (error) {
+      if (!isFatal(error)) return;
+      log(`kills its server: it does not become read-only (${messageOf(error)})`, 'error');
+      return server.process.kill();
+    }
+    this.isOpen = false;
+    log('leaves the writes to the primary');
+  }
+
+  #disconnect(): void {
+    this.#session?.close();
+    this.#session = undefined;
+    this.#status = undefined;
+  }
+}

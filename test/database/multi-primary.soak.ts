@@ -1,0 +1,48 @@
+/** With `writers: all`, a member that fails under writes takes only its own connections with it. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { spreadConnections, valueOf } from './clients/spread-connections.ts';
+import { until } from './command.ts';
+import { keepsWrites } from './under-writes.ts';
+
+test('the connections to the other members survive a member that is killed, frozen or stopped', (t) =>
+  keepsWrites(
+    async (database, writers, address) => {
+      database.keepStarting();
+      for (const who of ['primary', 'standby'] as const)
+        for (const signal of ['SIGKILL', 'SIGSTOP', 'SIGTERM'] as const) {
+          await using resources = new AsyncDisposableStack();
+          await database.complete();
+          const clients = await spreadConnections(address.url, 3, resources);
+          const { primary, standby } = await database.healthy();
+          const victim = (who === 'primary' ? primary : standby?.id) ?? '';
+          const pid =
+            signal === 'SIGTERM'
+              ? (database.agents.get(victim)?.pid ?? assert.fail())
+              : database.serverOf(victim);
+          let isCut = false;
+          clients.get(victim)?.on('error', () => (isCut = true));
+          process.kill(pid, signal);
+          const pause = await writers.longestPause(3_000);
+          await until(
+            () => `the connection to ${victim} is cut: ${database.told()}`,
+            () => isCut,
+          );
+          await until(
+            () => `there is another primary: ${database.told()}`,
+            async () => (await database.healthy()).primary !== victim,
+          );
+          if (signal === 'SIGSTOP') database.killServer(victim);
+          await database.complete();
+          clients.delete(victim);
+          for (const [member, client] of clients)
+            assert.equal(
+              await valueOf(client, 'SELECT @@wsrep_node_name').catch(String),
+              member,
+              `${signal} for the ${who}: ${database.told()}`,
+            );
+          t.diagnostic(`${signal} for the ${who}: commits paused for ${Math.round(pause)} ms`);
+        }
+    },
+    { isGalera: true, isMultiPrimary: true },
+  ));

@@ -1,0 +1,97 @@
+/** Adds servers and changes `writers` through the file alone, while clients write. */
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+import { parseConnectionUrl } from '../../src/database/connection-url.ts';
+import { AddressWriters, NUMERIC_HOSTS } from '../kubernetes/support/address-writers.ts';
+import { AppFolder } from '../support/app-folder.ts';
+import { eventually } from '../support/haproxy.ts';
+import { services } from '../support/services.ts';
+
+const file = (database: string): string => `name: shop
+services:
+  web: { run: "${services.counter}", instances: { min: 1 } }
+database: { ${database}, memory: 32Mi }
+migrations: { path: ./migrations }
+`;
+const files = { 'migrations/V1__written.sql': 'CREATE TABLE written (id BIGINT PRIMARY KEY);' };
+/** The longest pause of writes that the manual promises, in ms. */
+const LONGEST_PAUSE = 1_000;
+
+async function urlOf(app: AppFolder, ...options: readonly string[]): Promise<string> {
+  return (await app.must('database', 'url', '--login', 'web', ...options)).stdout.trim();
+}
+
+async function start(app: AppFolder): Promise<AddressWriters> {
+  await app.must('up', '--detach');
+  await eventually('all servers are ready', async () => {
+    const { members = [] } = (await app.status()).database;
+    return (
+      members.every(({ state }) => state === 'ready') && (await app.run(['database', 'status'])).code === 0
+    );
+  });
+  return new AddressWriters(NUMERIC_HOSTS, await urlOf(app));
+}
+
+async function withoutPause(
+  t: TestContext,
+  writers: AddressWriters,
+  change: () => Promise<void>,
+): Promise<void> {
+  await writers.goOn();
+  const since = performance.now();
+  await change();
+  await writers.goOn();
+  const pause = writers.longestPause(since);
+  const failed = writers.writes.filter(({ at, told }) => at > since && told !== 'acknowledged');
+  t.diagnostic(
+    `it took ${Math.round(performance.now() - since)} ms, writes paused for ${pause} ms, and ${failed.length} failed`,
+  );
+  assert.deepEqual(await writers.contradictions(), []);
+  assert.ok(pause <= LONGEST_PAUSE, `writes paused for ${pause} ms`);
+}
+
+for (const [topology, from, to] of [
+  ['replication', 2, 4],
+  ['galera', 3, 5],
+] as const)
+  test(`${topology} grows from ${from} to ${to} servers, and the read address uses them`, async (t) => {
+    await using app = await AppFolder.create(file(`topology: ${topology}, instances: ${from}`), { files });
+    await using writers = await start(app);
+    const { port } = parseConnectionUrl(await urlOf(app, '--read'));
+    await withoutPause(t, writers, async () => {
+      await app.edit(`instances: ${from}`, `instances: ${to}`);
+      await app.must('up');
+      await eventually(
+        'reads reach every replica',
+        async () => (await writers.across('@@port', port)).length === to - 1,
+      );
+    });
+  });
+
+test('`writers` changes to all and back, and no service restarts', async (t) => {
+  await using app = await AppFolder.create(file('topology: galera, writers: one'), { files });
+  await using writers = await start(app);
+  const service = app.pids()['web-1'];
+  for (const [from, to, syncWait] of [
+    ['one', 'all', '15'],
+    ['all', 'one', '0'],
+  ] as const)
+    await withoutPause(t, writers, async () => {
+      const before = app.pids();
+      await app.edit(`writers: ${from}`, `writers: ${to}`);
+      await app.must('up');
+      await eventually(`${to} of the servers take writes`, async () => {
+        const isRestarted = Object.entries(app.pids()).every(
+          ([id, pid]) => !id.startsWith('database') || pid !== before[id],
+        );
+        const reached = await writers.across('@@port');
+        return (
+          isRestarted &&
+          reached.length === (to === 'all' ? 3 : 1) &&
+          (await app.run(['database', 'status'])).code === 0
+        );
+      });
+      assert.deepEqual(await writers.across('@@wsrep_sync_wait'), [syncWait]);
+    });
+  assert.equal(app.pids()['web-1'], service);
+});
