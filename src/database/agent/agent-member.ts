@@ -14,6 +14,7 @@ import { AgentServer, type ServerStart } from '../cluster/agent-server.ts';
 import { sendClone, type CloneTarget } from '../cluster/clone.ts';
 import { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { Coordination } from '../cluster/lease-store.ts';
+import type { DatabaseLease } from '../cluster/lease.ts';
 import type { ClusterMember, CoWriterHealth, MemberState } from '../cluster/member.ts';
 import { checkTimeout } from '../cluster/proxy-config.ts';
 import { longWrite } from '../cluster/switchover-gate.ts';
@@ -65,6 +66,9 @@ export class AgentMember {
   readonly events: EventKeeper;
   readonly #deps: AgentMemberDependencies;
   readonly #members: Peers;
+  /** The roles keep these two lists, so they are updated in place. */
+  readonly #others: MemberSettings[] = [];
+  readonly #order: string[] = [];
   readonly #server: AgentServer;
   readonly #unshared: ErrantFiles;
   readonly #disk: DiskWatch;
@@ -85,6 +89,7 @@ export class AgentMember {
       certificate: () => this.logins.certificate(),
       log,
     });
+    this.#followMembers();
     this.logins = new MemberAuth({
       self: membership.self,
       members: this.#members,
@@ -135,10 +140,6 @@ export class AgentMember {
     this.#member = this.#newMember();
   }
 
-  get #others(): readonly MemberSettings[] {
-    return this.#members.all.filter(({ id }) => id !== this.#deps.membership.self);
-  }
-
   #otherStates(): Promise<(MemberState | undefined)[]> {
     return Promise.all(this.#others.map((member) => this.#members.fetchState(member)));
   }
@@ -146,7 +147,27 @@ export class AgentMember {
   #newKeeper(): LeaseKeeper {
     const { membership, meeting } = this.#deps;
     const [{ self }, { store }, topology] = [membership, meeting, this.#topology];
-    return new LeaseKeeper({ self, store, clock, baseTimeout: membership.failoverTimeout, topology });
+    const onLease = (lease: DatabaseLease): void => this.#followMembers(lease);
+    return new LeaseKeeper({
+      self,
+      store,
+      clock,
+      baseTimeout: membership.failoverTimeout,
+      topology,
+      onLease,
+    });
+  }
+
+  #followMembers(lease?: DatabaseLease): void {
+    if (lease !== undefined) this.#members.follow(lease);
+    const { all } = this.#members;
+    this.#order.splice(0, Infinity, ...all.map(({ id }) => id));
+    this.#others.splice(0, Infinity, ...all.filter(({ id }) => id !== this.#deps.membership.self));
+  }
+
+  /** All members, including those that were added after this agent had started. */
+  get members(): readonly MemberSettings[] {
+    return this.#members.all;
   }
 
   #newMember(): ClusterMember {
@@ -164,7 +185,7 @@ export class AgentMember {
       node: membership.node,
       writesAlone: membership.writesAlone,
       heartbeat: liveAccount(() => this.#accounts.members?.heartbeat ?? this.#accounts.admin),
-      replica: (id) => this.logins.replica(id),
+      replicaAccounts: () => this.logins.replicas.map(({ user }) => user),
       upstream: (member) => this.logins.upstream(member),
       server: this.#server,
       logged: ({ id }) => this.#members.logged(id),
@@ -190,7 +211,7 @@ export class AgentMember {
     return {
       self: this.#members.of(membership.self),
       others: this.#others,
-      order: this.#members.all.map(({ id }) => id),
+      order: this.#order,
       admin: liveAccount(() => this.#accounts.admin),
       keeper: this.#keeper,
       hasEnded: (member) => this.#members.hasEnded(member),
@@ -352,7 +373,7 @@ export class AgentMember {
   }
 
   async state(): Promise<MemberState> {
-    const { topology: wanted, members } = this.#deps.membership;
+    const { topology: wanted } = this.#deps.membership;
     const state = await this.#member.state();
     // A member without a server is waiting for its peers, so an unreachable peer is its problem and not just a warning.
     const peers = this.#members.warnings;
@@ -370,7 +391,7 @@ export class AgentMember {
       runsEvents: this.events.isScheduling || undefined,
       topology: this.#topology,
       wanted,
-      knows: members.map(({ id }) => id),
+      knows: this.#order,
     };
   }
 

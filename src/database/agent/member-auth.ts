@@ -33,10 +33,15 @@ export class MemberAuth {
     return groupCertificate(this.#deps.accountsFolder);
   }
 
+  /** The server's replication accounts. That of a new member may arrive later than the member itself. */
+  get replicas(): readonly Account[] {
+    return this.#deps.accounts().members?.replicas ?? [];
+  }
+
   /** Returns the replication account of a member. */
   replica(id: string): Account {
     const user = replicaUser(id);
-    const found = this.#deps.accounts().members?.replicas.find((account) => account.user === user);
+    const found = this.replicas.find((account) => account.user === user);
     if (found === undefined) throw new OperationError(`the account ${user} is missing: add its password`);
     return found;
   }
@@ -64,7 +69,8 @@ export class MemberAuth {
   async mayClone({ secret, isEncrypted }: CloneRequester): Promise<boolean> {
     const { members } = this.#deps;
     const proves = ({ password, also = [] }: Account): boolean => [password, ...also].includes(secret);
-    const member = members.all.find(({ id }) => proves(this.replica(id)));
+    const user = this.replicas.find(proves)?.user;
+    const member = members.all.find(({ id }) => replicaUser(id) === user);
     if (member === undefined) return false;
     return isEncrypted || !this.#deps.isEncrypted() || members.lacksCertificate(member.id);
   }

@@ -8,7 +8,12 @@ import { messageOf } from '../../base/errors.ts';
 import { RuntimeSocket } from '../../base/haproxy/runtime-socket.ts';
 import type { Log } from '../../base/log.ts';
 import { sleep } from '../../base/sleep.ts';
-import { addressCommands, type ProxySpec } from '../cluster/proxy-config.ts';
+import {
+  addressCommands,
+  addServerCommands,
+  disableCommands,
+  type ProxySpec,
+} from '../cluster/proxy-config.ts';
 import { writeProxyFiles } from '../cluster/proxy-files.ts';
 import { startTool } from '../server/tools.ts';
 
@@ -25,6 +30,8 @@ export interface MemberProxyOptions extends Pick<
   readonly searchPath: string;
   /** Returns a member's current address. */
   readonly addressOf: (id: string) => string | undefined;
+  /** Returns the current members, which can be more than `members`. */
+  readonly currentMembers?: () => ProxySpec['members'] | undefined;
   readonly log: Log;
 }
 
@@ -52,20 +59,28 @@ async function syncAddresses(
   socket: RuntimeSocket,
   signal: AbortSignal,
 ): Promise<void> {
-  const { members, addressOf } = options;
+  const { members, currentMembers, addressOf } = options;
+  const listed = new Set(members.map(({ id }) => id));
   const known = new Map<string, string>();
+  // HAProxy may not be listening yet.
+  const send = (commands: readonly string[]): Promise<boolean> =>
+    socket.ask(commands.join('; '), signal).then(
+      () => true,
+      () => false,
+    );
   while (!signal.aborted) {
-    for (const { id, port } of members) {
+    const current = currentMembers?.() ?? members;
+    for (const { id, port, agentPort } of current) {
       const host = addressOf(id);
       if (host === undefined || isIP(host) === 0 || host === known.get(id)) continue;
-      const commands = addressCommands({ id, host, port }, options);
-      // HAProxy may not be listening yet.
-      const isUpdated = await socket.ask(commands.join('; '), signal).then(
-        () => true,
-        () => false,
-      );
-      if (isUpdated) known.set(id, host);
+      const added = listed.has(id) ? [] : addServerCommands({ id, host, port, agentPort }, options);
+      if (!(await send([...added, ...addressCommands({ id, host, port }, options)]))) continue;
+      listed.add(id);
+      known.set(id, host);
     }
+    for (const id of known.keys())
+      if (current.every((member) => member.id !== id) && (await send(disableCommands(id, options))))
+        known.delete(id);
     await sleep(POLL_INTERVAL, signal);
   }
 }

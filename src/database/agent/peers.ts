@@ -2,7 +2,9 @@
 import { connect } from 'node:net';
 import { OperationError } from '../../base/errors.ts';
 import type { Log } from '../../base/log.ts';
+import { addedMembers } from '../cluster/added-members.ts';
 import type { Coordination } from '../cluster/lease-store.ts';
+import type { DatabaseLease } from '../cluster/lease.ts';
 import type { MemberAddress, MemberState } from '../cluster/member.ts';
 import type { StoredEvent } from '../events/event-plan.ts';
 import type { MemberSettings } from './agent-settings.ts';
@@ -25,14 +27,22 @@ export interface PeersDependencies {
 
 export class Peers {
   /** All members, in a stable order. The first one is the initial primary. */
-  readonly all: readonly MemberSettings[];
+  all: readonly MemberSettings[];
+  readonly #startedWith: readonly MemberSettings[];
   readonly #deps: PeersDependencies;
   readonly #client = new MemberClient();
   readonly #wrongPeers = new Map<string, string>();
 
   constructor(members: readonly MemberSettings[], deps: PeersDependencies) {
     this.all = members.map((member) => located(member, deps.meeting));
+    this.#startedWith = this.all;
     this.#deps = deps;
+  }
+
+  /** Learns of the members that were added after this agent had started. */
+  follow(lease: DatabaseLease): void {
+    const added = addedMembers(this.#startedWith.length, lease);
+    this.all = [...this.#startedWith, ...added.map((member) => located(member, this.#deps.meeting))];
   }
 
   of(id: string): MemberSettings {

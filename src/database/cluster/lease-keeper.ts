@@ -52,6 +52,8 @@ export interface LeaseKeeperDependencies {
   readonly baseTimeout: number;
   /** The topology that this keeper's member runs. */
   readonly topology: SeveralServers;
+  /** Called with each new lease, before anything can act on it. */
+  readonly onLease?: (lease: DatabaseLease) => void;
 }
 
 export class LeaseKeeper {
@@ -269,6 +271,7 @@ export class LeaseKeeper {
     if (before !== undefined && (lease.version === before.version || isOlder(lease, before))) return;
     if (before === undefined || showsLife(before, lease)) this.#aliveAt = this.#deps.clock();
     if (lease.version > (this.#unanswered?.version ?? Infinity)) this.#unanswered = undefined;
+    this.#deps.onLease?.(lease);
     this.#lease = lease;
     for (const wake of this.#waiting) wake();
   }

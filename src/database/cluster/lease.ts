@@ -5,6 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import type { SeveralServers } from '../../app/several-servers.ts';
+import { memberSchema, type MemberSettings } from './member-settings.ts';
 import type { FailoverTimeouts } from './timeouts.ts';
 
 /** The point at which an elected primary's writes begin. See branches.ts. */
@@ -71,6 +72,8 @@ export interface DatabaseLease {
    * stop. It sets `one` only when it has all of their writes on its own disk.
    */
   readonly writers: 'one' | 'all' | 'closing';
+  /** All members, while some agents were started with fewer. The controller writes it. See added-members.ts. */
+  readonly members: readonly MemberSettings[] | null;
 }
 
 /** The stored form of the lease. */
@@ -94,6 +97,7 @@ const leaseSchema: z.ZodType<DatabaseLease> = z.object({
   obstacle: z.string().nullable().default(null),
   activity: z.enum(['busy', 'idle', 'final']).default('busy'),
   writers: z.enum(['one', 'all', 'closing']).default('one'),
+  members: z.array(memberSchema).nullable().default(null),
 });
 
 /** Only the restore of a lost lease sets `version`. Otherwise the store increments it. */
@@ -129,6 +133,7 @@ export const NO_LEASE: DatabaseLease = {
   obstacle: null,
   activity: 'busy',
   writers: 'one',
+  members: null,
 };
 
 /** Returns the change that makes a member the primary. */

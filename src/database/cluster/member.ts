@@ -62,7 +62,7 @@ export interface MemberState {
   /** Its active topology and its desired topology. */
   readonly topology?: SeveralServers;
   readonly wanted?: SeveralServers;
-  /** The ids of the members that it was configured with at startup. */
+  /** The ids of the members that it knows. */
   readonly knows?: readonly string[];
 }
 

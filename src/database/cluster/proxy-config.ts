@@ -21,18 +21,30 @@ export interface ProxySpec {
   readonly failoverTimeout?: number;
   /** If set, servers get their addresses through this runtime socket, and are disabled until then. */
   readonly socket?: string;
+  /** A runtime socket through which servers are only added. */
+  readonly addSocket?: string;
 }
 
 /** The maximum lag of a replica that serves reads, in seconds. */
 const MAX_READ_LAG = 10;
 
+/** How often each backend checks its servers. A replica may be behind anyway, so it is checked less often. */
+const INTERVALS = {
+  primary: 'inter 200ms fastinter 20ms downinter 20ms',
+  replicas: 'inter 500ms fastinter 200ms downinter 500ms',
+  writers: 'inter 200ms fastinter 20ms downinter 200ms',
+} as const;
+
+type Backends = Pick<ProxySpec, 'isMultiPrimary'>;
+
 /** Each backend lists all servers. */
-function backendsOf({ isMultiPrimary }: Pick<ProxySpec, 'isMultiPrimary'>): string[] {
-  return ['primary', 'replicas', ...(isMultiPrimary === true ? ['writers'] : [])];
+function backendsOf({ isMultiPrimary }: Backends): (keyof typeof INTERVALS)[] {
+  return isMultiPrimary === true ? ['primary', 'replicas', 'writers'] : ['primary', 'replicas'];
 }
 
 /** This many consecutive health checks must fail, so that one lost packet cuts no connection. */
 export const FALL = 2;
+const VERDICT = `fall ${FALL} rise 1 on-marked-down shutdown-sessions`;
 
 /** Returns the timeout of one health check, in ms. `FALL` checks together take less time than a failover. */
 export function checkTimeout(failoverTimeout: number): number {
@@ -52,7 +64,7 @@ const TO_WRITERS = [
 const WRITERS_BACKEND = [
   'backend writers',
   '  balance leastconn',
-  '  default-server downinter 200ms',
+  `  default-server ${INTERVALS.writers}`,
   ...healthCheck('/writer'),
   '  http-check disable-on-404',
 ];
@@ -78,7 +90,9 @@ export function proxyConfig(spec: ProxySpec, statesFile: string): string {
     '  fd-hard-limit 50000',
     '  max-spread-checks 1',
     `  server-state-file ${quoted(statesFile)}`,
-    ...(isDynamic ? [`  stats socket ${quoted(socket)} mode 600 level admin`] : []),
+    ...[socket, spec.addSocket].flatMap((path) =>
+      path === undefined ? [] : [`  stats socket ${quoted(path)} mode 600 level admin`],
+    ),
     'defaults',
     '  load-server-state-from-file global',
     '  mode tcp',
@@ -90,7 +104,7 @@ export function proxyConfig(spec: ProxySpec, statesFile: string): string {
     `  timeout check ${checkTimeout(failoverTimeout)}ms`,
     '  timeout client 8h',
     '  timeout server 8h',
-    `  default-server inter 200ms fastinter 20ms downinter 20ms fall ${FALL} rise 1 on-marked-down shutdown-sessions`,
+    `  default-server ${INTERVALS.primary} ${VERDICT}`,
     'frontend writes',
     `  bind ${address(host, writePort)}`,
     ...(isMultiPrimary ? TO_WRITERS : TO_PRIMARY),
@@ -110,7 +124,7 @@ export function proxyConfig(spec: ProxySpec, statesFile: string): string {
     '  balance leastconn',
     // A replica may be behind anyway, so a slow agent is no reason to cut its queries.
     `  timeout check ${failoverTimeout}ms`,
-    '  default-server inter 500ms fastinter 200ms downinter 500ms',
+    `  default-server ${INTERVALS.replicas}`,
     ...healthCheck(`/replica?behind=${MAX_READ_LAG}`),
     '  http-check disable-on-404',
     ...servers,
@@ -135,15 +149,30 @@ export function initialServerStates(spec: ProxySpec): string {
  * Returns the commands that set a server's address. HAProxy also considers a newly enabled server healthy, so it is
  * drained until it has been marked down.
  */
-export function addressCommands(
-  { id, host, port }: MemberAddress,
-  spec: Pick<ProxySpec, 'isMultiPrimary'> = {},
-): string[] {
+export function addressCommands({ id, host, port }: MemberAddress, spec: Backends = {}): string[] {
   return backendsOf(spec).flatMap((backend) =>
     ['state drain', `addr ${host} port ${port}`, 'health down', 'state ready'].map(
       (change) => `set server ${backend}/${id} ${change}`,
     ),
   );
+}
+
+/** Returns the commands that add a server to a running proxy, where it is disabled until it gets its `addressCommands`. */
+export function addServerCommands(
+  { id, host, port, agentPort }: ProxySpec['members'][number],
+  spec: Backends,
+): string[] {
+  return backendsOf(spec).flatMap((backend) => {
+    const name = `${backend}/${token(id, 'server')}`;
+    // A server that is added at runtime gets nothing from `default-server`.
+    const checks = `check port ${agentPort} ${INTERVALS[backend]} ${VERDICT}`;
+    return [`add server ${name} ${address(host, port)} ${checks}`, `enable health ${name}`];
+  });
+}
+
+/** Returns the commands that stop checking and using a server, until it gets its `addressCommands` again. */
+export function disableCommands(id: string, spec: Backends): string[] {
+  return backendsOf(spec).map((backend) => `set server ${backend}/${id} state maint`);
 }
 
 /** Returns the health check lines. Agents reject a request without a Host header. */

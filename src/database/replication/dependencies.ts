@@ -15,8 +15,8 @@ export interface ReplicationDependencies {
   readonly admin: Account;
   /** The account that writes heartbeat rows. */
   readonly heartbeat: Account;
-  /** Returns the replication account of a member. */
-  readonly replica: (id: string) => Account;
+  /** Returns the names of the server's replication accounts, including those of members that are not known yet. */
+  readonly replicaAccounts: () => readonly string[];
   /** Returns the current connection settings for replicating from a member. */
   readonly upstream: (member: MemberAddress) => Promise<Upstream>;
   readonly server: MemberServer;

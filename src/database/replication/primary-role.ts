@@ -3,22 +3,22 @@
  * switchovers.
  */
 import { sleep } from '../../base/sleep.ts';
-import { connectionsOf, killConnections, connectionsExcept } from '../cluster/connections.ts';
+import { replicaUser } from '../accounts.ts';
+import { connectionsExcept, connectionsOf, killConnections } from '../cluster/connections.ts';
+import type { DatabaseLease } from '../cluster/lease.ts';
+import { addressKey, type MemberAddress, type MemberState, type RunningServer } from '../cluster/member.ts';
+import { SwitchoverGate } from '../cluster/switchover-gate.ts';
 import type { ReplicationDependencies } from './dependencies.ts';
 import { sequenceOf } from './gtid.ts';
 import { nudge } from './heartbeat.ts';
-import type { DatabaseLease } from '../cluster/lease.ts';
-import { addressKey, type MemberAddress, type MemberState, type RunningServer } from '../cluster/member.ts';
 import {
   acknowledgements,
   allowOnly,
+  binlogSequence,
   connectedRunIds,
   replicationConnections,
-  replicaAccounts,
-  binlogSequence,
   type Acknowledgements,
 } from './replication-sql.ts';
-import { SwitchoverGate } from '../cluster/switchover-gate.ts';
 
 /** All values are in ms at the default failover timeout, and scale with it. */
 const PRIMARY_TIMING = {
@@ -207,12 +207,12 @@ export class PrimaryRole {
    * write.
    */
   async #dismiss(lease: DatabaseLease, { session }: RunningServer, why: string): Promise<void> {
-    const { keeper, log, clock, replica } = this.#deps;
+    const { keeper, log, clock } = this.#deps;
     const { id = '' } = lease.standby ?? {};
     // A primary that cannot write is killed while the standby is still named, so that the standby takes over. That
     // happens here, or when the next statement hangs.
     if (await this.#killIfDiskFull()) return;
-    await allowOnly(session, this.#accounts(), [replica(id).user]);
+    await allowOnly(session, this.#accounts(), [replicaUser(id)]);
     if (!(await keeper.change({ standby: null }, lease))) return;
     await allowOnly(session, this.#accounts(), this.#accounts());
     this.#progressedAt = clock();
@@ -254,7 +254,7 @@ export class PrimaryRole {
 
   /** Disconnects and locks out all other replicas, so that only this one acknowledges writes. */
   async #lockOutOthers({ id }: MemberAddress, session: RunningServer['session']): Promise<void> {
-    const chosen = this.#deps.replica(id).user;
+    const chosen = replicaUser(id);
     await allowOnly(session, this.#accounts(), [chosen]);
     const others = this.#accounts().filter((user) => user !== chosen);
     for (;;) {
@@ -289,10 +289,10 @@ export class PrimaryRole {
    * replica on another node, which does not fail together with this one, and then the most advanced.
    */
   async #bestReplica(session: RunningServer['session']): Promise<Candidate | undefined> {
-    const { others, fetchState, replica, self, node } = this.#deps;
+    const { others, fetchState, self, node } = this.#deps;
     const connected = await replicationConnections(session);
     const asked = others
-      .filter(({ id }) => connected.has(replica(id).user))
+      .filter(({ id }) => connected.has(replicaUser(id)))
       .map(async (member) => ({ member, state: await fetchState(member) }));
     const candidates = (await Promise.all(asked)).flatMap(({ member, state }): Candidate[] =>
       isFit(state) && state.follows === addressKey(self) ? [{ member, state }] : [],
@@ -328,8 +328,8 @@ export class PrimaryRole {
     return this.#deps.keeper.stretch(PRIMARY_TIMING[name]);
   }
 
-  #accounts(): string[] {
-    return replicaAccounts(this.#deps);
+  #accounts(): readonly string[] {
+    return this.#deps.replicaAccounts();
   }
 
   #ownAccounts(): string[] {

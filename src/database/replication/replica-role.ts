@@ -21,7 +21,6 @@ import {
   probeUpstream,
   startReplicating,
   hasUpstreamAccepted,
-  replicaAccounts,
   replicaStatus,
   changeUpstream,
   binlogSequence,
@@ -198,7 +197,7 @@ export class ReplicaRole {
     }
     if (this.#probe !== undefined && (await hasUpstreamAccepted(session, this.#probe))) {
       // Its upstream has its last transaction, so other members may read from it from now on.
-      await allowOnly(session, replicaAccounts(this.#deps), replicaAccounts(this.#deps));
+      await allowOnly(session, this.#deps.replicaAccounts(), this.#deps.replicaAccounts());
       await startReplicating(session);
       this.#probe = undefined;
       this.#mayLack = false;

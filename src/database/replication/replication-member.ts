@@ -17,7 +17,7 @@ import { CandidateRole } from './candidate-role.ts';
 import { runHeartbeat } from './heartbeat.ts';
 import { isOpening, isStandby, type DatabaseLease } from '../cluster/lease.ts';
 import type { MemberState, RunningServer, ClusterMember } from '../cluster/member.ts';
-import { allowOnly, appliedPosition, openForWrites, replicaAccounts } from './replication-sql.ts';
+import { allowOnly, appliedPosition, openForWrites } from './replication-sql.ts';
 import { PrimaryRole } from './primary-role.ts';
 import { PrimaryReport } from './primary-report.ts';
 import { ReplicaRole } from './replica-role.ts';
@@ -305,7 +305,7 @@ export class ReplicationMember implements ClusterMember {
     if (!hasPosition) return;
     await beginBranch(session, branches);
     await openForWrites(session, { alone });
-    await allowOnly(session, replicaAccounts(this.#deps), replicaAccounts(this.#deps));
+    await allowOnly(session, this.#deps.replicaAccounts(), this.#deps.replicaAccounts());
     this.#primary.begin();
     this.#replica.begin();
     this.#election.rest();

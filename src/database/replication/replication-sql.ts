@@ -2,7 +2,6 @@
 import { keepingStatements } from '../erasure.ts';
 import { GROUP_CERTIFICATE } from '../cluster/group-certificate.ts';
 import { processList } from '../cluster/connections.ts';
-import type { ReplicationDependencies } from './dependencies.ts';
 import { sequenceOf } from './gtid.ts';
 import { addressKey, type Upstream } from '../cluster/member.ts';
 import type { ServerSession } from '../server/server-session.ts';
@@ -115,11 +114,6 @@ export async function openForWrites(
     `SET GLOBAL rpl_semi_sync_master_enabled = ${alone ? 0 : 1}`,
     'SET GLOBAL read_only = 0',
   );
-}
-
-/** Returns the replication accounts of all members. */
-export function replicaAccounts({ order, replica }: ReplicationDependencies): string[] {
-  return order.map((id) => replica(id).user);
 }
 
 /**

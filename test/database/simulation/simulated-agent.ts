@@ -94,7 +94,7 @@ export class SimulatedAgent {
       order: agents.map(({ address }) => address.id),
       admin: account('holdfast'),
       heartbeat: account('holdfast-heartbeat'),
-      replica: (id) => account(`holdfast-replica-${id}`),
+      replicaAccounts: () => agents.map(({ address }) => `holdfast-replica-${address.id}`),
       upstream: async ({ id: _id, ...place }) => ({
         ...place,
         ...account(`holdfast-replica-${this.address.id}`),
