@@ -43,8 +43,15 @@ describe("an App's database", () => {
     assert.deepEqual(await writers.contradictions(), []);
   }
 
+  async function grow(...args: Parameters<typeof change>): Promise<void> {
+    const uids = async (): Promise<unknown[]> => (await app.pods()).map(({ metadata }) => metadata.uid);
+    const before = await uids();
+    await change(...args);
+    assert.deepEqual((await uids()).slice(0, before.length), before, 'no pod was replaced');
+  }
+
   it('gets another replica, which serves reads', (t) =>
-    change(t, { topology: 'replication', instances: 3 }, { [PORTS.databaseReads]: 2 }));
+    grow(t, { topology: 'replication', instances: 3 }, { [PORTS.databaseReads]: 2 }));
 
   it('becomes a Galera cluster in which every server accepts writes', async (t) => {
     await change(
@@ -59,5 +66,10 @@ describe("an App's database", () => {
     change(t, { topology: 'galera', instances: 3 }, { [PORTS.database]: 1 }));
 
   it('gets two more members, which serve reads', (t) =>
-    change(t, { topology: 'galera', instances: 5 }, { [PORTS.databaseReads]: 4 }));
+    grow(t, { topology: 'galera', instances: 5 }, { [PORTS.databaseReads]: 4 }));
+
+  it('loses them again, and the others forget them', async (t) => {
+    await change(t, { topology: 'galera', instances: 3 }, { [PORTS.databaseReads]: 2 });
+    await app.until('the lease lists no added member', async () => (await app.lease()).members === null);
+  });
 });

@@ -1,6 +1,8 @@
 /** Adds servers and changes `writers` through the file alone, while clients write. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
+import { FileLeaseStore } from '../../src/database/cluster/file-lease-store.ts';
+import { leaseFolder } from '../../src/platform/machine/state/state-folder.ts';
 import { parseConnectionUrl } from '../../src/database/connection-url.ts';
 import { AddressWriters, NUMERIC_HOSTS } from '../kubernetes/support/address-writers.ts';
 import { AppFolder } from '../support/app-folder.ts';
@@ -21,13 +23,15 @@ async function urlOf(app: AppFolder, ...options: readonly string[]): Promise<str
   return (await app.must('database', 'url', '--login', 'web', ...options)).stdout.trim();
 }
 
+async function isSafe(app: AppFolder): Promise<boolean> {
+  return (await app.run(['database', 'status'])).code === 0;
+}
+
 async function start(app: AppFolder): Promise<AddressWriters> {
   await app.must('up', '--detach');
   await eventually('all servers are ready', async () => {
     const { members = [] } = (await app.status()).database;
-    return (
-      members.every(({ state }) => state === 'ready') && (await app.run(['database', 'status'])).code === 0
-    );
+    return members.every(({ state }) => state === 'ready') && isSafe(app);
   });
   return new AddressWriters(NUMERIC_HOSTS, await urlOf(app));
 }
@@ -58,6 +62,7 @@ for (const [topology, from, to] of [
     await using app = await AppFolder.create(file(`topology: ${topology}, instances: ${from}`), { files });
     await using writers = await start(app);
     const { port } = parseConnectionUrl(await urlOf(app, '--read'));
+    const before = app.pids();
     await withoutPause(t, writers, async () => {
       await app.edit(`instances: ${from}`, `instances: ${to}`);
       await app.must('up');
@@ -66,6 +71,22 @@ for (const [topology, from, to] of [
         async () => (await writers.across('@@port', port)).length === to - 1,
       );
     });
+    assert.partialDeepStrictEqual(app.pids(), before, 'nothing has restarted');
+
+    // The old agents follow a primary that they were not started with, and forget the new members again.
+    await app.must('database', 'switchover', '--to', `database-${to}`);
+    await writers.goOn();
+    await eventually('another server could take over', () => isSafe(app));
+    await app.edit(`instances: ${to}`, `instances: ${from}`);
+    await app.must('up');
+    await eventually('the new members are gone', async () => {
+      const { members } = await new FileLeaseStore(leaseFolder(app.state)).read();
+      return members === null && app.pids()[`database-${to}`] === undefined && isSafe(app);
+    });
+    await app.must('down');
+    await app.must('up', '--detach');
+    await writers.goOn();
+    assert.deepEqual(await writers.contradictions(), []);
   });
 
 test('`writers` changes to all and back, and no service restarts', async (t) => {
@@ -85,11 +106,7 @@ test('`writers` changes to all and back, and no service restarts', async (t) => 
           ([id, pid]) => !id.startsWith('database') || pid !== before[id],
         );
         const reached = await writers.across('@@port');
-        return (
-          isRestarted &&
-          reached.length === (to === 'all' ? 3 : 1) &&
-          (await app.run(['database', 'status'])).code === 0
-        );
+        return isRestarted && reached.length === (to === 'all' ? 3 : 1) && isSafe(app);
       });
       assert.deepEqual(await writers.across('@@wsrep_sync_wait'), [syncWait]);
     });
