@@ -95,12 +95,9 @@ async function withLedger(
   await using ledgers = await LedgerProcesses.create();
   await ledgers.start('one', address.migratorUrl);
   await ledgers.until('one', 'leading');
-  const { violations, entries } = await runDrill({
-    application: () => address.url,
-    ledgers,
-    names: ['one'],
-    faults,
-    seed: SEED,
+  const drill = { application: () => address.url, ledgers, names: ['one'], faults, seed: SEED };
+  const { violations, entries } = await runDrill(drill).catch((cause: unknown) => {
+    throw new Error(database.told(), { cause });
   });
   assert.deepEqual(violations, []);
   return entries;

@@ -72,6 +72,8 @@ export interface DatabaseLease {
    * stop. It sets `one` only when it has all of their writes on its own disk.
    */
   readonly writers: 'one' | 'all' | 'closing';
+  /** With `writers: all`, a position that each member had on its disk, by which an older volume is told from one that lagged. */
+  readonly flushed: Readonly<Record<string, string>>;
   /** All members, while some agents were started with fewer. The controller writes it. See added-members.ts. */
   readonly members: readonly MemberSettings[] | null;
 }
@@ -97,6 +99,7 @@ const leaseSchema: z.ZodType<DatabaseLease> = z.object({
   obstacle: z.string().nullable().default(null),
   activity: z.enum(['busy', 'idle', 'final']).default('busy'),
   writers: z.enum(['one', 'all', 'closing']).default('one'),
+  flushed: z.record(z.string(), z.string()).default({}),
   members: z.array(memberSchema).nullable().default(null),
 });
 
@@ -133,6 +136,7 @@ export const NO_LEASE: DatabaseLease = {
   obstacle: null,
   activity: 'busy',
   writers: 'one',
+  flushed: {},
   members: null,
 };
 

@@ -85,6 +85,8 @@ export interface GaleraState {
   readonly size?: number | undefined;
   /** Its server is writable because of `writers: all`. */
   readonly isCoWriter?: boolean;
+  /** For such a server, a recent position that survives a crash. */
+  readonly flushed?: string | undefined;
 }
 
 export type CoWriterHealth = 'up' | 'draining' | 'down';

@@ -11,7 +11,7 @@ import { isFatal } from '../server-error.ts';
 import type { ServerSession } from '../server/server-session.ts';
 import { SYNC_TABLE_PRIVILEGES } from '../table-privileges.ts';
 import type { GaleraDependencies } from './dependencies.ts';
-import { readWsrepStatus, type WsrepStatus } from './wsrep-status.ts';
+import { durablePosition, readWsrepStatus, type WsrepStatus } from './wsrep-status.ts';
 
 /** All values are in ms. */
 const TIMING = {
@@ -19,6 +19,8 @@ const TIMING = {
   answer: 5_000,
   /** A server that takes longer than this to report its status gets no clients. */
   silent: 1_000,
+  /** How often `flushed` advances. */
+  flush: 1_000,
 } as const;
 
 export class CoWriterRole {
@@ -31,6 +33,9 @@ export class CoWriterRole {
   #tables: string | undefined;
   /** The server is writable because of this role. */
   isOpen = false;
+  /** A position that survives a crash, which the primary records in the lease. */
+  flushed: string | undefined;
+  #flushedAt = -Infinity;
 
   constructor(deps: GaleraDependencies) {
     this.#deps = deps;
@@ -69,6 +74,7 @@ export class CoWriterRole {
   onExited(): void {
     this.isOpen = false;
     this.#tables = undefined;
+    this.flushed = undefined;
     this.#disconnect();
   }
 
@@ -80,6 +86,9 @@ export class CoWriterRole {
     [this.#status, this.#askedAt] = [status, undefined];
     if (this.isWanted && status.isSynced) await this.#open(session);
     else if (!this.isWanted && this.isOpen && keeper.lease?.primary !== self.id) await this.#close(session);
+    if (!this.isOpen || !status.isSynced || clock() - this.#flushedAt < TIMING.flush) return;
+    this.#flushedAt = clock();
+    this.flushed = (await durablePosition(session, status)) ?? undefined;
   }
 
   async #open(session: ServerSession): Promise<void> {

@@ -95,7 +95,8 @@ export class GaleraMember implements ClusterMember {
     // A server that is still joining has no acknowledged write that the others lack.
     const position = this.#running === undefined ? this.#entry.position : running;
     const about = { runs, isPart, isSynced, keptFrom, size, copies: this.#entry.isCloning };
-    return { ...about, isCoWriter: this.#coWriter.isOpen, position: position && positionText(position) };
+    const { isOpen: isCoWriter, flushed } = this.#coWriter;
+    return { ...about, isCoWriter, flushed, position: position && positionText(position) };
   }
 
   async run(signal: AbortSignal): Promise<void> {

@@ -107,6 +107,15 @@ test('after `writers: all`, any lost volume may have had the last write', () => 
   );
 });
 
+test('another writer may have lagged behind the lease, but not behind its own last position', () => {
+  const kindOf = (seqno: number, flushed: DatabaseLease['flushed']): string =>
+    next([standing('a', 7), standing('b', seqno), standing('c', 7)], { writers: 'all', flushed }).kind;
+  assert.equal(kindOf(3, {}), 'begin');
+  assert.equal(kindOf(3, { b: `${CLUSTER}:3` }), 'begin');
+  assert.equal(kindOf(2, { b: `${CLUSTER}:3` }), 'ask');
+  assert.equal(kindOf(2, { b: `${ANOTHER}:3` }), 'begin');
+});
+
 test('no server bootstraps while another may have later writes, or when writes are missing', () => {
   assert.equal(next([standing('a', 9), standing('b', 8), standing('c', undefined)]).kind, 'ask');
   const behind = next([standing('a', 4), standing('b', 3), standing('c', null)]);

@@ -143,14 +143,18 @@ function restartCluster({ self, others, order, lease }: GaleraView): NextStart {
  */
 function isComplete(
   all: readonly GaleraPeer[],
-  { primary, position, activity, writers: mode }: DatabaseLease,
+  { primary, position, activity, writers: mode, flushed }: DatabaseLease,
   least: GaleraPosition,
 ): boolean {
   const current = all.filter((member) => hasReached(member, least));
-  const writers = all.filter(
-    ({ id }) => mode !== 'one' || primary === null || position === null || id === primary,
-  );
-  if (writers.every((writer) => current.includes(writer))) return true;
+  const isIntact = (member: GaleraPeer): boolean => {
+    if (primary === null || position === null || member.id === primary) return current.includes(member);
+    if (mode === 'one') return true;
+    // Another writer may have lagged behind the primary, so it is measured against its own last position.
+    const own = parsePosition(flushed[member.id] ?? null);
+    return hasReached(member, own?.uuid === least.uuid ? own : { ...least, seqno: 0 });
+  };
+  if (all.every(isIntact)) return true;
   if (position === null) return false;
   const isUnchanged =
     activity === 'idle' && current.every((member) => member.position?.seqno === least.seqno);

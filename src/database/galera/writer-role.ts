@@ -15,7 +15,7 @@ import { SwitchoverGate } from '../cluster/switchover-gate.ts';
 import { isFatal } from '../server-error.ts';
 import type { GaleraDependencies } from './dependencies.ts';
 import { positionText } from './position.ts';
-import type { WsrepStatus } from './wsrep-status.ts';
+import { durablePosition, type WsrepStatus } from './wsrep-status.ts';
 
 /** All values are in ms. */
 const TIMING = {
@@ -315,25 +315,19 @@ export class WriterRole {
     const standby = synced.find(({ id }) => id === lease.standby?.id) ?? synced[0] ?? null;
     const position = await durablePosition(session, status);
     const cleared = lease.blocked === null ? {} : { blocked: null, wanted: null };
+    const flushed = { ...lease.flushed, ...(position === null ? {} : { [this.#deps.self.id]: position }) };
+    for (const [index, { id }] of others.entries()) {
+      const reported = states[index]?.galera?.flushed;
+      if (reported !== undefined) flushed[id] = reported;
+    }
     const next = {
       standby,
       position,
+      flushed: lease.writers === 'one' ? {} : flushed,
       activity,
       ...cleared,
       ...timeoutsChange(keeper, lease, clock() - this.#openedAt),
     } as const;
     if (!isDeepStrictEqual({ ...lease, ...next }, lease)) await keeper.change(next, lease);
   }
-}
-
-/**
- * Flushes the engine's log and returns a position that survives a crash, because a later bootstrap refuses data that is
- * behind it.
- */
-async function durablePosition(
-  session: RunningServer['session'],
-  { kept }: WsrepStatus,
-): Promise<string | null> {
-  await session.run('FLUSH NO_WRITE_TO_BINLOG ENGINE LOGS');
-  return kept === undefined ? null : positionText(kept);
 }

@@ -1,6 +1,6 @@
 /** Reads and interprets a server's wsrep status variables. */
 import type { ServerSession } from '../server/server-session.ts';
-import { parsePosition, type GaleraPosition } from './position.ts';
+import { parsePosition, positionText, type GaleraPosition } from './position.ts';
 
 export interface WsrepStatus {
   /** The server is in the primary component, but may still lack writes. */
@@ -84,4 +84,13 @@ export function wsrepProblem(before: WsrepStatus, now: WsrepStatus, during: numb
   if (hasPaused && now.pausedFor - before.pausedFor > NOTICEABLE_PAUSE * during)
     return 'it applies writes more slowly than they arrive, and all writes wait for it (flow control)';
   return undefined;
+}
+
+/**
+ * Flushes the engine's log and returns a position that survives a crash, because a later bootstrap refuses data that is
+ * behind it.
+ */
+export async function durablePosition(session: ServerSession, { kept }: WsrepStatus): Promise<string | null> {
+  await session.run('FLUSH NO_WRITE_TO_BINLOG ENGINE LOGS');
+  return kept === undefined ? null : positionText(kept);
 }
