@@ -1,5 +1,5 @@
 /** Compares Galera with three writers against one, on rows that no two clients share and on a few that all of them change. */
-import { createConnection } from 'mysql2/promise';
+import { createConnection, type Connection } from 'mysql2/promise';
 import { connectionOptions } from '../src/database/connection-url.ts';
 import { errorNumber } from '../src/database/server-error.ts';
 import { asMigrator, begin } from '../test/database/by-topology.ts';
@@ -90,22 +90,27 @@ async function measure(urls: readonly string[], rowOf: (client: number) => numbe
   const clients = Array.from({ length: CLIENTS }, async (_, client) => {
     const connection = await createConnection(connectionOptions(urls[client % urls.length] ?? ''));
     try {
-      while (performance.now() - begun < COUNTED) {
-        try {
-          await connection.query('START TRANSACTION');
-          await connection.query('SELECT value FROM counter WHERE id = ? FOR UPDATE', [rowOf(client)]);
-          await connection.query('UPDATE counter SET value = value + 1 WHERE id = ?', [rowOf(client)]);
-          await connection.query('COMMIT');
-          commits += 1;
-        } catch (error) {
-          if (errorNumber(error) !== DEADLOCK) throw error;
-          retries += 1;
-        }
-      }
+      while (performance.now() - begun < COUNTED)
+        if (await increment(connection, rowOf(client))) commits += 1;
+        else retries += 1;
     } finally {
       connection.destroy();
     }
   });
   await Promise.all(clients);
   return { rate: (1_000 * commits) / (performance.now() - begun), retries: retries / commits };
+}
+
+/** @returns false if the transaction lost a conflict */
+async function increment(connection: Connection, row: number): Promise<boolean> {
+  try {
+    await connection.query('START TRANSACTION');
+    await connection.query('SELECT value FROM counter WHERE id = ? FOR UPDATE', [row]);
+    await connection.query('UPDATE counter SET value = value + 1 WHERE id = ?', [row]);
+    await connection.query('COMMIT');
+    return true;
+  } catch (error) {
+    if (errorNumber(error) !== DEADLOCK) throw error;
+    return false;
+  }
 }

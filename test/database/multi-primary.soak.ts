@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { spreadConnections, valueOf } from './clients/spread-connections.ts';
 import { until } from './command.ts';
+import type { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites } from './under-writes.ts';
 
 test('the connections to the other members survive a member that is killed, frozen or stopped', (t) =>
@@ -14,12 +15,7 @@ test('the connections to the other members survive a member that is killed, froz
           await using resources = new AsyncDisposableStack();
           await database.complete();
           const clients = await spreadConnections(address.url, 3, resources);
-          const { primary, standby } = await database.healthy();
-          const victim = (who === 'primary' ? primary : standby?.id) ?? '';
-          const pid =
-            signal === 'SIGTERM'
-              ? (database.agents.get(victim)?.pid ?? assert.fail())
-              : database.serverOf(victim);
+          const { victim, pid } = await victimOf(database, who, signal);
           let isCut = false;
           clients.get(victim)?.on('error', () => (isCut = true));
           process.kill(pid, signal);
@@ -46,3 +42,15 @@ test('the connections to the other members survive a member that is killed, froz
     },
     { isGalera: true, isMultiPrimary: true },
   ));
+
+/** SIGTERM goes to the agent, which then stops its server. */
+async function victimOf(
+  database: ReplicatedDatabase,
+  who: 'primary' | 'standby',
+  signal: NodeJS.Signals,
+): Promise<{ victim: string; pid: number }> {
+  const { primary, standby } = await database.healthy();
+  const victim = (who === 'primary' ? primary : standby?.id) ?? assert.fail();
+  const agent = database.agents.get(victim) ?? assert.fail();
+  return { victim, pid: signal === 'SIGTERM' ? agent.pid : database.serverOf(victim) };
+}

@@ -9,7 +9,6 @@ import { TLSSocket } from 'node:tls';
 import { createAdaptorServer, type HttpBindings } from '@hono/node-server';
 import { Hono, type Context } from 'hono';
 import { stream } from 'hono/streaming';
-import type { agent } from '../../daemon/agent.ts';
 import { LONGEST_WATCH, PROOF_HEADER } from '../activity/watch-request.ts';
 import type { AgentState } from './agent-state.ts';
 import type { DatabaseAgent } from './database-agent.ts';

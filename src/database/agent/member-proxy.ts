@@ -68,19 +68,19 @@ async function syncAddresses(
       () => true,
       () => false,
     );
+  const update = async ({ id, port, agentPort }: ProxySpec['members'][number]): Promise<void> => {
+    const host = addressOf(id);
+    if (host === undefined || isIP(host) === 0 || host === known.get(id)) return;
+    const added = listed.has(id) ? [] : addServerCommands({ id, host, port, agentPort }, options);
+    if (!(await send([...added, ...addressCommands({ id, host, port }, options)]))) return;
+    listed.add(id);
+    known.set(id, host);
+  };
   while (!signal.aborted) {
     const current = currentMembers?.() ?? members;
-    for (const { id, port, agentPort } of current) {
-      const host = addressOf(id);
-      if (host === undefined || isIP(host) === 0 || host === known.get(id)) continue;
-      const added = listed.has(id) ? [] : addServerCommands({ id, host, port, agentPort }, options);
-      if (!(await send([...added, ...addressCommands({ id, host, port }, options)]))) continue;
-      listed.add(id);
-      known.set(id, host);
-    }
-    for (const id of known.keys())
-      if (current.every((member) => member.id !== id) && (await send(disableCommands(id, options))))
-        known.delete(id);
+    for (const member of current) await update(member);
+    const removed = [...known.keys()].filter((id) => current.every((member) => member.id !== id));
+    for (const id of removed) if (await send(disableCommands(id, options))) known.delete(id);
     await sleep(POLL_INTERVAL, signal);
   }
 }

@@ -271,6 +271,10 @@ export class LeaseKeeper {
     if (before !== undefined && (lease.version === before.version || isOlder(lease, before))) return;
     if (before === undefined || showsLife(before, lease)) this.#aliveAt = this.#deps.clock();
     if (lease.version > (this.#unanswered?.version ?? Infinity)) this.#unanswered = undefined;
+    this.#adopt(lease);
+  }
+
+  #adopt(lease: DatabaseLease): void {
     this.#deps.onLease?.(lease);
     this.#lease = lease;
     for (const wake of this.#waiting) wake();

@@ -75,18 +75,20 @@ export class EventKeeper {
       this.isScheduling = false;
       return this.#disconnect();
     }
-    const mustStop = this.isScheduling && !isPrimary();
-    const isPromoted = isPrimary() && this.#primarySince === undefined;
-    if (!mustStop && !isPromoted && clock() - this.#readAt < TIMING.events) return;
+    const hasRoleChanged = isPrimary() ? this.#primarySince === undefined : this.isScheduling;
+    if (!hasRoleChanged && clock() - this.#readAt < TIMING.events) return;
     this.#readAt = clock();
     const session = await this.#connect();
-    if (session === undefined) return;
-    if (mustStop) await this.#switch(session, false);
-    if (isPromoted) await this.#onPromoted(session);
+    if (session !== undefined) await this.#update(session);
+  }
+
+  async #update(session: ServerSession): Promise<void> {
+    const { isPrimary, clock } = this.#deps;
+    if (!isPrimary() && this.isScheduling) await this.#switch(session, false);
+    if (isPrimary() && this.#primarySince === undefined) await this.#onPromoted(session);
     await this.#copyStatuses(session);
     if (this.isScheduling) await this.#load(session);
     else if (clock() - (this.#primarySince ?? Infinity) >= TIMING.handOver) await this.#start(session);
-
     this.#lastFailure = undefined;
   }
 

@@ -86,6 +86,11 @@ export class CoWriterRole {
     [this.#status, this.#askedAt] = [status, undefined];
     if (this.isWanted && status.isSynced) await this.#open(session);
     else if (!this.isWanted && this.isOpen && keeper.lease?.primary !== self.id) await this.#close(session);
+    await this.#flush(session, status);
+  }
+
+  async #flush(session: ServerSession, status: WsrepStatus): Promise<void> {
+    const { clock } = this.#deps;
     if (!this.isOpen || !status.isSynced || clock() - this.#flushedAt < TIMING.flush) return;
     this.#flushedAt = clock();
     this.flushed = (await durablePosition(session, status)) ?? undefined;

@@ -300,7 +300,7 @@ export class WriterRole {
     { session }: RunningServer,
     status: WsrepStatus,
   ): Promise<void> {
-    const { keeper, others, fetchState, clock } = this.#deps;
+    const { keeper, self, others, fetchState, clock } = this.#deps;
     this.#followWrites(status);
     const activity = clock() - this.#lastWrite.at > TIMING.idle ? 'idle' : 'busy';
     // The lease must not go on saying idle while writes are taken.
@@ -315,19 +315,26 @@ export class WriterRole {
     const standby = synced.find(({ id }) => id === lease.standby?.id) ?? synced[0] ?? null;
     const position = await durablePosition(session, status);
     const cleared = lease.blocked === null ? {} : { blocked: null, wanted: null };
-    const flushed = { ...lease.flushed, ...(position === null ? {} : { [this.#deps.self.id]: position }) };
-    for (const [index, { id }] of others.entries()) {
-      const reported = states[index]?.galera?.flushed;
-      if (reported !== undefined) flushed[id] = reported;
-    }
+    const reported = others.map(({ id }, index) => [id, states[index]?.galera?.flushed] as const);
     const next = {
       standby,
       position,
-      flushed: lease.writers === 'one' ? {} : flushed,
+      flushed: flushedPositions(lease, [...reported, [self.id, position]]),
       activity,
       ...cleared,
       ...timeoutsChange(keeper, lease, clock() - this.#openedAt),
     } as const;
     if (!isDeepStrictEqual({ ...lease, ...next }, lease)) await keeper.change(next, lease);
   }
+}
+
+/** A member that reports nothing keeps its last position, because its volume may still hold writes that no other has. */
+function flushedPositions(
+  { writers, flushed }: DatabaseLease,
+  reported: readonly (readonly [id: string, position: string | null | undefined])[],
+): DatabaseLease['flushed'] {
+  const known = reported.flatMap(([id, position]) =>
+    typeof position === 'string' ? [[id, position] as const] : [],
+  );
+  return writers === 'one' ? {} : { ...flushed, ...Object.fromEntries(known) };
 }
