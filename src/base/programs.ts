@@ -21,6 +21,7 @@ export const PACKAGES = {
   'mariadb-backup': 'mariadb-backup',
   'mariadb-binlog': 'mariadb-client-core',
   mariadb: 'mariadb-client-core',
+  'mariadb-dump': 'mariadb-client',
   flock: 'util-linux',
 } as const;
 

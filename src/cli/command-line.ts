@@ -46,7 +46,9 @@ export function commandLine(context: CommandContext, done: (code: number) => voi
   program.commandsGroup('Operate (on this machine, or on a cluster with --context):');
   addOperate(add);
   program.commandsGroup('Manage data:');
-  addDatabase(below('database', 'inspect the database, switch the primary, rotate passwords'));
+  addDatabase(
+    below('database', 'inspect, query, dump and import the database, switch the primary, rotate passwords'),
+  );
   addMigrate(below('migrate', 'apply, preview, lint and verify schema migrations'));
   addLedger(below('ledger', 'append to, read and verify ordered transaction logs'));
   program.commandsGroup('Test:');

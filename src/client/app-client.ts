@@ -9,6 +9,7 @@ import type { LeaseStore } from '../database/cluster/lease-store.ts';
 import type { CheckpointStore } from '../ledger/checkpoint-store.ts';
 import type { Ledger } from '../ledger/client/ledger.ts';
 import type { Status } from '../platform/status.ts';
+import type { SqlAccess } from './database/sql-access.ts';
 import type { PasswordRotation } from './database/password-rotation.ts';
 
 /** Says which application to operate, and on whose behalf. */
@@ -66,6 +67,10 @@ export interface DatabaseClient {
   /** Returns the lease of a database with several servers. It works without the controller. */
   leaseStore(): Promise<LeaseStore>;
   url(request: UrlRequest): Promise<string>;
+  /** Reaches the database with the migrator's account, or with the URL of an external one. */
+  access(request?: Pick<UrlRequest, 'read'>): Promise<SqlAccess>;
+  /** Makes the controller compare the migrations with the database again, and apply those that are pending. */
+  rerunMigrations(): Promise<void>;
   passwords(topology: string): Promise<PasswordRotation>;
   /** Replaces the record that a single server's data is checked against at startup. */
   writeRecord(record: DataStamp, server: string): Promise<void>;

@@ -24,7 +24,7 @@ test('each line is one whole statement, whatever the passwords', () => {
       });
       const lines = sql.trimEnd().split('\n');
       assert.ok(lines.every((line) => /^(?:CREATE|SET|EXECUTE|GRANT) .*;$/.test(line)));
-      assert.equal(lines.length, 1 + 3 + (3 * 2 + 1) * 2);
+      assert.equal(lines.length, 1 + 3 + (3 * 2 + 3) * 2);
     }),
   );
 });

@@ -5,6 +5,7 @@
  */
 
 import { createHash } from 'node:crypto';
+import { shortDigest } from '../base/digest.ts';
 import { TOLERATE_MEMORY_TABLES } from './tables/memory-tables.ts';
 
 /** A login with its password in clear text. */
@@ -32,7 +33,7 @@ export interface DatabaseAccounts {
   readonly database: string;
   /** The account that Holdfast itself uses. It has all privileges. */
   readonly admin: Account;
-  /** Has all privileges on the application's database, without GRANT OPTION. */
+  /** Has all privileges on the application's database and on the schemas of drills and imports, without GRANT OPTION. */
   readonly migrator: Account;
   /**
    * One account per service. It may read and write rows and call routines, but not change the schema. See
@@ -92,6 +93,12 @@ export const PASSWORD_BYTES = 24;
 
 /** The schema that drills create for their writes and drop afterwards. */
 export const DRILL_SCHEMA = 'holdfast_drill';
+
+/** Returns the schemas in which an import keeps the new and the old tables. A name has at most 64 characters. */
+export function importSchemas(database: string): Record<'staging' | 'replaced', string> {
+  const prefix = database.length <= 50 ? database : database.slice(0, 34) + shortDigest(database);
+  return { staging: `${prefix}_holdfast_new`, replaced: `${prefix}_holdfast_old` };
+}
 
 /** MariaDB sees a client on the Unix socket as `localhost`, and a local TCP client as 127.0.0.1. */
 export const localHosts: AccountHosts = ['127.0.0.1', 'localhost'];
@@ -200,7 +207,7 @@ function grants(
   });
   return [
     { ...admin, rights: ['ALL PRIVILEGES ON *.*'], options: ' WITH GRANT OPTION', hosts: localHosts },
-    account(migrator, 'ALL PRIVILEGES', [database, DRILL_SCHEMA]),
+    account(migrator, 'ALL PRIVILEGES', [database, DRILL_SCHEMA, ...Object.values(importSchemas(database))]),
     ...services.map((service) => account(service, servicePrivileges)),
     ...(members === undefined ? [] : memberGrants(members, hosts)),
   ];
@@ -276,7 +283,8 @@ export function quotedName(name: string): string {
   return `\`${name.replaceAll('`', '``')}\``;
 }
 
-function grantedDatabase(name: string): string {
+/** Returns what follows ON in a GRANT on a whole database. */
+export function grantedDatabase(name: string): string {
   return `${quotedName(grantPattern(name))}.*`;
 }
 

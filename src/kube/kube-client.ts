@@ -7,6 +7,7 @@
 import type { KubeConnection } from './config/connection.ts';
 import type { ExchangeRequest, RequestOptions } from './http/exchange.ts';
 import type { ContainerCommand } from './http/exec.ts';
+import type { ExecStreams } from './http/exec-stream.ts';
 import { isNotFound, KubeUnreachable, parseObject, apiError } from './kube-error.ts';
 import {
   collectionPath,
@@ -204,11 +205,12 @@ export class KubeClient {
   }
 
   /**
-   * Runs a command in a container until it exits, successfully or not.
+   * Runs a command in a container until it exits, successfully or not. Without `streams` its output is discarded, and it
+   * may take only a few seconds.
    * @returns its exit code, if that is known
    */
-  async exec(command: ContainerCommand): Promise<number | undefined> {
-    return this.#transport.exec(command);
+  async exec(command: ContainerCommand, streams?: ExecStreams): Promise<number | undefined> {
+    return this.#transport.exec(command, streams);
   }
 
   /** Closes idle connections. */

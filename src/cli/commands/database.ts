@@ -1,5 +1,6 @@
 /** Defines the `holdfast database` commands. */
 import type { AddCommand } from '../command.ts';
+import type { ImportOptions, ShellOptions } from '../database-data.ts';
 import type { SwitchoverOptions, UrlOptions } from '../database.ts';
 import { onCluster } from './define.ts';
 
@@ -16,6 +17,7 @@ export function addDatabase(addCommand: AddCommand): void {
   )
     .option('--read', 'the URL that reads from the replicas')
     .option('--login <name>', 'include the user and password of a service, or of migrator');
+  addData(add);
   add<SwitchoverOptions>(
     'switchover',
     'make another server the primary, without losing a write',
@@ -30,4 +32,30 @@ export function addDatabase(addCommand: AddCommand): void {
     "rotate the accounts' passwords and the servers' certificate, without downtime",
     async (c, o) => (await import('../database.ts')).rotate(o, c),
   );
+}
+
+function addData(add: AddCommand): void {
+  add<ShellOptions>(
+    'shell',
+    'open a SQL prompt as the migrator, or run the statements on stdin',
+    async (c, o) => (await import('../database-data.ts')).databaseShell(o, c),
+    { examples: ['database shell', "database shell --read -e 'SELECT COUNT(*) FROM member'"] },
+  )
+    .option('-e, --execute <sql>', 'run these statements and exit')
+    .option('--read', 'open a read-only session, on a replica if there is one');
+  add(
+    'dump [file]',
+    'write a consistent SQL dump to a new file (.gz and .zst are compressed) or to stdout, without blocking writes',
+    async (c, o, [file = '-']) => (await import('../database-data.ts')).databaseDump(file, o, c),
+    { examples: ['database dump backup.sql.zst'] },
+  );
+  add<ImportOptions>(
+    'import <file>',
+    'import a dump from MariaDB, MySQL or phpMyAdmin, completely or not at all; plain, gzip or zstd, and - for stdin',
+    async (c, o, [file = '']) => (await import('../database-data.ts')).databaseImport(file, o, c),
+    { examples: ['database import old-server.sql.gz', 'database import backup.sql.zst --replace'] },
+  )
+    .option('--replace', 'replace everything in the database, once the whole dump has loaded')
+    .option('--database <name>', 'the database to take from a dump that has several')
+    .option('--allow-no-primary-key', 'accept tables without a primary key on Galera');
 }

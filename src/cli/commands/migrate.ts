@@ -131,31 +131,44 @@ function addLint(add: AddCommand): void {
 
 /** Adds the commands for a database that Holdfast has not migrated before. */
 function addAdoption(add: AddCommand): void {
-  add<MigrateTakeOverOptions>(
-    `take-over ${optionalFolder}`,
-    'adopt a database that Flyway, golang-migrate or dbmate has migrated',
-    async (c, o, args) => {
-      const { folder, context } = await located(o, args, c);
-      return (await import('../migrate/migrate-take-over.ts')).migrateTakeOver(folder, o, context);
-    },
+  onCluster(
+    add<MigrateTakeOverOptions>(
+      `take-over ${optionalFolder}`,
+      'adopt a database that Flyway, golang-migrate or dbmate has migrated',
+      (c, o, args) =>
+        adopting(withFolder(o, args), c, async ({ folder, context }) =>
+          (await import('../migrate/migrate-take-over.ts')).migrateTakeOver(folder, o, context),
+        ),
+    ),
   )
     .option(folder, folderHelp)
     .option('--table <name>', "the other tool's history table, if it has a custom name");
-  add<MigrateBaselineOptions>(
-    `baseline <version> ${optionalFolder}`,
-    'mark every file up to a version as applied; the version none marks nothing, and leaves existing objects alone',
-    async (c, o, [version = '', ...args]) => {
-      const { folder, context } = await located(o, args, c);
-      return (await import('../migrate/migrate-take-over.ts')).migrateBaseline(
-        folder,
-        { ...o, version },
-        context,
-      );
-    },
+  onCluster(
+    add<MigrateBaselineOptions>(
+      `baseline <version> ${optionalFolder}`,
+      'mark every file up to a version as applied; the version none marks nothing, and leaves existing objects alone',
+      (c, o, [version = '', ...args]) =>
+        adopting(withFolder(o, args), c, async ({ folder, context }) =>
+          (await import('../migrate/migrate-take-over.ts')).migrateBaseline(
+            folder,
+            { ...o, version },
+            context,
+          ),
+        ),
+    ),
   )
     .option(folder, folderHelp)
     .option('--reason <text>', 'how you checked; it is stored in the database')
     .option('--despite-differences', 'proceed even if the schema differs from what these files produce');
+}
+
+async function adopting(
+  options: WithFolder,
+  context: CommandContext,
+  adopt: (located: LocatedMigrations) => Promise<number>,
+): Promise<number> {
+  if (options.context === undefined) return adopt(await located(options, [], context));
+  return (await import('../migrate/adopt-on-cluster.ts')).adoptOnCluster(options, context, adopt);
 }
 
 /** Merges a positional folder argument into the options. */

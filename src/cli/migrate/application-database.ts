@@ -1,6 +1,7 @@
 /** Finds the database for commands that accept either an application or DATABASE_URL and a folder. */
 import { join } from 'node:path';
 import { loadApp } from '../../app/load.ts';
+import type { App } from '../../app/model.ts';
 import { UserError } from '../../base/errors.ts';
 import { localDatabase, type LocalDatabase } from '../../client/local-database.ts';
 import { adminUser, migratorUser } from '../../database/accounts.ts';
@@ -56,11 +57,16 @@ async function applicationDatabase(
   context: CommandContext,
 ): Promise<MigrationsDatabase> {
   const { app, folder } = await loadApp(options.app, context.cwd);
-  if (app.migrations === undefined) throw new UserError('the application has no migrations');
-  if (app.migrations.run !== undefined)
+  const path = migrationsFolder(app, folder);
+  return { ...(await localDatabase(app, folder, { user, shell: context.env })), folder: path };
+}
+
+/** @throws UserError when the application has no migration files */
+export function migrationsFolder({ migrations }: App, folder: string): string {
+  if (migrations === undefined) throw new UserError('the application has no migrations');
+  if (migrations.run !== undefined)
     throw new UserError(
-      `the application migrates with its own command (${app.migrations.run}); use that program instead`,
+      `the application migrates with its own command (${migrations.run}); use that program instead`,
     );
-  const database = await localDatabase(app, folder, { user, shell: context.env });
-  return { ...database, folder: join(folder, app.migrations.path) };
+  return join(folder, migrations.path);
 }

@@ -23,7 +23,7 @@ import { readApp, type AppRef } from './app-access.ts';
 import type { ClusterApp } from './connection.ts';
 import { clusterPasswords } from './passwords.ts';
 
-export function clusterDatabase(app: ClusterApp, { interrupted }: Target): DatabaseClient {
+export function clusterDatabase(app: ClusterApp, target: Target): DatabaseClient {
   const { client, ref } = app;
   const { namespace } = ref;
   return {
@@ -32,7 +32,9 @@ export function clusterDatabase(app: ClusterApp, { interrupted }: Target): Datab
     leaseStore: () =>
       Promise.resolve(new ConfigMapLease({ client, namespace, name: namesOf(ref.name).database })),
     url: (request) => urlOf(request, app),
-    passwords: () => clusterPasswords(app, interrupted),
+    access: async (request) => (await import('./database-access.ts')).clusterAccess(app, target, request),
+    rerunMigrations: () => removeMigrationJobs(client, ref),
+    passwords: () => clusterPasswords(app, target.interrupted),
     writeRecord: (record, pod) => acceptOnCluster(client, ref, { record, pod }),
   };
 }
@@ -57,16 +59,20 @@ async function urlOf(request: UrlRequest, { client, ref }: ClusterApp): Promise<
   return connectionUrl({ user, password: Buffer.from(password, 'base64').toString(), ...address });
 }
 
+/** The Jobs record what was applied to the former data. The controller recreates them once the database is ready. */
+async function removeMigrationJobs(client: KubeClient, { namespace, name }: AppRef): Promise<void> {
+  const labelSelector = `${APP_LABEL}=${name},app.kubernetes.io/name=migrations`;
+  for (const { metadata } of (await client.list<Job>(RESOURCE_TYPES.Job, { namespace, labelSelector })).items)
+    await client.remove(RESOURCE_TYPES.Job, { namespace, name: metadata.name }, { uid: metadata.uid ?? '' });
+}
+
 /** Accepts the data of a single server as it is. */
 async function acceptOnCluster(
   client: KubeClient,
   { namespace, name }: AppRef,
   { record, pod }: { readonly record: DataStamp; readonly pod: string },
 ): Promise<void> {
-  // The Jobs record what was applied to the former data. The controller recreates them once the database is ready.
-  const labelSelector = `${APP_LABEL}=${name},app.kubernetes.io/name=migrations`;
-  for (const { metadata } of (await client.list<Job>(RESOURCE_TYPES.Job, { namespace, labelSelector })).items)
-    await client.remove(RESOURCE_TYPES.Job, { namespace, name: metadata.name }, { uid: metadata.uid ?? '' });
+  await removeMigrationJobs(client, { namespace, name });
   const data = { [RECORD_KEY]: JSON.stringify(record) };
   await client.mergePatch(RESOURCE_TYPES.ConfigMap, { namespace, name: namesOf(name).record }, { data });
   // The kubelet refreshes a pod's mounts when the pod changes. For a user who may not patch pods, that takes about a

@@ -8,6 +8,8 @@ import { readIfThere, writeJson } from '../../base/files.ts';
 import { migratorUser, serviceUser } from '../../database/accounts.ts';
 import { FileLeaseStore } from '../../database/cluster/file-lease-store.ts';
 import { connectionUrl } from '../../database/connection-url.ts';
+import { externalUrl, replicaUrlsOf } from '../../platform/machine/database/external-database.ts';
+import { checkStateFolder } from '../../platform/machine/state/open-state-folder.ts';
 import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
 import {
   DATABASE_PROXY,
@@ -16,20 +18,45 @@ import {
 } from '../../platform/machine/processes/process-record.ts';
 import { leaseFolder, type StateFolder } from '../../platform/machine/state/state-folder.ts';
 import type { DatabaseClient, Target, UrlRequest } from '../app-client.ts';
+import { directAccess } from '../database/direct-access.ts';
+import type { SqlAccess } from '../database/sql-access.ts';
 import { notRunning, type AppFolder } from './app-folder.ts';
 
-export function machineDatabase({ state }: AppFolder, target: Target): DatabaseClient {
+export function machineDatabase(
+  { state }: AppFolder,
+  target: Target,
+  rerunMigrations: () => Promise<void>,
+): DatabaseClient {
   return {
     mayLackReasons: false,
     withDetails: (database) => Promise.resolve(database),
     leaseStore: () => Promise.resolve(new FileLeaseStore(leaseFolder(state))),
     url: (request) => urlOf(request, state, target),
+    access: (request = {}) => accessOf(request, state, target),
+    rerunMigrations,
     passwords: async (topology) => {
       const { MachinePasswords } = await import('./passwords.ts');
       return new MachinePasswords({ state, topology, signal: target.interrupted });
     },
     writeRecord: (record) => writeJson(state.databaseRecord, record),
   };
+}
+
+async function accessOf(
+  { read = false }: UrlRequest,
+  state: StateFolder,
+  target: Target,
+): Promise<SqlAccess> {
+  const { app, folder } = await loadApp(target.app, target.cwd);
+  const { database } = app;
+  if (database === undefined) throw new UserError('the application has no database');
+  if (database.topology !== 'external') {
+    await checkStateFolder(state);
+    return directAccess(app, await urlOf({ read, login: 'migrator' }, state, target), target);
+  }
+  const context = { state, folder, shell: target.env };
+  const [replica] = read ? await replicaUrlsOf(database, context) : [];
+  return directAccess(app, replica ?? (await externalUrl(database, context)), target);
 }
 
 async function urlOf({ read, login }: UrlRequest, state: StateFolder, target: Target): Promise<string> {

@@ -70,7 +70,8 @@ export class MachineClient implements AppClient {
   }
 
   async database(): Promise<DatabaseClient> {
-    return (await import('./database.ts')).machineDatabase(this.location, this.#target);
+    const rerunMigrations = async (): Promise<void> => void (await this.migrate());
+    return (await import('./database.ts')).machineDatabase(this.location, this.#target, rerunMigrations);
   }
 
   async ledger(): Promise<LedgerAccess> {

@@ -1,10 +1,11 @@
 /**
  * Runs a command in a container over a WebSocket
  * (https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/pod-v1/, connect GET requests to exec of
- * Pod). Its output is discarded.
+ * Pod).
  */
 import { randomBytes } from 'node:crypto';
 import type http from 'node:http';
+import type { Duplex } from 'node:stream';
 import type { ExchangeRequest } from './exchange.ts';
 import { exitCodeIn } from './exec-status.ts';
 import { KubeUnreachable, apiError } from '../kube-error.ts';
@@ -16,13 +17,19 @@ export interface ContainerCommand {
   readonly command: readonly string[];
 }
 
-/** The timeout for the whole command, in ms. */
+/** The timeout for the handshake, and for a command whose output is discarded, in ms. */
 const EXEC_TIMEOUT = 10_000;
 const KEY_BYTES = 16;
 
-export function execRequest({ pod, container, command }: ContainerCommand): ExchangeRequest {
+/** @param mode `streams` adds stdin and stderr, and `terminal` adds stdin and a TTY */
+export function execRequest(
+  { pod, container, command }: ContainerCommand,
+  mode?: 'streams' | 'terminal',
+): ExchangeRequest {
   const words = command.map((word): [string, string] => ['command', word]);
   const query = new URLSearchParams([['container', container], ['stdout', 'true'], ...words]);
+  if (mode !== undefined)
+    for (const name of ['stdin', mode === 'terminal' ? 'tty' : 'stderr']) query.set(name, 'true');
   return {
     method: 'GET',
     path: `${objectPath(RESOURCE_TYPES.Pod, pod, 'exec')}?${query.toString()}`,
@@ -32,27 +39,28 @@ export function execRequest({ pod, container, command }: ContainerCommand): Exch
       upgrade: 'websocket',
       'sec-websocket-version': '13',
       'sec-websocket-key': randomBytes(KEY_BYTES).toString('base64'),
-      'sec-websocket-protocol': 'v4.channel.k8s.io',
+      'sec-websocket-protocol': `${mode === undefined ? 'v4' : 'v5'}.channel.k8s.io`,
     },
   };
 }
 
 /**
- * Resolves when the server closes the connection, which it does once the command has exited.
- * @returns the exit code, if the server reported one
+ * Sends the request, and returns the connection once the server has switched to WebSocket.
  * @throws KubeApiError
  */
-export async function untilClosed(request: http.ClientRequest, attempt: string): Promise<number | undefined> {
-  const limit = AbortSignal.timeout(EXEC_TIMEOUT);
-  const stop = (): void => void request.destroy(new Error(`it took more than ${EXEC_TIMEOUT / 1000} s`));
-  limit.addEventListener('abort', stop);
+export async function upgraded(request: http.ClientRequest, attempt: string): Promise<Duplex> {
+  const timer = setTimeout(
+    () => request.destroy(new Error(`it took more than ${EXEC_TIMEOUT / 1000} s`)),
+    EXEC_TIMEOUT,
+  );
   try {
-    return await new Promise<number | undefined>((resolve, reject) => {
+    return await new Promise<Duplex>((resolve, reject) => {
       request.once('upgrade', (_, socket, head) => {
-        const chunks: Buffer[] = [head];
-        limit.addEventListener('abort', () => socket.destroy());
-        socket.once('close', () => resolve(exitCodeIn(Buffer.concat(chunks)))).on('error', () => undefined);
-        socket.once('end', () => socket.destroy()).on('data', (chunk: Buffer) => chunks.push(chunk));
+        socket
+          .on('error', () => undefined)
+          .setNoDelay(true)
+          .unshift(head);
+        resolve(socket);
       });
       request.once('response', (response) => {
         response
@@ -68,6 +76,22 @@ export async function untilClosed(request: http.ClientRequest, attempt: string):
       request.end();
     });
   } finally {
-    limit.removeEventListener('abort', stop);
+    clearTimeout(timer);
   }
+}
+
+/**
+ * Discards the output until the server closes the connection, which it does once the command has exited.
+ * @returns the exit code, if the server reported one
+ */
+export function untilClosed(socket: Duplex): Promise<number | undefined> {
+  const chunks: Buffer[] = [];
+  const timer = setTimeout(() => socket.destroy(), EXEC_TIMEOUT);
+  socket.once('end', () => socket.destroy()).on('data', (chunk: Buffer) => chunks.push(chunk));
+  return new Promise((resolve) => {
+    socket.once('close', () => {
+      clearTimeout(timer);
+      resolve(exitCodeIn(Buffer.concat(chunks)));
+    });
+  });
 }

@@ -7,7 +7,8 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { errorCode } from '../../base/errors.ts';
 import type { KubeConnection } from '../config/connection.ts';
 import { connectionPool, Exchange, openRequest, type ExchangeRequest } from './exchange.ts';
-import { execRequest, untilClosed, type ContainerCommand } from './exec.ts';
+import { execRequest, untilClosed, upgraded, type ContainerCommand } from './exec.ts';
+import { streamCommand, type ExecStreams } from './exec-stream.ts';
 import { KubeUnreachable, apiError } from '../kube-error.ts';
 import { keyOf } from '../kube-object.ts';
 import { pause } from '../pause.ts';
@@ -98,10 +99,12 @@ export class Transport {
    * Runs a command in a container until it exits, successfully or not.
    * @returns its exit code, if that is known
    */
-  async exec(command: ContainerCommand): Promise<number | undefined> {
+  async exec(command: ContainerCommand, streams?: ExecStreams): Promise<number | undefined> {
     const credentials = await this.#connection.credentials(false);
-    const request = openRequest(this.#connection, this.#agent, credentials, execRequest(command));
-    return untilClosed(request, `run a command in pod ${keyOf(command.pod)}`);
+    const mode = streams && (streams.terminal === undefined ? 'streams' : 'terminal');
+    const request = openRequest(this.#connection, this.#agent, credentials, execRequest(command, mode));
+    const socket = await upgraded(request, `run a command in pod ${keyOf(command.pod)}`);
+    return streams === undefined ? untilClosed(socket) : streamCommand(socket, streams);
   }
 
   /** Closes idle connections. Those in use close with their requests. */

@@ -13,6 +13,7 @@ import { requireUnambiguousEscapes, requireMatchingJournal, requirePacketSize } 
 import { setForDatabase } from '../files/flyway-in-use.ts';
 import { Journal } from '../journal/journal.ts';
 import type { HeldLease } from '../locks/lease.ts';
+import { requireNoInterruptedImport } from '../import/interrupted-import.ts';
 import { holdLocks, type MigrationLockOptions } from '../locks/hold-locks.ts';
 import { inspectAndPlan, pendingSteps, type JournaledDatabase } from './inspect.ts';
 import { MigrationRefused } from '../migration-failure.ts';
@@ -108,6 +109,7 @@ async function migrate(target: DatabaseTarget, requested: RunOptions): Promise<D
   const options = { ...requested, set: await setForDatabase(site, requested.set) };
   const { now: pending, later } = await requireMatchingJournal(site, options);
   if (pending.length === 0) return { applied: [], later };
+  await requireNoInterruptedImport(target);
   requireUnambiguousEscapes(pending, session.settings);
   await requirePacketSize(target, pending);
   await site.journal.prepare();

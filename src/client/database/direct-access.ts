@@ -1,0 +1,52 @@
+/** Reaches a database whose address works from this machine, with the programs that are installed here. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import type { App } from '../../app/model.ts';
+import { requireProgram } from '../../base/programs.ts';
+import { parseConnectionUrl } from '../../database/connection-url.ts';
+import type { Target } from '../app-client.ts';
+import type { SqlAccess } from './sql-access.ts';
+
+const TLS_OPTIONS = {
+  none: ['--skip-ssl'],
+  required: ['--ssl', '--skip-ssl-verify-server-cert'],
+  verified: ['--ssl', '--ssl-verify-server-cert'],
+};
+
+export function directAccess(app: App, url: string, { env, interrupted }: Target): SqlAccess {
+  const { host, port, user, password, tls = 'none' } = parseConnectionUrl(url);
+  // An option file could name another server or password.
+  const login = ['--no-defaults', '--protocol=tcp', `--host=${host}`, `--port=${port}`, `--user=${user}`];
+  return {
+    app,
+    url,
+    async run(program, args, { stdin, stdout, stderr, terminal }) {
+      const child = spawn(
+        requireProgram(program, env['PATH'] ?? ''),
+        [...login, ...TLS_OPTIONS[tls], ...args],
+        {
+          // Unlike its arguments, a process's environment is hidden from other users.
+          env: { ...env, MYSQL_PWD: password },
+          stdio: terminal === undefined ? 'pipe' : 'inherit',
+        },
+      );
+      // At a prompt, Ctrl-C stops only the running statement.
+      const stop = (): void => void (terminal === undefined && child.kill());
+      interrupted.addEventListener('abort', stop);
+      if (child.stdin !== null) stdin?.pipe(child.stdin.on('error', () => undefined));
+      child.stdout?.pipe(stdout, { end: false });
+      child.stderr?.pipe(stderr, { end: false });
+      // Without a reader the program would block forever.
+      const onBroken = (): void => void child.stdout?.destroy();
+      stdout.once('error', onBroken);
+      try {
+        const [code] = (await once(child, 'close')) as [number | null];
+        return code ?? undefined;
+      } finally {
+        interrupted.removeEventListener('abort', stop);
+        stdout.off('error', onBroken);
+      }
+    },
+    [Symbol.asyncDispose]: () => Promise.resolve(),
+  };
+}

@@ -1,0 +1,169 @@
+/**
+ * Reaches the database of an application on a cluster by running commands in one of its pods. That needs neither kubectl nor
+ * a MariaDB client here, and only one permission. Port forwarding would need a client, and the Secret too.
+ */
+import { once } from 'node:events';
+import { createServer, type AddressInfo, type Socket } from 'node:net';
+import { PassThrough } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import type { ReadStream } from 'node:tty';
+import type { App, ExternalDatabase } from '../../app/model.ts';
+import { appFromData } from '../../app/parse.ts';
+import { hasSeveralServers } from '../../app/several-servers.ts';
+import { messageOf, OperationError, UserError } from '../../base/errors.ts';
+import { valueAt } from '../../base/raw-value.ts';
+import { migratorUser } from '../../database/accounts.ts';
+import { connectionUrl, separateUrls } from '../../database/connection-url.ts';
+import type { ExecStreams } from '../../kube/http/exec-stream.ts';
+import { isForbidden } from '../../kube/kube-error.ts';
+import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import { APP_LABEL, PORTS, writePort } from '../../platform/kubernetes/objects/names.ts';
+import { isConditionTrue, type Pod, type Secret } from '../../platform/kubernetes/observe/kinds.ts';
+import type { Target, UrlRequest } from '../app-client.ts';
+import { directAccess } from '../database/direct-access.ts';
+import type { SqlAccess } from '../database/sql-access.ts';
+import { readApp } from './app-access.ts';
+import type { ClusterApp } from './connection.ts';
+
+type Exec = (script: string, args: readonly string[], streams: ExecStreams) => Promise<number | undefined>;
+
+/** The password is read in the pod, because a command's arguments end up in the API server's audit log. */
+const PASSWORD = `cat "$HOLDFAST_ACCOUNTS_FOLDER/${migratorUser}"`;
+const LOGIN = `export MYSQL_PWD="$(${PASSWORD})" LANG=C.UTF-8 MYSQL_HISTFILE=/dev/null`;
+
+/** Kubernetes leaves a command running when its client disappears, but closes its stdin. */
+const UNTIL_STDIN_CLOSES = '"$@" & program=$!; (cat; kill $program) <&0 >/dev/null 2>&1 & wait $program';
+
+/** Connects stdin and stdout to a TCP address, until either side closes. */
+const RELAY = 'exec 3<>"/dev/tcp/$1/$2" || exit; cat <&0 >&3 & cat <&3 & wait -n; kill $(jobs -p)';
+
+/** @throws UserError when the application has no database, or the user may not run commands in its pods */
+export async function clusterAccess(
+  cluster: ClusterApp,
+  target: Target,
+  { read = false }: UrlRequest = {},
+): Promise<SqlAccess> {
+  const object = await readApp(cluster.client, cluster.ref);
+  const app = appFromData(object.spec);
+  const { database } = app;
+  if (database === undefined) throw new UserError('the application has no database');
+  if (database.topology === 'external')
+    return directAccess(app, await externalUrl(cluster, database, read), target);
+  const pod = await choosePod(cluster, valueAt(object.status, 'database', 'members'));
+  const exec: Exec = (script, args, streams) =>
+    cluster.client
+      .exec(
+        { pod: pod.metadata, container: 'database', command: ['bash', '-c', script, 'bash', ...args] },
+        streams,
+      )
+      .catch(requireExec);
+  // Each pod's proxy leads to the primary or to a replica, and listens only on the pod's own address.
+  const [host, port] = [pod.status?.podIP ?? '', String(portOf(app, read))];
+  const password = await readPassword(exec, pod);
+  const relay = await listen(async (socket, signal) => {
+    const streams = { stdin: socket, stdout: socket, stderr: new PassThrough().resume(), signal };
+    await exec(RELAY, [host, port], streams).catch((error: unknown) => target.notify(messageOf(error)));
+  });
+  const login = [
+    '--no-defaults',
+    '--protocol=tcp',
+    '--skip-ssl',
+    `--host=${host}`,
+    `--port=${port}`,
+    `--user=${migratorUser}`,
+  ];
+  return {
+    app,
+    url: connectionUrl({
+      user: migratorUser,
+      password,
+      host: '127.0.0.1',
+      port: relay.port,
+      database: database.name,
+    }),
+    async run(program, args, streams) {
+      const script = `${LOGIN}; ${streams.stdin === undefined ? UNTIL_STDIN_CLOSES : 'exec "$@"'}`;
+      // In raw mode, keys such as Ctrl-C reach the pod's terminal.
+      const keyboard = streams.terminal && (streams.stdin as ReadStream).setRawMode(true);
+      try {
+        return await exec(script, [program, ...login, ...args], { ...streams, signal: target.interrupted });
+      } finally {
+        keyboard?.setRawMode(false);
+      }
+    },
+    [Symbol.asyncDispose]: relay.close,
+  };
+}
+
+function portOf(app: App, read: boolean): number {
+  return read && hasSeveralServers(app.database) ? PORTS.databaseReads : writePort(app, migratorUser);
+}
+
+/** Prefers the primary's pod, because then no other pod's restart can break the connection. */
+async function choosePod({ client, ref }: ClusterApp, members: unknown): Promise<Pod> {
+  const labelSelector = `${APP_LABEL}=${ref.name},app.kubernetes.io/name=database`;
+  const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, { namespace: ref.namespace, labelSelector });
+  const ready = items.filter(
+    (pod) => isConditionTrue(pod, 'Ready') && pod.metadata.deletionTimestamp === undefined,
+  );
+  const primary: unknown =
+    Array.isArray(members) && members.find((one) => valueAt(one, 'role') === 'primary');
+  const pod = ready.find(({ metadata }) => metadata.name === valueAt(primary, 'id')) ?? ready[0];
+  if (pod !== undefined) return pod;
+  throw new OperationError(`no database pod of ${ref.name} is ready. See: holdfast status --context NAME`);
+}
+
+async function readPassword(exec: Exec, { metadata }: Pod): Promise<string> {
+  const stdout = new PassThrough();
+  const password = text(stdout);
+  const code = await exec(PASSWORD, [], { stdout, stderr: new PassThrough().resume() });
+  stdout.end();
+  if (code === 0) return (await password).replace(/\r?\n$/, '');
+  throw new OperationError(`the migrator's password could not be read in pod ${metadata.name}`);
+}
+
+function requireExec(error: unknown): never {
+  if (!isForbidden(error)) throw error;
+  throw new UserError(`${error.message}. This command needs the verbs get and create on pods/exec`);
+}
+
+/** Accepts connections on a free loopback port, and closes each once `serve` has finished with it. */
+async function listen(
+  serve: (socket: Socket, closed: AbortSignal) => Promise<unknown>,
+): Promise<{ port: number; close: () => Promise<void> }> {
+  const sockets = new Set<Socket>();
+  const server = createServer({ noDelay: true }, (socket) => {
+    const closed = new AbortController();
+    sockets.add(socket.on('error', () => undefined));
+    socket.once('close', () => {
+      sockets.delete(socket);
+      closed.abort();
+    });
+    void serve(socket, closed.signal).finally(() => socket.destroySoon());
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const close = async (): Promise<void> => {
+    for (const socket of sockets) socket.destroy();
+    await server[Symbol.asyncDispose]();
+  };
+  return { port: (server.address() as AddressInfo).port, close };
+}
+
+/** An external server has no pod, so it is reached from this machine. */
+async function externalUrl(
+  { client, ref }: ClusterApp,
+  database: ExternalDatabase,
+  read: boolean,
+): Promise<string> {
+  const source = (read ? database.replicas : undefined) ?? database.url;
+  let urls = source.kind === 'value' ? source.value : '';
+  if (source.kind === 'secret') {
+    const secret = await client.get<Secret>(RESOURCE_TYPES.Secret, { ...ref, name: source.secret });
+    urls = Buffer.from(secret?.data?.[source.key] ?? '', 'base64').toString();
+  }
+  const [url] = separateUrls(urls);
+  if (url !== undefined) return url;
+  throw new UserError(
+    `the URL of the external database is missing. Check the Secret that database.url names`,
+  );
+}

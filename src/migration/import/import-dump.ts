@@ -1,0 +1,239 @@
+/** Imports a dump completely or not at all: it is loaded into a staging schema, which then replaces the database. */
+import { messageOf, OperationError, UserError } from '../../base/errors.ts';
+import { listed, printable } from '../../base/format.ts';
+import { pollUntil } from '../../base/poll.ts';
+import { itemTable, ledgerTables } from '../../database/ledger-tables.ts';
+import { refusalNumber } from '../../database/server-error.ts';
+import { findForeignTables } from '../adopt/read-foreign-history.ts';
+import type { DatabaseTarget } from '../connection/connect.ts';
+import { withTarget } from '../connection/with-target.ts';
+import { holdLocks } from '../locks/hold-locks.ts';
+import { journalTable, ownTables, quoted } from '../own-tables.ts';
+import type { ReportProgress } from '../progress.ts';
+import { readOwnTopology } from '../tables/own-topology.ts';
+import { ByteSession, OWN_SETTINGS } from './byte-session.ts';
+import { toBytes, toText } from './byte-string.ts';
+import { dumpText } from './decompress.ts';
+import { DumpProblem } from './dump-problem.ts';
+import { contentOf, requireWholeDump, tableWarnings } from './import-checks.ts';
+import { beginInPlace, finishInPlace, undoInPlace } from './in-place.ts';
+import { PLAN_TABLE } from './interrupted-import.ts';
+import { loadDump } from './load-dump.ts';
+import { stagingAdvice } from './staging-advice.ts';
+import { defaultCollation, tableNames, type StoredObject } from './stored-objects.ts';
+import { removeSchemas, schemasOf, settle, switchTables, type Schemas } from './switch-schemas.ts';
+
+export interface ImportOptions {
+  readonly url: string;
+  /** The file's bytes, compressed or not. */
+  readonly source: AsyncIterable<Buffer>;
+  /** What messages call the file. */
+  readonly name: string;
+  /** Whether the database may have content, which the dump then replaces. */
+  readonly replace?: boolean | undefined;
+  /** The database to take from a dump that has several. */
+  readonly database?: string | undefined;
+  readonly allowNoPrimaryKey?: boolean | undefined;
+  /** Stops the import, which then removes what it has loaded. */
+  readonly signal: AbortSignal;
+  /** Also stops that cleanup. */
+  readonly hurried: AbortSignal;
+  readonly progress: ReportProgress;
+}
+
+export interface ImportReport {
+  readonly database: string;
+  /** The number of tables and sequences, without Holdfast's own. */
+  readonly tables: number;
+  readonly rows: number;
+  /** Whose migration history came with the dump. */
+  readonly history: 'holdfast' | 'other' | 'none';
+  readonly hasLedger: boolean;
+  /** What was changed or left out, and warnings. */
+  readonly notes: readonly string[];
+}
+
+/** How long to wait for a migrator, and after a failure for the server to return, in ms. */
+const LOCK_WAIT = 600_000;
+const CLEANUP_WAIT = 20_000;
+const CLEANUP_INTERVAL = 500;
+
+const ACCESS_DENIED = 1044;
+
+/**
+ * @throws UserError for a bad dump or a database that is not empty, and OperationError for a failure. The message says what
+ * state the database is in.
+ */
+export function importDump(options: ImportOptions): Promise<ImportReport> {
+  return new Import(options).run();
+}
+
+/** A connection that holds the migration locks. */
+interface Locked extends DatabaseTarget {
+  readonly session: ByteSession;
+  readonly schemas: Schemas;
+  readonly isCluster: boolean;
+}
+
+class Import {
+  readonly #options: ImportOptions;
+  readonly #notes = new Set<string>();
+  readonly #note = (text: string): void => void this.#notes.add(text);
+  #stage: 'checking' | 'loading' | 'switching' | 'done' = 'checking';
+  #isInPlace = false;
+  #loaded: Omit<ImportReport, 'notes'> | undefined;
+
+  constructor(options: ImportOptions) {
+    this.#options = options;
+  }
+
+  async run(): Promise<ImportReport> {
+    const { signal, hurried } = this.#options;
+    let failure: unknown;
+    let isClean = true;
+    try {
+      await this.#locked(signal, LOCK_WAIT, (locked) => this.#import(locked));
+    } catch (error) {
+      failure = error;
+      // The connection may be lost, or in any state, so the cleanup has its own.
+      const cleanUp = (): Promise<boolean> =>
+        this.#locked(hurried, CLEANUP_WAIT, (locked) => this.#cleanUp(locked)).then(
+          () => true,
+          () => false,
+        );
+      const patience = { interval: CLEANUP_INTERVAL, timeout: CLEANUP_WAIT, signal: hurried };
+      isClean = this.#stage === 'checking' || (await pollUntil(cleanUp, patience)) === true;
+    }
+    if (this.#stage !== 'done' || this.#loaded === undefined) throw this.#explained(failure, isClean);
+    if (!isClean) this.#note('The old tables could not be dropped. The next import drops them.');
+    return { ...this.#loaded, notes: [...this.#notes] };
+  }
+
+  #locked(signal: AbortSignal, waitMs: number, work: (locked: Locked) => Promise<unknown>): Promise<void> {
+    const { url, progress } = this.#options;
+    return withTarget({ url, signal }, async (target) => {
+      try {
+        await using locks = await holdLocks(target, { url, signal, progress, waitMs });
+        const { isCluster } = locks;
+        if (isCluster) await locks.takeLease();
+        const session = new ByteSession(target.connection);
+        await session.run(OWN_SETTINGS);
+        await work({ ...target, session, isCluster, schemas: schemasOf(target.database) });
+      } catch (error) {
+        throw error instanceof UserError ? error : new OperationError(printable(messageOf(error)));
+      }
+    });
+  }
+
+  async #import(locked: Locked): Promise<void> {
+    const { session, schemas } = locked;
+    const { state } = await settle(session, schemas);
+    await removeSchemas(session, schemas);
+    const text = `an interrupted import has been ${state === 'switched' ? 'completed' : 'undone'}`;
+    if (state !== 'untouched') this.#options.progress({ kind: 'note', text });
+    await this.#begin(locked);
+    const events = await this.#load(locked);
+    this.#options.signal.throwIfAborted();
+    if (this.#isInPlace) {
+      await finishInPlace(session, schemas.database, events);
+      this.#stage = 'done';
+      return;
+    }
+    this.#stage = 'switching';
+    await switchTables(session, schemas, events);
+    const error = await this.#cleanUp(locked);
+    if (error !== undefined)
+      throw new DumpProblem(
+        `the server rejected an event or another object: ${printable(messageOf(error))}. Correct it in the file`,
+      );
+  }
+
+  /** Creates the schema that the dump is loaded into, and makes it the current database. */
+  async #begin({ session, schemas, database }: Locked): Promise<void> {
+    const content = await contentOf(session, schemas.database);
+    const isLeftOver = content.includes(PLAN_TABLE);
+    if (content.length > 0 && this.#options.replace !== true)
+      throw new UserError(
+        `${database} is not empty: it has ${isLeftOver ? 'what an interrupted import left' : printable(listed(content))}. ` +
+          'Add --replace to replace all of it with the dump, and keep a copy first with: holdfast database dump FILE',
+      );
+    await undoInPlace(session, schemas.database);
+    const collation = await defaultCollation(session, schemas.database);
+    this.#stage = 'loading';
+    try {
+      await session.run(`CREATE DATABASE ${quoted(schemas.replaced)}`);
+      await session.run(`CREATE DATABASE ${quoted(schemas.staging)}`);
+    } catch (error) {
+      if (refusalNumber(error) !== ACCESS_DENIED) throw error;
+      if (content.length > 0 && !isLeftOver) throw new UserError(`--replace ${stagingAdvice(database)}`);
+      this.#isInPlace = true;
+      return beginInPlace(session);
+    }
+    await session.run(`USE ${quoted(schemas.staging)}`);
+    await session.run(collation.sql);
+  }
+
+  async #load({
+    session,
+    schemas,
+    connection,
+    database,
+    isCluster,
+  }: Locked): Promise<readonly StoredObject[]> {
+    const { source, signal, database: requested, allowNoPrimaryKey = false } = this.#options;
+    const schema = this.#isInPlace ? schemas.database : schemas.staging;
+    const topology = isCluster ? 'galera' : await readOwnTopology(connection);
+    const { rows, events } = await loadDump(session, {
+      text: dumpText(source, this.#note),
+      signal,
+      database: schemas.database,
+      schema,
+      requested: requested === undefined ? undefined : toBytes(requested),
+      needsInnodb: topology !== undefined,
+      note: this.#note,
+    });
+    // A ledger that is found in place is the application's own.
+    const tables = (await tableNames(session, schema)).filter(
+      (name) => !this.#isInPlace || !ledgerTables.includes(name),
+    );
+    requireWholeDump(tables);
+    const loaded = { connection, database: toText(schema) };
+    if (topology !== undefined)
+      (await tableWarnings(loaded, topology, allowNoPrimaryKey)).forEach(this.#note);
+    const foreign = (await findForeignTables(connection, loaded.database)).length > 0 ? 'other' : 'none';
+    this.#loaded = {
+      database,
+      tables: tables.filter((name) => !ownTables.includes(name) && name !== PLAN_TABLE).length,
+      rows,
+      history: tables.includes(journalTable) ? 'holdfast' : foreign,
+      hasLedger: tables.includes(itemTable),
+    };
+    return events;
+  }
+
+  /** @returns the server's error if the switch had to be undone */
+  async #cleanUp({ session, schemas }: Locked): Promise<unknown> {
+    if (this.#isInPlace) await undoInPlace(session, schemas.database);
+    const { state, error } = await settle(session, schemas);
+    if (state === 'switched') this.#stage = 'done';
+    await removeSchemas(session, schemas);
+    return error;
+  }
+
+  #explained(error: unknown, isClean: boolean): Error {
+    const { name, signal } = this.#options;
+    const isDamaged = this.#isInPlace || this.#stage === 'switching';
+    const left = isDamaged
+      ? 'The database may be incomplete. Run the import again, which repairs that first.'
+      : 'The database is unchanged. The next import removes what this one has loaded beside it.';
+    const state = `\n${isClean ? 'Nothing was imported, and the database is unchanged.' : left}`;
+    if (signal.aborted) return new OperationError(`the import was interrupted${state}`);
+    if (error instanceof DumpProblem)
+      return new UserError(
+        `${name}${error.line === undefined ? '' : `:${error.line}`}: ${error.message}${state}`,
+      );
+    return error instanceof UserError
+      ? error
+      : new OperationError(`${messageOf(error)}${this.#stage === 'checking' ? '' : state}`);
+  }
+}

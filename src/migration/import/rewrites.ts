@@ -1,0 +1,88 @@
+/** The changes that make another server's definitions work here. They match words, so they never touch a string's content. Pure. */
+import { quoted } from '../own-tables.ts';
+import { nearestCollation } from './collations.ts';
+import { replacing, shapeBefore, shapeOf, type Edit, type Word } from './sql-words.ts';
+
+/** Returns the words of the DEFINER clause. Its account does not exist here, and only an administrator may name another. */
+export function definerWords(words: readonly Word[]): Word[] {
+  const head = /^(?:CREATE|ALTER)(?: OR REPLACE)?(?: ALGORITHM = \w+)?(?= DEFINER = )/;
+  const start = head.exec(shapeOf(words.slice(0, 10)))?.[0].split(' ').length;
+  if (start === undefined) return [];
+  const next = /^(?:SQL|VIEW|TRIGGER|PROCEDURE|FUNCTION|AGGREGATE|EVENT|PACKAGE)$/;
+  const end = words.findIndex(({ key }, index) => index > start + 2 && next.test(key));
+  return words.slice(start, Math.max(start, end));
+}
+
+/** Replaces the collations that the server lacks, and reports each replacement. */
+export function collationEdits(
+  words: readonly Word[],
+  known: ReadonlySet<string>,
+  report: (from: string, to: string) => void,
+): Edit[] {
+  return words.flatMap((word, index) => {
+    const nearest = nearestCollation(word.value, known);
+    if (nearest === undefined || !/\b(?:COLLATE(?: =)?|COLLATION_\w+ =)$/.test(shapeBefore(words, index)))
+      return [];
+    report(word.value, nearest);
+    return [replacing(word, nearest)];
+  });
+}
+
+/** Converts a table that keeps its own rows to InnoDB, and removes the options that InnoDB rejects. */
+export function innodbEdits(words: readonly Word[]): Edit[] {
+  const options = words.slice(words.findIndex(({ key }) => key === '(') + 1);
+  let depth = options.length === words.length ? 0 : 1;
+  const outside = options.filter(({ key }) => (depth += Number(key === '(') - Number(key === ')')) === 0);
+  const engine = outside.find(
+    ({ value }, index) =>
+      /^(?:MyISAM|Aria|MEMORY|HEAP|CSV|ARCHIVE)$/i.test(value) &&
+      /\bENGINE(?: =)?$/.test(shapeBefore(outside, index)),
+  );
+  if (engine === undefined) return [];
+  const rejected = outside.flatMap((_, index) => {
+    const option = outside.slice(index, index + 3);
+    return /^(?:ROW_FORMAT|PAGE_CHECKSUM|TRANSACTIONAL) = /.test(shapeOf(option)) ? option : [];
+  });
+  return [replacing(engine, 'InnoDB'), ...rejected.map((word) => replacing(word))];
+}
+
+/** MariaDB has invisible columns too, but skips MySQL's comment. A generated primary key would then appear in `SELECT *`. */
+export function invisibleKeyEdits(sql: string, words: readonly Word[]): Edit[] {
+  const comment = ' /*!80023 INVISIBLE */';
+  return words
+    .filter(({ key, end }) => key === 'AUTO_INCREMENT' && sql.startsWith(comment, end))
+    .map(({ end }) => ({ start: end, end: end + comment.length, text: ' INVISIBLE' }));
+}
+
+export interface DatabaseRename {
+  readonly from: readonly (string | undefined)[];
+  readonly to: string;
+  /** The objects that the dump has created so far. */
+  readonly objects: ReadonlySet<string>;
+}
+
+/** After these words comes the name of a table, sequence or routine, and never that of a column. */
+const BEFORE_OBJECT =
+  /\b(?:(?:FROM|JOIN|STRAIGHT_JOIN|NEXTVAL|LASTVAL|SETVAL)(?: \()*|INTO|TABLES?|(?<!KEY )UPDATE|IGNORE|INSERT|REPLACE|TRUNCATE|EXISTS|REFERENCES|VIEW|TRIGGER|PROCEDURE|FUNCTION|EVENT|SEQUENCE|CALL|VALUE FOR|(?:INSERT|UPDATE|DELETE|INDEX \S+) ON|RENAME(?: TO)?)$/;
+
+/**
+ * Renames the database in qualified names. `shop.x` is either an object of the database `shop`, or a column of a table or
+ * alias with that name, so the words around it decide.
+ */
+export function qualifierEdits(words: readonly Word[], { from, to, objects }: DatabaseRename): Edit[] {
+  const isTableList = /^(?:DROP|RENAME|TRUNCATE)$/.test(words[0]?.key ?? '');
+  return words.flatMap((word, index) => {
+    const [dot, name, after] = words.slice(index + 1, index + 4);
+    if (dot?.key !== '.' || name === undefined || !from.includes(word.value)) return [];
+    const before = shapeBefore(words, index);
+    const signs = [
+      isTableList,
+      BEFORE_OBJECT.test(before),
+      /^[.(]$/.test(after?.key ?? ''),
+      objects.has(name.value) && !objects.has(word.value),
+    ];
+    if (!signs.includes(true) || /[.@]$/.test(before)) return [];
+    // A routine keeps its text, so the quoting stays as it was, and the schema's fingerprint with it.
+    return [replacing(word, word.key !== '?' && /^\w+$/.test(to) ? to : quoted(to))];
+  });
+}

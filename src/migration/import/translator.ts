@@ -1,0 +1,197 @@
+/** Decides what becomes of each statement of a dump. SQL and names are byte strings. Pure. */
+import { ledgerTables, sequencerTable } from '../../database/ledger-tables.ts';
+import { leaseTable, quoted } from '../own-tables.ts';
+import { detached, toText } from './byte-string.ts';
+import { DumpDatabases } from './dump-databases.ts';
+import { DumpProblem } from './dump-problem.ts';
+import { DumpSettings } from './dump-settings.ts';
+import { stagingAdvice } from './staging-advice.ts';
+import { collationEdits, definerWords, innodbEdits, invisibleKeyEdits, qualifierEdits } from './rewrites.ts';
+import type { DumpStatement } from './split-dump.ts';
+import { edited, listItems, replacing, shapeOf, wordsOf, type Edit, type Word } from './sql-words.ts';
+
+export interface TranslatorOptions {
+  /** The application's database. */
+  readonly database: string;
+  /** The schema that the dump is loaded into. */
+  readonly schema: string;
+  /** The database to take from a dump that has several. */
+  readonly requested?: string | undefined;
+  readonly collations: ReadonlySet<string>;
+  /** Whether the server replicates, so that every table must use InnoDB. */
+  readonly needsInnodb: boolean;
+  /** Receives a sentence for each kind of change. It may repeat. */
+  readonly note: (text: string) => void;
+}
+
+/** An event is created only once the import is complete, so that it cannot run earlier. */
+export type Translation =
+  | { readonly kind: 'rows' | 'other'; readonly sql: string }
+  | { readonly kind: 'event'; readonly sql: string; readonly name: string };
+
+/** These tables say which process is at work here, so they are neither dumped nor imported. */
+export const LEASE_TABLES: readonly string[] = [leaseTable, sequencerTable];
+
+/** The name of a statement's table is among this many words. */
+const HEAD_WORDS = 20;
+
+/** Matches up to the name of the object that a statement acts on. */
+const HEAD =
+  /^(?:(?:INSERT|REPLACE|UPDATE|DELETE|TRUNCATE)(?: (?:LOW_PRIORITY|DELAYED|HIGH_PRIORITY|IGNORE|INTO|FROM|TABLE))*|(?:CREATE|ALTER|DROP)(?: \S+)*? (TABLE|VIEW|SEQUENCE|TRIGGER|PROCEDURE|FUNCTION|EVENT|PACKAGE|INDEX|DATABASE|SCHEMA)(?: BODY)?(?: IF(?: NOT)? EXISTS)?|USE)(?= |$)/;
+
+/** The statements that are left out, with the note for each kind. The import has its own transactions, and needs no locks. */
+const SKIPPED: readonly (readonly [RegExp, string?])[] = [
+  [
+    /^(?:$|(?:UN)?LOCK TABLES?\b|START TRANSACTION|BEGIN(?: WORK)?$|COMMIT\b|DROP (?:DATABASE|SCHEMA) |FLUSH )/,
+  ],
+  [
+    /^(?:GRANT|REVOKE|(?:CREATE(?: OR REPLACE)?|ALTER|DROP|RENAME) (?:USER|ROLE)|SET (?:PASSWORD|(?:DEFAULT )?ROLE))\b/,
+    "The dump's accounts and privileges were left out.",
+  ],
+  [
+    /^(?:CHANGE (?:MASTER|REPLICATION)|(?:START|STOP|RESET) (?:ALL|MASTER|SLAVE|REPLICA))\b/,
+    "The dump's replication commands were left out.",
+  ],
+];
+
+/** A statement with the object that it acts on. */
+interface Parsed extends DumpStatement {
+  readonly words: readonly Word[];
+  readonly verb: string;
+  /** Such as `TABLE`. It is undefined unless the statement is a definition. */
+  readonly type: string | undefined;
+  readonly qualifier: string | undefined;
+  readonly name: string;
+  /** The words from the name on. */
+  readonly rest: readonly Word[];
+}
+
+export class Translator {
+  readonly #options: TranslatorOptions;
+  readonly #databases: DumpDatabases;
+  readonly #settings = new DumpSettings();
+  readonly #objects = new Set<string>();
+
+  constructor(options: TranslatorOptions) {
+    this.#options = options;
+    this.#databases = new DumpDatabases(options.requested);
+  }
+
+  /**
+   * @returns undefined for a statement that is left out
+   * @throws DumpProblem
+   */
+  translate(statement: DumpStatement): Translation | undefined {
+    if (statement.isComment) return void this.#databases.readComment(statement.sql);
+    const parsed = parse(statement);
+    const { verb, type, words, line } = parsed;
+    const shape = shapeOf(words.slice(0, HEAD_WORDS));
+    const [skipped, note] = SKIPPED.find(([pattern]) => pattern.test(shape)) ?? [];
+    if (note !== undefined) this.#options.note(note);
+    if (skipped !== undefined) return undefined;
+    if (verb === 'ROLLBACK') throw new DumpProblem('a dump cannot contain ROLLBACK. Remove it', line);
+    if (verb === 'SET') return this.#setting(parsed);
+    if (verb === 'USE') return void (this.#databases.current = parsed.name);
+    if (type === 'DATABASE' || type === 'SCHEMA') return this.#databaseDefaults(parsed);
+    return this.#content(parsed);
+  }
+
+  /** @throws DumpProblem if the dump is incomplete */
+  end(): void {
+    this.#settings.requireRestored();
+    this.#databases.requireFound();
+  }
+
+  #setting({ sql, words, line }: Parsed): Translation | undefined {
+    const accepted = this.#settings.accepted(words.slice(1), line);
+    const rewritten = (part: readonly Word[]): string => {
+      const edits = new Map(this.#collationEdits(part).map(({ start, text }) => [start, text]));
+      const space = (index: number): string => (part[index]?.start === part[index - 1]?.end ? '' : ' ');
+      return part
+        .map(({ start, end }, index) => space(index) + (edits.get(start) ?? sql.slice(start, end)))
+        .join('');
+    };
+    if (accepted.length === 0) return undefined;
+    // A version in a comment may exclude the statement, so it is rebuilt only if a part of it has to go.
+    const isWhole = accepted.length === listItems(words).length;
+    return {
+      kind: 'other',
+      sql: isWhole ? edited(sql, this.#collationEdits(words)) : `SET${accepted.map(rewritten).join(',')}`,
+    };
+  }
+
+  /** Keeps only the default character set and collation of CREATE DATABASE and ALTER DATABASE. */
+  #databaseDefaults({ rest, name, line }: Parsed): Translation | undefined {
+    const hasName = !/^(?:DEFAULT|CHARACTER|CHARSET|COLLATE)\b/.test(shapeOf(rest));
+    const text = rest.map(({ key, value }) => (key === '?' && !/^\w+$/.test(value) ? key : value));
+    const options = text
+      .slice(Number(hasName))
+      .join(' ')
+      .match(/\b(?:CHARACTER SET|CHARSET|COLLATE)(?: =)? \w+/gi);
+    if (options === null || (hasName && !this.#databases.includes(name, line))) return undefined;
+    const sql = `ALTER DATABASE ${quoted(this.#options.schema)} ${options.join(' ')}`;
+    return { kind: 'other', sql: edited(sql, this.#collationEdits(wordsOf(sql))) };
+  }
+
+  #content(parsed: Parsed): Translation | undefined {
+    const { sql, verb, type, name, line } = parsed;
+    const source = parsed.qualifier ?? this.#databases.current;
+    if (!this.#databases.includes(source, line) || LEASE_TABLES.includes(name)) return undefined;
+    const { database, schema } = this.#options;
+    // A running sequencer would number entries in tables that are half loaded.
+    if (schema === database && ledgerTables.includes(name))
+      throw new DumpProblem(`importing a ledger ${stagingAdvice(toText(database))}`, line);
+    const isEvent = type === 'EVENT' && verb !== 'DROP';
+    // The application's own name is replaced too, because the statement would otherwise reach the live tables.
+    const rename = { from: [source, database], to: isEvent ? database : schema, objects: this.#objects };
+    if (hasRows(verb)) return { kind: 'rows', sql: withQualifier(parsed, schema) };
+    if (verb === 'CREATE') this.#objects.add(name);
+    const result = edited(sql, [...qualifierEdits(parsed.words, rename), ...this.#definitionEdits(parsed)]);
+    return isEvent ? { kind: 'event', sql: result, name } : { kind: 'other', sql: result };
+  }
+
+  #definitionEdits({ sql, words, type, name }: Parsed): Edit[] {
+    const { note, needsInnodb } = this.#options;
+    const definer = definerWords(words).map((word) => replacing(word));
+    if (definer.length > 0)
+      note('DEFINER clauses were removed, so those objects belong to the importing account.');
+    const engine = type === 'TABLE' && needsInnodb ? innodbEdits(words) : [];
+    if (engine.length > 0)
+      note(`Table ${toText(quoted(name))} was converted to InnoDB, which several servers need.`);
+    return [...definer, ...engine, ...invisibleKeyEdits(sql, words), ...this.#collationEdits(words)];
+  }
+
+  #collationEdits(words: readonly Word[]): Edit[] {
+    const { collations, note } = this.#options;
+    return collationEdits(words, collations, (from, to) => note(`MySQL's collation ${from} became ${to}.`));
+  }
+}
+
+function hasRows(verb: string): boolean {
+  return verb === 'INSERT' || verb === 'REPLACE';
+}
+
+/** In a statement with rows, nothing but the table's qualifier is ever changed. */
+function withQualifier({ sql, qualifier, rest: [first] }: Parsed, schema: string): string {
+  return qualifier === undefined || first === undefined
+    ? sql
+    : edited(sql, [replacing(first, quoted(schema))]);
+}
+
+function parse(statement: DumpStatement): Parsed {
+  const { escapes } = statement;
+  const verb = wordsOf(statement.sql, escapes, 1)[0]?.key ?? '';
+  const sql = hasRows(verb) ? statement.sql : detached(statement.sql);
+  const words = wordsOf(sql, escapes, hasRows(verb) ? 8 : Infinity);
+  const definer = new Set(definerWords(words));
+  const plain = words.filter((word) => !definer.has(word));
+  const [head, type] = HEAD.exec(shapeOf(plain.slice(0, HEAD_WORDS))) ?? [];
+  const rest = head === undefined ? [] : plain.slice(head.split(' ').length);
+  return { ...statement, sql, words, verb, type, rest, ...nameIn(rest) };
+}
+
+function nameIn([first, dot, second]: readonly Word[]): Pick<Parsed, 'qualifier' | 'name'> {
+  if (first === undefined) return { qualifier: undefined, name: '' };
+  if (dot?.key !== '.' || second === undefined) return { qualifier: undefined, name: first.value };
+  return { qualifier: detached(first.value), name: second.value };
+}
