@@ -8,6 +8,7 @@ import { connect } from '../client/connect.ts';
 import { dumpDatabase, dumpToFile } from '../client/database/dump.ts';
 import { importDatabase, type ImportResult } from '../client/database/import.ts';
 import { runShell, runStatement } from '../client/database/shell.ts';
+import type { SqlAccess } from '../client/database/sql-access.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 import { megabytes, TransferProgress } from './display/transfer-progress.ts';
@@ -28,19 +29,28 @@ const READ_BYTES = 1024 ** 2;
 
 /** @returns 1 when a statement failed */
 export async function databaseShell(options: ShellOptions, context: CommandContext): Promise<number> {
-  const { execute: sql, read = false, json } = options;
-  const { stdout, stderr, interrupted: signal } = context;
-  if (json === true && sql === undefined) throw new UserError('--json needs a statement: -e SQL');
-  await using access = await (await (await connect(targetOf(options, context))).database()).access({ read });
-  if (json === true && sql !== undefined) {
-    printJson(context, await runStatement(access, { sql, read, signal }));
-    return 0;
-  }
+  const { execute: sql, read = false } = options;
+  if (options.json === true) return printStatement(options, context);
+  const { stdout, stderr } = context;
+  await using access = await accessOf(options, context);
   // The statements go through stdin, which keeps them out of the cluster's audit log.
   const stdin = sql === undefined ? process.stdin : Readable.from([`${sql}\n`]);
   const terminal = sql === undefined && process.stdin.isTTY && stdout.isTTY ? stdout : undefined;
   const isDone = await runShell(access, { stdin, stdout, stderr, terminal, read, asTables: stdout.isTTY });
   return isDone ? 0 : EXIT_FAILED;
+}
+
+async function printStatement(options: ShellOptions, context: CommandContext): Promise<number> {
+  const { execute: sql, read = false } = options;
+  if (sql === undefined) throw new UserError('--json needs a statement: -e SQL');
+  await using access = await accessOf(options, context);
+  printJson(context, await runStatement(access, { sql, read, signal: context.interrupted }));
+  return 0;
+}
+
+async function accessOf(options: ShellOptions, context: CommandContext): Promise<SqlAccess> {
+  const database = await (await connect(targetOf(options, context))).database();
+  return database.access({ read: options.read === true });
 }
 
 /** @param file `-` is stdout */
@@ -52,7 +62,7 @@ export async function databaseDump(
   const { stdout, stderr, interrupted, cwd } = context;
   if (file === '-' && (stdout.isTTY || options.json === true))
     throw new UserError('name a file for the dump, such as: holdfast database dump backup.sql.gz');
-  await using access = await (await (await connect(targetOf(options, context))).database()).access();
+  await using access = await accessOf(options, context);
   using progress = new TransferProgress(stderr, 'dumping');
   const request = { interrupted, notify: progress.say, onBytes: (bytes: number) => (progress.bytes = bytes) };
   if (file === '-') {
@@ -60,6 +70,7 @@ export async function databaseDump(
     return 0;
   }
   await dumpToFile(access, resolve(cwd, file), request);
+  progress.end();
   if (options.json === true) printJson(context, { file: resolve(cwd, file), bytes: progress.bytes });
   else print(context, `Dumped ${megabytes(progress.bytes)} of SQL to ${file}.`);
   return 0;
@@ -85,6 +96,7 @@ export async function databaseImport(
     const { replace, database, allowNoPrimaryKey } = options;
     const request = { source, name: file === '-' ? 'stdin' : file, replace, database, allowNoPrimaryKey };
     const result = await importDatabase(await connect(target), request, target);
+    progress.end();
     if (options.json === true) printJson(context, result);
     else print(context, summary(result, performance.now() - began, options));
     return 0;

@@ -4,12 +4,17 @@ import { execFileSync } from 'node:child_process';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
 import { UserError } from '../../src/base/errors.ts';
+import { connect } from '../../src/client/connect.ts';
+import { dumpDatabase } from '../../src/client/database/dump.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { importDump, type ImportOptions, type ImportReport } from '../../src/migration/import/import-dump.ts';
 import { lockName } from '../../src/migration/locks/lock-name.ts';
+import { readMigrations } from '../../src/migration/files/source.ts';
+import { runMigrations } from '../../src/migration/run/run.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
@@ -41,7 +46,16 @@ after(async () => {
 
 function load(dump: string | Buffer | Readable, options: Partial<ImportOptions> = {}): Promise<ImportReport> {
   const source = dump instanceof Readable ? dump : Readable.from([Buffer.from(dump)]);
-  return importDump({ url, source, name: 'dump.sql', replace: true, signal: never, hurried: never, progress: () => undefined, ...options });
+  return importDump({
+    url,
+    source,
+    name: 'dump.sql',
+    replace: true,
+    signal: never,
+    hurried: never,
+    progress: () => undefined,
+    ...options,
+  });
 }
 
 const extraSchemas = (): Promise<unknown[]> => ask(server.url(), "SHOW DATABASES LIKE '%holdfast%'");
@@ -49,14 +63,21 @@ const extraSchemas = (): Promise<unknown[]> => ask(server.url(), "SHOW DATABASES
 /** The shop is there with all its objects, and nothing else is. */
 async function assertUntouched(): Promise<void> {
   await assertShop(url);
-  const count = (view: string, column: string): string => `(SELECT COUNT(*) FROM information_schema.${view} WHERE ${column}_SCHEMA = 'app')`;
-  const counts = [count('TABLES', 'TABLE'), count('TRIGGERS', 'TRIGGER'), count('ROUTINES', 'ROUTINE'), count('EVENTS', 'EVENT')];
+  const count = (view: string, column: string): string =>
+    `(SELECT COUNT(*) FROM information_schema.${view} WHERE ${column}_SCHEMA = 'app')`;
+  const counts = [
+    count('TABLES', 'TABLE'),
+    count('TRIGGERS', 'TRIGGER'),
+    count('ROUTINES', 'ROUTINE'),
+    count('EVENTS', 'EVENT'),
+  ];
   assert.deepEqual(await ask(url, `SELECT ${counts.join()}`), [[6, 1, 2, 1]]);
   assert.deepEqual(await extraSchemas(), []);
 }
 
 const isRunning = async (start: string): Promise<boolean> =>
-  (await ask(server.url(), `SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO LIKE '${start}%'`)).length > 0;
+  (await ask(server.url(), `SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO LIKE '${start}%'`))
+    .length > 0;
 
 test("MySQL 8's dump fills an empty database, and the command names the changes and the next step", async () => {
   const { stdout } = await app.must('database', 'import', dumpFile('mysql8.sql'));
@@ -68,18 +89,30 @@ test("MySQL 8's dump fills an empty database, and the command names the changes 
 });
 
 test('a database that is not empty is refused', async () => {
-  await assert.rejects(load(shop, { replace: false }), { name: 'UserError', message: /not empty: it has customer.*--replace/ });
+  await assert.rejects(load(shop, { replace: false }), {
+    name: 'UserError',
+    message: /not empty: it has customer.*--replace/,
+  });
 });
 
 test("the dumps of phpMyAdmin and of MariaDB replace it, and another database's dump needs its name", async () => {
   await load(await readFile(dumpFile('phpmyadmin.sql')));
   await assertUntouched();
   await assertShopSells(url);
-  const login = ['--no-defaults', '--protocol=tcp', `--port=${server.port}`, `--user=${testAccounts.admin.user}`];
+  const login = [
+    '--no-defaults',
+    '--protocol=tcp',
+    `--port=${server.port}`,
+    `--user=${testAccounts.admin.user}`,
+  ];
   const env = { ...process.env, MYSQL_PWD: testAccounts.admin.password };
   await ask(server.url(), 'CREATE DATABASE shop');
   execFileSync('mariadb', [...login, 'shop'], { env, input: await readFile(dumpFile('shop.sql')) });
-  const both = execFileSync('mariadb-dump', [...login, '--routines', '--events', '--databases', 'app', 'shop'], { env });
+  const both = execFileSync(
+    'mariadb-dump',
+    [...login, '--routines', '--events', '--databases', 'app', 'shop'],
+    { env },
+  );
   await ask(server.url(), 'DROP DATABASE shop');
   await assert.rejects(load(both), /several databases, among them app and shop/);
   await load(both, { database: 'shop' });
@@ -92,10 +125,19 @@ test('a bad dump is reported with its line, and the old data stays', async () =>
     [shop.subarray(0, shop.indexOf('UNLOCK TABLES')), /^dump.sql: the file is cut off/],
     ['', /creates no table/],
     [`${table}\\! touch ran\n`, /^dump.sql:2: \\! is a command/],
-    [`DROP TABLE IF EXISTS app.customer;\n${table}INSERT INTO t VALUES (1), (1);`, /^dump.sql:3: .*Duplicate entry/],
-    [Buffer.from(`${table}SET sql_mode = '';\nINSERT INTO t VALUES ('Köln');`, 'latin1'), /^dump.sql:3: .*SET NAMES latin1/],
+    [
+      `DROP TABLE IF EXISTS app.customer;\n${table}INSERT INTO t VALUES (1), (1);`,
+      /^dump.sql:3: .*Duplicate entry/,
+    ],
+    [
+      Buffer.from(`${table}SET sql_mode = '';\nINSERT INTO t VALUES ('Köln');`, 'latin1'),
+      /^dump.sql:3: .*SET NAMES latin1/,
+    ],
     [`${table}INSERT INTO t VALUES ('${'x'.repeat(1_100_000)}');`, /^dump.sql:2: .*max_allowed_packet/],
-    [`${table}CREATE VIEW customer AS SELECT 1;\nCREATE EVENT e ON SCHEDULE EVERY 0 DAY DO DO 1;`, /rejected an event/],
+    [
+      `${table}CREATE VIEW customer AS SELECT 1;\nCREATE EVENT e ON SCHEDULE EVERY 0 DAY DO DO 1;`,
+      /rejected an event/,
+    ],
   ];
   for (const [dump, message] of cases) {
     await assert.rejects(load(dump), (error: Error) => {
@@ -107,11 +149,25 @@ test('a bad dump is reported with its line, and the old data stays', async () =>
   }
 });
 
+test('a view that was already broken does not keep a failed switch from being undone', async () => {
+  await ask(url, 'CREATE TABLE gone (a INT)', 'CREATE VIEW broken AS SELECT a FROM gone', 'DROP TABLE gone');
+  await assert.rejects(
+    load('CREATE TABLE t (a INT); CREATE EVENT e ON SCHEDULE EVERY 0 DAY DO DO 1;'),
+    /unchanged/,
+  );
+  await assertUntouched();
+});
+
 test('Ctrl-C or a lost connection leaves the old data, and no event or migration runs meanwhile', async () => {
   for (const fault of ['interrupt', 'disconnect']) {
     const [source, interrupt] = [new PassThrough(), new AbortController()];
-    const failed = assert.rejects(load(source, { signal: interrupt.signal }), { name: 'OperationError', message: /unchanged/ });
-    source.write('CREATE EVENT early ON SCHEDULE EVERY 1 SECOND DO DO 1;\nCREATE TABLE t (a INT);\nDO SLEEP(600);\n');
+    const failed = assert.rejects(load(source, { signal: interrupt.signal }), {
+      name: 'OperationError',
+      message: /unchanged/,
+    });
+    source.write(
+      'CREATE EVENT early ON SCHEDULE EVERY 1 SECOND DO DO 1;\nCREATE TABLE t (a INT);\nDO SLEEP(600);\n',
+    );
     await eventually('the dump is being loaded', () => isRunning('DO SLEEP'));
     assert.deepEqual(await ask(server.url(), 'SELECT EVENT_NAME FROM information_schema.EVENTS'), [['tidy']]);
     const [[holder] = []] = await ask(url, `SELECT IS_USED_LOCK('${lockName('app')}')`);
@@ -135,7 +191,15 @@ test('after kill -9 during the switch, dumps and migrations refuse, and the next
   await reader.end();
   const { code, stderr } = await app.run(['database', 'dump', 'never.sql']);
   assert.deepEqual([code, /import into app was interrupted/.test(stderr)], [1, true]);
-  assert.deepEqual((await readdir(app.path)).filter((name) => name.startsWith('never')), []);
+  assert.deepEqual(
+    (await readdir(app.path)).filter((name) => name.startsWith('never')),
+    [],
+  );
+  const set = await readMigrations(join(app.path, 'migrations'));
+  await assert.rejects(
+    runMigrations({ url, set, signal: never, progress: () => undefined }),
+    /was interrupted/,
+  );
   await assert.rejects(load(shop, { replace: false }), /not empty/);
   await assertUntouched();
 });
@@ -164,8 +228,36 @@ test('a dump imports with its sequences, history and collation, and never overwr
   ]);
 });
 
+test('a dump is one snapshot, and writes go on while it is taken', async () => {
+  await ask(url, "CREATE TABLE archive SELECT seq, REPEAT('x', 1000) AS filler FROM seq_1_to_3000");
+  const target = {
+    cwd: app.path,
+    env: { ...process.env, THE_DATABASE: url },
+    interrupted: never,
+    hurried: never,
+    notify: () => undefined,
+  };
+  await using access = await (await (await connect(target)).database()).access();
+  const output = new PassThrough();
+  const dumped = dumpDatabase(access, output, { ...target, onBytes: () => undefined }).finally(() =>
+    output.end(),
+  );
+  await eventually('the dump waits for its reader', () => output.writableNeedDrain);
+  await ask(url, "INSERT INTO customer (name) VALUES ('Latecomer')", 'DELETE FROM archive');
+  const [dump] = await Promise.all([text(output), dumped]);
+  assert.deepEqual(
+    ['Latecomer', 'Neil', "(3000,'x"].map((part) => dump.includes(part)),
+    [false, true, true],
+  );
+});
+
 test('an account with only one database imports into it while it is empty, and empties it after a failure', async () => {
-  await ask(server.url(), 'CREATE DATABASE own', "CREATE USER tenant@'%' IDENTIFIED BY 'word'", "GRANT ALL ON own.* TO tenant@'%'");
+  await ask(
+    server.url(),
+    'CREATE DATABASE own',
+    "CREATE USER tenant@'%' IDENTIFIED BY 'word'",
+    "GRANT ALL ON own.* TO tenant@'%'",
+  );
   const own = { url: `mysql://tenant:word@127.0.0.1:${server.port}/own` };
   await assert.rejects(load(Buffer.concat([shop, Buffer.from('oops;')]), own), /unchanged/);
   assert.deepEqual(await ask(own.url, 'SHOW TABLES'), []);
@@ -177,7 +269,10 @@ test('an account with only one database imports into it while it is empty, and e
 test('the shell prints results, refuses writes with --read, and fails with its statement', async () => {
   const sql = 'SELECT name FROM best';
   assert.equal((await app.must('database', 'shell', '-e', sql)).stdout, 'name\nZoë 🐙\n');
-  assert.equal((await app.must('database', 'shell', '--json', '-e', sql)).stdout, '{"rows":[{"name":"Zoë 🐙"}]}\n');
+  assert.equal(
+    (await app.must('database', 'shell', '--json', '-e', sql)).stdout,
+    '{"rows":[{"name":"Zoë 🐙"}]}\n',
+  );
   const { code, stderr } = await app.run(['database', 'shell', '--read', '-e', 'DELETE FROM purchase']);
   assert.deepEqual([code, /READ ONLY/.test(stderr)], [1, true]);
 });

@@ -1,13 +1,12 @@
-/** Moves a WordPress site from MySQL 8. It needs PHP with mysqli (php-cli and php-mysql), and unpacks Debian's WordPress. */
+/** Moves a WordPress site from MySQL 8. It needs Debian's wordpress, wordpress-theme-twentytwentythree and php-cli. */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { readdir, rm } from 'node:fs/promises';
+import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { ask, dumpFile } from '../database/dumps/shop.ts';
 import { AppFolder } from '../support/app-folder.ts';
 
-const ROOT = 'usr/share/wordpress';
+const ROOT = 'wordpress';
 const FILE = `name: blog
 services:
   web: { run: 'php -S 127.0.0.1:$PORT -t ${ROOT}', instances: { min: 1, max: 1 } }
@@ -27,11 +26,9 @@ $table_prefix = 'wp_';
 require_once ABSPATH . 'wp-settings.php';
 `;
 
-test("WordPress serves its posts and stores a comment after its mysqldump file was imported", async () => {
+test('WordPress serves its posts and stores a comment after its mysqldump file was imported', async () => {
   await using app = await AppFolder.create(FILE);
-  const options = { cwd: app.path, stdio: 'pipe' } as const;
-  execFileSync('apt-get', ['download', 'wordpress', 'wordpress-theme-twentytwentythree'], options);
-  for (const name of await readdir(app.path)) if (name.endsWith('.deb')) execFileSync('dpkg-deb', ['--extract', name, '.'], options);
+  await cp('/usr/share/wordpress', join(app.path, ROOT), { recursive: true });
   // Debian's file reads the settings from /etc.
   await rm(join(app.path, ROOT, 'wp-config.php'));
   await app.write(`${ROOT}/wp-config.php`, CONFIG);
@@ -42,8 +39,15 @@ test("WordPress serves its posts and stores a comment after its mysqldump file w
   const page = await (await fetch(`${site}/?s=Gr%C3%BC%C3%9Fe`)).text();
   assert.match(page, /Grüße from MySQL 🐙/);
   assert.match(page, /DEFINER=`root`@`localhost` and utf8mb4_0900_ai_ci stay/);
-  const body = new URLSearchParams({ comment_post_ID: '4', author: 'Zoë', email: 'zoe@blog.example', comment: 'Moved.' });
+  const body = new URLSearchParams({
+    comment_post_ID: '4',
+    author: 'Zoë',
+    email: 'zoe@blog.example',
+    comment: 'Moved.',
+  });
   await fetch(`${site}/wp-comments-post.php`, { method: 'POST', body, redirect: 'manual' });
   const url = (await app.must('database', 'url', '--login', 'web')).stdout.trim();
-  assert.deepEqual(await ask(url, 'SELECT comment_author FROM wp_comments WHERE comment_post_ID = 4'), [['Zoë']]);
+  assert.deepEqual(await ask(url, 'SELECT comment_author FROM wp_comments WHERE comment_post_ID = 4'), [
+    ['Zoë'],
+  ]);
 });

@@ -35,7 +35,8 @@ const urlOf = async (app: AppFolder, ...options: string[]): Promise<string> =>
 const imported = async (app: AppFolder, ...args: string[]): Promise<ImportResult> =>
   JSON.parse((await app.must('database', 'import', ...args, '--replace', '--json')).stdout) as ImportResult;
 
-const submit = (key: string): string => `INSERT INTO holdfast_ledger_item (log, entry_key, payload) VALUES ('sales', '${key}', 'x')`;
+const submit = (key: string): string =>
+  `INSERT INTO holdfast_ledger_item (log, entry_key, payload) VALUES ('sales', '${key}', 'x')`;
 
 /** Appends an entry, and has the ledger sign it. */
 async function append(app: AppFolder, url: string, seq: number): Promise<void> {
@@ -45,7 +46,11 @@ async function append(app: AppFolder, url: string, seq: number): Promise<void> {
   await app.must('ledger', 'verify', 'sales');
 }
 
-const holds = (check: Promise<unknown>): Promise<boolean> => check.then(() => true, () => false);
+const holds = (check: Promise<unknown>): Promise<boolean> =>
+  check.then(
+    () => true,
+    () => false,
+  );
 
 test('a dump carries migrations and ledger to another application, and an older one halts the ledger', async () => {
   await using app = await start('single');
@@ -62,10 +67,13 @@ test('a dump carries migrations and ledger to another application, and an older 
   const { history, next, diverged } = await imported(copy, dump);
   assert.deepEqual({ history, next, diverged }, { history: 'holdfast', next: null, diverged: [] });
   const copied = await urlOf(copy, 'web');
-  await eventually('the later migration is applied again', () => holds(ask(copied, 'INSERT INTO more VALUES (1)')));
+  await eventually('the later migration is applied again', () =>
+    holds(ask(copied, 'INSERT INTO more VALUES (1)')),
+  );
   await copy.must('migrate', 'verify');
   await append(copy, copied, 2);
-  const origin = async (one: AppFolder): Promise<string> => (await one.must('ledger', 'key', 'sales')).stdout.split('+')[0] ?? '';
+  const origin = async (one: AppFolder): Promise<string> =>
+    (await one.must('ledger', 'key', 'sales')).stdout.split('+')[0] ?? '';
   assert.notEqual(await origin(copy), await origin(app));
 
   assert.deepEqual((await imported(app, dump)).diverged, []);
@@ -81,7 +89,10 @@ for (const topology of ['replication', 'galera'])
     const url = await urlOf(app, 'web');
     await append(app, url, 1);
 
-    await app.write('keyless.sql', 'CREATE TABLE keyless (a INT);\nCREATE SEQUENCE s NOCACHE;\nDO SETVAL(s, 7, 0);\nCREATE TABLE n (a INT PRIMARY KEY DEFAULT NEXTVAL(s));\n');
+    await app.write(
+      'keyless.sql',
+      'CREATE TABLE keyless (a INT);\nCREATE SEQUENCE s NOCACHE;\nDO SETVAL(s, 7, 0);\nCREATE TABLE n (a INT PRIMARY KEY DEFAULT NEXTVAL(s));\n',
+    );
     const keyless = await app.run(['database', 'import', 'keyless.sql', '--replace']);
     assert.equal(keyless.code, topology === 'galera' ? 2 : 0);
     assert.match(keyless.stdout + keyless.stderr, /`keyless` has no primary key/);
@@ -95,7 +106,11 @@ for (const topology of ['replication', 'galera'])
     }
     const replica = await urlOf(app, 'web', '--read');
     await eventually('a replica has the shop', () => holds(assertShop(replica)));
-    assert.equal((await app.must('database', 'shell', '--read', '-e', 'SELECT @@read_only AS r')).stdout, 'r\n1\n');
+    const role = ['database', 'shell', '--read', '-e', 'SELECT @@read_only AS r'];
+    await eventually(
+      'the shell reaches a replica',
+      async () => (await app.must(...role)).stdout === 'r\n1\n',
+    );
 
     await app.must('migrate', 'baseline', 'none', '--reason', 'imported a dump');
     await app.must('migrate', 'run');

@@ -30,6 +30,12 @@ export class LiveDisplay {
     this.#lines = 0;
   }
 
+  /** Erases the block. */
+  clear(): void {
+    this.#stream.write(this.#back());
+    this.#lines = 0;
+  }
+
   /** Returns the sequence that moves the cursor to the block's first line and erases the block. */
   #back(): string {
     return this.#lines === 0 ? '' : `\u001b[${this.#lines}A${ERASE_BELOW}`;

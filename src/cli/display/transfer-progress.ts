@@ -44,7 +44,13 @@ export class TransferProgress implements Disposable {
     else this.#display.leave(text);
   };
 
-  [Symbol.dispose](): void {
+  /** Stops the updates and erases the line. */
+  end(): void {
     clearInterval(this.#timer);
+    this.#display?.clear();
+  }
+
+  [Symbol.dispose](): void {
+    this.end();
   }
 }

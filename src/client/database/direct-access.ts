@@ -21,6 +21,7 @@ export function directAccess(app: App, url: string, { env, interrupted }: Target
     app,
     url,
     async run(program, args, { stdin, stdout, stderr, terminal }) {
+      interrupted.throwIfAborted();
       const child = spawn(
         requireProgram(program, env['PATH'] ?? ''),
         [...login, ...TLS_OPTIONS[tls], ...args],

@@ -120,7 +120,9 @@ export async function dumpToFile(access: SqlAccess, path: string, request: DumpR
     throw new UserError(`cannot create ${path}: ${messageOf(error)}`);
   });
   try {
-    const written = pipeline(input, file.createWriteStream({ flush: true }));
+    const written = pipeline(input, file.createWriteStream({ flush: true })).catch((cause: unknown) => {
+      throw new OperationError(`cannot write ${path}`, { cause });
+    });
     await Promise.all([written, dumpDatabase(access, input, request).then(() => input.end())]);
     await rename(partial, path);
   } finally {

@@ -2,6 +2,7 @@
 import { appFromData } from '../../app/parse.ts';
 import { hasSeveralServers } from '../../app/several-servers.ts';
 import { UserError } from '../../base/errors.ts';
+import { valueAt } from '../../base/raw-value.ts';
 import { migratorUser, serviceUser } from '../../database/accounts.ts';
 import { connectionUrl } from '../../database/connection-url.ts';
 import type { DataStamp } from '../../database/data-stamp.ts';
@@ -54,8 +55,9 @@ async function urlOf(request: UrlRequest, { client, ref }: ClusterApp): Promise<
   };
   if (request.login === undefined) return connectionUrl({ user: '', password: '', ...address });
   const secret = await client.get<Secret>(RESOURCE_TYPES.Secret, { ...ref, name: accountsSecret(app) });
-  const password = secret?.data?.[user];
-  if (password === undefined) throw new UserError(`--login is a service or migrator, not "${request.login}"`);
+  const password = valueAt(secret, 'data', user);
+  if (typeof password !== 'string')
+    throw new UserError(`--login is a service or migrator, not "${request.login}"`);
   return connectionUrl({ user, password: Buffer.from(password, 'base64').toString(), ...address });
 }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { Duplex, PassThrough, Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { streamCommand } from './exec-stream.ts';
 import { clientFrame, frameOf, OPCODES } from './websocket-frames.ts';
 
@@ -17,7 +17,9 @@ function serverFrame(opcode: number, payload: Buffer): Buffer {
   return Buffer.concat([head, payload]);
 }
 
-async function run(chunks: readonly Buffer[]): Promise<{ code: number | undefined; stdout: Buffer; stderr: Buffer }> {
+async function run(
+  chunks: readonly Buffer[],
+): Promise<{ code: number | undefined; stdout: Buffer; stderr: Buffer }> {
   const [stdout, stderr] = [new PassThrough(), new PassThrough()];
   const [out, errors] = [buffer(stdout), buffer(stderr)];
   const socket = Duplex.from({ readable: Readable.from(chunks), writable: new PassThrough().resume() });
@@ -28,7 +30,10 @@ async function run(chunks: readonly Buffer[]): Promise<{ code: number | undefine
 }
 
 test("a client's frames are those of the RFC's examples", () => {
-  assert.equal(clientFrame(1, Buffer.from('Hello'), Buffer.from('37fa213d', 'hex')).toString('hex'), '818537fa213d7f9f4d5158');
+  assert.equal(
+    clientFrame(1, Buffer.from('Hello'), Buffer.from('37fa213d', 'hex')).toString('hex'),
+    '818537fa213d7f9f4d5158',
+  );
   assert.match(serverFrame(OPCODES.binary, Buffer.alloc(256)).toString('hex'), /^827e0100/);
   assert.match(serverFrame(OPCODES.binary, Buffer.alloc(65_536)).toString('hex'), /^827f0000000000010000/);
   assert.equal(frameOf(Buffer.from('8205', 'hex')), undefined);
@@ -43,8 +48,11 @@ test('output reaches its stream unchanged, however the frames are cut', async ()
         serverFrame(OPCODES.pong, Buffer.from('\x01pong')),
       ]);
       const wire = Buffer.concat([...frames, serverFrame(OPCODES.binary, SUCCESS)]);
-      const chunks = Array.from({ length: Math.ceil(wire.length / size) }, (_, n) => wire.subarray(n * size, (n + 1) * size));
-      const of = (wanted: number): Buffer => Buffer.concat(messages.flatMap(([channel, bytes]) => (channel === wanted ? [bytes] : [])));
+      const chunks = Array.from({ length: Math.ceil(wire.length / size) }, (_, n) =>
+        wire.subarray(n * size, (n + 1) * size),
+      );
+      const of = (wanted: number): Buffer =>
+        Buffer.concat(messages.flatMap(([channel, bytes]) => (channel === wanted ? [bytes] : [])));
       assert.deepEqual(await run(chunks), { code: 0, stdout: of(1), stderr: of(2) });
     }),
     { numRuns: 30 },

@@ -2,30 +2,40 @@ import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { constants, gzipSync, zstdCompressSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { dumpText } from './decompress.ts';
 
 async function read(file: Buffer, size = 7, notes: string[] = []): Promise<Buffer> {
-  const chunks = Array.from({ length: Math.ceil(file.length / size) }, (_, index) => file.subarray(index * size, (index + 1) * size));
-  const parts = await Array.fromAsync(dumpText(Readable.from(chunks), (note) => notes.push(note)));
+  const chunks = Array.from({ length: Math.ceil(file.length / size) }, (_, index) =>
+    file.subarray(index * size, (index + 1) * size),
+  );
+  const parts = await Readable.from(dumpText(Readable.from(chunks), (note) => notes.push(note))).toArray();
   return Buffer.from(parts.join(''), 'latin1');
 }
 
 const SKIPPABLE = Buffer.from('502a4d1802000000abcd', 'hex');
-const checked = (bytes: Buffer): Buffer => zstdCompressSync(bytes, { params: { [constants.ZSTD_c_checksumFlag]: 1 } });
+const checked = (bytes: Buffer): Buffer =>
+  zstdCompressSync(bytes, { params: { [constants.ZSTD_c_checksumFlag]: 1 } });
 const FORMATS: readonly ((bytes: Buffer) => Buffer)[] = [
   (bytes) => gzipSync(bytes),
   (bytes) => zstdCompressSync(bytes),
   (bytes) => Buffer.concat([SKIPPABLE, checked(bytes)]),
 ];
-const content = fc.uint8Array({ maxLength: 400, size: 'max' }).map((bytes) => Buffer.concat([Buffer.from('-- '), bytes]));
+const content = fc
+  .uint8Array({ maxLength: 400, size: 'max' })
+  .map((bytes) => Buffer.concat([Buffer.from('-- '), bytes]));
 
 test('plain, gzip and zstd files give the same bytes, also when several were concatenated', async () => {
   const format = fc.constantFrom(...FORMATS, (bytes: Buffer) => bytes);
   await fc.assert(
-    fc.asyncProperty(fc.array(content, { maxLength: 3 }), format, fc.integer({ min: 1, max: 300 }), async (parts, pack, size) => {
-      assert.deepEqual(await read(Buffer.concat(parts.map(pack)), size), Buffer.concat(parts));
-    }),
+    fc.asyncProperty(
+      fc.array(content, { maxLength: 3 }),
+      format,
+      fc.integer({ min: 1, max: 300 }),
+      async (parts, pack, size) => {
+        assert.deepEqual(await read(Buffer.concat(parts.map(pack)), size), Buffer.concat(parts));
+      },
+    ),
   );
   const blocks = Buffer.alloc(500_000, 'x');
   assert.deepEqual(await read(checked(blocks)), blocks);
@@ -33,8 +43,11 @@ test('plain, gzip and zstd files give the same bytes, also when several were con
 
 test('a compressed file that is cut off or altered is rejected', async () => {
   await fc.assert(
-    fc.asyncProperty(content, fc.constantFrom(...FORMATS), fc.integer({ min: 1, max: 7 }), (bytes, pack, lost) =>
-      assert.rejects(read(pack(bytes).subarray(0, -lost)), /damaged or cut off/),
+    fc.asyncProperty(
+      content,
+      fc.constantFrom(...FORMATS),
+      fc.integer({ min: 1, max: 7 }),
+      (bytes, pack, lost) => assert.rejects(read(pack(bytes).subarray(0, -lost)), /damaged or cut off/),
     ),
   );
   for (const file of [gzipSync('SELECT 1;'), checked(Buffer.from('SELECT 1;'))])

@@ -21,6 +21,8 @@ export interface StoredObject {
 
 const REMEMBERED = ['sql_mode', 'time_zone', 'character_set_client', 'collation_connection'];
 const NEEDS_SUPER = 1227;
+/** The errors for a view that uses a missing column, table, function or view. */
+const BROKEN_VIEW = new Set([1054, 1146, 1305, 1356]);
 
 export function setting(sql: string): StoredObject {
   return { type: 'SETTING', name: '', sql, settings: OWN_SETTINGS };
@@ -104,11 +106,15 @@ export async function dropObjects(
     if (type !== 'SETTING') await session.run(`DROP ${type} IF EXISTS ${quoted(name)}`);
 }
 
-/** Makes the schema have exactly these objects. It changes only what differs, so it can be repeated after any failure. */
+/**
+ * Makes the schema have exactly these objects. It changes only what differs, so it can be repeated after any failure.
+ * @param skipsBroken leaves out views that use something missing, which would otherwise make a restore impossible
+ */
 export async function installObjects(
   session: ByteSession,
   schema: string,
   wanted: readonly StoredObject[],
+  skipsBroken = false,
 ): Promise<void> {
   const present = await readObjects(session, schema);
   await dropObjects(session, without(present, wanted));
@@ -116,7 +122,10 @@ export async function installObjects(
   const views = missing.filter(({ type }) => type === 'VIEW');
   for (const object of missing)
     if (object.type !== 'VIEW') await create(session, object);
-    else if (object === views[0]) await createViews(session, views);
+    else if (object === views[0])
+      await createViews(session, views).catch((error: unknown) => {
+        if (!skipsBroken || !BROKEN_VIEW.has(refusalNumber(error))) throw error;
+      });
 }
 
 function without(objects: readonly StoredObject[], others: readonly StoredObject[]): StoredObject[] {

@@ -173,7 +173,7 @@ export async function settle(session: ByteSession, schemas: Schemas): Promise<Se
     const back = moves(plan, schemas).map(([from, to]): Move => [to, from]);
     await rename(session, back.toReversed());
   }
-  await installObjects(session, database, plan.before.objects);
+  await installObjects(session, database, plan.before.objects, true);
   return { state: 'restored', error };
 }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { splitDump } from './split-dump.ts';
 import { Translator, type TranslatorOptions } from './translator.ts';
 
@@ -14,13 +14,19 @@ const OPTIONS: TranslatorOptions = {
 
 async function translated(dump: string, options: Partial<TranslatorOptions> = {}): Promise<string[]> {
   const translator = new Translator({ ...OPTIONS, ...options });
-  const statements = await Array.fromAsync(splitDump([dump], Infinity));
-  const sent = statements.flatMap((statement) => translator.translate(statement)?.sql ?? []);
+  const sent: string[] = [];
+  for await (const statement of splitDump([dump], Infinity)) {
+    const translation = translator.translate(statement);
+    if (translation !== undefined) sent.push(translation.sql);
+  }
   translator.end();
   return sent;
 }
 
-async function assertBecomes(pairs: readonly (readonly [string, string?])[], options?: Partial<TranslatorOptions>): Promise<void> {
+async function assertBecomes(
+  pairs: readonly (readonly [string, string?])[],
+  options?: Partial<TranslatorOptions>,
+): Promise<void> {
   for (const [before, after = before] of pairs) {
     const sent = await translated(`USE shop;\n${before};`, options);
     assert.equal(sent.join().replaceAll(/ +/g, ' ').trim(), after);
@@ -28,7 +34,17 @@ async function assertBecomes(pairs: readonly (readonly [string, string?])[], opt
 }
 
 test('rows, strings and comments are never rewritten', async () => {
-  const bait = fc.constantFrom(' DEFINER=`a`@`b` ', ' COLLATE utf8mb4_0900_ai_ci ', ' ENGINE=MyISAM ', ' FROM shop.t ', ' AUTO_INCREMENT /*!80023 INVISIBLE */', "\\'", "''", '\xe9\xff\0', ';USE x;');
+  const bait = fc.constantFrom(
+    ' DEFINER=`a`@`b` ',
+    ' COLLATE utf8mb4_0900_ai_ci ',
+    ' ENGINE=MyISAM ',
+    ' FROM shop.t ',
+    ' AUTO_INCREMENT /*!80023 INVISIBLE */',
+    "\\'",
+    "''",
+    '\xe9\xff\0',
+    ';USE x;',
+  );
   const text = fc.array(bait).map((parts) => `'${parts.join('')}'`);
   await fc.assert(
     fc.asyncProperty(text, async (value) => {
@@ -44,8 +60,17 @@ test('rows, strings and comments are never rewritten', async () => {
 });
 
 test('a definer is removed in every spelling', async () => {
-  const definers = ['`root`@`localhost`', "'a b'@'%'", 'root@127.0.0.1', 'CURRENT_USER()', 'some_role', '`a``b`@`%`'];
-  await assertBecomes(definers.map((name) => [`CREATE DEFINER=${name} PROCEDURE p() DO 1`, 'CREATE PROCEDURE p() DO 1']));
+  const definers = [
+    '`root`@`localhost`',
+    "'a b'@'%'",
+    'root@127.0.0.1',
+    'CURRENT_USER()',
+    'some_role',
+    '`a``b`@`%`',
+  ];
+  await assertBecomes(
+    definers.map((name) => [`CREATE DEFINER=${name} PROCEDURE p() DO 1`, 'CREATE PROCEDURE p() DO 1']),
+  );
   await assertBecomes([
     [
       '/*!50001 CREATE ALGORITHM=MERGE */ /*!50013 DEFINER=`a`@`b` SQL SECURITY DEFINER */ /*!50001 VIEW v AS SELECT 1 */',
@@ -56,31 +81,57 @@ test('a definer is removed in every spelling', async () => {
 
 test("MySQL's collations become the nearest that the server has", async () => {
   await assertBecomes([
-    ['CREATE TABLE t (a TEXT COLLATE utf8mb4_0900_bin) COLLATE=utf8mb4_0900_ai_ci', 'CREATE TABLE t (a TEXT COLLATE utf8mb4_nopad_bin) COLLATE=utf8mb4_uca1400_nopad_ai_ci'],
-    ["SET NAMES utf8mb4 COLLATE 'utf8mb4_de_pb_0900_as_cs'", 'SET NAMES utf8mb4 COLLATE utf8mb4_uca1400_german2_nopad_as_cs'],
+    [
+      'CREATE TABLE t (a TEXT COLLATE utf8mb4_0900_bin) COLLATE=utf8mb4_0900_ai_ci',
+      'CREATE TABLE t (a TEXT COLLATE utf8mb4_nopad_bin) COLLATE=utf8mb4_uca1400_nopad_ai_ci',
+    ],
+    [
+      "SET NAMES utf8mb4 COLLATE 'utf8mb4_de_pb_0900_as_cs'",
+      'SET NAMES utf8mb4 COLLATE utf8mb4_uca1400_german2_nopad_as_cs',
+    ],
   ]);
   const sql = 'SET collation_connection = utf8mb4_0900_ai_ci';
   await assertBecomes([[sql]], { collations: new Set(['utf8mb4_0900_ai_ci']) });
-  await assertBecomes([[sql, 'SET collation_connection = utf8mb4_unicode_520_nopad_ci']], { collations: new Set() });
+  await assertBecomes([[sql, 'SET collation_connection = utf8mb4_unicode_520_nopad_ci']], {
+    collations: new Set(),
+  });
 });
 
 test('tables become InnoDB only on several servers', async () => {
-  const sql = "CREATE TABLE t (engine TEXT CHECK (engine = 'Aria')) ENGINE=Aria PAGE_CHECKSUM=1 ROW_FORMAT=PAGE";
+  const sql =
+    "CREATE TABLE t (engine TEXT CHECK (engine = 'Aria')) ENGINE=Aria PAGE_CHECKSUM=1 ROW_FORMAT=PAGE";
   await assertBecomes([[sql, "CREATE TABLE t (engine TEXT CHECK (engine = 'Aria')) ENGINE=InnoDB"]]);
   await assertBecomes([[sql]], { needsInnodb: false });
 });
 
 test("MySQL's generated primary key stays invisible", () =>
-  assertBecomes([['CREATE TABLE t (id INT AUTO_INCREMENT /*!80023 INVISIBLE */)', 'CREATE TABLE t (id INT AUTO_INCREMENT INVISIBLE)']]));
+  assertBecomes([
+    [
+      'CREATE TABLE t (id INT AUTO_INCREMENT /*!80023 INVISIBLE */)',
+      'CREATE TABLE t (id INT AUTO_INCREMENT INVISIBLE)',
+    ],
+  ]));
 
 test("qualified names lead to the staging schema, but a table with the database's name keeps it", () =>
   assertBecomes([
     ['INSERT INTO `shop`.`t` VALUES (1)', 'INSERT INTO `new`.`t` VALUES (1)'],
     ['DROP TABLE IF EXISTS shop.a, app.b', 'DROP TABLE IF EXISTS new.a, new.b'],
-    ['CREATE VIEW v AS SELECT shop.id, shop.shop.n, shop.f(1) FROM (shop.shop JOIN app.t)', 'CREATE VIEW v AS SELECT shop.id, new.shop.n, new.f(1) FROM (new.shop JOIN new.t)'],
-    ['CREATE TABLE t (n INT DEFAULT nextval(`shop`.`s`))', 'CREATE TABLE t (n INT DEFAULT nextval(`new`.`s`))'],
-    ['CREATE TRIGGER g BEFORE INSERT ON shop.t FOR EACH ROW DO 1', 'CREATE TRIGGER g BEFORE INSERT ON new.t FOR EACH ROW DO 1'],
-    ['CREATE EVENT e ON SCHEDULE EVERY 1 DAY DO DELETE FROM shop.t', 'CREATE EVENT e ON SCHEDULE EVERY 1 DAY DO DELETE FROM app.t'],
+    [
+      'CREATE VIEW v AS SELECT shop.id, shop.shop.n, shop.f(1) FROM (shop.shop JOIN app.t)',
+      'CREATE VIEW v AS SELECT shop.id, new.shop.n, new.f(1) FROM (new.shop JOIN new.t)',
+    ],
+    [
+      'CREATE TABLE t (n INT DEFAULT nextval(`shop`.`s`))',
+      'CREATE TABLE t (n INT DEFAULT nextval(`new`.`s`))',
+    ],
+    [
+      'CREATE TRIGGER g BEFORE INSERT ON shop.t FOR EACH ROW DO 1',
+      'CREATE TRIGGER g BEFORE INSERT ON new.t FOR EACH ROW DO 1',
+    ],
+    [
+      'CREATE EVENT e ON SCHEDULE EVERY 1 DAY DO DELETE FROM shop.t',
+      'CREATE EVENT e ON SCHEDULE EVERY 1 DAY DO DELETE FROM app.t',
+    ],
   ]));
 
 test('what belongs to the old server is left out', async () => {
@@ -101,14 +152,21 @@ test('what belongs to the old server is left out', async () => {
   );
   await assertBecomes([
     ['SET @OLD_AUTOCOMMIT=@@AUTOCOMMIT, @@AUTOCOMMIT=0', 'SET @OLD_AUTOCOMMIT=@@AUTOCOMMIT'],
-    ["CREATE DATABASE `shop` /*!40100 DEFAULT CHARACTER SET latin1 */ /*!80016 DEFAULT ENCRYPTION='N' */", 'ALTER DATABASE `new` CHARACTER SET latin1'],
+    [
+      "CREATE DATABASE `shop` /*!40100 DEFAULT CHARACTER SET latin1 */ /*!80016 DEFAULT ENCRYPTION='N' */",
+      'ALTER DATABASE `new` CHARACTER SET latin1',
+    ],
   ]);
 });
 
 test('of several databases one must be chosen, and system databases never count', async () => {
   const dump = 'USE a;\nDROP TABLE one;\nUSE mysql;\nDROP TABLE user;\n';
   assert.deepEqual(await translated(dump), ['DROP TABLE one']);
-  for (const more of ['USE b;\nDROP TABLE two;', '-- Host: x    Database: b\nDROP TABLE two;', '\nDROP TABLE b.two;'])
+  for (const more of [
+    'USE b;\nDROP TABLE two;',
+    '-- Host: x    Database: b\nDROP TABLE two;',
+    '\nDROP TABLE b.two;',
+  ])
     await assert.rejects(translated(dump + more), { line: 6, message: /a and b.*--database/ });
   assert.deepEqual(await translated(`${dump}USE b; DROP TABLE two;`, { requested: 'b' }), ['DROP TABLE two']);
   await assert.rejects(translated(dump, { requested: 'c' }), /no database "c". It has a/);

@@ -82,8 +82,12 @@ export class Translator {
    * @throws DumpProblem
    */
   translate(statement: DumpStatement): Translation | undefined {
-    if (statement.isComment) return void this.#databases.readComment(statement.sql);
-    const parsed = parse(statement);
+    if (!statement.isComment) return this.#statement(parse(statement));
+    this.#databases.readComment(statement.sql);
+    return undefined;
+  }
+
+  #statement(parsed: Parsed): Translation | undefined {
     const { verb, type, words, line } = parsed;
     const shape = shapeOf(words.slice(0, HEAD_WORDS));
     const [skipped, note] = SKIPPED.find(([pattern]) => pattern.test(shape)) ?? [];

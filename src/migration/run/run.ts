@@ -106,10 +106,10 @@ async function migrate(target: DatabaseTarget, requested: RunOptions): Promise<D
   const session = await CleanSession.begin(target, beside);
   const site: JournaledDatabase = { connection, database, journal: new Journal(connection, database) };
   await using locks = await holdLocks(target, lockOptions(requested));
+  await requireNoInterruptedImport(target);
   const options = { ...requested, set: await setForDatabase(site, requested.set) };
   const { now: pending, later } = await requireMatchingJournal(site, options);
   if (pending.length === 0) return { applied: [], later };
-  await requireNoInterruptedImport(target);
   requireUnambiguousEscapes(pending, session.settings);
   await requirePacketSize(target, pending);
   await site.journal.prepare();

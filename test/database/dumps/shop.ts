@@ -23,19 +23,26 @@ export async function ask(url: string, ...statements: readonly string[]): Promis
 
 /** Only reads, so it also works on a replica. */
 export async function assertShop(url: string): Promise<void> {
-  assert.deepEqual(await ask(url, 'SELECT name, note, HEX(town), HEX(photo), shout FROM customer ORDER BY id'), [
+  assert.deepEqual(
+    await ask(url, 'SELECT name, note, HEX(town), HEX(photo), shout FROM customer ORDER BY id'),
     [
-      'Zoë 🐙',
-      '/*!50013 DEFINER=`root`@`localhost` */ COLLATE utf8mb4_0900_ai_ci ENGINE=MyISAM',
-      '4BF66C6E',
-      '00FF27225C0A0D1A3B80C328',
-      'ZOË 🐙',
+      [
+        'Zoë 🐙',
+        '/*!50013 DEFINER=`root`@`localhost` */ COLLATE utf8mb4_0900_ai_ci ENGINE=MyISAM',
+        '4BF66C6E',
+        '00FF27225C0A0D1A3B80C328',
+        'ZOË 🐙',
+      ],
+      ["O'Neil", 'one;\nUSE other;\n\\! echo `shop`.`customer`\r\nDELIMITER //', null, null, "O'NEIL"],
     ],
-    ["O'Neil", 'one;\nUSE other;\n\\! echo `shop`.`customer`\r\nDELIMITER //', null, null, "O'NEIL"],
-  ]);
-  assert.deepEqual(await ask(url, 'SELECT name, sold, euros(350), (SELECT DEFAULT(note) FROM customer LIMIT 1) FROM best, sales'), [
-    ['Zoë 🐙', 3, '3 €', 'DEFINER=`a`@`b` utf8mb4_0900_ai_ci'],
-  ]);
+  );
+  assert.deepEqual(
+    await ask(
+      url,
+      'SELECT name, sold, euros(350), (SELECT DEFAULT(note) FROM customer LIMIT 1) FROM best, sales',
+    ),
+    [['Zoë 🐙', 3, '3 €', 'DEFINER=`a`@`b` utf8mb4_0900_ai_ci']],
+  );
 }
 
 /** Checks the procedure, the trigger and the foreign key, which adds a purchase. */

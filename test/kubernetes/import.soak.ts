@@ -1,0 +1,161 @@
+/**
+ * Runs the shell, dumps and imports with `--context`, as a user who has only the documented permissions. Each test continues
+ * from the previous one.
+ */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { until } from '../cluster/until.ts';
+import { dumpFile } from '../database/dumps/shop.ts';
+import { AppFolder } from '../support/app-folder.ts';
+import { program } from '../support/programs.ts';
+import { startHoldfast, type Holdfast } from './support/holdfast.ts';
+import { ReplicatedApp } from './support/replicated-app.ts';
+
+const NAMESPACE = 'importing';
+const WHERE = ['--context', '.', '--namespace', NAMESPACE];
+const FILE = 'name: ledger\nservices: { notes: { run: none } }\nmigrations: {}\n';
+const MIGRATIONS = { 'migrations/V1__written.sql': 'CREATE TABLE written (id BIGINT PRIMARY KEY);\n' };
+const WITHIN = 60_000;
+const SHOP =
+  "SELECT CONCAT_WS(' ', name, HEX(photo), sold) AS shop FROM customer JOIN best USING (name), sales";
+const SHOP_ROW = 'shop\nZoë 🐙 00FF27225C0A0D1A3B80C328 3\n';
+
+describe('the database commands on a cluster', () => {
+  let holdfast: Holdfast;
+  let app: ReplicatedApp;
+  let folder: AppFolder;
+  const kubectl = (...args: string[]): Promise<string> =>
+    holdfast.cluster.kubectl(['-n', NAMESPACE, ...args]);
+  const must = async (...args: string[]): Promise<string> => (await folder.must(...args, ...WHERE)).stdout;
+  const sql = (text: string, ...more: string[]): Promise<string> =>
+    must('database', 'shell', '-e', text, ...more);
+
+  async function allow(role: string, verbs: string, resource: string): Promise<void> {
+    await kubectl('create', 'role', role, `--verb=${verbs}`, `--resource=${resource}`);
+    await kubectl('create', 'rolebinding', role, `--role=${role}`, `--serviceaccount=${NAMESPACE}:operator`);
+  }
+
+  before(async () => {
+    holdfast = await startHoldfast();
+    app = await ReplicatedApp.start(holdfast, NAMESPACE);
+    await kubectl('create', 'serviceaccount', 'operator');
+    await allow('apps', 'get', 'apps.holdfast.dev');
+    await allow('pods', 'list', 'pods');
+    await allow('jobs', 'list,delete', 'jobs');
+    const config = JSON.parse(await kubectl('config', 'view', '--minify', '--flatten', '-o', 'json')) as {
+      users: { user: object }[];
+    };
+    const token = (await kubectl('create', 'token', 'operator')).trim();
+    for (const entry of config.users) entry.user = { token };
+    folder = await AppFolder.create(FILE, {
+      files: { ...MIGRATIONS, kubeconfig: JSON.stringify(config) },
+      env: { KUBECONFIG: 'kubeconfig' },
+    });
+  });
+  after(async () => {
+    await folder?.dispose();
+    await app?.[Symbol.asyncDispose]();
+    await holdfast?.[Symbol.asyncDispose]();
+  });
+
+  it('name the permission that they lack', async () => {
+    const { code, stderr } = await folder.run(['database', 'shell', '-e', 'DO 1', ...WHERE]);
+    assert.equal(code, 2, stderr);
+    assert.match(stderr, /get and create on pods\/exec/);
+    await allow('exec', 'get,create', 'pods/exec');
+  });
+
+  it("import MySQL's dump, after which a baseline lets the migrations run", async () => {
+    assert.match(
+      await must('database', 'import', dumpFile('mysql8.sql'), '--replace'),
+      /migrate baseline VERSION.* --context \./,
+    );
+    assert.equal(await sql(SHOP), SHOP_ROW);
+    await must('migrate', 'baseline', 'none', '--reason', 'imported a dump');
+    await until(
+      'the migration is applied again',
+      WITHIN,
+      async () => (await sql("SHOW TABLES LIKE 'written'")) !== '',
+    );
+    await app.ready();
+    assert.equal((await folder.run(['database', 'shell', '-e', 'oops', ...WHERE])).code, 1);
+  });
+
+  it('give a prompt on a terminal', async () => {
+    const command = [process.execPath, program, 'database', 'shell', ...WHERE]
+      .map((word) => `'${word}'`)
+      .join(' ');
+    const env = { ...process.env, KUBECONFIG: 'kubeconfig' };
+    const terminal = spawn('script', ['-qec', command, '/dev/null'], {
+      cwd: folder.path,
+      env,
+      timeout: WITHIN,
+    });
+    const closed = once(terminal, 'close');
+    let screen = '';
+    terminal.stdout.setEncoding('utf8').on('data', (text: string) => (screen += text));
+    const shows = (text: string): Promise<void> =>
+      until(text, WITHIN / 2, () => Promise.resolve(screen.includes(text))).catch(() => assert.fail(screen));
+    await shows('[ledger]>');
+    terminal.stdin.write("SELECT UPPER('köln');\r");
+    await shows('| KÖLN');
+    terminal.stdin.write('quit\r');
+    assert.deepEqual(await closed, [0, null]);
+  });
+
+  it('carry 30 MB of binary rows out and back in', async (t) => {
+    await sql(
+      'CREATE TABLE big (id INT PRIMARY KEY, b BLOB) SELECT seq AS id, RANDOM_BYTES(1000) AS b FROM seq_1_to_30000',
+    );
+    const checksum = await sql('CHECKSUM TABLE big');
+    await must('database', 'dump', 'all.sql');
+    assert.match(await readFile(join(folder.path, 'all.sql'), 'latin1'), /-- Dump completed.*\n$/);
+    t.diagnostic(await must('database', 'import', 'all.sql', '--replace'));
+    assert.equal(await sql('CHECKSUM TABLE big'), checksum);
+  });
+
+  it('leave nothing running in the pod after kill -9', async () => {
+    const programs = async (): Promise<string[]> =>
+      (await kubectl('exec', 'ledger-database-0', '--', 'sh', '-c', 'cat /proc/[0-9]*/comm || true')).split(
+        '\n',
+      );
+    // Nothing reads the dump, so it cannot finish.
+    const env = { ...process.env, KUBECONFIG: 'kubeconfig' };
+    const dump = spawn(process.execPath, [program, 'database', 'dump', ...WHERE], { cwd: folder.path, env });
+    try {
+      await until('the dump runs', WITHIN, async () => (await programs()).includes('mariadb-dump'));
+    } finally {
+      dump.kill('SIGKILL');
+    }
+    await until(
+      'it has stopped',
+      WITHIN,
+      async () => !(await programs()).some((name) => /^(?:bash|mariadb-dump)$/.test(name)),
+    );
+    await sql('DROP TABLE big');
+  });
+
+  for (const topology of ['replication', 'galera'])
+    it(`reach the primary and a replica on ${topology}`, async () => {
+      await sql('ALTER TABLE shop ENGINE = InnoDB ROW_FORMAT = DYNAMIC');
+      await app.apply({ topology, instances: 3 });
+      await app.ready();
+      await app.until(
+        'three servers are ready',
+        async () => (await app.verb('database', 'status').catch(() => '')) !== '',
+      );
+      await must('database', 'dump', `${topology}.sql.zst`);
+      await sql('DELETE FROM purchase');
+      await must('database', 'import', `${topology}.sql.zst`, '--replace');
+      await until(
+        'a replica has the shop',
+        WITHIN,
+        async () => (await sql(SHOP, '--read').catch(String)) === SHOP_ROW,
+      );
+      assert.equal(await sql('SELECT @@read_only AS r', '--read', '--json'), '{"rows":[{"r":1}]}\n');
+    });
+});
