@@ -47,8 +47,10 @@ export async function streamCommand(socket: Duplex, streams: ExecStreams): Promi
   const timer = setInterval(() => send(OPCODES.ping, Buffer.alloc(0)), PING_INTERVAL);
   signal?.addEventListener('abort', close);
   if (signal?.aborted === true) close();
-  if (terminal !== undefined) resize();
-  terminal?.on('resize', resize);
+  if (terminal !== undefined) {
+    terminal.on('resize', resize);
+    resize();
+  }
   stdin?.pipe(input);
   try {
     return await readOutput(socket, streams, (payload) => send(OPCODES.pong, payload));

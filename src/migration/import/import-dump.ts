@@ -139,6 +139,8 @@ class Import {
       this.#stage = 'done';
       return;
     }
+    // The database may have been filled meanwhile.
+    await this.#replaceableContent(locked);
     this.#stage = 'switching';
     await switchTables(session, schemas, events);
     const error = await this.#cleanUp(locked);
@@ -148,15 +150,24 @@ class Import {
       );
   }
 
-  /** Creates the schema that the dump is loaded into, and makes it the current database. */
-  async #begin({ session, schemas, database }: Locked): Promise<void> {
+  /** Makes the application's database the current one, and returns what it contains. */
+  async #replaceableContent({ session, schemas, database }: Locked): Promise<string[]> {
+    await session.run(`USE ${quoted(schemas.database)}`);
     const content = await contentOf(session, schemas.database);
+    if (content.length === 0 || this.#options.replace === true) return content;
+    throw new UserError(
+      content.includes(PLAN_TABLE)
+        ? `${database} has what an interrupted import left. Add --replace to drop all of it first`
+        : `${database} is not empty: it has ${printable(listed(content))}. ` +
+            'Add --replace to replace all of it with the dump, and keep a copy first with: holdfast database dump FILE',
+    );
+  }
+
+  /** Creates the schema that the dump is loaded into, and makes it the current database. */
+  async #begin(locked: Locked): Promise<void> {
+    const { session, schemas, database } = locked;
+    const content = await this.#replaceableContent(locked);
     const isLeftOver = content.includes(PLAN_TABLE);
-    if (content.length > 0 && this.#options.replace !== true)
-      throw new UserError(
-        `${database} is not empty: it has ${isLeftOver ? 'what an interrupted import left' : printable(listed(content))}. ` +
-          'Add --replace to replace all of it with the dump, and keep a copy first with: holdfast database dump FILE',
-      );
     await undoInPlace(session, schemas.database);
     const collation = await defaultCollation(session, schemas.database);
     this.#stage = 'loading';

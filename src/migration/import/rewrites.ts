@@ -72,13 +72,13 @@ const BEFORE_OBJECT =
 export function qualifierEdits(words: readonly Word[], { from, to, objects }: DatabaseRename): Edit[] {
   const isTableList = /^(?:DROP|RENAME|TRUNCATE)$/.test(words[0]?.key ?? '');
   return words.flatMap((word, index) => {
-    const [dot, name, after] = words.slice(index + 1, index + 4);
-    if (dot?.key !== '.' || name === undefined || !from.includes(word.value)) return [];
+    const name = words[index + 2];
+    if (!from.includes(word.value) || words[index + 1]?.key !== '.' || name === undefined) return [];
     const before = shapeBefore(words, index);
     const signs = [
       isTableList,
       BEFORE_OBJECT.test(before),
-      /^[.(]$/.test(after?.key ?? ''),
+      /^[.(]$/.test(shapeOf(words.slice(index + 3, index + 4))),
       objects.has(name.value) && !objects.has(word.value),
     ];
     if (!signs.includes(true) || /[.@]$/.test(before)) return [];

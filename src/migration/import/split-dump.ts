@@ -18,7 +18,7 @@ export interface DumpStatement {
 
 /** As in the client, `--` needs no space here. Version 999999 marks the line that turns on the client's sandbox mode. */
 const COMMENT = /(?:--|#)[^\n]*(?:\n|$)|\/\*(?:M?!999999|(?!M?!))[^]*?\*\//y;
-const SPACE = /[ \t\n\v\f\r]*/y;
+const NOT_SPACE = /[^ \t\n\v\f\r]|$/;
 const DELIMITER = /delimiter[ \t]+(['"`]?)([^\s\\]+?)\1(?:[ \t\r][^\n]*)?(?:\n|$)/iy;
 const SOURCE = /(?:source|system|connect|tee|pager|edit)[ \t]/iy;
 
@@ -67,7 +67,7 @@ class Splitter {
 
   *#statements(isLast: boolean): Generator<DumpStatement, void> {
     for (;;) {
-      this.#consume(this.#match(SPACE)?.[0].length ?? 0);
+      this.#consume(this.#text.search(NOT_SPACE));
       const [line, escapes] = [this.#line, this.#escapes];
       const [between, , delimiter] = this.#match(COMMENT) ?? this.#match(DELIMITER) ?? [];
       if (between === undefined) {

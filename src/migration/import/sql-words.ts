@@ -35,7 +35,7 @@ export function wordsOf(sql: string, escapes: Escapes = usualEscapes, most = Inf
         start,
         end,
       });
-    } else if (token.kind === 'word' || token.kind === 'symbol') {
+    } else if (['word', 'symbol'].includes(token.kind)) {
       const value = sql.slice(start, end);
       words.push({ key: value.toUpperCase(), value, start, end });
     }

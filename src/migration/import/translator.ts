@@ -138,17 +138,23 @@ export class Translator {
   }
 
   #content(parsed: Parsed): Translation | undefined {
-    const { sql, verb, type, name, line } = parsed;
+    const { verb, name, line } = parsed;
     const source = parsed.qualifier ?? this.#databases.current;
     if (!this.#databases.includes(source, line) || LEASE_TABLES.includes(name)) return undefined;
     const { database, schema } = this.#options;
     // A running sequencer would number entries in tables that are half loaded.
     if (schema === database && ledgerTables.includes(name))
       throw new DumpProblem(`importing a ledger ${stagingAdvice(toText(database))}`, line);
+    if (hasRows(verb)) return { kind: 'rows', sql: withQualifier(parsed, schema) };
+    return this.#definition(parsed, source);
+  }
+
+  #definition(parsed: Parsed, source: string | undefined): Translation {
+    const { sql, verb, type, name } = parsed;
+    const { database, schema } = this.#options;
     const isEvent = type === 'EVENT' && verb !== 'DROP';
     // The application's own name is replaced too, because the statement would otherwise reach the live tables.
     const rename = { from: [source, database], to: isEvent ? database : schema, objects: this.#objects };
-    if (hasRows(verb)) return { kind: 'rows', sql: withQualifier(parsed, schema) };
     if (verb === 'CREATE') this.#objects.add(name);
     const result = edited(sql, [...qualifierEdits(parsed.words, rename), ...this.#definitionEdits(parsed)]);
     return isEvent ? { kind: 'event', sql: result, name } : { kind: 'other', sql: result };
