@@ -9,7 +9,7 @@ import { AppFolder } from '../support/app-folder.ts';
 const ROOT = 'wordpress';
 const FILE = `name: blog
 services:
-  web: { run: 'php -S 127.0.0.1:$PORT -t ${ROOT}', instances: { min: 1, max: 1 } }
+  web: { run: 'php -S 127.0.0.1:$PORT -t ${ROOT}', health: { ready: /readme.html }, instances: { min: 1, max: 1 } }
 database: { topology: single, memory: 32Mi }
 `;
 const CONFIG = `<?php

@@ -8,6 +8,7 @@ import * as zlib from 'node:zlib';
 import type { RowDataPacket } from 'mysql2/promise';
 import { messageOf, OperationError, UserError } from '../../base/errors.ts';
 import { listed } from '../../base/format.ts';
+import { valueAt } from '../../base/raw-value.ts';
 import { tablesIn, tablesQuery } from '../../database/tables/read-tables.ts';
 import { connect, disconnect, type DatabaseTarget } from '../../migration/connection/connect.ts';
 import { requireNoInterruptedImport } from '../../migration/import/interrupted-import.ts';
@@ -66,8 +67,10 @@ export async function dumpDatabase(access: SqlAccess, output: Writable, request:
     if (said !== '') notify(said);
   } catch (error) {
     if (error instanceof UserError) throw error;
+    // A broken stdout counts as an interruption too, but its own error says more.
+    const isInterrupted = signal.aborted && valueAt(error, 'syscall') !== 'write';
     throw new OperationError(
-      `the dump did not finish: ${signal.aborted ? 'it was interrupted' : messageOf(error)}`,
+      `the dump did not finish: ${isInterrupted ? 'it was interrupted' : messageOf(error)}`,
     );
   } finally {
     await disconnect(target);

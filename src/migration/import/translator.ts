@@ -93,7 +93,11 @@ export class Translator {
     const [skipped, note] = SKIPPED.find(([pattern]) => pattern.test(shape)) ?? [];
     if (note !== undefined) this.#options.note(note);
     if (skipped !== undefined) return undefined;
-    if (verb === 'ROLLBACK') throw new DumpProblem('a dump cannot contain ROLLBACK. Remove it', line);
+    if (/^(?:ROLLBACK|LOAD)$/.test(verb))
+      throw new DumpProblem(
+        `${verb} is not supported in a dump. Use one that has its rows as INSERT statements`,
+        line,
+      );
     if (verb === 'SET') return this.#setting(parsed);
     if (verb === 'USE') return void (this.#databases.current = parsed.name);
     if (type === 'DATABASE' || type === 'SCHEMA') return this.#databaseDefaults(parsed);
