@@ -17,7 +17,8 @@ import { ReplicatedApp } from './support/replicated-app.ts';
 
 const NAMESPACE = 'importing';
 const WHERE = ['--context', '.', '--namespace', NAMESPACE];
-const FILE = 'name: ledger\nservices: { notes: { run: none } }\nmigrations: {}\n';
+const FILE =
+  'name: ledger\nservices: { notes: { run: none } }\ndatabase: { topology: single }\nmigrations: {}\n';
 const MIGRATIONS = { 'migrations/V1__written.sql': 'CREATE TABLE written (id BIGINT PRIMARY KEY);\n' };
 const WITHIN = 60_000;
 const SHOP =
