@@ -13,7 +13,7 @@ import { median, spread, type Measurement } from './measurement.ts';
 const MEGABYTES = Number(process.env['IMPORT_MEGABYTES'] ?? 1_000);
 const TURNS = Number(process.env['IMPORT_TURNS'] ?? 3);
 /** The size of one row in the dump, in bytes. */
-const ROW_BYTES = 385;
+const ROW_BYTES = 370;
 const TABLES = 4;
 const GOAL = 1.2;
 const COMMAND_TIMEOUT = 1_800_000;

@@ -1,9 +1,10 @@
 /** Imports into running applications on every topology, with their migrations, ledgers, replicas and services. */
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import type { ImportResult } from '../../src/client/database/import.ts';
 import { ask, assertShop, assertShopSells, dumpFile } from '../database/dumps/shop.ts';
-import { AppFolder } from '../support/app-folder.ts';
+import { AppFolder, killNow } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { services } from '../support/services.ts';
 
@@ -51,6 +52,27 @@ const holds = (check: Promise<unknown>): Promise<boolean> =>
     () => true,
     () => false,
   );
+
+/** Kills the primary while a dump is being loaded. */
+async function assertSurvivesCrash(app: AppFolder): Promise<void> {
+  const url = await urlOf(app, 'migrator');
+  await eventually('a failover is safe', async () => (await app.run(['database', 'status'])).code === 0);
+  await app.write(
+    'slow.sql',
+    'CREATE TABLE half (a INT PRIMARY KEY);\nINSERT INTO half VALUES (1);\nDO SLEEP(600);\n',
+  );
+  const running = app.start(['database', 'import', 'slow.sql', '--replace']);
+  const sleeping = "SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO LIKE 'DO SLEEP%'";
+  await eventually('the dump is being loaded', async () => (await ask(url, sleeping)).length > 0);
+  const [[pidFile] = []] = await ask(url, 'SELECT @@pid_file');
+  killNow(Number(await readFile(String(pidFile), 'utf8')));
+  const { code, stderr } = await running.result;
+  assert.equal(code, 1, stderr);
+  assert.match(stderr, /database is unchanged/);
+  await eventually('the old data is there', () => holds(ask(url, 'SELECT * FROM customer, visit')));
+  await imported(app, 'all.sql');
+  await assertShop(url);
+}
 
 test('a dump carries migrations and ledger to another application, and an older one halts the ledger', async () => {
   await using app = await start('single');
@@ -123,4 +145,5 @@ for (const topology of ['replication', 'galera'])
     await assertShopSells(url);
     await append(app, url, 2);
     await assert.rejects(ask(url, 'DELETE FROM holdfast_ledger_entry'), /denied/);
+    await assertSurvivesCrash(app);
   });
