@@ -9,6 +9,7 @@ import { databaseCluster } from './database-cluster.ts';
 import { database, galera } from './database.ts';
 import { down } from './down.ts';
 import { idle } from './idle.ts';
+import { importBench } from './import.ts';
 import { kill } from './kill.ts';
 import { kubernetes } from './kubernetes.ts';
 import { ledgerServers } from './ledger-servers.ts';
@@ -41,6 +42,7 @@ const benches: Readonly<Record<string, Bench>> = {
   database,
   galera,
   writers,
+  import: importBench,
   overload,
   'database-cluster': databaseCluster,
   kubernetes,

@@ -16,6 +16,7 @@ const RUNTIME = { haproxy: 'haproxy', mariadbd: 'mariadb-server', flock: 'util-l
 const TESTING = {
   ...RUNTIME,
   'mariadb-backup': 'mariadb-backup',
+  'mariadb-dump': 'mariadb-client',
   chromium: 'chromium',
   curl: 'curl',
   nginx: 'nginx-light',
