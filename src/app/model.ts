@@ -2,6 +2,7 @@
  * The parsed application, with defaults filled in and units resolved. Durations are in ms and sizes in bytes. It
  * contains no secrets, except any that the user wrote as a literal `value`.
  */
+import type { DatabaseSettings } from './database-settings.ts';
 
 /** Where the value of one environment variable comes from. */
 export type ValueSource =
@@ -131,6 +132,10 @@ export interface ManagedDatabase {
   readonly name: string;
   /** The size of the InnoDB buffer pool, in bytes. */
   readonly memory: number;
+  /** MariaDB's variables, if the file sets any. */
+  readonly settings?: DatabaseSettings;
+  /** The image of the servers on Kubernetes. Unset means the controller's default. */
+  readonly image?: string;
   /** The size of the Kubernetes volume, in bytes. */
   readonly storage: number;
   /** Unset means the cluster's default class. */

@@ -1,5 +1,6 @@
 /** Converts a validated file into the model, with lists instead of maps, tagged value sources, and all defaults. */
 import { defined } from '../base/defined.ts';
+import { toSettings } from './database-settings.ts';
 import type {
   App,
   Database,
@@ -142,6 +143,7 @@ function toDatabase(database: NonNullable<AppFile['database']>, appName: string)
   const { topology, name = defaultDatabaseName(appName), resources, failoverTimeout, ...server } = database;
   if (topology === 'external') return toExternal(database);
   const { memory, storage, storageClass, existingSecret, withoutReplicas, instances = SERVERS } = server;
+  const { image, settings = {} } = server;
   return {
     topology,
     instances: topology === 'single' ? 1 : instances,
@@ -150,7 +152,8 @@ function toDatabase(database: NonNullable<AppFile['database']>, appName: string)
     storage,
     ...(withoutReplicas === 'write' ? { writesAlone: true } : {}),
     ...(server.writers === 'all' ? { isMultiPrimary: true } : {}),
-    ...defined({ failoverTimeout, storageClass, existingSecret, resources: toResources(resources) }),
+    ...(Object.keys(settings).length === 0 ? {} : { settings: toSettings(settings) }),
+    ...defined({ failoverTimeout, image, storageClass, existingSecret, resources: toResources(resources) }),
   };
 }
 

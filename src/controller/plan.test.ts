@@ -358,6 +358,7 @@ class SimulatedMachine {
         return;
       }
       case 'start-database':
+      case 'apply-settings':
       case 'start-ledger':
       case 'stop-ledger':
       case 'migrate':

@@ -91,14 +91,21 @@ export async function reconcile<P extends ResolvedApp>(input: ReconcileInput<P>)
   const { observed, steps } = round;
   const status = statusOf({ ...round, history: (service) => platform.history(service), atWork: false });
   const denied = await carryOut(steps, { ...input, settings, desired });
-  const isWrong = known.problem !== undefined || known.refused !== undefined;
+  const { trial } = observed.database;
+  const problem = known.problem ?? (trial?.state === 'refused' ? trial.problem : undefined);
+  const isWrong = (problem ?? known.refused) !== undefined;
   return {
     status: isWrong ? { ...status, state: 'failing' } : status,
     leaving: observed.instances.some(({ state }) => state === 'leaving'),
     ...(desired.inForce?.app.services.some(scalesByTraffic) === true ? { followsLoad: true } : {}),
     awaitsRouters: steps.length === 0 && (observed.router.lacks ?? []).length > 0,
     ...known,
-    ...defined({ denied, volumeProblem: observed.database.volumeProblem, scaling: observed.scaling }),
+    ...defined({
+      problem,
+      denied,
+      volumeProblem: observed.database.volumeProblem,
+      scaling: observed.scaling,
+    }),
     ...defined({ contract: status.migrations.contract, outlook: observed.database.outlook }),
     ...defined({ redundancy: observed.redundancy, database: status.database }),
     // A release that is being rolled back no longer counts as stuck.

@@ -7,13 +7,22 @@ import { agentSettings, type Membership } from '../database/agent/agent-settings
 import { DatabaseAgent } from '../database/agent/database-agent.ts';
 import { FileLeaseStore } from '../database/cluster/file-lease-store.ts';
 import type { Coordination } from '../database/cluster/lease-store.ts';
+import { PREFLIGHT_VARIABLE } from '../database/server/preflight-request.ts';
 import type { DaemonContext } from './context.ts';
+import { databasePreflight } from './database-preflight.ts';
 
 /**
- * Runs until it is signalled.
+ * Runs until it is signalled. In a preflight Job it only runs that check.
  * @returns 0 when MariaDB shut down cleanly, 1 when it had to be killed
  */
 export async function agent(context: DaemonContext): Promise<number> {
+  const request = context.env[PREFLIGHT_VARIABLE];
+  if (request === undefined) return runAgent(context);
+  await databasePreflight(request, context.env['PATH'] ?? '');
+  return 0;
+}
+
+async function runAgent(context: DaemonContext): Promise<number> {
   const settings = agentSettings(context.env);
   const log = createLogger(context)('agent');
   const over = new AbortController();

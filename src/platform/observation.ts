@@ -118,8 +118,8 @@ export interface DatabaseMember extends Pick<ServerState, 'state' | 'problem'> {
  */
 export interface DatabasePreflight {
   readonly name: string;
-  readonly state: 'missing' | 'running' | 'passed';
-  /** Why the Job is not making progress. */
+  readonly state: 'missing' | 'running' | 'passed' | 'refused';
+  /** Why the Job is not making progress, or has refused the change. */
   readonly problem?: string;
 }
 
@@ -132,6 +132,8 @@ export interface DatabaseObservation extends Omit<DatabaseMember, 'id' | 'role' 
   readonly readySince?: number;
   /** The ids of other database processes that must be started or restarted. */
   readonly missing?: readonly string[];
+  /** A change of `database.settings` has yet to be passed to the servers. */
+  readonly hasNewSettings?: true;
   readonly trial?: DatabasePreflight;
   /** Kubernetes only: why the servers cannot change to the desired state, and what to do about it. */
   readonly held?: string;

@@ -68,6 +68,8 @@ export type SessionStep =
 export type ProcessStep =
   /** Starts one database server. */
   | { readonly kind: 'start-database'; readonly id: string }
+  /** Gives the database's servers their dynamic settings. */
+  | { readonly kind: 'apply-settings' }
   | InstanceStep
   /** Starts the ledger, or replaces one that is running with other settings. */
   | { readonly kind: 'start-ledger' }
@@ -151,6 +153,8 @@ export function componentOfStep(step: Step): string {
     case 'undrain-instance':
     case 'unroute-instance':
       return step.id;
+    case 'apply-settings':
+      return 'database';
     case 'start-ledger':
     case 'stop-ledger':
       return 'ledger';
@@ -173,6 +177,8 @@ export function describeStep(step: Step): string {
   switch (step.kind) {
     case 'start-database':
       return 'start the database';
+    case 'apply-settings':
+      return "apply the database's settings";
     case 'migrate':
       return 'apply pending migrations';
     case 'contract':

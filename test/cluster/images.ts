@@ -66,6 +66,11 @@ export async function buildReleaseImages(): Promise<ReleaseArchives> {
   };
 }
 
+/** Returns the archive of `localhost/holdfast-database:newer`, which has MariaDB 11.8. */
+export async function buildNewerDatabaseImage(): Promise<string> {
+  return join(await build(['--newer']), 'holdfast-database-newer.tar');
+}
+
 function archives(folder: string): ImageArchives {
   const archive = (name: string): string => join(folder, `${name}.tar`);
   return {

@@ -1,8 +1,43 @@
 /** The schemas of `database`, `ledger` and `migrations`. */
 import { z } from 'zod';
+import type { SettingInFile } from '../database-settings.ts';
 import { resources } from './resources-schema.ts';
-import { durationWithin, filePath, group, imageName, label, objectName, size, text } from './schema-terms.ts';
+import {
+  durationWithin,
+  filePath,
+  group,
+  imageName,
+  label,
+  mapOf,
+  objectName,
+  size,
+  text,
+} from './schema-terms.ts';
 import { replicasSource, urlSource } from './value-source.ts';
+
+const settingName = text("the name of one of MariaDB's system variables, such as max_connections", {
+  pattern: /^[A-Za-z][A-Za-z0-9_-]*$/,
+  longest: 64,
+});
+
+/** YAML has already rounded an integer beyond 2^53. */
+const settingValue = z
+  .unknown()
+  .refine(
+    (value): value is SettingInFile =>
+      typeof value === 'string'
+        ? /^\P{Cc}{0,2000}$/u.test(value)
+        : typeof value === 'boolean' ||
+          (typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER),
+    {
+      error:
+        'one line of at most 2000 characters, true or false, or a number (in quotes if it has over 15 digits)',
+    },
+  )
+  .meta({
+    type: ['string', 'number', 'boolean'],
+    description: "The variable's value, as in an option file.",
+  });
 
 export const database = group('topology and more', {
   topology: z
@@ -39,6 +74,16 @@ export const database = group('topology and more', {
     .optional()
     .describe('The database name, by default the application name with _ instead of -.'),
   memory: size('8Mi', '1024Gi', '128Mi').describe('The size of the InnoDB buffer pool.'),
+  settings: mapOf(settingName, settingValue, {
+    error: 'a map of MariaDB variables, such as { max_connections: 1000 }',
+  })
+    .optional()
+    .describe("MariaDB's system variables, such as max_allowed_packet: 64M."),
+  image: imageName
+    .optional()
+    .describe(
+      "The servers' image on Kubernetes, which determines the MariaDB version. By default Holdfast's own.",
+    ),
   storage: size('256Mi', '65536Gi', '10Gi').describe('The size of each volume on Kubernetes.'),
   storageClass: objectName('the name of a storage class')
     .optional()

@@ -30,7 +30,7 @@ function schemasIn(schema: unknown, path = '', insideLogic = false): Place[] {
   return [{ path, schema, insideLogic }, ...entriesOf(schema).flatMap(([key, value]) => inner(key, value))];
 }
 
-test('the schema is structural: each node has one type, except inside conditions', () => {
+test('the schema is structural: each node has one type, except inside conditions and for a MariaDB setting', () => {
   const places = schemasIn(appJsonSchema());
   assert.ok(places.some(({ insideLogic }) => insideLogic));
   for (const { path, schema, insideLogic } of places) {
@@ -41,7 +41,7 @@ test('the schema is structural: each node has one type, except inside conditions
         [],
         path,
       );
-    } else {
+    } else if (path !== '.database.settings.*') {
       assert.equal(typeof schema['type'], 'string', path);
     }
   }

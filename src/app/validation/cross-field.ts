@@ -7,6 +7,7 @@ import { nearestName } from '../../base/nearest-name.ts';
 import { entriesOf, isMap, keysOf, valueAt } from '../../base/raw-value.ts';
 import { isFreeDatabaseName } from '../schema/database-schema.ts';
 import type { ValidationFinding } from './finding.ts';
+import { refusedSettings } from './refused-settings.ts';
 
 /** Returns the findings in no particular order. */
 export function crossFieldFindings(data: unknown): ValidationFinding[] {
@@ -181,6 +182,7 @@ function checkDatabase(data: unknown): ValidationFinding[] {
       : refused(data, ['database'], ['writers'], 'only topology galera has it')),
     ...refused(data, ['database'], ['url', 'replicas'], 'only topology external has it'),
     ...checkDefaultName(data),
+    ...refusedSettings(data),
   ];
 }
 
@@ -207,6 +209,8 @@ const MANAGED_SERVER_KEYS = [
   'writers',
   'name',
   'memory',
+  'settings',
+  'image',
   'storage',
   'storageClass',
   'existingSecret',

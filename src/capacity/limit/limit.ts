@@ -44,7 +44,8 @@ export function describeLimit(limit: Limit): LimitDescription {
     case 'max-connections':
       return {
         name: `MariaDB's max_connections (${limit.most})`,
-        advice: 'MariaDB refused connections. Let each service open fewer of them, or raise max_connections.',
+        advice:
+          'MariaDB refused connections. Let each service open fewer of them, or raise database.settings.max_connections.',
       };
     case 'redo-log':
       return {

@@ -38,7 +38,10 @@ function planTrial({ name, state, problem = 'it is being tried' }: DatabasePrefl
   const step = { kind: 'apply-object', object: 'Job', name, part: 'database', reason } as const;
   const wait: Waiting = {
     part: 'database',
-    reason: `it keeps running unchanged until a trial shows that the new configuration can start: ${problem}`,
+    reason:
+      state === 'refused'
+        ? problem
+        : `it keeps running unchanged until a trial shows that the new configuration can start: ${problem}`,
   };
   return { steps: state === 'missing' ? [step] : [], waiting: [wait] };
 }

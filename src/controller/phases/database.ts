@@ -6,7 +6,13 @@ import type { PhaseInput, PhasePlan } from '../phase.ts';
  * database is only watched.
  */
 export function planDatabase({ observed }: PhaseInput): PhasePlan<ProcessStep> {
-  const { state, problem, members = [], missing = [] } = observed.database;
+  const { state, problem, members = [], missing = [], hasNewSettings } = observed.database;
+  // This goes first, so that a server which starts for the same change starts with them.
+  if (hasNewSettings === true)
+    return {
+      steps: [{ kind: 'apply-settings' }],
+      waiting: [{ part: 'database', reason: 'its settings are being applied' }],
+    };
   const absent = members.filter((member) => member.state === 'absent');
   const ids = [...absent.map(({ id }) => id), ...missing];
   const steps = ids.map((id) => ({ kind: 'start-database', id }) as const);

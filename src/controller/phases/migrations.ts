@@ -16,13 +16,17 @@ export function planMigrations(input: PhaseInput): PhasePlan<AdmitStep | SharedS
     return applySet(set, input);
   const contract = hasBegunContract(desired) ? waitsForContract(input) : undefined;
   if (contract !== undefined) return wait(contract);
-  const isDue = desired.inForce !== desired.wanted && !isTopologyHeld(input);
+  const isDue = desired.inForce !== desired.wanted && !isDatabaseHeld(input);
   return { steps: isDue ? [{ kind: 'admit' }] : [], waiting: [] };
 }
 
-/** Services must not get the addresses of several servers while the table check still holds those servers back. */
-function isTopologyHeld({ desired, observed }: PhaseInput): boolean {
-  return observed.database.trial !== undefined && hasSeveralServers(desired.wanted.app.database);
+/**
+ * Services must not get the addresses of several servers while the table check still holds those servers back. A new
+ * version may also depend on the new settings.
+ */
+function isDatabaseHeld({ desired, observed }: PhaseInput): boolean {
+  const { trial, hasNewSettings = false } = observed.database;
+  return hasNewSettings || (trial !== undefined && hasSeveralServers(desired.wanted.app.database));
 }
 
 function applySet(set: string, input: PhaseInput): PhasePlan<AdmitStep | SharedStep> {
@@ -55,7 +59,7 @@ function wait(reason: string): PhasePlan<never> {
 /** Returns the reason why the set cannot be run yet. */
 function blockerOf(set: string, input: PhaseInput): string | undefined {
   const { migrations, database } = input.observed;
-  if (database.state !== 'ready') return 'wait for the database';
+  if (database.state !== 'ready' || database.hasNewSettings === true) return 'wait for the database';
   if (migrations.set === set) return undefined;
   if (migrations.state !== 'running') return waitsForContract(input);
   if (migrations.problem !== undefined) return `wait for the previous run, which ${migrations.problem}`;

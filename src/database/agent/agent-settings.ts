@@ -1,15 +1,19 @@
 /** Reads the agent's settings from its environment variables. */
 import { z } from 'zod';
+import type { DatabaseSettings } from '../../app/database-settings.ts';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import { defined } from '../../base/defined.ts';
 import { durationIn, textIn, type Environment } from '../../base/environment.ts';
 import { UserError } from '../../base/errors.ts';
+import { parseSettings } from '../settings/settings-file.ts';
 
 export interface AgentSettings {
   /** The application's database. */
   readonly database: string;
   /** The size of the buffer pool, in bytes. */
   readonly memory: number;
+  /** The entries of `database.settings` that need a restart. The others are in a file beside `recordFile`. */
+  readonly restartSettings?: DatabaseSettings;
   /** The folder with one file per account, named after the user and containing the password. */
   readonly accountsFolder: string;
   /** The folder on the volume that holds the data, the lock and temporary files. */
@@ -77,6 +81,7 @@ const largestPort = 65_535;
 
 /** @throws UserError that names the invalid variable */
 export function agentSettings(env: Environment): AgentSettings {
+  const settings = env['HOLDFAST_DATABASE_SETTINGS'];
   return {
     database: textIn(env, 'HOLDFAST_DATABASE_NAME'),
     memory: wholeNumber(env, 'HOLDFAST_DATABASE_MEMORY', 134_217_728, 2 ** 50),
@@ -88,6 +93,7 @@ export function agentSettings(env: Environment): AgentSettings {
     graceMs: durationIn(env, 'HOLDFAST_GRACE', '55s'),
     ...defined({
       host: env['HOLDFAST_HOST'],
+      restartSettings: settings === undefined ? undefined : parseSettings(settings),
       recordFile: env['HOLDFAST_DATABASE_RECORD'],
       membership: membershipIn(env),
     }),

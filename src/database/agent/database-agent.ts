@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { defined } from '../../base/defined.ts';
 import { messageOf } from '../../base/errors.ts';
 import type { Log } from '../../base/log.ts';
+import { requireProgram } from '../../base/programs.ts';
 import { sleep, sleepOrThrow } from '../../base/sleep.ts';
 import type { DatabaseUse } from '../activity/database-use.ts';
 import { watchFor } from '../activity/database-watch.ts';
@@ -27,6 +28,8 @@ import type { DesiredServer } from '../server/prepare-server.ts';
 import { isRunning } from '../server/server-process.ts';
 import type { ServerState } from '../server/server-state.ts';
 import { ServerSupervisor } from '../server/server-supervisor.ts';
+import { lastUsedVersion, programVersion, refuseDowngrade } from '../server/server-version.ts';
+import { readSettings, settingsDigest, settingsFileBeside } from '../settings/settings-file.ts';
 import { volumeOf } from '../server/volume.ts';
 import {
   accountFileNames,
@@ -87,8 +90,13 @@ export class DatabaseAgent {
       state: this.#deps.end.aborted ? 'stopping' : phaseOf(state, startsIn),
       starts: this.#child?.starts ?? 0,
       ...defined({ accounts: this.#accounts(), volume, version: this.#server?.version, problem }),
-      ...defined({ stamp, mismatch }),
+      ...defined({ stamp, mismatch, settings: this.#settings() }),
     };
+  }
+
+  #settings(): AgentState['settings'] {
+    const { tried, problem } = this.#server?.settings ?? {};
+    return tried && { digest: settingsDigest(tried), ...defined({ problem }) };
   }
 
   #observe(): Partial<ServerState> {
@@ -168,6 +176,7 @@ export class DatabaseAgent {
       this.#deps.log(messageOf(error), 'error'),
     );
     try {
+      await this.#refuseDowngrade();
       await this.#awaitRecord();
       if (settings.membership === undefined || meeting === undefined) await this.#keepRunning(child, server);
       else await this.#runMember(settings.membership, child, server, meeting);
@@ -180,6 +189,14 @@ export class DatabaseAgent {
       await proxy;
       await lock.close();
     }
+  }
+
+  /** A member runs MariaDB on its data before the first start, to recover its position, so this cannot wait until then. */
+  async #refuseDowngrade(): Promise<void> {
+    const { settings, searchPath } = this.#deps;
+    if (settings.membership === undefined) return;
+    const version = await programVersion(requireProgram('mariadbd', searchPath));
+    refuseDowngrade(`the data in ${settings.dataFolder}`, lastUsedVersion(settings.dataFolder), version);
   }
 
   /**
@@ -271,10 +288,11 @@ export class DatabaseAgent {
   }
 
   async #wanted(): Promise<DesiredServer> {
-    const { accountsFolder, database, port, memory } = this.#deps.settings;
+    const { accountsFolder, database, port, memory, recordFile, restartSettings } = this.#deps.settings;
     const read = parseAccounts(database, await readAccountFiles(accountsFolder));
     const accounts = (await this.#member?.withCertificates(read)) ?? read;
-    return { port, memory, accounts, ...this.#member?.options };
+    const dynamic = recordFile === undefined ? {} : await readSettings(settingsFileBeside(recordFile));
+    return { port, memory, accounts, settings: { ...restartSettings, ...dynamic }, ...this.#member?.options };
   }
 
   /** Describes the accounts of the running server. */

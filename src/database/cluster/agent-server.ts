@@ -12,9 +12,10 @@ import { GALERA, type DataReport } from '../recovery/data-report.ts';
 import { volumeOf } from '../server/volume.ts';
 import { readIfThere, writeFileSafely } from '../../base/files.ts';
 import { bootId } from '../../base/process-identity.ts';
-import { CANNOT_ROLL_BACK } from '../server/diagnosis.ts';
+import { CANNOT_ROLL_BACK, diagnose } from '../server/diagnosis.ts';
 import { isRunning } from '../server/server-process.ts';
 import type { ServerSupervisor } from '../server/server-supervisor.ts';
+import { ToolFailure } from '../server/tools.ts';
 import { GROUP_CERTIFICATE } from './group-certificate.ts';
 import { serverPaths } from '../server/server-config.ts';
 import { clonedPosition, receiveClone, type CloneTarget } from './clone.ts';
@@ -187,7 +188,12 @@ export class AgentServer implements MemberServer {
       await rm(this.#boot, { force: true });
     onStart(start);
     this.#opened = undefined;
-    await supervisor.start();
+    await supervisor.start().catch((error: unknown) => {
+      // Before an upgrade, another server is the first to open the data.
+      if (error instanceof ToolFailure)
+        this.noteFailure(diagnose({ code: 1, signal: null, log: error.stderr }));
+      throw error;
+    });
     this.#opened = { file: await this.#systemTablespace(), at: 0, isThere: true };
     this.#stored = await this.#read();
     await onStarted(child.pid ?? 0, start);

@@ -7,9 +7,11 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { OperationError } from '../../base/errors.ts';
+import { requireProgram } from '../../base/programs.ts';
 import type { Account } from '../accounts.ts';
 import { unfinishedFolder } from '../server/data-folder.ts';
 import { serverPaths } from '../server/server-config.ts';
+import { dataVersion, programVersion, refuseDowngrade } from '../server/server-version.ts';
 import { unblockClone, type DonorOptions } from './unblock-clone.ts';
 import type { MemberAddress } from './member.ts';
 import type { ServerSession } from '../server/server-session.ts';
@@ -93,6 +95,9 @@ export async function receiveClone<T>(
       await done.catch(() => undefined);
       throw error;
     });
+    // During an upgrade the donor may be of another series. The clone of an older one is upgraded at its first start.
+    const version = await programVersion(requireProgram('mariadbd', target.searchPath));
+    refuseDowngrade(`the data of ${member.id}`, dataVersion(unfinished), version);
     await startTool(['mariadb-backup', '--prepare', `--target-dir=${unfinished}`], target, signal).done;
     const seen = await inspect(unfinished);
     await keepReplaced(data, isRedundant);

@@ -7,6 +7,7 @@ import { open, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { startTool, type ToolEnvironment } from './tools.ts';
 import { offlineServer } from './offline-server.ts';
+import type { ReplicationOptions } from './server-config.ts';
 
 /** The base name of the binary log. See `replicationLines`. */
 const LOG = 'binlog';
@@ -14,11 +15,15 @@ const LOG = 'binlog';
 const FLAGS_AT = 21;
 const IN_USE = 1;
 
-/** @param data the data directory of a server that is not running */
+/**
+ * @param data the data directory of a server that is not running
+ * @param member set for a replication member, whose recovery must do what its own start would
+ */
 export async function recoverWithBinlog(
   data: string,
   environment: ToolEnvironment,
   signal: AbortSignal,
+  member?: Pick<ReplicationOptions, 'serverId' | 'as'>,
 ): Promise<void> {
   if (!(await wasNotClosed(data))) return;
   const ending = join(environment.scratch, 'end.sql');
@@ -28,6 +33,8 @@ export async function recoverWithBinlog(
     '--skip-slave-start',
     `--log-bin=${LOG}`,
     `--init-file=${ending}`,
+    ...(member === undefined ? [] : [`--server-id=${member.serverId}`]),
+    ...(member?.as === 'replica' ? ['--init-rpl-role=SLAVE', '--rpl-semi-sync-slave-enabled'] : []),
   ];
   await startTool(args, environment, signal).done;
 }

@@ -1,6 +1,8 @@
-/** Prepares a server's start: initializes its data the first time, and writes its option and account files. */
+/** Prepares a server's start: initializes or upgrades its data, and writes its option and account files. */
 import { writeFile } from 'node:fs/promises';
 import { relative } from 'node:path';
+import type { DatabaseSettings } from '../../app/database-settings.ts';
+import { replaceFile } from '../../base/files.ts';
 import { requireProgram } from '../../base/programs.ts';
 import { accountsSql, anyHost, localHosts, type AccountHosts, type DatabaseAccounts } from '../accounts.ts';
 import { emptyTemporaryFolder, initialiseDataFolder } from './data-folder.ts';
@@ -11,6 +13,12 @@ import { SYNC_TABLE_PRIVILEGES, tablePrivilegesSql } from '../table-privileges.t
 import { recoverWithBinlog } from './binlog-recovery.ts';
 import type { ServerCommand } from './server-process.ts';
 import { claimData, programVersion, type ServerVersion } from './server-version.ts';
+import { globalVariables } from '../settings/default-settings.ts';
+import { givenSettingsFile } from '../settings/live-settings.ts';
+import { restartSettings } from '../settings/restart-settings.ts';
+import { initFileSql } from '../settings/setting-syntax.ts';
+import { presentRedoLog, redoLogSize } from '../storage/redo-log.ts';
+import { collationLine, needsUpgrade, upgradeData } from './upgrade-data.ts';
 import { volumeOf } from './volume.ts';
 
 /** The settings that never change. With a `bindAddress`, accounts may log in from other hosts. */
@@ -22,8 +30,11 @@ export type ServerLocation = Pick<
   readonly searchPath: string;
 };
 
-/** The settings that may change between starts. The accounts may also change while the server runs. */
-export type DesiredServer = Pick<ServerConfigOptions, 'port' | 'memory' | 'replication' | 'galera'> & {
+/** The settings that may change between starts. The accounts and dynamic variables may also change while the server runs. */
+export type DesiredServer = Pick<
+  ServerConfigOptions,
+  'port' | 'memory' | 'replication' | 'galera' | 'settings'
+> & {
   readonly accounts: DatabaseAccounts;
 };
 
@@ -40,14 +51,19 @@ export async function prepareServer(
   const { data } = serverPaths(folder);
   await initialiseDataFolder({ folder: data, searchPath, signal });
   const temporary = await emptyTemporaryFolder(folder);
-  if (wanted.replication === undefined)
-    await recoverWithBinlog(data, { searchPath, scratch: temporary }, signal);
-  const volumeSize = (await volumeOf(folder))?.size ?? 0;
+  const [tools, isUpgrade] = [{ searchPath, scratch: temporary }, needsUpgrade(data, version)];
+  if (wanted.replication === undefined || isUpgrade)
+    await recoverWithBinlog(data, tools, signal, wanted.replication);
+  if (isUpgrade) await upgradeData(data, version, tools, signal);
+  const volume = (await volumeOf(folder)) ?? { size: 0, free: 0 };
+  const volumeSize = volume.size;
   if (wanted.galera !== undefined) await createSparseGcache(data, volumeSize);
   const { paths, defaultsFile, args } = serverConfig({
     ...location,
     ...wanted,
     volumeSize,
+    redoLog: redoLogSize(wanted.memory, volume, presentRedoLog(data)),
+    collations: collationLine(data, version),
     // The path is relative to the data directory, so that it keeps working if the folder is moved.
     temporary: relative(data, temporary),
     runsAsRoot: process.getuid?.() === 0,
@@ -58,8 +74,17 @@ export async function prepareServer(
   const own = wanted.galera === undefined ? '' : `${WSREP_OFF};\n`;
   // A connection keeps the privileges on the database that it started with, so they are narrowed before the first one is accepted.
   const routines = [...routinesSql(wanted.accounts.database, hostsOf(location)), SYNC_TABLE_PRIVILEGES];
-  await writeFile(paths.accounts, `${own}${accounts}${routines.join(';\n')};\n`, { mode: 0o600 });
+  const variables = variablesOf(wanted);
+  const statements = [...routines, ...initFileSql(variables)];
+  await writeFile(paths.accounts, `${own}${accounts}${statements.join(';\n')};\n`, { mode: 0o600 });
+  const given = { ...restartSettings(wanted.settings), ...variables };
+  await replaceFile(givenSettingsFile(location), JSON.stringify(given));
   return { command: { program, args, port: wanted.port }, version };
+}
+
+/** Returns the variables that the server gets by `SET GLOBAL`. */
+export function variablesOf({ memory, settings, replication, galera }: DesiredServer): DatabaseSettings {
+  return globalVariables({ memory, settings, isSingle: (replication ?? galera) === undefined });
 }
 
 /** On Galera, this keeps the session's later statements local to this server. */

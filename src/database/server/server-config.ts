@@ -5,12 +5,17 @@
  */
 
 import { join } from 'node:path';
+import type { DatabaseSettings } from '../../app/database-settings.ts';
 import { UserError } from '../../base/errors.ts';
 import { GROUP_CERTIFICATE } from '../cluster/group-certificate.ts';
 import { galeraLines, type GaleraOptions } from '../galera/options.ts';
 import { quotedOption } from './option-file.ts';
 import { binlogFileSize } from '../storage/binlog-retention.ts';
 import { gcacheSize } from '../storage/gcache.ts';
+import { SMALLEST_REDO_LOG } from '../storage/redo-log.ts';
+import { MAX_CONNECTIONS, SQL_MODE } from '../settings/default-settings.ts';
+import { restartSettings } from '../settings/restart-settings.ts';
+import { optionLines } from '../settings/setting-syntax.ts';
 
 /** The paths of one server's files. */
 export interface ServerPaths {
@@ -44,6 +49,12 @@ export interface ServerConfigOptions {
   readonly temporary?: string;
   /** The size of the volume in bytes, by which binary logs and the gcache are sized. Without it they get their smallest sizes. */
   readonly volumeSize?: number;
+  /** The size of the redo log in bytes. The default is MariaDB's. */
+  readonly redoLog?: number;
+  /** The result of `collationLine`. */
+  readonly collations?: string;
+  /** The file's `database.settings`. Only those that need a restart become options; the init file sets the others. */
+  readonly settings?: DatabaseSettings | undefined;
 }
 
 export interface ReplicationOptions {
@@ -95,13 +106,22 @@ export function serverConfig(options: ServerConfigOptions): ServerConfig {
   const paths = serverPaths(options.folder, options.scratch);
   const args = [`--defaults-file=${paths.defaults}`];
   if (options.runsAsRoot) args.push('--user=root');
-  return { paths, defaultsFile: defaultsFile(options, paths), args };
+  return { paths, defaultsFile: defaultsFile(options, paths) + settingLines(options), args };
 }
 
 /** Reads the buffer pool size in bytes from an option file. */
 export function memoryIn(options: string): number | undefined {
   const [, bytes] = /^innodb-buffer-pool-size = (\d+)$/m.exec(options) ?? [];
   return bytes === undefined ? undefined : Number(bytes);
+}
+
+/** These come last, because a later line overrides an earlier one. */
+function settingLines({
+  redoLog = SMALLEST_REDO_LOG,
+  collations = '',
+  settings,
+}: ServerConfigOptions): string {
+  return `\ninnodb-log-file-size = ${redoLog}\n${collations}${optionLines(restartSettings(settings))}`;
 }
 
 function defaultsFile(options: ServerConfigOptions, paths: ServerPaths): string {
@@ -119,9 +139,12 @@ port = ${options.port}
 skip-name-resolve
 
 # The value that accountsSql() is written for.
-sql-mode = STRICT_TRANS_TABLES,ERROR_FOR_DIVISION_BY_ZERO,NO_AUTO_CREATE_USER,NO_ENGINE_SUBSTITUTION
+sql-mode = ${SQL_MODE}
 character-set-server = utf8mb4
-max-connections = 500
+max-connections = ${MAX_CONNECTIONS}
+
+# A single server's init file turns it on once the accounts exist, and a member's agent does so on the primary.
+event-scheduler = OFF
 
 # A commit is on the disk before it is acknowledged.
 innodb-flush-log-at-trx-commit = 1

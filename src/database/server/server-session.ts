@@ -3,9 +3,13 @@ import { createConnection, type Connection } from 'mysql2/promise';
 import type { Account } from '../accounts.ts';
 import { skipCausalReads } from '../causal-reads.ts';
 import { isFatal } from '../server-error.ts';
+import { SQL_MODE } from '../settings/default-settings.ts';
 import { timedQuery } from '../timed-query.ts';
 
 export type ServerRow = Readonly<Record<string, string | number | null>>;
+
+/** Holdfast's sessions keep MariaDB's defaults of the variables that `database.settings` could turn against them. */
+export const OWN_SESSION = `SET SESSION sql_mode = '${SQL_MODE}', wait_timeout = 28800, lock_wait_timeout = 86400, idle_transaction_timeout = 0`;
 
 export class ServerSession {
   readonly #connection: Connection;
@@ -23,7 +27,12 @@ export class ServerSession {
     const connection = await createConnection({ socketPath, user, password, connectTimeout: timeout });
     connection.on('error', () => undefined);
     await skipCausalReads(connection, timeout);
-    return new ServerSession(connection, timeout);
+    const session = new ServerSession(connection, timeout);
+    await session.run(OWN_SESSION).catch((error: unknown) => {
+      session.close();
+      throw error;
+    });
+    return session;
   }
 
   async rows(sql: string, values: readonly (string | number)[] = []): Promise<readonly ServerRow[]> {

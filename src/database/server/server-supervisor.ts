@@ -1,15 +1,20 @@
 /**
- * Supervises one Holdfast-managed MariaDB server on either platform: starts it, probes it, keeps its accounts in the
- * desired state, and stops it. `observe` says when it should be started, and the caller then calls `start`.
+ * Supervises one Holdfast-managed MariaDB server on either platform: starts it, probes it, keeps its accounts and
+ * settings in the desired state, and stops it. `observe` says when it should be started, and the caller then calls `start`.
  */
 import { mkdir } from 'node:fs/promises';
 import { createConnection } from 'mysql2/promise';
+import type { DatabaseSettings } from '../../app/database-settings.ts';
+import { defined } from '../../base/defined.ts';
 import { messageOf } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import { accountsChangeSql, adoptAccountsSql, type DatabaseAccounts } from '../accounts.ts';
 import { skipCausalReads } from '../causal-reads.ts';
 import { connectionOptions, connectionUrl } from '../connection-url.ts';
 import { probeDatabase, type DatabaseProbeResult } from '../probe.ts';
+import { givenSettingsFile, LiveSettings } from '../settings/live-settings.ts';
+import { dynamicSettings } from '../settings/restart-settings.ts';
+import type { Query } from '../settings/set-variables.ts';
 import { SYNC_TABLE_PRIVILEGES } from '../table-privileges.ts';
 import { tablesFingerprint } from '../tables/tables-fingerprint.ts';
 import { timedQuery } from '../timed-query.ts';
@@ -17,12 +22,14 @@ import {
   hostsOf,
   prepareServer,
   routinesSql,
+  variablesOf,
   WSREP_OFF,
   type DesiredServer,
   type ServerLocation,
 } from './prepare-server.ts';
 import { serverPaths } from './server-config.ts';
 import { isRunning, type ServerProcess, type ServerRun } from './server-process.ts';
+import { OWN_SESSION } from './server-session.ts';
 import { serverState, type ServerState } from './server-state.ts';
 import type { ServerVersion } from './server-version.ts';
 import { ServerWatch } from './server-watch.ts';
@@ -56,6 +63,9 @@ export class ServerSupervisor {
    * The fingerprint of the tables for which services have been granted privileges. It is unknown right after a start.
    */
   #tables: string | undefined;
+  #live: LiveSettings | undefined;
+  /** The file's dynamic settings that were last tried on the running server, and why some of them are not in effect. */
+  settings: { readonly tried: DatabaseSettings; readonly problem: string | undefined } | undefined;
   /** The MariaDB version at the most recent start attempt. */
   version: ServerVersion | undefined;
 
@@ -139,7 +149,7 @@ export class ServerSupervisor {
     await this.#deps.beforeStart?.();
     await process.start(command);
     this.#given = wanted;
-    this.#tables = undefined;
+    [this.#tables, this.#live, this.settings] = [undefined, undefined, undefined];
     this.#watch?.reset();
     this.#watch ??= this.#startProbing();
   }
@@ -158,7 +168,24 @@ export class ServerSupervisor {
     const isFirst = process.life?.readyAt === undefined;
     if (!answer.answers) return stateOfFailedProbe(answer, isFirst);
     if (isFirst) await process.noteReady(clock());
-    return { state: 'ready', ...(await this.#followAccounts(url)) };
+    // The settings go first, because a change of the accounts may replace the password in the URL.
+    const problem = await this.#followSettings(url);
+    return { state: 'ready', ...defined({ problem }), ...(await this.#followAccounts(url)) };
+  }
+
+  /** Applies the dynamic settings that have changed, and returns what is wrong. */
+  async #followSettings(url: string): Promise<string | undefined> {
+    const { wanted, place } = this.#deps;
+    const live = (this.#live ??= new LiveSettings(givenSettingsFile(place)));
+    try {
+      const next = await wanted();
+      const variables = variablesOf({ ...(this.#given ?? next), settings: next.settings });
+      const problem = await live.follow(variables, (work) => asAdministrator(url, work));
+      if (live === this.#live) this.settings = { tried: dynamicSettings(next.settings), problem };
+      return problem;
+    } catch (error) {
+      return `the settings could not be changed, so the previous ones stay active: ${messageOf(error)}`;
+    }
   }
 
   /** Reconciles the running server's accounts, and their privileges on the current tables. */
@@ -207,17 +234,27 @@ function stateOfFailedProbe(answer: DatabaseProbeResult & { answers: false }, is
 }
 
 /** @returns the rows of the last statement */
-async function execute(url: string, statements: readonly string[]): Promise<unknown> {
+function execute(url: string, statements: readonly string[]): Promise<unknown> {
+  return asAdministrator(url, async (query) => {
+    let rows: unknown;
+    for (const sql of statements) rows = await query(sql);
+    return rows;
+  });
+}
+
+async function asAdministrator<Result>(
+  url: string,
+  work: (query: Query) => Promise<Result>,
+): Promise<Result> {
   const connection = await createConnection(connectionOptions(url));
   connection.on('error', () => undefined);
   try {
     await skipCausalReads(connection, CHANGE_TIMEOUT);
     // Each member has its own accounts, so these statements are not replicated.
-    await connection.query('SET SESSION sql_log_bin = 0');
-    let rows: unknown;
-    for (const sql of statements) rows = await timedQuery(connection, { sql, timeout: CHANGE_TIMEOUT });
+    await connection.query(`${OWN_SESSION}, sql_log_bin = 0`);
+    const result = await work((sql) => timedQuery(connection, { sql, timeout: CHANGE_TIMEOUT }));
     await connection.end();
-    return rows;
+    return result;
   } finally {
     connection.destroy();
   }

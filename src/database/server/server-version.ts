@@ -19,6 +19,8 @@ const versionFile = 'mariadb-version';
 
 /** The version files that MariaDB's own tools leave in a data directory, under their old and new names. */
 const toolFiles = ['mysql_upgrade_info', 'mariadb_upgrade_info'];
+/** The file in which mariadb-backup describes a clone, under its old and new name. */
+const cloneFiles = ['xtrabackup_info', 'mariadb_backup_info'];
 
 /** Extracts the version from `mariadbd --version` or from a version file. Returns undefined if there is none. */
 export function parseVersion(text: string): ServerVersion | undefined {
@@ -32,14 +34,57 @@ export function compareSeries(a: ServerVersion, b: ServerVersion): number {
   return major - otherMajor || minor - otherMinor;
 }
 
-/** Runs the program to get its version. */
-export async function programVersion(program: string): Promise<ServerVersion> {
+/** Returns the major and minor version, such as `10.11`. */
+export function seriesOf(version: ServerVersion): string {
+  return version.split('.', 2).join('.');
+}
+
+/**
+ * Runs the program to get its version.
+ * @param searchPath where to find a program that is not given by its path
+ */
+export async function programVersion(program: string, searchPath?: string): Promise<ServerVersion> {
   const { stdout } = await promisify(execFile)(program, ['--no-defaults', '--version'], {
     timeout: versionTimeoutMs,
+    ...(searchPath === undefined ? {} : { env: { PATH: searchPath } }),
   });
-  const version = parseVersion(stdout.replace(/^.*\bVer\b/, ''));
+  // The output begins with the program's path, which may contain a version too.
+  const version = parseVersion(stdout.replace(/^.*\b(?:Ver|from)\b/, ''));
   if (version === undefined) throw new OperationError(`${program} did not report its version: ${stdout}`);
   return version;
+}
+
+/** Returns the version whose system tables a data directory has: that of its installer, last upgrade or donor. */
+export function dataVersion(data: string): ServerVersion | undefined {
+  return newest([
+    ...toolFiles.map((name) => parseVersion(textOf(join(data, name)))),
+    ...cloneFiles.map((name) => /^server_version = (\d+\.\d+\.\d+)/m.exec(textOf(join(data, name)))?.[1]),
+  ]);
+}
+
+/** Returns the newest version that has used the data in the `data` subfolder of a server's folder. */
+export function lastUsedVersion(folder: string): ServerVersion | undefined {
+  return newest([parseVersion(textOf(join(folder, versionFile))), dataVersion(join(folder, 'data'))]);
+}
+
+function newest(versions: readonly (ServerVersion | undefined)[]): ServerVersion | undefined {
+  return versions.filter((version) => version !== undefined).toSorted((a, b) => compareSeries(b, a))[0];
+}
+
+function textOf(file: string): string {
+  return existsSync(file) ? readFileSync(file, 'utf8') : '';
+}
+
+/**
+ * @param what names the data in the message
+ * @throws UserError if `version` is of an older series than the one that has `used` the data
+ */
+export function refuseDowngrade(what: string, used: ServerVersion | undefined, version: ServerVersion): void {
+  if (used !== undefined && compareSeries(used, version) > 0)
+    throw new UserError(
+      `${what} was last used by MariaDB ${used}, this is ${version}: ` +
+        `an older server can damage it. Use MariaDB ${seriesOf(used)} or newer`,
+    );
 }
 
 /**
@@ -47,14 +92,6 @@ export async function programVersion(program: string): Promise<ServerVersion> {
  * @throws UserError if a newer series has used it
  */
 export async function claimData(folder: string, version: ServerVersion): Promise<void> {
-  const files = [join(folder, versionFile), ...toolFiles.map((name) => join(folder, 'data', name))];
-  const seen = files.filter(existsSync).map((file) => parseVersion(readFileSync(file, 'utf8')));
-  const newer = seen.find((other) => other !== undefined && compareSeries(other, version) > 0);
-  if (newer !== undefined) {
-    throw new UserError(
-      `the data in ${folder} was last used by MariaDB ${newer}, this is ${version}: ` +
-        `an older server can damage it. Use MariaDB ${newer.replace(/\.\d+$/, '')} or newer`,
-    );
-  }
+  refuseDowngrade(`the data in ${folder}`, lastUsedVersion(folder), version);
   await writeFile(join(folder, versionFile), `${version}\n`, { mode: 0o600 });
 }

@@ -60,6 +60,9 @@ export interface Tool {
   readonly done: Promise<string>;
 }
 
+/** A command with this prefix is killed by the kernel when this process exits. */
+export const DIES_WITH_PARENT = ['setpriv', '--pdeathsig', 'KILL'] as const;
+
 /** Starts a tool, which is killed when the signal is aborted. */
 export function startTool(
   [program = '', ...args]: readonly string[],
@@ -71,15 +74,16 @@ export function startTool(
     stdio: ['pipe', 'pipe', 'pipe'],
     signal,
   });
+  const name = program === DIES_WITH_PARENT[0] ? (args[DIES_WITH_PARENT.length - 1] ?? program) : program;
   let stderr = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr = (stderr + text).slice(-KEPT)));
   const done = once(child, 'close').then(
     ([code]) => {
       if (code === 0) return stderr;
-      throw new ToolFailure(program, stderr);
+      throw new ToolFailure(name, stderr);
     },
     (cause: unknown) => {
-      throw new OperationError(`${program} could not be run`, { cause });
+      throw new OperationError(`${name} could not be run`, { cause });
     },
   );
   // This prevents an unhandled rejection. A caller that awaits `done` still gets the error.

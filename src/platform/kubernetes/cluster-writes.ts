@@ -16,7 +16,7 @@ import { commandJob, migrationCommand } from './objects/command-job.ts';
 import { migrationJob, type JobExtent } from './objects/migration-job.ts';
 import { ownersData } from './objects/owner-table-data.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from './objects/names.ts';
-import type { Images } from './objects/container-settings.ts';
+import { imagesOf, type Images } from './objects/container-settings.ts';
 import { desiredObject, type ClusterResolvedApp } from './objects/resolved-app.ts';
 import { DELETION_COST } from './observe/observe-instances.ts';
 import type { ReconcileCache } from './reconcile-cache.ts';
@@ -147,7 +147,10 @@ export class ClusterWrites {
     const { images, client } = this.#input;
     const about = { app, namespace: this.#namespace, owner: ownerOf(this.#input.object) };
     const byCommand = command && commandJob({ ...about, command });
-    const job = files === undefined ? byCommand : migrationJob({ ...about, files, images, ...what });
+    const job =
+      files === undefined
+        ? byCommand
+        : migrationJob({ ...about, files, images: imagesOf(about.app, images), ...what });
     if (job !== undefined && this.#live(job) === undefined) await client.create(job);
   }
 

@@ -119,7 +119,7 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
   ): Promise<MachineResolvedApp> {
     const { folder, state } = this.#context;
     const context = { folder, state, shell: this.#triedShell.getStore() ?? this.#shell };
-    const known = defined({ standing });
+    const known = defined({ standing, searchPath: this.#context.shell['PATH'] });
     return resolveMachineApp({ app, restarts, context, ports: this.#ports, table: this.#table, ...known });
   }
 
@@ -158,6 +158,8 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
     switch (step.kind) {
       case 'start-database':
         return this.#database.start(step.id);
+      case 'apply-settings':
+        return this.#database.applySettings(wanted.database);
       case 'migrate':
         return this.#migrations.run(wanted, step.extent, inForce);
       case 'contract':

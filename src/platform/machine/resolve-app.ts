@@ -26,6 +26,7 @@ import { resolveLedger, type ResolvedLedger } from './ledger/resolve-ledger.ts';
 import type { ProcessView } from './processes/process-table.ts';
 import { serviceEnvironment } from './instances/service-environment.ts';
 import { takenPort } from './ports/taken-port.ts';
+import { machinePreflight } from './database/machine-preflight.ts';
 import { requireSafeTables } from './database/topology-tables.ts';
 
 export interface MachineResolvedApp extends ResolvedApp {
@@ -54,13 +55,15 @@ export interface ResolveAppInput {
   readonly context: MachineContext;
   readonly ports: SavedPorts;
   readonly table: ProcessView;
+  /** The PATH with which the controller starts servers, if it differs from the shell's. */
+  readonly searchPath?: string;
   /** Given when the active application is resolved again. */
   readonly standing?: ActiveAppState<MachineResolvedApp>;
 }
 
 /** @throws UserError when the file refers to something that the machine lacks */
 export async function resolveMachineApp(preparation: ResolveAppInput): Promise<MachineResolvedApp> {
-  const { app, restarts, context } = preparation;
+  const { app, restarts, context, searchPath = context.shell['PATH'] ?? '' } = preparation;
   requireCommands(app);
   requireProgram('haproxy', context.shell['PATH'] ?? '');
   const routerPorts = await resolveRouterPorts(preparation);
@@ -71,8 +74,11 @@ export async function resolveMachineApp(preparation: ResolveAppInput): Promise<M
     migratorUrl,
     migratorReadUrl,
     replicas = [],
-  } = await resolveDatabase(preparation);
-  if (preparation.standing === undefined) await requireSafeTables(app, context);
+  } = await resolveDatabase({ ...preparation, searchPath });
+  if (preparation.standing === undefined) {
+    await machinePreflight(app, context.state, searchPath);
+    await requireSafeTables(app, context);
+  }
   const ledger = await resolveLedger(preparation, migratorUrl);
   const common = { routerPort: routerPorts.routerPort, ledgerUrl: ledger?.url };
   const resolved = await Promise.all(

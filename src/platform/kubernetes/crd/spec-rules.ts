@@ -102,7 +102,7 @@ export const SPEC_RULES: RulesByPath = {
     {
       rule:
         "self.topology != 'external' || !(has(self.name) || has(self.memory) || has(self.storage) || " +
-        'has(self.storageClass) || has(self.existingSecret) || has(self.resources))',
+        'has(self.storageClass) || has(self.existingSecret) || has(self.resources) || has(self.image))',
       message: 'with topology external the server is your own: only url and replicas are allowed',
     },
     {

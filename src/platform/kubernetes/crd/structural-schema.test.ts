@@ -66,7 +66,9 @@ test('a default moves into the description, so that the stored spec is what was 
 test('every field has a type and a description, and no keyword that Kubernetes rejects', () => {
   const refused = ['$ref', 'oneOf', 'anyOf', 'allOf', 'not', 'propertyNames', 'title', '$schema', 'default'];
   for (const [path, schema] of schemasIn(specSchema(), '')) {
-    assert.equal(typeof valueAt(schema, 'type'), 'string', path);
+    if (path === 'database.settings.*')
+      assert.equal(valueAt(schema, 'x-kubernetes-preserve-unknown-fields'), true);
+    else assert.equal(typeof valueAt(schema, 'type'), 'string', path);
     assert.notEqual(valueAt(schema, 'additionalProperties'), false, path);
     assert.deepEqual(
       keysOf(schema).filter((key) => refused.includes(key)),

@@ -9,7 +9,7 @@
 
 /** The subset of JSON Schema that the file's schema uses. */
 export interface FileSchema {
-  readonly type?: string;
+  readonly type?: string | readonly string[];
   readonly description?: string;
   readonly default?: unknown;
   readonly enum?: readonly unknown[];
@@ -61,6 +61,9 @@ const KEPT = [
 
 /** Returns the structural form of `schema`. `rules` are added to the rules that are derived from it. */
 export function structuralSchema(schema: FileSchema, rules: RulesByPath, path = ''): object {
+  // Only an untyped field can take several scalar types. The controller validates it.
+  if (Array.isArray(schema.type))
+    return { ...described(schema), 'x-kubernetes-preserve-unknown-fields': true };
   const { properties, additionalProperties: values, items } = schema;
   const below = (key: string): string => (path === '' ? key : `${path}.${key}`);
   const validations = [...nameRules(schema), ...conditionRules(schema), ...(rules[path] ?? [])];
@@ -92,8 +95,9 @@ function described({ description = '', default: initial }: FileSchema): { descri
 }
 
 /** Translates `propertyNames` to CEL. */
-function nameRules({ propertyNames: names }: FileSchema): Rule[] {
-  if (names?.pattern === undefined) return [];
+function nameRules({ propertyNames: names, additionalProperties: values }: FileSchema): Rule[] {
+  // CEL cannot see a map whose values are untyped.
+  if (names?.pattern === undefined || (typeof values === 'object' && Array.isArray(values.type))) return [];
   const bound = names.maxLength === undefined ? '' : ` && size(key) <= ${names.maxLength}`;
   const most = names.maxLength === undefined ? '' : ` and have at most ${names.maxLength} characters`;
   return [

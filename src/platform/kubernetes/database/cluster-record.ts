@@ -51,7 +51,8 @@ export function recordChange(input: RecordInput): Manifest | undefined {
   const live = liveMap(input);
   const owner =
     object.metadata.annotations?.[ANNOTATIONS.deleteData] === 'true' ? ownerOf(object) : undefined;
-  const data = { [RECORD_KEY]: JSON.stringify(desiredRecord(input) ?? null) };
+  // The plan writes the dynamic settings into the same ConfigMap.
+  const data = { ...live?.data, [RECORD_KEY]: JSON.stringify(desiredRecord(input) ?? null) };
   const about = { namespace, labels: labelsOf(name, 'database'), ...defined({ owner }) };
   const next = manifest('v1 ConfigMap', namesOf(name).record, about, { data });
   if (live === undefined) return next;

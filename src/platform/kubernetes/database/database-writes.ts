@@ -5,13 +5,14 @@ import { RESOURCE_TYPES, versionOf, type KubeObject } from '../../../kube/kube-o
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { ConfigMapLease } from './config-map-lease.ts';
 import { ownerOf, type Manifest } from '../objects/manifest.ts';
-import { ANNOTATIONS, namesOf } from '../objects/names.ts';
+import { namesOf } from '../objects/names.ts';
 import type { ClusterResolvedApp } from '../objects/resolved-app.ts';
 import { claimChange } from '../observe/claim-change.ts';
 import { differenceOf } from '../observe/difference.ts';
-import type { AppObject, PersistentVolumeClaim, StatefulSet } from '../observe/kinds.ts';
+import type { AppObject, PersistentVolumeClaim, Pod, StatefulSet } from '../observe/kinds.ts';
 import { leaseOf, verdictOf } from '../observe/observe-members.ts';
-import { neededPreflightJob } from '../observe/observe-preflight.ts';
+import { neededPreflightJobs } from '../observe/observe-preflight.ts';
+import { refreshAnnotations, settingsChange } from '../observe/observe-settings.ts';
 
 export interface DatabaseWritesInput {
   readonly client: KubeClient;
@@ -39,9 +40,11 @@ export class DatabaseWrites {
     inForce: ClusterResolvedApp,
   ): Promise<boolean> {
     const { successor } = verdictOf(wanted.app, this.#input.view, this.#ref);
-    if (object === 'Pod') await this.#refreshAccounts(name);
+    if (object === 'Pod') await this.#refreshMounts(name);
     else if (object === 'PersistentVolumeClaim') await this.#patchClaim(name, wanted);
-    else if (object === 'Job') await this.#createPreflightJob(wanted, inForce);
+    else if (object === 'Job') await this.#createPreflightJob(name, wanted, inForce);
+    else if (object === 'ConfigMap' && name === namesOf(this.#ref.name).record)
+      await this.#publishSettings(wanted);
     else if (object === 'ConfigMap' && name === namesOf(this.#ref.name).database && successor !== undefined)
       await this.#requestSwitchover(successor);
     else return false;
@@ -60,10 +63,15 @@ export class DatabaseWrites {
     return true;
   }
 
-  /** Creates the preflight Job, once for each desired server configuration. */
-  async #createPreflightJob(wanted: ClusterResolvedApp, inForce: ClusterResolvedApp): Promise<void> {
+  /** Creates a preflight Job, once for each desired server configuration. */
+  async #createPreflightJob(
+    name: string,
+    wanted: ClusterResolvedApp,
+    inForce: ClusterResolvedApp,
+  ): Promise<void> {
     const { view, object, client } = this.#input;
-    const job = neededPreflightJob({ view, ...this.#ref, wanted, inForce }, ownerOf(object));
+    const jobs = neededPreflightJobs({ view, ...this.#ref, wanted, inForce }, ownerOf(object));
+    const job = jobs.find(({ metadata }) => metadata.name === name);
     if (job !== undefined && view.get('Job', job.metadata) === undefined) await client.create(job);
   }
 
@@ -105,18 +113,17 @@ export class DatabaseWrites {
     });
   }
 
-  /** Changing a pod's annotations makes the kubelet refresh its mounted Secrets now instead of up to a minute later. */
-  async #refreshAccounts(name: string): Promise<void> {
+  async #publishSettings({ app }: ClusterResolvedApp): Promise<void> {
+    const next = settingsChange(app, this.#input.view, this.#ref);
+    if (next !== undefined) await this.#input.client.replace(next);
+  }
+
+  async #refreshMounts(name: string): Promise<void> {
     const { view, client } = this.#input;
     const ref = { namespace: this.#ref.namespace, name };
-    const pod = view.get('Pod', ref);
-    const secret = view.get('Secret', {
-      namespace: this.#ref.namespace,
-      name: namesOf(this.#ref.name).database,
-    });
-    const version = secret?.metadata.resourceVersion;
-    if (pod === undefined || version === undefined) return;
-    const metadata = { ...versionOf(pod), annotations: { [ANNOTATIONS.accounts]: version } };
+    const pod = view.get<Pod>('Pod', ref);
+    if (pod === undefined) return;
+    const metadata = { ...versionOf(pod), annotations: refreshAnnotations(pod, view, this.#ref) };
     await client.mergePatch(RESOURCE_TYPES.Pod, ref, { metadata });
   }
 

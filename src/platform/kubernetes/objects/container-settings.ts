@@ -6,7 +6,7 @@ import type {
   SecurityContext,
   TopologySpreadConstraint,
 } from 'kubernetes-types/core/v1.js';
-import type { Resources } from '../../../app/model.ts';
+import type { App, Resources } from '../../../app/model.ts';
 import { ZONE_LABEL } from './names.ts';
 
 /** The user that Holdfast's own images run as, and the group that owns their volumes. */
@@ -118,4 +118,15 @@ export function httpProbe(
 /** Returns a variable that takes its value from a field of the pod, such as `status.podIP`. */
 export function podFieldVariable(name: string, fieldPath: string): EnvVar {
   return { name, valueFrom: { fieldRef: { fieldPath } } };
+}
+
+/** Returns a variable that holds JSON. Kubernetes expands `$(NAME)` and `$$` in a value, so each `$` is escaped. */
+export function jsonVariable(name: string, json: string): EnvVar {
+  return { name, value: json.replaceAll('$', '\\u0024') };
+}
+
+/** Applies `database.image`. Migrations use it too, so that their shadow server is of the same series. */
+export function imagesOf({ database }: App, images: Images): Images {
+  const image = database?.topology === 'external' ? undefined : database?.image;
+  return image === undefined ? images : { ...images, database: image };
 }

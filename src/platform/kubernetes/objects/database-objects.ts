@@ -1,7 +1,9 @@
 /** The objects of a managed MariaDB: a StatefulSet with a pod and a volume for each server. Pure. */
-import type { PersistentVolumeClaim, PodSpec, Volume } from 'kubernetes-types/core/v1.js';
+import type { EnvVar, PersistentVolumeClaim, PodSpec, Volume } from 'kubernetes-types/core/v1.js';
 import type { App, ManagedDatabase } from '../../../app/model.ts';
 import type { DatabaseLease } from '../../../database/cluster/lease.ts';
+import { restartSettings } from '../../../database/settings/restart-settings.ts';
+import { settingsText } from '../../../database/settings/settings-file.ts';
 import { manifest, type ManifestMeta, type Manifest, type DesiredObject } from './manifest.ts';
 import { memberBudget, memberObjects, membersOf, type MemberPodSettings } from './database-members.ts';
 import { labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
@@ -10,6 +12,8 @@ import {
   binarySize,
   HOLDFAST_USER,
   httpProbe,
+  imagesOf,
+  jsonVariable,
   OWN_SECURITY,
   resources,
   type Images,
@@ -132,7 +136,7 @@ function databasePod(
     containers: [
       {
         name: 'database',
-        image: images.database,
+        image: imagesOf(app, images).database,
         imagePullPolicy: images.pullPolicy,
         args: ['agent'],
         env: [
@@ -142,6 +146,7 @@ function databasePod(
           { name: 'HOLDFAST_ACCOUNTS_FOLDER', value: ACCOUNTS_FOLDER },
           { name: 'HOLDFAST_DATABASE_RECORD', value: `${RECORD_FOLDER}/${RECORD_KEY}` },
           ...(members?.env ?? []),
+          ...settingsVariable(database),
         ],
         ports: [
           { name: 'mysql', containerPort: PORTS.database, protocol: 'TCP' },
@@ -190,6 +195,12 @@ function databasePod(
     ...members?.pod,
     trailingKeys: ['serviceAccountName', 'affinity'],
   });
+}
+
+/** The settings that need a restart are part of the pod, so changing one replaces it. */
+export function settingsVariable({ settings }: ManagedDatabase): EnvVar[] {
+  const text = settingsText(restartSettings(settings));
+  return text === undefined ? [] : [jsonVariable('HOLDFAST_DATABASE_SETTINGS', text)];
 }
 
 /** With several servers, the volume also holds their shared certificate. */

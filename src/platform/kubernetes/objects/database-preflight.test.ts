@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FULL } from '../../../../test/simulation/rendered.ts';
+import type { ManagedDatabase } from '../../../app/model.ts';
 import { appFromData } from '../../../app/parse.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import type { KubeObject } from '../../../kube/kube-object.ts';
-import { databasePreflightJob } from './database-preflight.ts';
+import { databasePreflightJob, type DatabaseChange } from './database-preflight.ts';
 
 function set(image: string, cpu: string, memory: string): KubeObject {
   const container = {
@@ -23,10 +24,18 @@ function set(image: string, cpu: string, memory: string): KubeObject {
 }
 
 const live = set('holdfast-database:1', '100m', '384Mi');
-const trialOf = (wanted: KubeObject): object | undefined =>
-  databasePreflightJob(appFromData(FULL), { wanted, live }, { namespace: 'shop' });
+
+function trialOf(wanted: KubeObject, keys = {}, over: Partial<DatabaseChange> = {}): object | undefined {
+  const app = appFromData({ ...FULL, database: { ...FULL.database, ...keys } });
+  const change = { wanted, live, ready: ['shop-database-0'], hasNewSettings: false, ...over };
+  return databasePreflightJob({ ...app, database: app.database as ManagedDatabase }, change, {
+    namespace: 'shop',
+  });
+}
+
 const containerOf = (job: object | undefined): unknown =>
   valueAt(job, 'spec', 'template', 'spec', 'containers', '0');
+const requestOf = (job: object | undefined): string => String(valueAt(containerOf(job), 'env', '0', 'value'));
 
 test('the same image with no more resources needs no preflight', () => {
   assert.equal(trialOf(set('holdfast-database:1', '0.1', '384Mi')), undefined);
@@ -42,4 +51,20 @@ test('a new image gets a preflight', () => {
   const container = containerOf(trialOf(set('holdfast-database:2', '100m', '384Mi')));
   assert.equal(valueAt(container, 'image'), 'holdfast-database:2');
   assert.deepEqual(valueAt(container, 'resources'), { requests: { cpu: '0', memory: '0' } });
+});
+
+test('with several servers a new image is compared with every ready one, and more resources need no preflight', () => {
+  const [keys, ready] = [{ topology: 'galera' }, ['shop-database-0', 'shop-database-2']];
+  const job = trialOf(set('holdfast-database:2', '100m', '384Mi'), keys, { ready });
+  assert.deepEqual(Object.keys(valueAt(JSON.parse(requestOf(job)), 'agents') as object), ready);
+  assert.equal(trialOf(set('holdfast-database:1', '1', '1Gi'), keys, { ready }), undefined);
+});
+
+test('settings are checked even for a new database, on any node, and Kubernetes expands nothing in them', () => {
+  const settings = { ft_boolean_syntax: '$$ $(POD_IP)' };
+  const job = trialOf(live, { settings }, { live: undefined, ready: [], hasNewSettings: true });
+  assert.deepEqual(valueAt(JSON.parse(requestOf(job)), 'settings'), settings);
+  assert.doesNotMatch(requestOf(job), /\$/);
+  assert.equal(valueAt(job, 'spec', 'template', 'spec', 'affinity'), undefined);
+  assert.equal(trialOf(live, {}, { live: undefined, ready: [] }), undefined);
 });

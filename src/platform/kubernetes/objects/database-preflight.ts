@@ -1,67 +1,117 @@
 /**
- * The preflight Job that checks whether the desired database server could start, so that a running server is never
- * stopped for one that cannot. It runs the new image on the old server's node and requests the additional resources
- * that the new server needs. Pure.
+ * The preflight Job, which checks a change of the database before a running server is touched. It runs the desired
+ * image, refuses a downgrade and tries the settings. For a single server it also proves that the replacement can be
+ * scheduled: it runs on the old server's node and requests the additional resources. Pure.
  */
 import type { Container } from 'kubernetes-types/core/v1.js';
-import type { App } from '../../../app/model.ts';
+import type { App, ManagedDatabase } from '../../../app/model.ts';
 import { defined } from '../../../base/defined.ts';
+import { EXIT_USER } from '../../../base/errors.ts';
 import { valueAt } from '../../../base/raw-value.ts';
+import { PREFLIGHT_VARIABLE, type PreflightRequest } from '../../../database/server/preflight-request.ts';
 import type { KubeObject } from '../../../kube/kube-object.ts';
 import { quantity } from '../../../kube/quantity.ts';
 import { digest, manifest, type ManifestMeta, type Manifest } from './manifest.ts';
-import { labelsOf, namesOf, selectorOf } from './names.ts';
-import { jobSpec } from './pod.ts';
-import { binarySize, HOLDFAST_USER, milliCores, OWN_SECURITY } from './container-settings.ts';
+import { labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
+import { jobSpec, onePodAtATime } from './pod.ts';
+import { binarySize, HOLDFAST_USER, jsonVariable, milliCores, OWN_SECURITY } from './container-settings.ts';
 
 /** The component label of preflight Jobs. */
 export const PREFLIGHT_COMPONENT = 'database-trial';
 /** How long a finished Job is kept, in seconds. This is much longer than it is needed. */
 const TTL_SECONDS = 3_600;
 
-interface Requirements {
-  readonly image: string;
-  /** CPU is in millicores, and memory in bytes. */
+export interface DatabaseChange {
+  /** The desired and the live StatefulSet. A new database has no live one. */
+  readonly wanted: KubeObject;
+  readonly live: KubeObject | undefined;
+  /** The names of the database's ready pods. */
+  readonly ready: readonly string[];
+  /** Whether `database.settings` differs from what the servers were given. */
+  readonly hasNewSettings: boolean;
+}
+
+/** CPU is in millicores, and memory in bytes. */
+interface Requests {
   readonly cpu: number;
   readonly memory: number;
 }
 
-/** Returns undefined when the running server already has the desired image and at least the desired resources. */
+/**
+ * Returns the additional requests if a running single server gets another image or more resources. With several
+ * servers, the first replica shows whether those can be scheduled.
+ */
+export function replacementOf(database: ManagedDatabase, change: DatabaseChange): Requests | undefined {
+  const { wanted, live, ready } = change;
+  if (database.topology !== 'single' || live === undefined || ready.length === 0) return undefined;
+  const [next, now] = [requestsOf(wanted), requestsOf(live)];
+  const more = { cpu: Math.max(0, next.cpu - now.cpu), memory: Math.max(0, next.memory - now.memory) };
+  return hasNewImage(change) || more.cpu > 0 || more.memory > 0 ? more : undefined;
+}
+
+function hasNewImage({ wanted, live }: DatabaseChange): boolean {
+  return containerOf(wanted)?.image !== (live && containerOf(live)?.image);
+}
+
+/** A database that is down gets another image at once, unless there are settings to check. */
+function needsPreflight(database: ManagedDatabase, change: DatabaseChange): boolean {
+  if (database.settings !== undefined && (change.hasNewSettings || hasNewImage(change))) return true;
+  return (change.ready.length > 0 && hasNewImage(change)) || replacementOf(database, change) !== undefined;
+}
+
+/** Returns undefined when there is nothing to check. */
 export function databasePreflightJob(
-  app: App,
-  { wanted, live }: { readonly wanted: KubeObject; readonly live: KubeObject },
+  app: App & { readonly database: ManagedDatabase },
+  change: DatabaseChange,
   about: Omit<ManifestMeta, 'labels'>,
 ): Manifest | undefined {
-  const [next, now] = [requirementsOf(wanted), requirementsOf(live)];
-  const more = { cpu: Math.max(0, next.cpu - now.cpu), memory: Math.max(0, next.memory - now.memory) };
-  if (next.image === now.image && more.cpu === 0 && more.memory === 0) return undefined;
+  if (!needsPreflight(app.database, change)) return undefined;
+  const more = replacementOf(app.database, change);
+  const { image, imagePullPolicy } = containerOf(change.wanted) ?? {};
+  const container: Container = {
+    name: 'trial',
+    ...defined({ image, imagePullPolicy }),
+    args: ['agent'],
+    env: [jsonVariable(PREFLIGHT_VARIABLE, JSON.stringify(requestOf(app, change)))],
+    resources: { requests: requestTexts(more) },
+    volumeMounts: [{ name: 'scratch', mountPath: '/tmp' }],
+    securityContext: OWN_SECURITY,
+    terminationMessagePolicy: 'FallbackToLogsOnError',
+  };
   const labels = labelsOf(app.name, PREFLIGHT_COMPONENT);
-  const name = namesOf(app.name).trial(digest([next, more]));
   const onSameNode = {
     labelSelector: { matchLabels: selectorOf(app.name, 'database') },
     topologyKey: 'kubernetes.io/hostname',
   };
-  const container: Container = {
-    name: 'trial',
-    image: next.image,
-    ...defined({ imagePullPolicy: containerOf(wanted)?.imagePullPolicy }),
-    args: ['--version'],
-    resources: { requests: { cpu: milliCores(more.cpu), memory: binarySize(more.memory) } },
-    securityContext: OWN_SECURITY,
-  };
   const spec = jobSpec(app, {
-    backoffLimit: 3,
+    ...onePodAtATime(3, { action: 'FailJob', onExitCodes: { operator: 'In', values: [EXIT_USER] } }),
     ttlSecondsAfterFinished: TTL_SECONDS,
     labels,
     pod: {
       deadNodeSeconds: 'cluster-default',
       volumeOwner: { fsGroup: HOLDFAST_USER },
-      affinity: { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [onSameNode] } },
+      affinity: more && { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [onSameNode] } },
       containers: [container],
-      trailingKeys: ['affinity', 'containers'],
+      volumes: [{ name: 'scratch', emptyDir: {} }],
     },
   });
+  // A result holds only for the image that ran when it was reached.
+  const name = namesOf(app.name).trial(digest([container, change.live && containerOf(change.live)?.image]));
   return manifest('batch/v1 Job', name, { ...about, labels }, { spec });
+}
+
+function requestOf(
+  { name, database }: App & { readonly database: ManagedDatabase },
+  change: DatabaseChange,
+): PreflightRequest {
+  const { settings = {}, memory, storage: volumeSize } = database;
+  const asked = hasNewImage(change) ? change.ready : [];
+  const agents = asked.map((pod) => [pod, `${pod}.${namesOf(name).database}:${PORTS.state}`] as const);
+  return { settings, memory, volumeSize, agents: Object.fromEntries(agents) };
+}
+
+function requestTexts({ cpu, memory }: Requests = { cpu: 0, memory: 0 }): Record<string, string> {
+  return { cpu: milliCores(cpu), memory: binarySize(memory) };
 }
 
 /** Returns the first container of a StatefulSet's pod template. */
@@ -69,8 +119,7 @@ export function containerOf(set: KubeObject): Container | undefined {
   return (valueAt(set, 'spec', 'template', 'spec', 'containers') as readonly Container[] | undefined)?.[0];
 }
 
-function requirementsOf(set: KubeObject): Requirements {
-  const { image = '', resources } = containerOf(set) ?? {};
-  const { cpu = '', memory = '' } = resources?.requests ?? {};
-  return { image, cpu: Math.round(1000 * (quantity(cpu) ?? 0)), memory: quantity(memory) ?? 0 };
+function requestsOf(set: KubeObject): Requests {
+  const { cpu = '', memory = '' } = containerOf(set)?.resources?.requests ?? {};
+  return { cpu: Math.round(1000 * (quantity(cpu) ?? 0)), memory: quantity(memory) ?? 0 };
 }

@@ -26,6 +26,8 @@ export const ANNOTATIONS = {
    * On a database pod: the version of the accounts Secret. Changing it makes the kubelet refresh the mount immediately.
    */
   accounts: 'holdfast.dev/accounts',
+  /** On a database pod: a digest of the dynamic settings, for the same reason. */
+  settings: 'holdfast.dev/settings',
   /** On a database pod: changed together with the data record when restored data is accepted, for the same reason. */
   record: 'holdfast.dev/record',
   /** On the ledger's ConfigMap: why the ledger has halted. The ledger writes it. */
@@ -74,7 +76,7 @@ export interface ObjectNames {
   readonly database: string;
   /** The Secret with the certificate that the database servers share. */
   readonly certificate: string;
-  /** The ConfigMap with the last stamp that was seen in the database's data. */
+  /** The ConfigMap with the last stamp that was seen in the database's data, and with its dynamic settings. */
   readonly record: string;
   readonly urls: string;
   readonly generated: string;

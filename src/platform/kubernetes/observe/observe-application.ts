@@ -53,6 +53,7 @@ import { observeRollout } from './observe-rollout.ts';
 import { observeRouter } from './observe-router.ts';
 import { observeScaling } from './observe-scaling.ts';
 import { observePreflight } from './observe-preflight.ts';
+import { hasNewSettings } from './observe-settings.ts';
 import { observeUsers } from './observe-users.ts';
 import { expectedRouting, servingRouters } from '../routers/routing-lag.ts';
 
@@ -218,6 +219,7 @@ function databaseObservation(
     ...blockedDatabase(lease?.blocked),
     address,
     ...membersChange(wanted.app, view, input),
+    ...(hasNewSettings(wanted.app, view, input) ? { hasNewSettings: true } : {}),
     ...defined({
       volumeProblem: problems.find(Boolean),
       trial,

@@ -14,11 +14,11 @@ import {
   type Node,
   type PersistentVolumeClaim,
   type Pod,
-  type Secret,
 } from './kinds.ts';
 import { memberToRestart, verdictOf } from './observe-members.ts';
 import { isFinished } from './observe-migrations.ts';
-import { neededPreflightJob } from './observe-preflight.ts';
+import { neededPreflightJobs, observePreflight } from './observe-preflight.ts';
+import { refreshAnnotations, settingsChange } from './observe-settings.ts';
 
 export interface ObjectsInput extends AppRef {
   readonly view: ClusterView;
@@ -45,9 +45,11 @@ export function observeObjects(input: ObjectsInput): ObjectObservation[] {
   });
   const known = new Set(objects.map(({ manifest: { kind, metadata } }) => `${kind} ${metadata.name}`));
   return [
+    // A new pod mounts these settings, so they come before the StatefulSet.
+    ...settingsOf(input),
     ...compared,
     ...claimsOf(input),
-    ...accountsOf(input),
+    ...mountsOf(input),
     ...outdatedMembers(input),
     ...lostMigrators(input),
     ...orphans(input, known),
@@ -65,19 +67,31 @@ function claimsOf({ view, namespace, wanted }: ObjectsInput): ObjectObservation[
   });
 }
 
-/**
- * Finds the database pods that may have mounted an older version of the accounts Secret. Annotating them makes the
- * kubelet refresh it.
- */
-function accountsOf({ view, namespace, name, wanted }: ObjectsInput): ObjectObservation[] {
-  const secret = view.get<Secret>('Secret', { namespace, name: namesOf(name).database });
-  if (secret === undefined) return [];
+/** Dynamic settings are published only once they have passed their check. */
+function settingsOf(input: ObjectsInput): ObjectObservation[] {
+  if (settingsChange(input.wanted.app, input.view, input) === undefined) return [];
+  if ((observePreflight(input, new Set())?.state ?? 'passed') !== 'passed') return [];
+  const about = {
+    kind: 'ConfigMap',
+    name: namesOf(input.name).record,
+    phase: 'database',
+    part: 'database',
+  } as const;
+  return [{ ...about, state: 'different', difference: 'database.settings has changed' }];
+}
+
+/** Finds the database pods that may have mounted an older version of their accounts or settings. */
+function mountsOf(input: ObjectsInput): ObjectObservation[] {
+  const { view, namespace, wanted } = input;
   return databaseServers(wanted.app).flatMap(({ pod: name }) => {
     const pod = view.get<Pod>('Pod', { namespace, name });
     if (pod === undefined || conditionOf(pod, 'Ready')?.status !== 'True') return [];
-    if (pod.metadata.annotations?.[ANNOTATIONS.accounts] === secret.metadata.resourceVersion) return [];
-    const about = { kind: 'Pod', name, phase: 'database', part: 'database' } as const;
-    return [{ ...about, state: 'different', difference: 'its accounts may be older than the Secret' }];
+    const stale = Object.keys(refreshAnnotations(pod, view, input));
+    if (stale.length === 0) return [];
+    const difference = stale.includes(ANNOTATIONS.accounts)
+      ? 'its accounts may be older than the Secret'
+      : 'its settings may be older than the ConfigMap';
+    return [{ kind: 'Pod', name, phase: 'database', part: 'database', state: 'different', difference }];
   });
 }
 
@@ -121,7 +135,7 @@ function lostMigrators({ view, namespace, name }: ObjectsInput): ObjectObservati
 /** Finds the objects that this App owns but no longer needs. A running Job is allowed to finish. */
 function orphans(input: ObjectsInput, known: ReadonlySet<string>): ObjectObservation[] {
   const { view, namespace, name, uid, wanted, inForce } = input;
-  const trial = neededPreflightJob(input)?.metadata.name;
+  const trials = neededPreflightJobs(input).map(({ metadata }) => metadata.name);
   const names = namesOf(name);
   const jobs = [wanted, inForce].flatMap(({ migrationSet }) =>
     migrationSet === undefined ? [] : [names.migration(migrationSet), names.contract(migrationSet)],
@@ -134,7 +148,7 @@ function orphans(input: ObjectsInput, known: ReadonlySet<string>): ObjectObserva
   );
   const isKept = (object: KubeObject): boolean => {
     if (object.kind === 'Job' && object.metadata.labels?.['app.kubernetes.io/name'] === PREFLIGHT_COMPONENT)
-      return object.metadata.name === trial;
+      return trials.includes(object.metadata.name);
     // Unused RBAC objects are harmless, and are deleted with the App.
     if (['ServiceAccount', 'Role', 'RoleBinding'].includes(object.kind ?? '')) return true;
     if (object.kind === 'Job') return jobs.includes(object.metadata.name) || !isFinished(object);

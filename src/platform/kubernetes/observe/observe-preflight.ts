@@ -1,15 +1,16 @@
-/** Decides whether a database change must wait for a preflight Job, and observes that Job. Pure. */
+/** Decides whether a database change must wait for preflight Jobs, and observes them. Pure. */
 import { defined } from '../../../base/defined.ts';
-import { hasSeveralServers } from '../../../app/several-servers.ts';
+import { EXIT_USER } from '../../../base/errors.ts';
 import type { DatabasePreflight } from '../../observation.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
-import { databasePreflightJob } from '../objects/database-preflight.ts';
+import { databasePreflightJob, replacementOf } from '../objects/database-preflight.ts';
 import type { ManifestMeta, Manifest } from '../objects/manifest.ts';
 import { databaseServers, namesOf } from '../objects/names.ts';
 import { effectiveObject, withHashAnnotation, type ClusterResolvedApp } from '../objects/resolved-app.ts';
 import { driftOf } from './drift.ts';
 import { isConditionTrue, type Job, type Pod } from './kinds.ts';
 import { leaseOf } from './observe-members.ts';
+import { hasNewSettings } from './observe-settings.ts';
 import { neededTableCheck, observeTableCheck } from './observe-table-check.ts';
 import { podProblem } from './pod-problem.ts';
 
@@ -19,44 +20,83 @@ export interface PreflightInput extends AppRef {
   readonly inForce: ClusterResolvedApp;
 }
 
-/**
- * Returns the preflight Job, or undefined if none is needed. A server that is down anyway is replaced immediately, and
- * with several servers the first replica serves as the test. For a change to a topology with several servers, the Job
- * checks the tables.
- */
-export function neededPreflightJob(
-  { view, namespace, name, wanted, inForce }: PreflightInput,
-  owner?: ManifestMeta['owner'],
-): Manifest | undefined {
-  const set = effectiveObject(wanted, inForce, { kind: 'StatefulSet', name: namesOf(name).database });
-  const live = view.get('StatefulSet', { namespace, name: namesOf(name).database });
-  if (set === undefined || live === undefined) return undefined;
-  const works = databaseServers(wanted.app).some(({ pod }) => {
-    const found = view.get<Pod>('Pod', { namespace, name: pod });
-    return found !== undefined && isConditionTrue(found, 'Ready');
-  });
-  if (!works) return undefined;
-  const sets = { wanted: set.manifest, live, lease: leaseOf(view, { namespace, name }) };
-  const about = { namespace, ...defined({ owner }) };
-  if (hasSeveralServers(wanted.app.database)) return neededTableCheck(wanted.app, sets, about);
-  const job = databasePreflightJob(wanted.app, sets, about);
-  // Drift is checked last, because it is the slowest check.
-  return job !== undefined && driftOf(withHashAnnotation(set).manifest, live) !== undefined ? job : undefined;
+interface NeededJobs {
+  /** Checks the image and the settings. */
+  readonly server?: Manifest | undefined;
+  /** Checks the tables, for a change to a topology with several servers. */
+  readonly tables?: Manifest | undefined;
+  /** A running single server gets another image or more resources. */
+  readonly isReplacement?: boolean;
 }
 
+function neededJobs(input: PreflightInput, owner?: ManifestMeta['owner']): NeededJobs {
+  const { view, namespace, name, wanted, inForce } = input;
+  const { database } = wanted.app;
+  const set = effectiveObject(wanted, inForce, { kind: 'StatefulSet', name: namesOf(name).database });
+  if (set === undefined || database === undefined || database.topology === 'external') return {};
+  const live = view.get('StatefulSet', { namespace, name: namesOf(name).database });
+  const ready = databaseServers(wanted.app).flatMap(({ pod }) => {
+    const found = view.get<Pod>('Pod', { namespace, name: pod });
+    return found !== undefined && isConditionTrue(found, 'Ready') ? [pod] : [];
+  });
+  const change = {
+    wanted: set.manifest,
+    live,
+    ready,
+    hasNewSettings: hasNewSettings(wanted.app, view, input),
+  };
+  const about = { namespace, ...defined({ owner }) };
+  const server = databasePreflightJob({ ...wanted.app, database }, change, about);
+  if (live === undefined) return { server };
+  // Drift is checked last, because it is the slowest check. Admission may have changed the live image or requests.
+  const isAsApplied = (): boolean => driftOf(withHashAnnotation(set).manifest, live) === undefined;
+  const sets = { wanted: set.manifest, live, lease: leaseOf(view, input) };
+  return {
+    server: server && (change.hasNewSettings || !isAsApplied()) ? server : undefined,
+    tables: ready.length === 0 ? undefined : neededTableCheck(wanted.app, sets, about),
+    isReplacement: replacementOf(database, change) !== undefined,
+  };
+}
+
+/** Returns the Jobs that must pass before the database's servers change. */
+export function neededPreflightJobs(input: PreflightInput, owner?: ManifestMeta['owner']): Manifest[] {
+  const { server, tables } = neededJobs(input, owner);
+  return [server, tables].filter((job) => job !== undefined);
+}
+
+/**
+ * Returns the first Job that has not passed. Once all have, it returns `passed` for the replacement of a single server,
+ * which then waits for its turn among the applications, and otherwise undefined.
+ */
 export function observePreflight(
   input: PreflightInput,
   silent: ReadonlySet<string>,
 ): DatabasePreflight | undefined {
-  const { view, namespace } = input;
-  const wanted = neededPreflightJob(input);
-  if (wanted === undefined) return undefined;
-  const { name } = wanted.metadata;
-  const job = view.get<Job>('Job', { namespace, name });
-  if (job === undefined) return { name, state: 'missing' };
-  const pods = view.of<Pod>('Pod', input).filter(({ metadata }) => metadata.labels?.['job-name'] === name);
-  if (hasSeveralServers(input.wanted.app.database)) return observeTableCheck(job, pods);
+  const { server, tables, isReplacement } = neededJobs(input);
+  const observe = (
+    { metadata: { name } }: Manifest,
+    judge: (job: Job, pods: readonly Pod[]) => DatabasePreflight | undefined,
+  ): DatabasePreflight | undefined => {
+    const job = input.view.get<Job>('Job', { namespace: input.namespace, name });
+    const pods = input.view
+      .of<Pod>('Pod', input)
+      .filter(({ metadata }) => metadata.labels?.['job-name'] === name);
+    return job === undefined ? { name, state: 'missing' } : judge(job, pods);
+  };
+  const trial = server && observe(server, (job, pods) => observeTrial(job, pods, silent));
+  if (trial !== undefined && (trial.state !== 'passed' || isReplacement === true)) return trial;
+  return tables && observe(tables, observeTableCheck);
+}
+
+function observeTrial(job: Job, pods: readonly Pod[], silent: ReadonlySet<string>): DatabasePreflight {
+  const { name } = job.metadata;
   if (isConditionTrue(job, 'Complete')) return { name, state: 'passed' };
-  const problem = pods.map((pod) => podProblem(pod, silent)?.text).find((text) => text !== undefined);
+  const exits = pods.map((pod) => pod.status?.containerStatuses?.[0]?.state?.terminated);
+  const refusal = exits.find((exit) => exit?.exitCode === EXIT_USER)?.message;
+  if (refusal !== undefined)
+    return { name, state: 'refused', problem: refusal.trim().replace(/^holdfast: /, '') };
+  const problem =
+    exits.map((exit) => exit?.message?.trim()).find(Boolean) ??
+    pods.map((pod) => podProblem(pod, silent)?.text).find(Boolean);
   return { name, state: 'running', ...defined({ problem }) };
 }

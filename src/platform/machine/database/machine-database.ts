@@ -18,7 +18,15 @@ import { ServerWatch, type ServerProbe } from '../../../database/server/server-w
 import { volumeOf } from '../../../database/server/volume.ts';
 import { memoryIn, serverPaths } from '../../../database/server/server-config.ts';
 import { volumeWarnings } from '../../../database/storage/volume-warning.ts';
-import { readIfThere } from '../../../base/files.ts';
+import { compareSeries, lastUsedVersion } from '../../../database/server/server-version.ts';
+import { givenSettingsFile } from '../../../database/settings/live-settings.ts';
+import { dynamicSettings, restartSettings } from '../../../database/settings/restart-settings.ts';
+import {
+  readSettings,
+  settingsDigest,
+  settingsFileBeside,
+} from '../../../database/settings/settings-file.ts';
+import { readIfThere, writeJson } from '../../../base/files.ts';
 import { databaseOf, type DatabaseMember, type DatabaseObservation } from '../../observation.ts';
 import { ResolvedAppOutdated } from '../../platform.ts';
 import { logFile } from '../instances/machine-instances.ts';
@@ -36,7 +44,7 @@ import { exitedBeforeReady, takenPort } from '../ports/taken-port.ts';
 export type ResolvedDatabase =
   | { readonly topology: 'none' }
   | { readonly topology: 'external'; readonly url: string; readonly address: string }
-  | ({ readonly topology: 'single' } & DesiredServer)
+  | ({ readonly topology: 'single'; readonly series: string } & DesiredServer)
   | ResolvedMembers;
 
 /** The address on which a managed server listens. */
@@ -56,6 +64,8 @@ export class MachineDatabase {
   readonly #guard: DataGuard;
   #prepared: ResolvedDatabase = { topology: 'none' };
   #external: ServerWatch | undefined;
+  /** The servers have yet to confirm the published settings. */
+  #isApplying = false;
   readonly #members: MachineMembers;
 
   /**
@@ -105,6 +115,39 @@ export class MachineDatabase {
   }
 
   async observe(prepared: ResolvedDatabase): Promise<DatabaseObservation> {
+    const servers = await this.#observeServers(prepared);
+    return this.#isApplying || (await this.#hasNewSettings(prepared))
+      ? { ...servers, hasNewSettings: true }
+      : servers;
+  }
+
+  /** Servers read their dynamic settings from this file. Only a step writes it, so a dry run changes no server. */
+  get #settingsFile(): string {
+    return settingsFileBeside(this.#state.databaseRecord);
+  }
+
+  async #hasNewSettings(prepared: ResolvedDatabase): Promise<boolean> {
+    if (prepared.topology === 'none' || prepared.topology === 'external') return false;
+    // A file that cannot be read is written again.
+    const published = await readSettings(this.#settingsFile).catch(() => undefined);
+    return !isDeepStrictEqual(published, dynamicSettings(prepared.settings));
+  }
+
+  /** Publishes the dynamic settings, and waits until the running servers have applied them. */
+  async applySettings(prepared: ResolvedDatabase): Promise<void> {
+    if (!('memory' in prepared) || !(await this.#hasNewSettings(prepared))) return;
+    const settings = dynamicSettings(prepared.settings);
+    this.#isApplying = true;
+    try {
+      await writeJson(this.#settingsFile, settings);
+      if (prepared.topology === 'single') this.#server.change();
+      else await this.#members.untilSettings(settingsDigest(settings));
+    } finally {
+      this.#isApplying = false;
+    }
+  }
+
+  async #observeServers(prepared: ResolvedDatabase): Promise<DatabaseObservation> {
     if (!isDeepStrictEqual(prepared, this.#prepared)) {
       this.#prepared = prepared;
       this.#server.change();
@@ -138,12 +181,18 @@ export class MachineDatabase {
     await this.#server.start();
   }
 
-  /** Returns whether the single server is running with a buffer pool size other than the desired one. */
+  /** Returns whether the single server is running with another buffer pool, series or option than the desired ones. */
   async #isOutdated(): Promise<boolean> {
     const prepared = this.#prepared;
     if (prepared.topology !== 'single' || !this.#table.isRunning(DATABASE)) return false;
     const options = await readIfThere(serverPaths(this.#state.database).defaults);
-    return (memoryIn(options ?? '') ?? prepared.memory) !== prepared.memory;
+    const given = await readSettings(givenSettingsFile({ folder: this.#state.database }));
+    return (
+      (memoryIn(options ?? '') ?? prepared.memory) !== prepared.memory ||
+      // A server that has restarted since the installation already has a newer series than the resolved one.
+      compareSeries(lastUsedVersion(this.#state.database) ?? prepared.series, prepared.series) < 0 ||
+      !isDeepStrictEqual(restartSettings(given), restartSettings(prepared.settings))
+    );
   }
 
   /** Shuts the servers down cleanly. They are killed after a minute, or once `hurry` is aborted. */
@@ -203,7 +252,11 @@ export class MachineDatabase {
     if (this.#prepared.topology === 'single') {
       // The passwords are read again, because they can be rotated while everything runs.
       const files = await readAccountFiles(join(this.#state.generated, 'database'));
-      return { ...this.#prepared, accounts: withCurrentPasswords(this.#prepared.accounts, files) };
+      const settings = {
+        ...restartSettings(this.#prepared.settings),
+        ...(await readSettings(this.#settingsFile)),
+      };
+      return { ...this.#prepared, settings, accounts: withCurrentPasswords(this.#prepared.accounts, files) };
     }
     throw new OperationError('the application has no managed database');
   }

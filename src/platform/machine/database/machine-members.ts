@@ -10,6 +10,7 @@ import { OperationError } from '../../../base/errors.ts';
 import { sleep } from '../../../base/sleep.ts';
 import { groupCertificate } from '../../../database/agent/account-files.ts';
 import type { MemberSettings } from '../../../database/agent/agent-settings.ts';
+import type { AgentState } from '../../../database/agent/agent-state.ts';
 import { MemberClient } from '../../../database/agent/member-client.ts';
 import { startedWithoutTls } from '../../../database/agent/recorded-server.ts';
 import { needsOperator } from '../../../database/recovery/data-report.ts';
@@ -46,6 +47,9 @@ const SHUTDOWN_TIMEOUT = 60_000;
 const SWITCHOVER_TIMEOUT = 30_000;
 /** A server that has been unready for less than this many ms may only be slow. */
 const BROKEN_AFTER = 10_000;
+/** How long the agents may take to apply changed settings, in ms. They look for them once a second. */
+const SETTINGS_TIMEOUT = 10_000;
+const SETTINGS_POLL = 100;
 const POLL = 20;
 
 export class MachineMembers {
@@ -138,6 +142,19 @@ export class MachineMembers {
     const member = prepared.members.find((candidate) => candidate.id === id);
     this.#watches.get(id)?.reset();
     if (member !== undefined) await startAgent(this.#deps, member, prepared);
+  }
+
+  /** Waits until the running servers have tried the settings with this digest. The others get them when they start. */
+  async untilSettings(digest: string): Promise<void> {
+    const limit = AbortSignal.any([this.#signal, AbortSignal.timeout(SETTINGS_TIMEOUT)]);
+    const lacks = async (member: MemberSettings): Promise<boolean> => {
+      const request = { path: '/state', timeout: PROBE_TIMEOUT, certificate: undefined };
+      const { state, settings } = JSON.parse((await this.#client.get(member, request)).body) as AgentState;
+      return state === 'ready' && settings !== undefined && settings.digest !== digest;
+    };
+    for (const member of this.#prepared?.members ?? [])
+      while (this.#isAgent(member.id) && !limit.aborted && (await lacks(member).catch(() => false)))
+        await sleep(SETTINGS_POLL);
   }
 
   /** The member that last reported being the primary with a responding server. */

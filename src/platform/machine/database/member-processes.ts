@@ -2,6 +2,8 @@
  * Starts the agents and the proxy of a database with several servers on a machine, and computes their revision hashes.
  */
 import { join } from 'node:path';
+import type { DatabaseSettings } from '../../../app/database-settings.ts';
+import type { ManagedDatabase } from '../../../app/model.ts';
 import type { SeveralServers } from '../../../app/several-servers.ts';
 import { defined } from '../../../base/defined.ts';
 import { shortDigest } from '../../../base/digest.ts';
@@ -11,6 +13,8 @@ import { requireProgram } from '../../../base/programs.ts';
 import type { DatabaseAccounts } from '../../../database/accounts.ts';
 import type { MemberSettings } from '../../../database/agent/agent-settings.ts';
 import { writeProxyFiles } from '../../../database/cluster/proxy-files.ts';
+import { restartSettings } from '../../../database/settings/restart-settings.ts';
+import { settingsText } from '../../../database/settings/settings-file.ts';
 import { logFile } from '../instances/machine-instances.ts';
 import { DATABASE, DATABASE_PROXY, type ProcessRecord } from '../processes/process-record.ts';
 import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';
@@ -20,6 +24,9 @@ import { moveIdentity } from './database-layout.ts';
 export interface ResolvedMembers {
   readonly topology: SeveralServers;
   readonly memory: number;
+  readonly settings?: DatabaseSettings | undefined;
+  /** The series of the installed MariaDB, such as 10.11. */
+  readonly series: string;
   readonly accounts: DatabaseAccounts;
   readonly members: readonly MemberSettings[];
   readonly writesAlone: boolean;
@@ -86,12 +93,18 @@ export async function startAgent(
         HOLDFAST_MEMBERS: JSON.stringify(members),
         HOLDFAST_LEASE_FOLDER: leaseFolder(state),
         HOLDFAST_DATABASE_RECORD: state.databaseRecord,
+        ...defined({ HOLDFAST_DATABASE_SETTINGS: settingsText(restartSettings(prepared.settings)) }),
         ...(prepared.writesAlone ? { HOLDFAST_WITHOUT_REPLICAS: 'write' } : {}),
         ...(prepared.isMultiPrimary ? { HOLDFAST_WRITERS: 'all' } : {}),
         ...(failoverTimeout === undefined ? {} : { HOLDFAST_FAILOVER_TIMEOUT: `${failoverTimeout}ms` }),
       },
     },
   );
+}
+
+export function serverIds({ topology, instances }: ManagedDatabase): string[] {
+  const length = topology === 'single' ? 1 : instances;
+  return Array.from({ length }, (_, index) => (index === 0 ? DATABASE : `${DATABASE}-${index + 1}`));
 }
 
 /** The first member uses the folder of a single server, so it inherits that data. */
@@ -137,7 +150,10 @@ export function memberRevisionHash(id: string, prepared: ResolvedMembers): strin
     ...member,
     ...(topology === 'galera' ? { group } : {}),
   }));
-  const revision = id === DATABASE_PROXY ? PROXY_REVISION : ownBuild().code;
+  const revision =
+    id === DATABASE_PROXY
+      ? PROXY_REVISION
+      : [ownBuild().code, prepared.series, restartSettings(prepared.settings)];
   const modes = [...(writesAlone ? ['alone'] : []), ...(prepared.isMultiPrimary ? ['multi-primary'] : [])];
   const told = JSON.stringify([known, memory, ...modes, revision, failoverTimeout]);
   return `${AGENTS[topology]}-${shortDigest(told)}`;

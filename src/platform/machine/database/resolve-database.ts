@@ -42,6 +42,8 @@ import { identityFile, type StateFolder } from '../state/state-folder.ts';
 import { leaseIn } from './data-record.ts';
 import { externalUrl, replicaUrlsOf } from './external-database.ts';
 import type { ResolvedDatabase } from './machine-database.ts';
+import { installedSeries } from './machine-preflight.ts';
+import { serverIds } from './member-processes.ts';
 
 const HOST = '127.0.0.1';
 
@@ -60,6 +62,8 @@ export interface ResolveDatabaseInput {
   readonly context: MachineContext;
   readonly ports: SavedPorts;
   readonly table: ProcessView;
+  /** The PATH with which servers are started. */
+  readonly searchPath: string;
 }
 
 /** @throws UserError when the file refers to something that the machine lacks */
@@ -96,13 +100,20 @@ function requireServer({ folder, shell }: MachineContext, { topology }: ManagedD
 }
 
 async function singleServer(
-  { app, context, ports, table }: ResolveDatabaseInput,
+  { app, context, ports, table, searchPath }: ResolveDatabaseInput,
   own: ManagedDatabase,
 ): Promise<DatabaseForServices> {
   const accounts = await accountsOf(app, own, context.state);
   const port = await portOf(DATABASE, 'port', { ports, table });
   return {
-    database: { topology: 'single', port, memory: own.memory, accounts },
+    database: {
+      topology: 'single',
+      port,
+      memory: own.memory,
+      settings: own.settings,
+      series: await installedSeries(searchPath),
+      accounts,
+    },
     urls: serviceUrls(app, accounts, port),
     migratorUrl: urlOf(accounts, accounts.migrator, port),
   };
@@ -118,14 +129,9 @@ async function refuseOlderData(state: StateFolder, own: ManagedDatabase): Promis
   if (problem !== undefined) throw new UserError(`${problem}. Then change the file while the servers run.`);
 }
 
-function serverIds({ topology, instances }: ManagedDatabase): string[] {
-  const length = topology === 'single' ? 1 : instances;
-  return Array.from({ length }, (_, index) => (index === 0 ? DATABASE : `${DATABASE}-${index + 1}`));
-}
-
 /** Services get the proxy's addresses, which do not change with the primary. */
 async function severalServers(
-  { app, context, ports, table }: ResolveDatabaseInput,
+  { app, context, ports, table, searchPath }: ResolveDatabaseInput,
   own: ManagedDatabase,
 ): Promise<DatabaseForServices> {
   const kept = { ports, table };
@@ -154,6 +160,8 @@ async function severalServers(
     database: {
       topology: own.topology === 'galera' ? 'galera' : 'replication',
       memory: own.memory,
+      settings: own.settings,
+      series: await installedSeries(searchPath),
       accounts,
       members,
       writesAlone: own.writesAlone === true,

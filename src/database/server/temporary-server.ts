@@ -1,0 +1,67 @@
+/** Runs a server for one task. It checks no passwords, so it listens only on a socket in a private folder. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { OperationError } from '../../base/errors.ts';
+import { sleep } from '../../base/sleep.ts';
+import { offlineServer } from './offline-server.ts';
+import { ServerSession } from './server-session.ts';
+import { DIES_WITH_PARENT, startTool, type Tool, type ToolEnvironment } from './tools.ts';
+
+export interface TemporaryServerOptions {
+  readonly data: string;
+  /** Lines for its option file. */
+  readonly options: string;
+  /** The data is thrown away afterwards, so the server is killed instead of shut down. */
+  readonly isDisposable: boolean;
+}
+
+export interface TemporaryServer {
+  readonly session: ServerSession;
+  readonly socketPath: string;
+}
+
+const QUERY_TIMEOUT_MS = 60_000;
+const POLL_MS = 20;
+
+/**
+ * The server has exited when this settles, and it dies with this process.
+ * @throws ToolFailure if the server fails, and the errors of `work`
+ */
+export async function withTemporaryServer<Result>(
+  { data, options, isDisposable }: TemporaryServerOptions,
+  environment: ToolEnvironment,
+  signal: AbortSignal,
+  work: (server: TemporaryServer) => Promise<Result>,
+): Promise<Result> {
+  // The server's own folder may be too deep for the path of a socket.
+  const folder = await mkdtemp(join(tmpdir(), 'holdfast-'));
+  const [optionFile, socketPath] = [join(folder, 'server.cnf'), join(folder, 'socket')];
+  await writeFile(optionFile, `[mariadbd]\n${options}`);
+  const own = [`--socket=${socketPath}`, `--pid-file=${join(folder, 'pid')}`, '--skip-grant-tables'];
+  const command = [...DIES_WITH_PARENT, ...offlineServer(data, environment, optionFile), ...own];
+  const server = startTool(command, environment, signal);
+  const exited = new Promise((resolve) => server.child.once('close', resolve));
+  try {
+    const session = await firstSession(server, socketPath);
+    const result = await work({ session, socketPath }).finally(() => session.close());
+    if (isDisposable) return result;
+    server.child.kill('SIGTERM');
+    await server.done;
+    return result;
+  } finally {
+    server.child.kill('SIGKILL');
+    await exited;
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+async function firstSession({ done }: Tool, socketPath: string): Promise<ServerSession> {
+  const login = { user: 'root', password: '' };
+  for (;;) {
+    const session = await ServerSession.open(socketPath, login, QUERY_TIMEOUT_MS).catch(() => undefined);
+    if (session !== undefined) return session;
+    if (typeof (await Promise.race([done, sleep(POLL_MS)])) === 'string')
+      throw new OperationError('MariaDB was stopped while it was starting');
+  }
+}

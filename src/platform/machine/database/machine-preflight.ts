@@ -1,0 +1,29 @@
+/** Checks the installed MariaDB and `database.settings` on a machine, before any server is touched. */
+import type { App } from '../../../app/model.ts';
+import { requireProgram } from '../../../base/programs.ts';
+import { preflight } from '../../../database/server/preflight.ts';
+import { lastUsedVersion, programVersion, seriesOf } from '../../../database/server/server-version.ts';
+import { volumeOf } from '../../../database/server/volume.ts';
+import type { StateFolder } from '../state/state-folder.ts';
+import { memberFolder, serverIds } from './member-processes.ts';
+
+/** Returns the series of the MariaDB that a server would be started with. */
+export async function installedSeries(searchPath: string): Promise<string> {
+  return seriesOf(await programVersion(requireProgram('mariadbd', searchPath)));
+}
+
+/** @throws UserError for a downgrade, an upgrade without its tool, or wrong settings */
+export async function machinePreflight(
+  { database }: App,
+  state: StateFolder,
+  searchPath: string,
+): Promise<void> {
+  if (database === undefined || database.topology === 'external') return;
+  const used = serverIds(database).flatMap((id) => {
+    const version = lastUsedVersion(memberFolder(state, id));
+    return version === undefined ? [] : [[id, version] as const];
+  });
+  const { settings = {}, memory } = database;
+  const { size: volumeSize = Infinity } = (await volumeOf(state.root)) ?? {};
+  await preflight({ settings, memory, volumeSize, versions: Object.fromEntries(used) }, searchPath);
+}

@@ -1,0 +1,64 @@
+/** Compares Holdfast's lists of variables with every system variable of each supported MariaDB series. */
+import assert from 'node:assert/strict';
+import { mkdir, mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import type { DatabaseSettings } from '../../src/app/database-settings.ts';
+import { nameRefusal } from '../../src/app/validation/refused-settings.ts';
+import { UserError } from '../../src/base/errors.ts';
+import { withTemporaryServer } from '../../src/database/server/temporary-server.ts';
+import { checkSettings } from '../../src/database/settings/check-settings.ts';
+import { needsRestart } from '../../src/database/settings/restart-settings.ts';
+import { setVariables } from '../../src/database/settings/set-variables.ts';
+import { ALL_SERIES, InstalledMariadb } from '../support/installed-mariadb.ts';
+
+/** The variables that have a global value, and can be set in some way. */
+const SETTABLE = `SELECT LOWER(VARIABLE_NAME) AS name, GLOBAL_VALUE AS value, READ_ONLY AS fixed
+  FROM information_schema.SYSTEM_VARIABLES
+  WHERE VARIABLE_SCOPE <> 'SESSION ONLY' AND (READ_ONLY = 'NO' OR COMMAND_LINE_ARGUMENT IS NOT NULL) ORDER BY 1`;
+
+for (const series of ALL_SERIES)
+  test(`on MariaDB ${series}, every allowed variable can be set, and a dynamic one also reset`, async (t) => {
+    await using installed = await InstalledMariadb.create(series);
+    await using scratch = await mkdtempDisposable(join(tmpdir(), 'holdfast-catalog-'));
+    const environment = { searchPath: installed.path, scratch: scratch.path };
+    const server = { data: join(scratch.path, 'data'), options: '', isDisposable: true };
+    await mkdir(server.data);
+    const allowed = await withTemporaryServer(server, environment, t.signal, async ({ session }) => {
+      const rows = (await session.rows(SETTABLE)).filter(
+        ({ name }) => nameRefusal(String(name), false) === undefined,
+      );
+      const dynamic = rows.filter(({ name }) => !needsRestart(String(name)));
+      assert.deepEqual(
+        dynamic.filter(({ fixed }) => fixed === 'YES').map(({ name }) => name),
+        [],
+      );
+      const resets = dynamic.map(({ name }) => [String(name), undefined] as const);
+      assert.deepEqual([...(await setVariables((sql) => session.rows(sql), resets))], []);
+      return rows.flatMap(({ name, value }) =>
+        value === null ? [] : [[String(name), String(value)] as const],
+      );
+    });
+    const check = (settings: DatabaseSettings): Promise<void> =>
+      checkSettings({ settings, memory: 2 ** 27, volumeSize: 2 ** 30 }, environment, t.signal);
+    await check(Object.fromEntries(allowed));
+    await check({ time_zone: 'Europe/Berlin', tx_isolation: 'read-committed', performance_schema: 'true' });
+    t.diagnostic(`${allowed.length} variables`);
+
+    const wrong: readonly (readonly [DatabaseSettings, RegExp])[] = [
+      [{ time_zone: 'Europe/Bonn' }, /time_zone: Unknown or incorrect time zone/],
+      [{ collation_server: 'klingon' }, /does not start with collation_server: .*klingon/],
+      [{ performance_schema: 'maybe' }, /expected ON or OFF/],
+      [{ performance_schema_max_digest: '100' }, /no such variable/],
+      [{ version: '12' }, /read only/],
+      [{ timestamp: '1' }, /SESSION variable/],
+      [{ innodb_log_file_size: '1G' }, /at most 256M/],
+      [{ sort_buffer_size: '' }, /sort_buffer_size: Incorrect argument type/],
+    ];
+    for (const [settings, message] of wrong)
+      await assert.rejects(
+        check(settings),
+        (error) => error instanceof UserError && message.test(error.message),
+      );
+  });

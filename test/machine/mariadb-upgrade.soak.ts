@@ -1,0 +1,161 @@
+/** Upgrades the MariaDB of a running application by replacing the installed programs, and running `up`. */
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { readFile, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
+import { dataVersion } from '../../src/database/server/server-version.ts';
+import { memberFolder } from '../../src/platform/machine/database/member-processes.ts';
+import { until } from '../database/command.ts';
+import { AppFolder, killNow } from '../support/app-folder.ts';
+import { membersOf, readAll, serverPids, untilAll, untilRedundant, write } from '../support/database-sql.ts';
+import { InstalledMariadb } from '../support/installed-mariadb.ts';
+import { services } from '../support/services.ts';
+
+const SERIES = "SELECT SUBSTRING_INDEX(VERSION(), '.', 2)";
+const PARENT = 'CREATE TABLE parent (name VARCHAR(20) PRIMARY KEY) DEFAULT CHARSET=utf8mb4';
+const CHILD =
+  'CREATE TABLE child (name VARCHAR(20) PRIMARY KEY, FOREIGN KEY (name) REFERENCES parent (name)) DEFAULT CHARSET=utf8mb4';
+const COLLATION = "SELECT TABLE_COLLATION FROM information_schema.TABLES WHERE TABLE_NAME = 'child'";
+
+async function started(topology: string, installed: InstalledMariadb): Promise<AppFolder> {
+  const file = `name: shop
+services:
+  web: { run: "${services.counter}", instances: { min: 1 } }
+database: { topology: ${topology}, memory: 32Mi }
+`;
+  return AppFolder.create(file, { env: { PATH: installed.path } });
+}
+
+async function refuses(app: AppFolder, message: RegExp): Promise<void> {
+  const pids = serverPids(app);
+  const { code, stderr } = await app.run(['up', '--detach']);
+  assert.equal(code, 2, stderr);
+  assert.match(stderr, message);
+  assert.deepEqual(serverPids(app), pids);
+}
+
+for (const from of ['10.11', '11.4'] as const)
+  test(`a single server goes from ${from} to 11.8 although the upgrade is killed, and never goes back`, async () => {
+    await using installed = await InstalledMariadb.create(from);
+    await using app = await started('single', installed);
+    await app.must('up', '--detach');
+    await write(
+      app,
+      PARENT,
+      "INSERT INTO parent VALUES ('a')",
+      'CREATE FUNCTION answer() RETURNS INT RETURN 42',
+    );
+    await readAll(app, "CREATE USER reporter IDENTIFIED BY 'secret'");
+    const owned = `SELECT GROUP_CONCAT(User, Host ORDER BY User, Host),
+      (SELECT GROUP_CONCAT(name ORDER BY name) FROM mysql.proc WHERE db <> 'sys' AND definer LIKE 'holdfast%') FROM mysql.global_priv`;
+    const [before, [collation]] = [
+      await readAll(app, owned),
+      await readAll(app, COLLATION.replace('child', 'parent')),
+    ];
+    if (from === '10.11') {
+      await installed.install('11.4');
+      await refuses(app, /to MariaDB 11\.4 needs mariadb-upgrade of that series/);
+    }
+
+    await installed.install('11.8');
+    const up = app.start(['up', '--detach']);
+    const log = join(app.state.database, 'mariadb-upgrade.log');
+    const isAltering = (): boolean =>
+      app.processes().some(({ command }) => command.includes('--skip-grant-tables')) && existsSync(log);
+    await until(() => 'the upgrade runs', isAltering);
+    await delay(300);
+    for (const { pid, id } of app.processes()) if (id === undefined) killNow(pid);
+    await up.result;
+    assert.ok(existsSync(join(app.state.database, 'data', 'upgrade-unfinished')));
+    await app.must('up', '--detach');
+
+    assert.equal(await write(app, SERIES), '11.8');
+    assert.match(dataVersion(join(app.state.database, 'data')) ?? '', /^11\.8\./);
+    assert.doesNotMatch(await readFile(log, 'utf8'), /error/i);
+    assert.deepEqual(await readAll(app, owned), before);
+    assert.equal(await write(app, CHILD, "INSERT INTO child VALUES ('a')", COLLATION), collation);
+    assert.equal(await write(app, 'SELECT answer()'), '42');
+    await installed.install(from);
+    await refuses(app, /last used by MariaDB 11\.8.*Use MariaDB 11\.8 or newer/);
+  });
+
+test('a database that was created on 11.8 has the default collation of that series', async () => {
+  await using installed = await InstalledMariadb.create('11.8');
+  await using app = await started('single', installed);
+  await app.must('up', '--detach');
+  assert.equal(await write(app, PARENT, CHILD, COLLATION), 'utf8mb4_uca1400_ai_ci');
+  assert.ok(!existsSync(join(app.state.database, 'mariadb-upgrade.log')));
+});
+
+/** Inserts until it is stopped, and returns the ids that were acknowledged. */
+async function keepWriting(app: AppFolder, signal: AbortSignal): Promise<number[]> {
+  const acknowledged: number[] = [];
+  for (let id = 1; !signal.aborted; id += 1) {
+    await write(app, `INSERT INTO written VALUES (${id})`).then(
+      () => acknowledged.push(id),
+      () => undefined,
+    );
+    await delay(50);
+  }
+  return acknowledged;
+}
+
+for (const topology of ['replication', 'galera'])
+  test(`${topology} goes from 10.11 to 11.8 under writes, replicas first, and clones keep the collation`, async () => {
+    await using installed = await InstalledMariadb.create('10.11');
+    await using app = await started(topology, installed);
+    await app.must('up', '--detach');
+    await untilRedundant(app);
+    await write(app, PARENT, 'CREATE TABLE written (id INT PRIMARY KEY)');
+    const members = await membersOf(app);
+    const [primary = '', crashed = '', lost = ''] = members
+      .toSorted((a, b) => a.role.localeCompare(b.role))
+      .map(({ id }) => id);
+    const dataOf = (id: string): string => join(memberFolder(app.state, id), 'data');
+    const crash = async (id: string, meanwhile?: () => Promise<void>): Promise<void> => {
+      await app.killController();
+      const count = serverPids(app).length;
+      killNow(app.pids()[id] ?? NaN);
+      await until(
+        () => `${id} has stopped`,
+        () => serverPids(app).length < count,
+      );
+      await meanwhile?.();
+      await app.must('up', '--detach');
+    };
+    const proxy = app.pids()['database-proxy'];
+    const over = new AbortController();
+    using _ = { [Symbol.dispose]: () => over.abort() };
+    const writing = keepWriting(app, over.signal);
+
+    // One replica meets the new series after a crash, and the other one with a clone of the old series.
+    await installed.install('11.8');
+    const unfinished = join(memberFolder(app.state, lost), 'lost');
+    await app.killController();
+    await rename(dataOf(lost), unfinished);
+    for (const id of [crashed, lost].slice(topology === 'galera' ? 1 : 0)) killNow(app.pids()[id] ?? NaN);
+    await app.must('up', '--detach');
+    await until(
+      () => 'the primary is upgraded',
+      () => existsSync(join(memberFolder(app.state, primary), 'mariadb-upgrade.log')),
+    );
+    for (const id of [crashed, lost]) assert.match(dataVersion(dataOf(id)) ?? '', /^11\.8\./);
+    await untilAll(app, SERIES, '11.8');
+    await untilRedundant(app);
+    over.abort();
+    const ids = await writing;
+    await untilAll(app, `SELECT COUNT(*) FROM written WHERE id IN (${ids.join()})`, String(ids.length));
+    // A write of the upgrade in a binary log or in Galera would have forced a re-clone.
+    for (const id of [primary, crashed]) assert.ok(!existsSync(`${dataOf(id)}.replaced`), id);
+    assert.equal(app.pids()['database-proxy'], proxy);
+
+    const { id: replica = '' } = (await membersOf(app)).find(({ role }) => role === 'replica') ?? {};
+    await crash(replica, () => rm(dataOf(replica), { recursive: true }));
+    await untilRedundant(app);
+    await write(app, CHILD);
+    await untilAll(app, `SELECT (${COLLATION}), @@character_set_collations = ''`, 'utf8mb4_general_ci 1');
+    await installed.install('10.11');
+    await refuses(app, /last used by MariaDB 11\.8/);
+  });

@@ -1,0 +1,74 @@
+/** SQL on each server of an application on a machine, for the tests of settings and upgrades. */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { createConnection, type RowDataPacket } from 'mysql2/promise';
+import { adminUser, migratorUser } from '../../src/database/accounts.ts';
+import type { MemberStatus } from '../../src/platform/status.ts';
+import { until } from '../database/command.ts';
+import type { AppFolder } from './app-folder.ts';
+
+export async function membersOf(app: AppFolder): Promise<readonly MemberStatus[]> {
+  return (await app.status()).database.members ?? [];
+}
+
+/** Runs statements on a new connection, and returns the values of the last one's first row, joined by spaces. */
+async function run(
+  app: AppFolder,
+  address: string | undefined,
+  user: string,
+  statements: string[],
+): Promise<string> {
+  const password = await readFile(join(app.state.generated, 'database', user), 'utf8');
+  const port = Number(address?.split(':').at(-1));
+  const connection = await createConnection({ host: '127.0.0.1', port, user, password, database: 'shop' });
+  connection.on('error', () => undefined);
+  try {
+    let rows: RowDataPacket[] = [];
+    for (const sql of statements) [rows] = await connection.query<RowDataPacket[]>(sql);
+    return Object.values(rows[0] ?? {}).join(' ');
+  } finally {
+    connection.destroy();
+  }
+}
+
+/** Runs statements as the migrator, at the address for writes. */
+export async function write(app: AppFolder, ...statements: string[]): Promise<string> {
+  return run(app, (await app.status()).database.address, migratorUser, statements);
+}
+
+/** Returns each server's response to the administrator. */
+export async function readAll(app: AppFolder, sql: string): Promise<string[]> {
+  return Promise.all((await membersOf(app)).map(({ address }) => run(app, address, adminUser, [sql])));
+}
+
+export async function untilAll(app: AppFolder, sql: string, expected: string): Promise<void> {
+  let found: string[] = [];
+  await until(
+    () => `${sql} is ${expected} on every server, and not ${found.join(', ')}`,
+    async () => {
+      found = await readAll(app, sql).catch((error: unknown) => [String(error)]);
+      return found.length > 0 && found.every((value) => value === expected);
+    },
+  );
+}
+
+/** Returns the pids of the application's MariaDB servers. */
+export function serverPids(app: AppFolder): number[] {
+  const isServer = (command: readonly string[]): boolean =>
+    command.some((word) => word.endsWith('server.cnf'));
+  return app.processes().flatMap(({ pid, command }) => (isServer(command) ? [pid] : []));
+}
+
+/** Waits until every server is ready, and one could take over from the primary. */
+export async function untilRedundant(app: AppFolder): Promise<void> {
+  let said = '';
+  await until(
+    () => `the database is redundant: ${said}`,
+    async () => {
+      if ((await membersOf(app)).some(({ state }) => state !== 'ready')) return false;
+      const { code, stdout } = await app.run(['database', 'status']);
+      said = stdout;
+      return code === 0;
+    },
+  );
+}
