@@ -91,8 +91,7 @@ export async function reconcile<P extends ResolvedApp>(input: ReconcileInput<P>)
   const { observed, steps } = round;
   const status = statusOf({ ...round, history: (service) => platform.history(service), atWork: false });
   const denied = await carryOut(steps, { ...input, settings, desired });
-  const { trial } = observed.database;
-  const problem = known.problem ?? (trial?.state === 'refused' ? trial.problem : undefined);
+  const problem = known.problem ?? preflightRefusal(observed);
   const isWrong = (problem ?? known.refused) !== undefined;
   return {
     status: isWrong ? { ...status, state: 'failing' } : status,
@@ -113,6 +112,11 @@ export async function reconcile<P extends ResolvedApp>(input: ReconcileInput<P>)
       ? {}
       : defined({ stuck: stuckServices(desired, observed), unready: unreadyInstances(desired, observed) })),
   };
+}
+
+/** The preflight Job finds mistakes in the spec that only a real MariaDB can see. */
+function preflightRefusal({ database: { trial } }: Observation): string | undefined {
+  return trial?.state === 'refused' ? trial.problem : undefined;
 }
 
 type PlannedStep = ReleaseStep | ClusterStep;

@@ -2,6 +2,7 @@
  * A snapshot of a running application, as a platform sees it. It is a plain value, and it is the input of planning and
  * of `status`. All times are in ms since the epoch.
  */
+import type { DatabaseSettings } from '../app/database-settings.ts';
 import { needsOperator } from '../database/recovery/data-report.ts';
 import type { ServerState } from '../database/server/server-state.ts';
 import type { ParticipantState } from '../routing/handoff/participant-client.ts';
@@ -134,6 +135,8 @@ export interface DatabaseObservation extends Omit<DatabaseMember, 'id' | 'role' 
   readonly missing?: readonly string[];
   /** A change of `database.settings` has yet to be passed to the servers. */
   readonly hasNewSettings?: true;
+  /** Machine only: the desired settings at the time of this observation. */
+  readonly settings?: DatabaseSettings;
   readonly trial?: DatabasePreflight;
   /** Kubernetes only: why the servers cannot change to the desired state, and what to do about it. */
   readonly held?: string;

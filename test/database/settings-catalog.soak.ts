@@ -36,8 +36,11 @@ for (const series of ALL_SERIES)
       );
       const resets = dynamic.map(({ name }) => [String(name), undefined] as const);
       assert.deepEqual([...(await setVariables((sql) => session.rows(sql), resets))], []);
+      // An empty value stands for NULL, and the obsolete innodb_lru_flush_size starts outside its own range.
       return rows.flatMap(({ name, value }) =>
-        value === null ? [] : [[String(name), String(value)] as const],
+        value === null || value === '' || name === 'innodb_lru_flush_size'
+          ? []
+          : [[String(name), String(value)] as const],
       );
     });
     const check = (settings: DatabaseSettings): Promise<void> =>

@@ -1,7 +1,7 @@
 /** Upgrades the MariaDB of a running application by replacing the installed programs, and running `up`. */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { readFile, rename, rm } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -89,6 +89,18 @@ test('a database that was created on 11.8 has the default collation of that seri
   assert.ok(!existsSync(join(app.state.database, 'mariadb-upgrade.log')));
 });
 
+/** Kills a member, which stays down until the next `up`. */
+async function kill(app: AppFolder, id: string): Promise<void> {
+  await app.killController();
+  const [count, agent] = [serverPids(app).length, app.pids()[id]];
+  assert.ok(agent !== undefined);
+  killNow(agent);
+  await until(
+    () => `${id} has stopped`,
+    () => serverPids(app).length < count,
+  );
+}
+
 /** Inserts until it is stopped, and returns the ids that were acknowledged. */
 async function keepWriting(app: AppFolder, signal: AbortSignal): Promise<number[]> {
   const acknowledged: number[] = [];
@@ -114,17 +126,6 @@ for (const topology of ['replication', 'galera'])
       .toSorted((a, b) => a.role.localeCompare(b.role))
       .map(({ id }) => id);
     const dataOf = (id: string): string => join(memberFolder(app.state, id), 'data');
-    const crash = async (id: string, meanwhile?: () => Promise<void>): Promise<void> => {
-      await app.killController();
-      const count = serverPids(app).length;
-      killNow(app.pids()[id] ?? NaN);
-      await until(
-        () => `${id} has stopped`,
-        () => serverPids(app).length < count,
-      );
-      await meanwhile?.();
-      await app.must('up', '--detach');
-    };
     const proxy = app.pids()['database-proxy'];
     const over = new AbortController();
     using _ = { [Symbol.dispose]: () => over.abort() };
@@ -132,10 +133,10 @@ for (const topology of ['replication', 'galera'])
 
     // One replica meets the new series after a crash, and the other one with a clone of the old series.
     await installed.install('11.8');
-    const unfinished = join(memberFolder(app.state, lost), 'lost');
-    await app.killController();
-    await rename(dataOf(lost), unfinished);
-    for (const id of [crashed, lost].slice(topology === 'galera' ? 1 : 0)) killNow(app.pids()[id] ?? NaN);
+    await kill(app, lost);
+    await rm(dataOf(lost), { recursive: true });
+    // Galera would lose its majority.
+    if (topology === 'replication') await kill(app, crashed);
     await app.must('up', '--detach');
     await until(
       () => 'the primary is upgraded',
@@ -152,7 +153,9 @@ for (const topology of ['replication', 'galera'])
     assert.equal(app.pids()['database-proxy'], proxy);
 
     const { id: replica = '' } = (await membersOf(app)).find(({ role }) => role === 'replica') ?? {};
-    await crash(replica, () => rm(dataOf(replica), { recursive: true }));
+    await kill(app, replica);
+    await rm(dataOf(replica), { recursive: true });
+    await app.must('up', '--detach');
     await untilRedundant(app);
     await write(app, CHILD);
     await untilAll(app, `SELECT (${COLLATION}), @@character_set_collations = ''`, 'utf8mb4_general_ci 1');

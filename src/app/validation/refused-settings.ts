@@ -4,7 +4,7 @@
  * takes only a variable's full name, so no abbreviation gets past this list. Pure.
  */
 import { entriesOf, valueAt } from '../../base/raw-value.ts';
-import { settingName, settingNumber } from '../database-settings.ts';
+import { settingName, settingNumber, settingText, type SettingInFile } from '../database-settings.ts';
 import type { ValidationFinding } from './finding.ts';
 
 type Refusal = readonly [names: RegExp, reason: string];
@@ -55,7 +55,7 @@ const REFUSALS: readonly Refusal[] = [
   [
     namesLike(`autocommit completion_type tx_read_only transaction_read_only sql_(?!mode$)* max_join_size
       max_statement_time max_session_mem_used foreign_key_checks unique_checks check_constraint_checks lc_messages old
-      system_versioning_asof
+      system_versioning_asof tcp_nodelay
       character_set_(client|connection|database|filesystem|results) collation_(connection|database)`),
     "it would also apply to migrations, clones and failovers; use SET SESSION in the application's connections",
   ],
@@ -114,7 +114,8 @@ export function refusedSettings(data: unknown): ValidationFinding[] {
     if (why !== undefined)
       return [{ path, part: 'key', message: `remove it: ${why}`, expected: 'no such key' }];
     // The schema reports a map, a list or a missing value.
-    const expected = typeof value === 'object' ? undefined : expectedValue(name, `${value as string}`);
+    const expected =
+      typeof value === 'object' ? undefined : expectedValue(name, settingText(value as SettingInFile));
     return expected === undefined ? [] : [{ path, part: 'value', message: `expected ${expected}`, expected }];
   });
 }

@@ -11,8 +11,8 @@ export const agentStateSchema = z.object({
   /** The volume's sizes, in bytes. */
   volume: z.object({ size: z.number(), free: z.number(), used: z.number().default(0) }).optional(),
   version: z.string().optional(),
-  /** A digest of the dynamic settings that were last tried on the running server, and why some are not in effect. */
-  settings: z.object({ digest: z.string(), problem: z.string().optional() }).optional(),
+  /** A digest of the dynamic settings that were last tried on the running server. */
+  settings: z.string().optional(),
   /** For a single server: the stamp to store as the record, and the reason why the server must not use its data. */
   stamp: stampSchema.optional(),
   mismatch: z.string().optional(),

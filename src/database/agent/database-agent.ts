@@ -95,8 +95,8 @@ export class DatabaseAgent {
   }
 
   #settings(): AgentState['settings'] {
-    const { tried, problem } = this.#server?.settings ?? {};
-    return tried && { digest: settingsDigest(tried), ...defined({ problem }) };
+    const tried = this.#server?.settings;
+    return tried && settingsDigest(tried);
   }
 
   #observe(): Partial<ServerState> {

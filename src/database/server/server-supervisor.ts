@@ -64,8 +64,8 @@ export class ServerSupervisor {
    */
   #tables: string | undefined;
   #live: LiveSettings | undefined;
-  /** The file's dynamic settings that were last tried on the running server, and why some of them are not in effect. */
-  settings: { readonly tried: DatabaseSettings; readonly problem: string | undefined } | undefined;
+  /** The file's dynamic settings that were last tried on the running server. */
+  settings: DatabaseSettings | undefined;
   /** The MariaDB version at the most recent start attempt. */
   version: ServerVersion | undefined;
 
@@ -181,7 +181,7 @@ export class ServerSupervisor {
       const next = await wanted();
       const variables = variablesOf({ ...(this.#given ?? next), settings: next.settings });
       const problem = await live.follow(variables, (work) => asAdministrator(url, work));
-      if (live === this.#live) this.settings = { tried: dynamicSettings(next.settings), problem };
+      if (live === this.#live) this.settings = dynamicSettings(next.settings);
       return problem;
     } catch (error) {
       return `the settings could not be changed, so the previous ones stay active: ${messageOf(error)}`;

@@ -49,7 +49,7 @@ export async function programVersion(program: string, searchPath?: string): Prom
     ...(searchPath === undefined ? {} : { env: { PATH: searchPath } }),
   });
   // The output begins with the program's path, which may contain a version too.
-  const version = parseVersion(stdout.replace(/^.*\b(?:Ver|from)\b/, ''));
+  const version = parseVersion(stdout.replace(/^.*? (?:Ver|from) /, ''));
   if (version === undefined) throw new OperationError(`${program} did not report its version: ${stdout}`);
   return version;
 }

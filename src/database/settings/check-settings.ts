@@ -4,13 +4,14 @@ import { join } from 'node:path';
 import { settingNumber, type DatabaseSettings } from '../../app/database-settings.ts';
 import { UserError } from '../../base/errors.ts';
 import { nearestName } from '../../base/nearest-name.ts';
+import { seriesOf } from '../server/server-version.ts';
 import { ToolFailure, type ToolEnvironment } from '../server/tools.ts';
 import { withTemporaryServer } from '../server/temporary-server.ts';
 import { redoLogProblem } from '../storage/redo-log.ts';
 import { installedZones } from '../time-zones/installed-zones.ts';
 import { globalVariables, MAX_CONNECTIONS } from './default-settings.ts';
 import { restartSettings } from './restart-settings.ts';
-import { readVariables, setVariables, valueProblem, type Query } from './set-variables.ts';
+import { readVariables, setVariables, valueProblem, type Query, type Variable } from './set-variables.ts';
 import { optionLines } from './setting-syntax.ts';
 
 export interface SettingsCheck {
@@ -81,12 +82,14 @@ async function problemsOf({ settings, memory }: Trial, query: Query): Promise<Ma
   }
   const changes = Object.entries(globalVariables({ memory, settings, isSingle: false }));
   for (const [name, problem] of await setVariables(query, changes)) problems.set(name, problem);
-  for (const name of Object.keys(settings).filter((one) => !variables.has(one))) {
-    const nearest =
-      nearestName(name, variables.keys()) ?? [...variables.keys()].find((one) => one.startsWith(name));
-    const series = /^\d+\.\d+/.exec(variables.get('version')?.value ?? '')?.[0];
-    const hint = nearest === undefined ? 'remove it' : `did you mean "${nearest}"?`;
-    problems.set(name, `MariaDB ${series} has no such variable; ${hint}`);
-  }
+  for (const name of Object.keys(settings))
+    if (!variables.has(name)) problems.set(name, unknown(name, variables));
   return problems;
+}
+
+function unknown(name: string, variables: ReadonlyMap<string, Variable>): string {
+  const names = [...variables.keys()];
+  const nearest = names.find((one) => one.startsWith(name)) ?? nearestName(name, names);
+  const hint = nearest === undefined ? 'remove it' : `did you mean "${nearest}"?`;
+  return `MariaDB ${seriesOf(variables.get('version')?.value ?? '')} has no such variable; ${hint}`;
 }

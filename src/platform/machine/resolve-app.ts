@@ -63,7 +63,8 @@ export interface ResolveAppInput {
 
 /** @throws UserError when the file refers to something that the machine lacks */
 export async function resolveMachineApp(preparation: ResolveAppInput): Promise<MachineResolvedApp> {
-  const { app, restarts, context, searchPath = context.shell['PATH'] ?? '' } = preparation;
+  const { app, restarts, context } = preparation;
+  const searchPath = searchPathOf(preparation);
   requireCommands(app);
   requireProgram('haproxy', context.shell['PATH'] ?? '');
   const routerPorts = await resolveRouterPorts(preparation);
@@ -108,6 +109,10 @@ export async function resolveMachineApp(preparation: ResolveAppInput): Promise<M
     structure: structureOf(app, routerPorts),
     ...defined({ migrations, migrationCommand: command, migrationSet, contract, ledger }),
   };
+}
+
+function searchPathOf({ searchPath, context }: ResolveAppInput): string {
+  return searchPath ?? context.shell['PATH'] ?? '';
 }
 
 function requireCommands(app: App): void {

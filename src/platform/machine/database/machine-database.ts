@@ -116,21 +116,24 @@ export class MachineDatabase {
 
   async observe(prepared: ResolvedDatabase): Promise<DatabaseObservation> {
     const servers = await this.#observeServers(prepared);
-    return this.#isApplying || (await this.#hasNewSettings(prepared))
-      ? { ...servers, hasNewSettings: true }
-      : servers;
+    if (!('memory' in prepared)) return servers;
+    const isNew = this.#isApplying || (await this.#hasNewSettings(prepared));
+    return {
+      ...servers,
+      ...defined({ settings: prepared.settings }),
+      ...(isNew ? { hasNewSettings: true } : {}),
+    };
   }
 
-  /** Servers read their dynamic settings from this file. Only a step writes it, so a dry run changes no server. */
+  /** Servers read their dynamic settings from this file. Only a step writes it, so that a dry run changes nothing. */
   get #settingsFile(): string {
     return settingsFileBeside(this.#state.databaseRecord);
   }
 
-  async #hasNewSettings(prepared: ResolvedDatabase): Promise<boolean> {
-    if (prepared.topology === 'none' || prepared.topology === 'external') return false;
+  async #hasNewSettings({ settings }: Pick<DesiredServer, 'settings'>): Promise<boolean> {
     // A file that cannot be read is written again.
     const published = await readSettings(this.#settingsFile).catch(() => undefined);
-    return !isDeepStrictEqual(published, dynamicSettings(prepared.settings));
+    return !isDeepStrictEqual(published, dynamicSettings(settings));
   }
 
   /** Publishes the dynamic settings, and waits until the running servers have applied them. */

@@ -150,7 +150,7 @@ export class MachineMembers {
     const lacks = async (member: MemberSettings): Promise<boolean> => {
       const request = { path: '/state', timeout: PROBE_TIMEOUT, certificate: undefined };
       const { state, settings } = JSON.parse((await this.#client.get(member, request)).body) as AgentState;
-      return state === 'ready' && settings !== undefined && settings.digest !== digest;
+      return state === 'ready' && settings !== undefined && settings !== digest;
     };
     for (const member of this.#prepared?.members ?? [])
       while (this.#isAgent(member.id) && !limit.aborted && (await lacks(member).catch(() => false)))

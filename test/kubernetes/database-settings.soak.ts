@@ -1,0 +1,127 @@
+/**
+ * Changes `database.settings` and `database.image` of an App while clients write. Each test continues from the previous
+ * one. The first run builds an image with MariaDB 11.8, which takes minutes.
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { createConnection, type RowDataPacket } from 'mysql2/promise';
+import { parseConnectionUrl } from '../../src/database/connection-url.ts';
+import { PORTS } from '../../src/platform/kubernetes/objects/names.ts';
+import { conditionOf } from '../../src/platform/kubernetes/observe/kinds.ts';
+import { buildNewerDatabaseImage } from '../cluster/images.ts';
+import type { AddressWriters } from './support/address-writers.ts';
+import { startHoldfast } from './support/holdfast.ts';
+import { ReplicatedApp, type DatabaseSpec } from './support/replicated-app.ts';
+
+const NEWER = 'localhost/holdfast-database:newer';
+const DYNAMIC = { max_allowed_packet: '64M', max_connections: 99, long_query_time: 0.5, userstat: true };
+const VALUES = 'SELECT @@max_allowed_packet, @@max_connections, @@long_query_time, @@userstat';
+
+describe('the settings and the version of a database', () => {
+  const resources = new AsyncDisposableStack();
+  let app: ReplicatedApp;
+  let writers: AddressWriters;
+  let topology = 'single';
+
+  before(async () => {
+    const newer = await buildNewerDatabaseImage();
+    const holdfast = resources.use(await startHoldfast());
+    await holdfast.cluster.load([newer]);
+    app = resources.use(await ReplicatedApp.start(holdfast, 'settings'));
+    writers = resources.use(await app.writers());
+  });
+  after(() => resources.disposeAsync());
+
+  const apply = (settings: object, more = {}): Promise<void> =>
+    app.apply({ topology, settings, ...more } as unknown as DatabaseSpec);
+  const uids = async (): Promise<unknown[]> => (await app.pods()).map(({ metadata }) => metadata.uid);
+
+  async function at(host: string | undefined, sql: string): Promise<string> {
+    const { user, password } = parseConnectionUrl(await app.url());
+    const port = topology === 'single' ? PORTS.database : PORTS.member;
+    const connection = await createConnection({ host: host ?? '', port, user, password, database: 'ledger' });
+    const [rows] = await connection.query<RowDataPacket[]>(sql).finally(() => connection.destroy());
+    return Object.values(rows[0] ?? {}).join(' ');
+  }
+
+  const write = async (sql: string): Promise<string> => at((await app.primary()).status?.podIP, sql);
+
+  function untilAll(sql: string, expected: string): Promise<void> {
+    return app.until(`${sql} is ${expected} on every server`, async () => {
+      const found = await Promise.all(
+        (await app.pods()).map(({ status }) => at(status?.podIP, sql).catch(String)),
+      );
+      return found.length > 0 && found.every((value) => value === expected);
+    });
+  }
+
+  async function isRefused(change: Promise<void>, message: RegExp): Promise<void> {
+    const pods = await uids();
+    await change;
+    await app.until(`the App is stalled: ${String(message)}`, async () =>
+      message.test(
+        conditionOf({ status: { conditions: [...(await app.conditions())] } }, 'Stalled')?.message ?? '',
+      ),
+    );
+    assert.deepEqual(await uids(), pods);
+  }
+
+  it('gives a single server its first settings without a restart, and runs its events', async () => {
+    const pods = await uids();
+    await apply(DYNAMIC);
+    await app.ready();
+    await untilAll(`${VALUES}, @@event_scheduler`, '67108864 99 0.5 1 ON');
+    assert.deepEqual(await uids(), pods);
+  });
+
+  it('reports a refused or misspelt setting, and applies none of the others', async () => {
+    await isRefused(apply({ sync_binlog: 0 }), /sync_binlog: remove it/);
+    await isRefused(
+      apply({ max_conections: 5, back_log: 99, userstat: false }),
+      /did you mean "max_connections"/,
+    );
+    await untilAll(VALUES, '67108864 99 0.5 1');
+  });
+
+  it('gives clones the settings, and replicates a value of 20 MB', async () => {
+    topology = 'replication';
+    await apply({ ...DYNAMIC, innodb_ft_min_token_size: 2 });
+    await app.ready();
+    await app.well(3);
+    await untilAll(`${VALUES}, @@innodb_ft_min_token_size`, '67108864 99 0.5 1 2');
+    await write('CREATE TABLE files (name VARCHAR(9) PRIMARY KEY, body LONGBLOB) DEFAULT CHARSET=utf8mb4');
+    await write("INSERT INTO files VALUES ('a', REPEAT('x', 20000000))");
+    await untilAll('SELECT LENGTH(body) FROM files', '20000000');
+  });
+
+  it('resets removed settings on every member without a restart', async () => {
+    const pods = await uids();
+    await apply({ innodb_ft_min_token_size: 2 });
+    await untilAll(VALUES, '16777216 500 10 0');
+    assert.deepEqual(await uids(), pods);
+  });
+
+  it('upgrades to 11.8 with the primary last, and keeps the collation', async (t) => {
+    const [{ primary }, since] = [await app.lease(), performance.now()];
+    await apply({ max_connections: 99 }, { image: NEWER });
+    await app.ready();
+    await app.well(3);
+    await untilAll("SELECT VERSION() LIKE '11.8.%', @@max_connections, @@innodb_ft_min_token_size", '1 99 3');
+    const byAge = (await app.pods())
+      .map(({ metadata }) => `${metadata.creationTimestamp} ${metadata.name}`)
+      .toSorted();
+    assert.ok(byAge.at(-1)?.endsWith(` ${primary}`), byAge.join());
+    await write(
+      'CREATE TABLE tags (name VARCHAR(9) PRIMARY KEY REFERENCES files (name)) DEFAULT CHARSET=utf8mb4',
+    );
+    await untilAll(
+      "SELECT TABLE_COLLATION FROM information_schema.TABLES WHERE TABLE_NAME = 'tags'",
+      'utf8mb4_general_ci',
+    );
+    await writers.goOn();
+    t.diagnostic(`writes waited for ${writers.longestPause(since)} ms at most`);
+    assert.deepEqual(await writers.contradictions(), []);
+  });
+
+  it('refuses to go back to the default image', () => isRefused(apply({}), /last used by MariaDB 11\.8/));
+});
