@@ -47,6 +47,11 @@ for (const series of ALL_SERIES)
       checkSettings({ settings, memory: 2 ** 27, volumeSize: 2 ** 30 }, environment, t.signal);
     await check(Object.fromEntries(allowed));
     await check({ time_zone: 'Europe/Berlin', tx_isolation: 'read-committed', performance_schema: 'true' });
+    await check({
+      innodb_log_buffer_size: '256M',
+      innodb_io_capacity: '5000',
+      thread_handling: 'pool-of-threads',
+    });
     t.diagnostic(`${allowed.length} variables`);
 
     const wrong: readonly (readonly [DatabaseSettings, RegExp])[] = [

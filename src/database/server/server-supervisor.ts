@@ -168,17 +168,17 @@ export class ServerSupervisor {
     const isFirst = process.life?.readyAt === undefined;
     if (!answer.answers) return stateOfFailedProbe(answer, isFirst);
     if (isFirst) await process.noteReady(clock());
+    const desired = wanted();
     // The settings go first, because a change of the accounts may replace the password in the URL.
-    const problem = await this.#followSettings(url);
-    return { state: 'ready', ...defined({ problem }), ...(await this.#followAccounts(url)) };
+    const problem = await this.#followSettings(url, desired);
+    return { state: 'ready', ...defined({ problem }), ...(await this.#followAccounts(url, desired)) };
   }
 
   /** Applies the dynamic settings that have changed, and returns what is wrong. */
-  async #followSettings(url: string): Promise<string | undefined> {
-    const { wanted, place } = this.#deps;
-    const live = (this.#live ??= new LiveSettings(givenSettingsFile(place)));
+  async #followSettings(url: string, desired: Promise<DesiredServer>): Promise<string | undefined> {
+    const live = (this.#live ??= new LiveSettings(givenSettingsFile(this.#deps.place)));
     try {
-      const next = await wanted();
+      const next = await desired;
       const variables = variablesOf({ ...(this.#given ?? next), settings: next.settings });
       const problem = await live.follow(variables, (work) => asAdministrator(url, work));
       if (live === this.#live) this.settings = dynamicSettings(next.settings);
@@ -189,10 +189,10 @@ export class ServerSupervisor {
   }
 
   /** Reconciles the running server's accounts, and their privileges on the current tables. */
-  async #followAccounts(url: string): Promise<Pick<ServerState, 'problem'>> {
-    const { wanted, place, onChange } = this.#deps;
+  async #followAccounts(url: string, desired: Promise<DesiredServer>): Promise<Pick<ServerState, 'problem'>> {
+    const { place, onChange } = this.#deps;
     try {
-      const next = await wanted();
+      const next = await desired;
       const before = this.#given;
       const hosts = hostsOf(place);
       const changes =

@@ -25,8 +25,15 @@ const READ_ONLY =
 const AT_START = namesLike(`innodb_log_file_size slave_parallel_* wsrep_slave_threads character_set_server
   character_set_collations collation_server key_buffer_size key_cache_* max_user_connections`);
 
+/**
+ * These decide what a schema change does, but are not replicated with it. An applier thread keeps the values that it
+ * started with, so after `SET GLOBAL` a replica could reject a table that its primary has created.
+ */
+const FOR_APPLIERS = namesLike(`innodb_strict_mode innodb_default_row_format innodb_compression_default
+  innodb_force_primary_key innodb_ft_enable_stopword system_versioning_alter_history alter_algorithm old_mode`);
+
 export function needsRestart(name: string): boolean {
-  return READ_ONLY.test(name) || AT_START.test(name);
+  return [READ_ONLY, AT_START, FOR_APPLIERS].some((names) => names.test(name));
 }
 
 /** Returns the settings that go into the option file. Changing one restarts the servers. */
