@@ -56,7 +56,7 @@ for (const from of ['10.11', '11.4'] as const)
     ];
     if (from === '10.11') {
       await installed.install('11.4');
-      await refuses(app, /to MariaDB 11\.4 needs mariadb-upgrade of that series/);
+      await refuses(app, /to MariaDB 11\.4 needs mariadb-upgrade of that series, but that of 10\.11/);
     }
 
     await installed.install('11.8');

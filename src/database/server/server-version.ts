@@ -47,6 +47,10 @@ export async function programVersion(program: string, searchPath?: string): Prom
   const { stdout } = await promisify(execFile)(program, ['--no-defaults', '--version'], {
     timeout: versionTimeoutMs,
     ...(searchPath === undefined ? {} : { env: { PATH: searchPath } }),
+  }).catch((error: Error & { stdout?: string }) => {
+    // mariadb-upgrade exits with 1 after it has printed its version.
+    if (error.stdout === undefined || error.stdout === '') throw error;
+    return { stdout: error.stdout };
   });
   // The output begins with the program's path, which may contain a version too.
   const version = parseVersion(stdout.replace(/^.*? (?:Ver|from) /, ''));

@@ -66,7 +66,13 @@ export async function upgradeData(
   const pool = 'innodb-buffer-pool-load-at-startup = OFF\ninnodb-buffer-pool-dump-at-shutdown = OFF\n';
   const server = { data, options: pool + collationLine(data, version), isDisposable: false };
   await withTemporaryServer(server, environment, signal, async ({ socketPath }) => {
-    const args = ['--no-defaults', '--force', `--socket=${socketPath}`, `--tmpdir=${environment.scratch}`];
+    const args = [
+      '--no-defaults',
+      '--force',
+      '--skip-ssl',
+      `--socket=${socketPath}`,
+      `--tmpdir=${environment.scratch}`,
+    ];
     const { child, done } = startTool([TOOL, ...args], environment, signal);
     child.stdout?.pipe(createWriteStream(log, { mode: 0o600 }).on('error', () => child.stdout?.resume()));
     await done.catch((cause: unknown) => {
