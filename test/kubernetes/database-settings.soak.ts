@@ -123,5 +123,6 @@ describe('the settings and the version of a database', () => {
     assert.deepEqual(await writers.contradictions(), []);
   });
 
-  it('refuses to go back to the default image', () => isRefused(apply({}), /last used by MariaDB 11\.8/));
+  it('refuses to go back to the default image', () =>
+    isRefused(apply({ max_connections: 99 }), /last used by MariaDB 11\.8/));
 });

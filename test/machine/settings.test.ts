@@ -50,7 +50,7 @@ test('a single server follows its settings, and restarts only for one that needs
   await t.test('dynamic settings change and return to their defaults, but not in a dry run', async () => {
     assert.match((await up('long_query_time: 0.5', '--dry-run')).stdout, /apply the database's settings/);
     const values =
-      'SELECT @@max_connections, @@max_allowed_packet, @@long_query_time, @@sql_mode LIKE "STRICT%"';
+      'SELECT @@max_connections, @@max_allowed_packet, @@long_query_time, @@GLOBAL.sql_mode LIKE "STRICT%"';
     assert.equal(await write(app, 'SELECT @@max_connections'), '99');
     assert.equal((await up('long_query_time: 0.5')).code, 0);
     assert.equal(await write(app, values), '500 16777216 0.5 1');

@@ -20,10 +20,10 @@ const READ_ONLY =
 /**
  * `SET GLOBAL` is not enough for these. Resizing the redo log aborts a clone, applier threads cannot change while
  * they run, the character set must be known before the database is created, the key cache has no `DEFAULT`, and
- * `max_user_connections thread_pool_size` and `thread_pool_size` depend on how the server was started.
+ * `max_user_connections` and `thread_pool_size` depend on how the server was started.
  */
 const AT_START = namesLike(`innodb_log_file_size slave_parallel_* wsrep_slave_threads character_set_server
-  character_set_collations collation_server key_buffer_size key_cache_* max_user_connections`);
+  character_set_collations collation_server key_buffer_size key_cache_* max_user_connections thread_pool_size`);
 
 /**
  * These decide what a schema change does, but are not replicated with it. An applier thread keeps the values that it
