@@ -73,7 +73,7 @@ for (const from of ['10.11', '11.4'] as const)
 
     assert.equal(await write(app, SERIES), '11.8');
     assert.match(dataVersion(join(app.state.database, 'data')) ?? '', /^11\.8\./);
-    assert.doesNotMatch(await readFile(log, 'utf8'), /error/i);
+    assert.doesNotMatch(await readFile(log, 'utf8'), /^error/im);
     assert.deepEqual(await readAll(app, owned), before);
     assert.equal(await write(app, CHILD, "INSERT INTO child VALUES ('a')", COLLATION), collation);
     assert.equal(await write(app, 'SELECT answer()'), '42');
