@@ -57,6 +57,12 @@ test('one server becomes three with its data, the next one takes over what was w
   await ask(app, 'INSERT INTO item VALUES (2)');
   const addresses = { writes: await urlOf(app), reads: await urlOf(app, '--read') };
   await assertOrderAndTime(addresses, 'replication');
+  // The controller polls the members once a second, so its status may predate the first write.
+  await eventually('the primary has a position', async () =>
+    ((await app.status()).database.members ?? []).some(
+      ({ role, gtid }) => role === 'primary' && Boolean(gtid),
+    ),
+  );
   const { members = [] } = (await app.status()).database;
   for (const { id, pid, address, state, gtid } of members.filter(({ role }) => role === 'primary'))
     assert.match(`${id} ${pid} ${address} ${state} ${gtid}`, /^database \d+ 127\.0\.0\.1:\d+ ready 0-1-\d+$/);
