@@ -2,6 +2,7 @@
  * A snapshot of a running application, as a platform sees it. It is a plain value, and it is the input of planning and
  * of `status`. All times are in ms since the epoch.
  */
+import type { DatabaseSettings } from '../app/database-settings.ts';
 import { needsOperator } from '../database/recovery/data-report.ts';
 import type { ServerState } from '../database/server/server-state.ts';
 import type { ParticipantState } from '../routing/handoff/participant-client.ts';
@@ -118,8 +119,8 @@ export interface DatabaseMember extends Pick<ServerState, 'state' | 'problem'> {
  */
 export interface DatabasePreflight {
   readonly name: string;
-  readonly state: 'missing' | 'running' | 'passed';
-  /** Why the Job is not making progress. */
+  readonly state: 'missing' | 'running' | 'passed' | 'refused';
+  /** Why the Job is not making progress, or has refused the change. */
   readonly problem?: string;
 }
 
@@ -132,6 +133,10 @@ export interface DatabaseObservation extends Omit<DatabaseMember, 'id' | 'role' 
   readonly readySince?: number;
   /** The ids of other database processes that must be started or restarted. */
   readonly missing?: readonly string[];
+  /** A change of `database.settings` has yet to be passed to the servers. */
+  readonly hasNewSettings?: true;
+  /** Machine only: the desired settings at the time of this observation. */
+  readonly settings?: DatabaseSettings;
   readonly trial?: DatabasePreflight;
   /** Kubernetes only: why the servers cannot change to the desired state, and what to do about it. */
   readonly held?: string;
