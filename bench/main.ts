@@ -23,6 +23,7 @@ import { renderTable } from './report.ts';
 import { router } from './router.ts';
 import { routing } from './routing.ts';
 import { session } from './session.ts';
+import { settings } from './settings.ts';
 import { up } from './up.ts';
 import { writers } from './writers.ts';
 
@@ -42,6 +43,7 @@ const benches: Readonly<Record<string, Bench>> = {
   database,
   galera,
   writers,
+  settings,
   import: importBench,
   overload,
   'database-cluster': databaseCluster,

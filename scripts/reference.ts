@@ -132,6 +132,7 @@ const QUANTITIES: ReadonlyMap<string | undefined, string> = new Map([
 function typeOf(schema: Schema): string {
   const { type, items, additionalProperties: each } = schema;
   if (schema.enum !== undefined) return schema.enum.map((value) => `\`${String(value)}\``).join(', ');
+  if (Array.isArray(type)) return 'scalar';
   if (items !== undefined) return `list of ${typeOf(items)}s`;
   if (typeof each === 'object') return `map of ${typeOf(each)}s`;
   if (type === 'integer') return `integer, ${schema.minimum} to ${schema.maximum}`;

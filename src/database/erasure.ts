@@ -17,7 +17,12 @@ const MINIMAL_IMAGE = 'SET SESSION binlog_row_image = MINIMAL';
  * Each of these statements changes how the session logs, and may be refused. The first works on Holdfast's own servers,
  * and the second on any server for an account with BINLOG ADMIN.
  */
-export const BEFORE_ERASURE: readonly string[] = [`CALL ${PROCEDURE}()`, MINIMAL_IMAGE];
+export const BEFORE_ERASURE: readonly string[] = [
+  // InnoDB cannot log a statement under READ COMMITTED, which `database.settings` may make the default.
+  'SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ',
+  `CALL ${PROCEDURE}()`,
+  MINIMAL_IMAGE,
+];
 
 export function erasureSql(hosts: AccountHosts): string[] {
   return migratorProcedure(

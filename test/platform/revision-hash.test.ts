@@ -200,7 +200,7 @@ test('pods are rendered as version 0.3.0 rendered them, including the order of t
   const spec = { ...FULL, database: { topology: 'replication' }, imagePullSecrets: [{ name: 'registry' }] };
   const digests = [...podTemplates(rendered(spec))].map(([name, pod]) => [name, digest(pod)]);
   assert.deepEqual(Object.fromEntries(digests), {
-    'StatefulSet shop-database': '92686cf79c947c2b',
+    'StatefulSet shop-database': '19cf4c981d2645ba',
     'Deployment shop-ledger': 'b98febb79d947611',
     'Deployment shop-login': 'b39a3e18452792cd',
     'Deployment shop-pages': '32d08c03cd8f6267',

@@ -506,6 +506,18 @@ spec:
                       type: string
                       pattern: ^[0-9]{1,12}(Ki|Mi|Gi|k|M|G)$
                       description: "The size of the InnoDB buffer pool. Default: 128Mi."
+                    settings:
+                      type: object
+                      maxProperties: 200
+                      description: "MariaDB's system variables, such as max_allowed_packet: 64M."
+                      additionalProperties:
+                        description: The variable's value, as in an option file.
+                        x-kubernetes-preserve-unknown-fields: true
+                    image:
+                      type: string
+                      pattern: ^[A-Za-z0-9][A-Za-z0-9._:/@-]*$
+                      maxLength: 500
+                      description: The servers' image on Kubernetes, which determines the MariaDB version. By default Holdfast's own.
                     storage:
                       type: string
                       pattern: ^[0-9]{1,12}(Ki|Mi|Gi|k|M|G)$
@@ -601,7 +613,7 @@ spec:
                   x-kubernetes-validations:
                     - rule: (self.topology == 'external') == has(self.url)
                       message: "url: topology external needs it, and no other has it"
-                    - rule: self.topology != 'external' || !(has(self.name) || has(self.memory) || has(self.storage) || has(self.storageClass) || has(self.existingSecret) || has(self.resources))
+                    - rule: self.topology != 'external' || !(has(self.name) || has(self.memory) || has(self.storage) || has(self.storageClass) || has(self.existingSecret) || has(self.resources) || has(self.image))
                       message: "with topology external the server is your own: only url and replicas are allowed"
                     - rule: self.topology in ['replication', 'galera'] || !has(self.instances)
                       message: "instances: only topology replication and galera have several servers"

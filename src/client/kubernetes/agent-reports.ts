@@ -34,7 +34,11 @@ export async function withAgentReports(
   };
   const members = (database.members ?? []).map(async (member) => {
     if (database.topology === 'single') {
-      const warnings = volumeWarnings((await ask<AgentState>(member.id, 'state'))?.volume);
+      const { volume, state, problem } = (await ask<AgentState>(member.id, 'state')) ?? {};
+      const warnings = [
+        ...volumeWarnings(volume),
+        ...(state === 'ready' && problem !== undefined ? [problem] : []),
+      ];
       return warnings.length === 0 ? member : { ...member, warnings };
     }
     const {

@@ -33,7 +33,8 @@ import type { ReplicationOptions } from '../server/server-config.ts';
 import type { ServerSupervisor } from '../server/server-supervisor.ts';
 import { DiskWatch } from '../storage/disk-watch.ts';
 import { TableWatch } from '../tables/table-watch.ts';
-import type { AgentSettings, MemberSettings, Membership } from './agent-settings.ts';
+import type { AgentSettings, Membership } from './agent-settings.ts';
+import type { MemberSettings } from '../cluster/member-settings.ts';
 import { requestClone } from './clone-request.ts';
 import { MemberAuth } from './member-auth.ts';
 import { Peers } from './peers.ts';
@@ -378,7 +379,9 @@ export class AgentMember {
     // A member without a server is waiting for its peers, so an unreachable peer is its problem and not just a warning.
     const peers = this.#members.warnings;
     const cause = state.role === 'down' ? peers[0] : undefined;
+    const server = this.#deps.supervisor.observe();
     const warnings = [
+      ...(server.state === 'ready' && server.problem !== undefined ? [server.problem] : []),
       ...this.#disk.warnings,
       ...this.#tables.warnings,
       ...this.events.warnings,

@@ -6,6 +6,7 @@ import { defined } from '../../base/defined.ts';
 import { durationIn, textIn, type Environment } from '../../base/environment.ts';
 import { UserError } from '../../base/errors.ts';
 import { parseSettings } from '../settings/settings-file.ts';
+import { memberSchema, type MemberSettings } from '../cluster/member-settings.ts';
 
 export interface AgentSettings {
   /** The application's database. */
@@ -35,20 +36,6 @@ export interface AgentSettings {
   /** Set only for a database with several servers. */
   readonly membership?: Membership;
 }
-
-const memberSchema = z.object({
-  id: z.string().regex(/^[a-z0-9-]+$/),
-  host: z.string(),
-  /** The ports of the member's server and of its agent. */
-  port: z.int(),
-  agentPort: z.int(),
-  /** On a machine, the file with the server's process identity, from which other members see that it has exited. */
-  identity: z.string().optional(),
-  /** On Galera, the ports for group communication and for IST. */
-  group: z.object({ groupPort: z.int(), transferPort: z.int() }).optional(),
-});
-
-export type MemberSettings = z.infer<typeof memberSchema>;
 
 export interface Membership {
   readonly self: string;

@@ -221,10 +221,22 @@ export class DatabaseAgent {
     const { membership, scratchFolder: folder } = settings;
     const { addressOf } = meeting ?? {};
     if (membership?.proxy === undefined || addressOf === undefined) return;
-    const { members, self, proxy, isMultiPrimary } = membership;
+    const { members, self, proxy, isMultiPrimary, failoverTimeout } = membership;
+    const currentMembers = (): Membership['members'] | undefined => this.#member?.members;
     const host = addressOf(self) ?? '';
     await runMemberProxy(
-      { ...proxy, isMultiPrimary, host, members, folder, searchPath, addressOf, log },
+      {
+        ...proxy,
+        isMultiPrimary,
+        failoverTimeout,
+        host,
+        members,
+        currentMembers,
+        folder,
+        searchPath,
+        addressOf,
+        log,
+      },
       signal,
     );
   }

@@ -9,7 +9,7 @@ import { text } from 'node:stream/consumers';
 import { createSecureContext } from 'node:tls';
 import { abortable } from '../../base/abortable.ts';
 import { OperationError } from '../../base/errors.ts';
-import type { MemberSettings } from './agent-settings.ts';
+import type { MemberSettings } from '../cluster/member-settings.ts';
 import { groupTls } from './group-tls.ts';
 
 /**

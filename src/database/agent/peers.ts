@@ -7,7 +7,7 @@ import type { Coordination } from '../cluster/lease-store.ts';
 import type { DatabaseLease } from '../cluster/lease.ts';
 import type { MemberAddress, MemberState } from '../cluster/member.ts';
 import type { StoredEvent } from '../events/event-plan.ts';
-import type { MemberSettings } from './agent-settings.ts';
+import type { MemberSettings } from '../cluster/member-settings.ts';
 import { MemberClient, WrongPeer, type MemberResponse } from './member-client.ts';
 import { hasServerExited, startedWithoutTls } from './recorded-server.ts';
 

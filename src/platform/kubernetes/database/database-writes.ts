@@ -1,5 +1,6 @@
 /** The database writes that are more than applying a rendered object. */
 import { valueAt } from '../../../base/raw-value.ts';
+import type { LeaseChange } from '../../../database/cluster/lease.ts';
 import type { KubeClient } from '../../../kube/kube-client.ts';
 import { RESOURCE_TYPES, versionOf, type KubeObject } from '../../../kube/kube-object.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
@@ -10,7 +11,7 @@ import type { ClusterResolvedApp } from '../objects/resolved-app.ts';
 import { claimChange } from '../observe/claim-change.ts';
 import { differenceOf } from '../observe/difference.ts';
 import type { AppObject, PersistentVolumeClaim, Pod, StatefulSet } from '../observe/kinds.ts';
-import { leaseOf, verdictOf } from '../observe/observe-members.ts';
+import { leaseOf, leaseUpdate } from '../observe/observe-members.ts';
 import { neededPreflightJobs } from '../observe/observe-preflight.ts';
 import { refreshAnnotations, settingsChange } from '../observe/observe-settings.ts';
 
@@ -39,14 +40,14 @@ export class DatabaseWrites {
     wanted: ClusterResolvedApp,
     inForce: ClusterResolvedApp,
   ): Promise<boolean> {
-    const { successor } = verdictOf(wanted.app, this.#input.view, this.#ref);
+    const change = leaseUpdate(wanted.app, this.#input.view, this.#ref);
     if (object === 'Pod') await this.#refreshMounts(name);
     else if (object === 'PersistentVolumeClaim') await this.#patchClaim(name, wanted);
     else if (object === 'Job') await this.#createPreflightJob(name, wanted, inForce);
     else if (object === 'ConfigMap' && name === namesOf(this.#ref.name).record)
       await this.#publishSettings(wanted);
-    else if (object === 'ConfigMap' && name === namesOf(this.#ref.name).database && successor !== undefined)
-      await this.#requestSwitchover(successor);
+    else if (object === 'ConfigMap' && name === namesOf(this.#ref.name).database && change !== undefined)
+      await this.#changeLease(change);
     else return false;
     return true;
   }
@@ -75,13 +76,12 @@ export class DatabaseWrites {
     if (job !== undefined && view.get('Job', job.metadata) === undefined) await client.create(job);
   }
 
-  /** Requests a switchover to `successor`. */
-  async #requestSwitchover(successor: string): Promise<void> {
+  async #changeLease(change: LeaseChange): Promise<void> {
     const { client, view } = this.#input;
     const lease = leaseOf(view, this.#ref);
     const store = new ConfigMapLease({ client, ...this.#ref, name: namesOf(this.#ref.name).database });
     const limit = AbortSignal.timeout(LEASE_TIMEOUT_MS);
-    if (lease !== undefined) await store.change(lease, { wanted: successor }, limit);
+    if (lease !== undefined) await store.change(lease, change, limit);
   }
 
   /** Scales down first, so that the server that remains is not changed while the others are still running. */

@@ -1,13 +1,13 @@
 /** The additions that a database with several servers needs compared with a single server. Pure. */
 import type { StatefulSetSpec } from 'kubernetes-types/apps/v1.js';
-import type { Affinity, Container, ContainerPort, EnvVar } from 'kubernetes-types/core/v1.js';
+import type { Affinity, Container, ContainerPort, EnvVar, PodSpec } from 'kubernetes-types/core/v1.js';
 import type { App } from '../../../app/model.ts';
 import { hasSeveralServers, isMultiPrimary } from '../../../app/several-servers.ts';
-import type { MemberSettings } from '../../../database/agent/agent-settings.ts';
+import type { MemberSettings } from '../../../database/cluster/member-settings.ts';
 import type { DatabaseLease } from '../../../database/cluster/lease.ts';
 import { httpProbe, podFieldVariable } from './container-settings.ts';
-import { manifest, serviceAccountObjects, type Manifest, type ManifestMeta } from './manifest.ts';
-import { databaseServers, namesOf, PORTS, selectorOf } from './names.ts';
+import { digest, manifest, serviceAccountObjects, type Manifest, type ManifestMeta } from './manifest.ts';
+import { ANNOTATIONS, databaseServers, namesOf, PORTS, selectorOf } from './names.ts';
 import type { PodOptions } from './pod.ts';
 
 /** The settings that are merged over those of a single server. */
@@ -23,12 +23,11 @@ export interface MemberPodSettings {
 /** How long an agent may take to start responding, in seconds. */
 const AGENT_START_SECONDS = 60;
 
-/** Returns undefined for a single server. */
-export function membersOf(app: App): MemberPodSettings | undefined {
-  if (!hasSeveralServers(app.database)) return undefined;
+export const MEMBERS_VARIABLE = 'HOLDFAST_MEMBERS';
+
+export function memberSettings(app: App): MemberSettings[] {
   const { database } = namesOf(app.name);
-  const { failoverTimeout } = app.database;
-  const members = databaseServers(app).map(({ pod }): MemberSettings => ({
+  return databaseServers(app).map(({ pod }): MemberSettings => ({
     id: pod,
     host: `${pod}.${database}`,
     port: PORTS.member,
@@ -37,6 +36,22 @@ export function membersOf(app: App): MemberPodSettings | undefined {
     // while.
     group: { groupPort: PORTS.group, transferPort: PORTS.transfer },
   }));
+}
+
+/** Returns the annotation by which the controller recognizes a pod that differs only in its list of members. */
+export function serverAnnotation(pod: PodSpec): Record<string, string> {
+  const containers = pod.containers.map((container) => ({
+    ...container,
+    env: container.env?.filter(({ name }) => name !== MEMBERS_VARIABLE),
+  }));
+  return { [ANNOTATIONS.server]: digest({ ...pod, containers }) };
+}
+
+/** Returns undefined for a single server. */
+export function membersOf(app: App): MemberPodSettings | undefined {
+  if (!hasSeveralServers(app.database)) return undefined;
+  const { database } = namesOf(app.name);
+  const { failoverTimeout } = app.database;
   return {
     // The controller replaces the pods itself, one at a time and the primary last.
     set: { updateStrategy: { type: 'OnDelete' } },
@@ -51,7 +66,7 @@ export function membersOf(app: App): MemberPodSettings | undefined {
       { name: 'HOLDFAST_PROXY_PRIMARY_PORT', value: String(PORTS.databasePrimary) },
       { name: 'HOLDFAST_LEASE_CONFIG_MAP', value: database },
       { name: 'HOLDFAST_TOPOLOGY', value: app.database.topology },
-      { name: 'HOLDFAST_MEMBERS', value: JSON.stringify(members) },
+      { name: MEMBERS_VARIABLE, value: JSON.stringify(memberSettings(app)) },
       ...(app.database.writesAlone === true ? [{ name: 'HOLDFAST_WITHOUT_REPLICAS', value: 'write' }] : []),
       ...(isMultiPrimary(app.database) ? [{ name: 'HOLDFAST_WRITERS', value: 'all' }] : []),
       ...(failoverTimeout === undefined

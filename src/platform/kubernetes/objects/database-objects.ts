@@ -5,7 +5,13 @@ import type { DatabaseLease } from '../../../database/cluster/lease.ts';
 import { restartSettings } from '../../../database/settings/restart-settings.ts';
 import { settingsText } from '../../../database/settings/settings-file.ts';
 import { manifest, type ManifestMeta, type Manifest, type DesiredObject } from './manifest.ts';
-import { memberBudget, memberObjects, membersOf, type MemberPodSettings } from './database-members.ts';
+import {
+  memberBudget,
+  memberObjects,
+  membersOf,
+  serverAnnotation,
+  type MemberPodSettings,
+} from './database-members.ts';
 import { labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
 import { podSpec } from './pod.ts';
 import {
@@ -102,6 +108,8 @@ function statefulSet(
 ): Manifest {
   const { app, deleteData } = input;
   const name = namesOf(app.name).database;
+  const pod = databasePod(input, database, members);
+  const annotations = { ...METRICS, ...(members && serverAnnotation(pod)) };
   return manifest('apps/v1 StatefulSet', name, about, {
     spec: {
       serviceName: name,
@@ -115,8 +123,8 @@ function statefulSet(
         whenScaled: 'Retain',
       },
       template: {
-        metadata: { labels: labelsOf(app.name, 'database'), annotations: METRICS },
-        spec: databasePod(input, database, members),
+        metadata: { labels: labelsOf(app.name, 'database'), annotations },
+        spec: pod,
       },
       volumeClaimTemplates: [volumeClaim(app.name, database)],
       ...members?.set,

@@ -30,6 +30,8 @@ export const ANNOTATIONS = {
   settings: 'holdfast.dev/settings',
   /** On a database pod: changed together with the data record when restored data is accepted, for the same reason. */
   record: 'holdfast.dev/record',
+  /** On a database pod: a digest of its template without the list of members, which can grow without a restart. */
+  server: 'holdfast.dev/server',
   /** On the ledger's ConfigMap: why the ledger has halted. The ledger writes it. */
   ledgerHalt: 'holdfast.dev/ledger-halt',
   /** On an App: the overrides from `holdfast scale`, as JSON. */

@@ -90,6 +90,7 @@ export interface StatefulSet extends KubeObject {
     readonly replicas?: number;
     readonly updateStrategy?: { readonly type?: string };
     readonly template?: {
+      readonly metadata?: { readonly annotations?: Readonly<Record<string, string>> };
       readonly spec: {
         readonly containers: readonly ContainerSpec[];
       };

@@ -2,14 +2,16 @@
 import { defined } from '../../../base/defined.ts';
 import type { App } from '../../../app/model.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
-import { topologyOf, type DatabaseLease } from '../../../database/cluster/lease.ts';
+import { membersUpdate } from '../../../database/cluster/added-members.ts';
+import { topologyOf, type DatabaseLease, type LeaseChange } from '../../../database/cluster/lease.ts';
 import { checkResize, type ResizeDecision } from '../../../database/cluster/resize-check.ts';
 import { nextToRestart } from '../../../database/cluster/restart-order.ts';
 import { failoverReadiness, type FailoverReadiness } from '../../../database/cluster/failover-readiness.ts';
 import type { DatabaseObservation } from '../../observation.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { leaseIn } from '../database/config-map-lease.ts';
-import { databaseServers, namesOf } from '../objects/names.ts';
+import { MEMBERS_VARIABLE, memberSettings } from '../objects/database-members.ts';
+import { ANNOTATIONS, databaseServers, namesOf } from '../objects/names.ts';
 import { isConditionTrue, type ConfigMap, type Pod, type StatefulSet } from './kinds.ts';
 
 /**
@@ -122,12 +124,48 @@ function membersIn(app: App, view: ClusterView, ref: AppRef): Members {
 /** The label with which Kubernetes records a pod's StatefulSet revision. */
 const REVISION = 'controller-revision-hash';
 
-/** Returns the pods that were created from an older pod template. */
+/** Returns the pods that were created from an older pod template, except those that only lack members. */
 function outdatedMembers(set: StatefulSet | undefined, pods: readonly Pod[]): readonly Pod[] {
   const { updateRevision, observedGeneration } = set?.status ?? {};
   // The StatefulSet controller has not seen the new template yet.
   if (updateRevision === undefined || observedGeneration !== set?.metadata.generation) return pods;
-  return pods.filter(({ metadata }) => metadata.labels?.[REVISION] !== updateRevision);
+  const wanted = memberCountIn(set?.spec.template?.spec);
+  return pods.filter(
+    (pod) =>
+      pod.metadata.labels?.[REVISION] !== updateRevision && (startedWith(pod, set) ?? wanted) >= wanted,
+  );
+}
+
+/** Returns how many members a pod was started with, or undefined if it differs from the template in any other way. */
+function startedWith({ metadata, spec }: Pod, set: StatefulSet | undefined): number | undefined {
+  const server = metadata.annotations?.[ANNOTATIONS.server];
+  const isSame =
+    server !== undefined && server === set?.spec.template?.metadata?.annotations?.[ANNOTATIONS.server];
+  return isSame ? memberCountIn(spec) : undefined;
+}
+
+function memberCountIn(spec: Pod['spec'] | undefined): number {
+  return (JSON.parse(variableIn(spec, MEMBERS_VARIABLE) ?? '[]') as unknown[]).length;
+}
+
+/** Returns what the controller has to write to the lease: a switchover away from a removed server, or the list of members. */
+export function leaseUpdate(app: App, view: ClusterView, ref: AppRef): LeaseChange | undefined {
+  const { successor } = verdictOf(app, view, ref);
+  if (successor !== undefined) return { wanted: successor };
+  const lease = leaseOf(view, ref);
+  const { set, pods } = membersIn(app, view, ref);
+  // The members must not wait for a server that the StatefulSet has not been asked for yet.
+  if (
+    !hasSeveralServers(app.database) ||
+    lease === undefined ||
+    set?.spec.replicas !== app.database.instances
+  )
+    return undefined;
+  const running = {
+    startedWith: pods.flatMap((pod) => startedWith(pod, set) ?? []),
+    hasSurplus: presentMembers(view, ref).length > pods.length,
+  };
+  return membersUpdate(memberSettings(app), running, lease);
 }
 
 /** Returns the outdated pod that is to be replaced next. */
@@ -140,7 +178,7 @@ export function memberToReplace(
   const outdated = outdatedMembers(set, pods);
   const known = variableIn(
     pods.find(({ metadata }) => metadata.name === lease.primary)?.spec,
-    'HOLDFAST_MEMBERS',
+    MEMBERS_VARIABLE,
   );
   const members = pods.map((pod) => ({
     id: pod.metadata.name,

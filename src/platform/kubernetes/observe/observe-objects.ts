@@ -15,7 +15,7 @@ import {
   type PersistentVolumeClaim,
   type Pod,
 } from './kinds.ts';
-import { memberToRestart, verdictOf } from './observe-members.ts';
+import { leaseUpdate, memberToRestart, verdictOf } from './observe-members.ts';
 import { isFinished } from './observe-migrations.ts';
 import { neededPreflightJobs, observePreflight } from './observe-preflight.ts';
 import { refreshAnnotations, settingsChange } from './observe-settings.ts';
@@ -96,7 +96,7 @@ function mountsOf(input: ObjectsInput): ObjectObservation[] {
 }
 
 /**
- * Finds a stale lease, a lease that needs a switchover, or an outdated pod. With the `OnDelete` strategy, Kubernetes
+ * Finds a stale lease, a lease that needs a switchover or another list of members, or an outdated pod. With the `OnDelete` strategy, Kubernetes
  * leaves replacing pods to the controller.
  */
 function outdatedMembers({ view, wanted, ...ref }: ObjectsInput): ObjectObservation[] {
@@ -106,6 +106,8 @@ function outdatedMembers({ view, wanted, ...ref }: ObjectsInput): ObjectObservat
   if (isOutdated) return [lease];
   if (successor !== undefined)
     return [{ ...lease, state: 'different', difference: `${successor} is to become the primary` }];
+  if (leaseUpdate(wanted.app, view, ref) !== undefined)
+    return [{ ...lease, state: 'different', difference: 'the list of members has changed' }];
   const next = memberToRestart(wanted.app, view, ref);
   return next === undefined ? [] : [{ ...about, kind: 'Pod', name: next }];
 }

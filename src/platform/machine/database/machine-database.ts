@@ -107,6 +107,7 @@ export class MachineDatabase {
     if (!this.#members.isRunning) return this.#guard.poll();
     keepLayout(this.#state);
     await this.#followLease();
+    await this.#members.publishMembers();
   }
 
   async #followLease(): Promise<void> {

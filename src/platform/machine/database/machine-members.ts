@@ -9,11 +9,12 @@ import { defined } from '../../../base/defined.ts';
 import { OperationError } from '../../../base/errors.ts';
 import { sleep } from '../../../base/sleep.ts';
 import { groupCertificate } from '../../../database/agent/account-files.ts';
-import type { MemberSettings } from '../../../database/agent/agent-settings.ts';
+import type { MemberSettings } from '../../../database/cluster/member-settings.ts';
 import type { AgentState } from '../../../database/agent/agent-state.ts';
 import { MemberClient } from '../../../database/agent/member-client.ts';
 import { startedWithoutTls } from '../../../database/agent/recorded-server.ts';
 import { needsOperator } from '../../../database/recovery/data-report.ts';
+import { membersUpdate } from '../../../database/cluster/added-members.ts';
 import { FileLeaseStore } from '../../../database/cluster/file-lease-store.ts';
 import { topologyOf, type DatabaseLease } from '../../../database/cluster/lease.ts';
 import type { MemberState } from '../../../database/cluster/member.ts';
@@ -35,7 +36,8 @@ import {
   memberFolder,
   startAgent,
   startProxy,
-  memberRevisionHash,
+  growProxy,
+  startedWith,
   type ResolvedMembers,
 } from './member-processes.ts';
 import { DATABASE, DATABASE_PROXY } from '../processes/process-record.ts';
@@ -73,9 +75,10 @@ export class MachineMembers {
     this.#prepared = prepared;
     const members = prepared.members.map((member) => this.#member(member));
     const { table } = this.#deps;
+    const lacksMembers = (this.#startedWith(DATABASE_PROXY, prepared) ?? Infinity) < members.length;
+    const isProxyDue = !table.isRunning(DATABASE_PROXY) || lacksMembers;
     const missing = [
-      ...(table.isRunning(DATABASE_PROXY) ? [] : [DATABASE_PROXY]),
-      ...(await this.#outdated(prepared, members)),
+      ...new Set([...(isProxyDue ? [DATABASE_PROXY] : []), ...(await this.#outdated(prepared, members))]),
     ];
     // Without a primary, a replica's problem is the likely cause.
     const problem = members.find((member) => member.problem !== undefined)?.problem;
@@ -135,6 +138,8 @@ export class MachineMembers {
   async start(id: string): Promise<void> {
     const prepared = this.#prepared;
     if (prepared === undefined || this.#isCurrent(id, prepared)) return;
+    if (id === DATABASE_PROXY && (await growProxy(this.#deps, prepared))) return;
+    await this.publishMembers();
     // A former single server or an outdated agent is stopped, and its data is reused.
     if (this.#deps.table.isRunning(id)) await this.#end(id, this.#signal);
     keepLayout(this.#deps.state);
@@ -155,6 +160,23 @@ export class MachineMembers {
     for (const member of this.#prepared?.members ?? [])
       while (this.#isAgent(member.id) && !limit.aborted && (await lacks(member).catch(() => false)))
         await sleep(SETTINGS_POLL);
+  }
+
+  /** Tells the running agents of added and removed members, through the lease. */
+  async publishMembers(): Promise<void> {
+    const prepared = this.#prepared;
+    if (prepared === undefined) return;
+    const { table, state } = this.#deps;
+    const agents = table.all().filter(({ id }) => id !== DATABASE_PROXY && this.#isAgent(id));
+    const running = {
+      startedWith: agents.flatMap((record) => startedWith(record, prepared) ?? []),
+      hasSurplus: agents.some(({ id }) => prepared.members.every((member) => member.id !== id)),
+    };
+    const store = new FileLeaseStore(leaseFolder(state));
+    const lease = await store.read();
+    const change = membersUpdate(prepared.members, running, lease);
+    // If a member writes first, the next call tries again.
+    if (change !== undefined) await store.change(lease, change);
   }
 
   /** The member that last reported being the primary with a responding server. */
@@ -226,8 +248,14 @@ export class MachineMembers {
     return table.isRunning(id) && record !== undefined && isAgentRecord(record);
   }
 
+  /** An agent that was started with fewer members learns of the others from the lease. */
   #isCurrent(id: string, prepared: ResolvedMembers): boolean {
-    return this.#isAgent(id) && this.#deps.table.get(id)?.template === memberRevisionHash(id, prepared);
+    const count = this.#startedWith(id, prepared);
+    return id === DATABASE_PROXY ? count === prepared.members.length : count !== undefined;
+  }
+
+  #startedWith(id: string, prepared: ResolvedMembers): number | undefined {
+    return this.#isAgent(id) ? startedWith(this.#deps.table.get(id), prepared) : undefined;
   }
 
   #member({ id, port }: MemberSettings): DatabaseMember {

@@ -11,7 +11,9 @@ import { ownBuild } from '../../../base/own-build.ts';
 import { ownCompiledCode, ownProgram } from '../../../base/own-program.ts';
 import { requireProgram } from '../../../base/programs.ts';
 import type { DatabaseAccounts } from '../../../database/accounts.ts';
-import type { MemberSettings } from '../../../database/agent/agent-settings.ts';
+import type { MemberSettings } from '../../../database/cluster/member-settings.ts';
+import { RuntimeSocket } from '../../../base/haproxy/runtime-socket.ts';
+import { addressCommands, addServerCommands } from '../../../database/cluster/proxy-config.ts';
 import { writeProxyFiles } from '../../../database/cluster/proxy-files.ts';
 import { restartSettings } from '../../../database/settings/restart-settings.ts';
 import { settingsText } from '../../../database/settings/settings-file.ts';
@@ -114,8 +116,7 @@ export function memberFolder({ database, databaseMembers }: StateFolder, id: str
 
 export async function startProxy(parts: SupervisorDependencies, prepared: ResolvedMembers): Promise<void> {
   const { table, state, searchPath } = parts;
-  const file = join(state.root, 'database-proxy.cfg');
-  await writeProxyFiles(file, { ...prepared, host: HOST });
+  const file = await writeProxy(state, prepared);
   await table.start(
     {
       id: DATABASE_PROXY,
@@ -133,6 +134,53 @@ export async function startProxy(parts: SupervisorDependencies, prepared: Resolv
       env: { PATH: searchPath },
     },
   );
+}
+
+/** @returns the path of the configuration */
+async function writeProxy(state: StateFolder, prepared: ResolvedMembers): Promise<string> {
+  const file = join(state.root, 'database-proxy.cfg');
+  await writeProxyFiles(file, { ...prepared, host: HOST, addSocket: proxySocket(state) });
+  return file;
+}
+
+function proxySocket({ sockets }: StateFolder): string {
+  return join(sockets, 'proxy.sock');
+}
+
+/**
+ * Adds the new members to the running proxy, which keeps its connections.
+ * @returns false if the proxy has to be restarted instead, such as one of an earlier release, which has no socket
+ */
+export async function growProxy(
+  { table, state }: SupervisorDependencies,
+  prepared: ResolvedMembers,
+): Promise<boolean> {
+  const count = table.isRunning(DATABASE_PROXY)
+    ? startedWith(table.get(DATABASE_PROXY), prepared)
+    : undefined;
+  if (count === undefined) return false;
+  const socket = new RuntimeSocket(proxySocket(state));
+  for (const member of prepared.members.slice(count)) {
+    const commands = [...addServerCommands(member, prepared), ...addressCommands(member, prepared)];
+    const reply = await socket.ask(commands.join('; ')).catch(() => '');
+    if (!reply.includes('New server registered')) return false;
+  }
+  await writeProxy(state, prepared);
+  await table.update(DATABASE_PROXY, { template: memberRevisionHash(DATABASE_PROXY, prepared) });
+  return true;
+}
+
+/** Returns how many of the members a process was started with, or undefined if it is outdated in any other way. */
+export function startedWith(
+  record: ProcessRecord | undefined,
+  prepared: ResolvedMembers,
+): number | undefined {
+  const { members } = prepared;
+  if (record === undefined) return undefined;
+  for (let count = members.length; count > 0; count -= 1)
+    if (record.template === memberRevisionHash(record.id, { ...prepared, members: members.slice(0, count) }))
+      return count;
+  return undefined;
 }
 
 /** Returns whether a record is that of an agent or the proxy, rather than of a single server. */

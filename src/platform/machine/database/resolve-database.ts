@@ -21,7 +21,7 @@ import {
   type DatabaseAccounts,
 } from '../../../database/accounts.ts';
 import { BEFORE, NEXT } from '../../../database/agent/account-files.ts';
-import type { MemberSettings } from '../../../database/agent/agent-settings.ts';
+import type { MemberSettings } from '../../../database/cluster/member-settings.ts';
 import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../../database/cluster/group-certificate.ts';
 import { topologyOf } from '../../../database/cluster/lease.ts';
 import { checkResize } from '../../../database/cluster/resize-check.ts';
