@@ -29,20 +29,21 @@ function takingPool(ends: string[]): Pool {
   return { getConnection: () => Promise.resolve(connection) } as unknown as Pool;
 }
 
-test('a deadlocked transaction is retried on another connection, a limited number of times', async () => {
+test('a deadlocked transaction is retried without reconnecting, a limited number of times', async () => {
   const deadlock = Object.assign(new Error('deadlock'), { code: 'ER_LOCK_DEADLOCK' });
   const ends: string[] = [];
   const outcomes = [Promise.reject(deadlock), Promise.resolve('done')];
   outcomes[0]?.catch(() => undefined);
   const result = await inTransaction(takingPool(ends), () => outcomes.shift() ?? Promise.resolve('again'));
-  assert.deepEqual([result, ends], ['done', ['destroyed', 'released']]);
+  assert.deepEqual([result, ends], ['done', ['released', 'released']]);
   let tries = 0;
   const always = (): Promise<never> => {
     tries++;
     throw deadlock;
   };
   await assert.rejects(inTransaction(takingPool([]), always), deadlock);
-  assert.equal(tries, 3);
+  assert.equal(tries, 20);
   const once = (): Promise<never> => Promise.reject(new Error('a mistake'));
-  await assert.rejects(inTransaction(takingPool([]), once), /a mistake/);
+  await assert.rejects(inTransaction(takingPool(ends), once), /a mistake/);
+  assert.equal(ends.at(-1), 'destroyed');
 });
