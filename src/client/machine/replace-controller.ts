@@ -5,6 +5,7 @@
  */
 import { OperationError, UserError } from '../../base/errors.ts';
 import { lockFile } from '../../base/file-lock.ts';
+import { pollUntil } from '../../base/poll.ts';
 import { isAlive } from '../../base/process-identity.ts';
 import { sleep } from '../../base/sleep.ts';
 import { holderOf, type StartedProcess } from '../../platform/machine/state/lock-holder.ts';
@@ -24,6 +25,7 @@ const MIGRATIONS_TIMEOUT = 60_000;
 const POLL = 200;
 /** How long the kernel may take to release the lock of a killed process, in seconds. */
 const RELEASE_TIMEOUT = 10;
+const EXIT_POLL = 10;
 
 /**
  * @returns the environment for the new controller, or undefined when another `up` has replaced the old one meanwhile
@@ -61,8 +63,10 @@ export async function stopOutdatedController(
     waitSeconds: RELEASE_TIMEOUT,
   });
   await lock?.close();
-  if (isAlive(old)) throw new OperationError(`the old controller (pid ${old.pid}) did not stop`);
-  return shell;
+  // The kernel closes a killed process's files, and so releases its lock, before the process is gone.
+  if (await pollUntil(() => !isAlive(old), { interval: EXIT_POLL, timeout: RELEASE_TIMEOUT * 1_000 }))
+    return shell;
+  throw new OperationError(`the old controller (pid ${old.pid}) did not stop`);
 }
 
 function kill(old: StartedProcess): void {
