@@ -1,7 +1,8 @@
 /** Tests the test cluster itself, which the other tests rely on. It uses its own names and addresses. */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { buildImages, buildReleaseImages, startCluster } from '../kubernetes/support/cluster.ts';
@@ -125,6 +126,18 @@ describe('the test cluster', () => {
     });
     assert.ok(await nodeIsReady(2));
     assert.equal(await again.kubectl(['get', 'node/node1', '-o', 'jsonpath={.spec.unschedulable}']), '');
+  });
+
+  it('starts over when a killed run has left its files but not its namespaces', async () => {
+    const cgroups = execFileSync('findmnt', ['-nfo', 'TARGET', '-t', 'cgroup2'], { encoding: 'utf8' });
+    writeFileSync(join(cgroups.trim(), NAME, 'cgroup.kill'), '1');
+    const events = join(cgroups.trim(), NAME, 'cgroup.events');
+    await until('every process is gone', 60_000, async () =>
+      /^populated 0/m.test(readFileSync(events, 'utf8')),
+    );
+    execFileSync('umount', [`/run/netns/${NAME}-node1`]);
+    await startCluster({ nodes: 1, images: archives, env: { ...env, HOLDFAST_CLUSTER_HELD: '1' } });
+    assert.ok(await nodeIsReady(1));
   });
 
   it('leaves nothing behind', async () => {

@@ -77,7 +77,7 @@ EOF
 node_network() { # N: netns, veth to the bridge, routes to the other nodes' pods
   local n=$1 ns=$NAME-node$1 m
   mkdir -p "$RUN/node$n"
-  [ -e "/run/netns/$ns" ] && [ -e "$RUN/node$n/net" ] && return
+  [ -e "$RUN/node$n/net" ] && nsenter --net="/run/netns/$ns" true 2>/dev/null && return
   [ ! -e "/run/netns/$ns" ] || ip netns del "$ns"; ip link del "$NAME-v$n" 2>/dev/null || true
   ip netns add "$ns"
   ip link add "$NAME-v$n" type veth peer name eth0 netns "$ns" address "$(printf '02:68:66:00:00:%02x' "$n")"   # same MAC after a revive: no stale ARP entries
@@ -103,6 +103,7 @@ node_network_ipv6() { # N: likewise
   ip -6 route replace "$V6:$n::/64" via "$(node_ip6 "$n")"
   [ "$n" != 1 ] || ip -6 route replace "$V6:5::/112" via "$(node_ip6 1)"
 }
+booted_or_dead() { [ -e "$RUN/node$1/run/booted" ] || ! alive "node$1"; }
 boot_node() { # N
   local n=$1 d=$RUN/node$1 g=node$1/system ip; ip=$(node_ip "$1")
   cgroup_make "$g"; node_network "$n"
@@ -115,7 +116,8 @@ boot_node() { # N
       touch booted
       mount -c --bind lib /var/lib; mount -c --bind log /var/log; mount -c --bind run /run
       cd /; touch /run/booted; exec sleep infinity' - "$RUN" "node$n" "$VOLUMES"
-    wait_for 60 "node$n's namespaces" test -e "$d/run/booted"
+    wait_for 60 "node$n's namespaces" booted_or_dead "$n"
+    [ -e "$d/run/booted" ] || die "node$n did not boot: $(tail -n 3 "$RUN/log/node$n.log")"
   fi
   ensure "$g" "containerd$n" nsenter -t "$(pid_of "node$n")" --mount --net --uts -- containerd --config /var/lib/kubelet/containerd.toml --log-level warn
   wait_for 60 "containerd of node$n" test -S "$d/run/containerd/containerd.sock"
