@@ -1,4 +1,4 @@
-# Written by scripts/controller-manifests.ts from the chart 4535a809330ffdba.
+# Written by scripts/controller-manifests.ts from the chart 733f6cfc352e2032.
 ---
 # Source: holdfast/templates/poddisruptionbudget.yaml
 apiVersion: policy/v1
@@ -130,7 +130,7 @@ rules:
     resources: [horizontalpodautoscalers]
     verbs: ['list', 'watch', 'create', 'patch', 'delete']
   - apiGroups: [networking.k8s.io]
-    resources: [ingresses]
+    resources: [ingresses, networkpolicies]
     verbs: ['list', 'watch', 'create', 'patch', 'delete']
   - apiGroups: [gateway.networking.k8s.io]
     resources: [httproutes]

@@ -22,6 +22,12 @@ imagePullSecrets: [{ name: registry }]
 logs: { size: 50Mi }`,
   },
   {
+    title: 'Network policies',
+    keys: ['networkPolicy'],
+    guide: 'network-policies.md',
+    example: 'networkPolicy: { enabled: true, monitoringNamespaces: [monitoring] }',
+  },
+  {
     title: 'Services',
     keys: ['services'],
     guide: 'applications.md',

@@ -140,6 +140,7 @@ export interface App {
   readonly imagePullSecrets: readonly string[];
   readonly ledger?: Ledger;
   readonly backup?: Backup;
+  readonly networkPolicy?: { readonly enabled?: boolean; readonly monitoringNamespaces?: readonly string[] };
   /** Whether load tests and drills may run without `--yes`. */
   readonly testing: boolean;
   /** Whether the Kubernetes controller leaves the App alone. */

@@ -14,7 +14,7 @@ export function containerWorkingDir({ workingDir }: Service): string | undefined
 }
 
 /** Returns one note for each component with keys that a machine does not use. */
-export function notesForMachine({ services, database, router }: App): string[] {
+export function notesForMachine({ services, database, router, networkPolicy }: App): string[] {
   const managed = database?.topology === 'external' ? undefined : database;
   return [
     ...services.flatMap((service) => {
@@ -37,6 +37,7 @@ export function notesForMachine({ services, database, router }: App): string[] {
       'ingress.issuer': router.ingress?.issuer,
       'ingress.clusterIssuer': router.ingress?.clusterIssuer,
     }),
+    ...onlyOnKubernetes('networkPolicy', { ...networkPolicy }),
     ...onlyOnKubernetes('database', {
       ...managed?.placement,
       'resources.limits': managed?.resources?.limits,

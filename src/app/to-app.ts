@@ -23,7 +23,11 @@ export function toApp(file: AppFile): App {
     router: toRouter(file),
     ...(database === undefined ? {} : { database }),
     ...(file.migrations === undefined ? {} : { migrations: toMigrations(file.migrations) }),
-    ...defined({ ledger: file.ledger, backup: file.backup }),
+    ...defined({
+      ledger: file.ledger,
+      backup: file.backup,
+      networkPolicy: file.networkPolicy && defined(file.networkPolicy),
+    }),
     logs: file.logs,
     smoke: file.smoke.map(toSmokeRequest),
     imagePullSecrets: file.imagePullSecrets.map(({ name }) => name),

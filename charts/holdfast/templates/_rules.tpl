@@ -35,7 +35,7 @@
   resources: [horizontalpodautoscalers]
   verbs: {{ toJson $own }}
 - apiGroups: [networking.k8s.io]
-  resources: [ingresses]
+  resources: [ingresses, networkpolicies]
   verbs: {{ toJson $own }}
 - apiGroups: [gateway.networking.k8s.io]
   resources: [httproutes]

@@ -1518,6 +1518,22 @@ spec:
                           type: string
                           pattern: ^[0-9]{1,12}(Ki|Mi|Gi|k|M|G)$
                           description: The memory limit.
+                networkPolicy:
+                  type: object
+                  description: Who may connect to the pods on Kubernetes.
+                  properties:
+                    enabled:
+                      type: boolean
+                      description: Whether the App has NetworkPolicies; by default it does, unless it predates them.
+                    monitoringNamespaces:
+                      type: array
+                      maxItems: 10
+                      description: The namespaces whose pods may scrape metrics.
+                      items:
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        maxLength: 63
+                        description: One namespace.
                 environments:
                   type: object
                   maxProperties: 50

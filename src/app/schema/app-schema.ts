@@ -10,6 +10,7 @@ import { backup } from './backup-schema.ts';
 import { database, ledger, migrations } from './database-schema.ts';
 import { environments } from './environment-schema.ts';
 import { jobs } from './job-schema.ts';
+import { networkPolicy } from './network-policy-schema.ts';
 import { placementShape } from './placement-schema.ts';
 import { resources } from './resources-schema.ts';
 import { routeKey, router } from './router-schema.ts';
@@ -66,6 +67,7 @@ export const appFileSchema = group('name, services and more', {
   resources: resources
     .optional()
     .describe('The default Kubernetes resources of the services and the database.'),
+  networkPolicy: networkPolicy.optional().describe('Who may connect to the pods on Kubernetes.'),
   environments: environments
     .optional()
     .describe('Named clusters and namespaces, for `holdfast deploy NAME`.'),

@@ -1,16 +1,11 @@
 /** The schema of `environments`, which only the command line reads. */
-import { filePath, group, label, listOf, mapOf, text } from './schema-terms.ts';
+import { filePath, group, label, listOf, mapOf, namespaceName, text } from './schema-terms.ts';
 
 const environment = group('context, namespace, registry, values', {
   context: text('the name of a kubeconfig context', { pattern: /\S/, longest: 500 }).describe(
     "The cluster's kubeconfig context, or . for the current one.",
   ),
-  namespace: text('a namespace: lower-case letters, digits and -', {
-    pattern: /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/,
-    longest: 63,
-  })
-    .optional()
-    .describe("The namespace, by default the context's own."),
+  namespace: namespaceName.optional().describe("The namespace, by default the context's own."),
   registry: text('a registry and a path, such as registry.example/shop', {
     pattern: /^[A-Za-z0-9][A-Za-z0-9._:/-]*$/,
     longest: 200,

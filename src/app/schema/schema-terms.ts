@@ -201,3 +201,8 @@ function isSchedule(pattern: string): boolean {
     return false;
   }
 }
+
+export const namespaceName = text('a namespace: lower-case letters, digits and -', {
+  pattern: /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/,
+  longest: 63,
+});

@@ -6,7 +6,7 @@ import { readApp } from '../../client/kubernetes/app-access.ts';
 import { statusOfApp } from '../../client/kubernetes/app-status.ts';
 import type { DatabaseUse } from '../../database/activity/database-use.ts';
 import { LONGEST_WATCH, PROOF_HEADER } from '../../database/activity/watch-request.ts';
-import { objectPath, RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import { fetchFromPod } from '../../kube/pod-http.ts';
 import type { ClusterLoad, ClusterUsers } from '../../load/kubernetes/cluster-load.ts';
 import { namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
 
@@ -34,9 +34,14 @@ async function askAgent(
   const { namespace = client.namespace, name } = object.metadata;
   const { members = [] } = statusOfApp(await readApp(client, { namespace, name })).database;
   const server = members.find(({ role }) => role === 'primary')?.id ?? `${namesOf(app.name).database}-0`;
-  const agent = objectPath(RESOURCE_TYPES.Pod, { namespace, name: `${server}:${PORTS.state}` }, 'proxy');
+  const agent = { pod: { namespace, name: server }, port: PORTS.state };
   const headers = { [PROOF_HEADER]: await ask('watchProof') };
   const options = { headers, signal, timeoutMs: ms + ANSWER_TIMEOUT };
-  const { status, body } = await client.raw('POST', `${agent}/watch?for=${ms}`, options);
-  return status === 200 ? (JSON.parse(body.toString()) as DatabaseUse) : undefined;
+  const response = await fetchFromPod(client, agent, {
+    ...options,
+    method: 'POST',
+    path: `/watch?for=${ms}`,
+  });
+  const text = await response.text();
+  return response.ok ? (JSON.parse(text) as DatabaseUse) : undefined;
 }

@@ -1,15 +1,13 @@
 /**
  * Fetches each database member's position, replication lag and problems from its agent. These change with every write,
- * so the App's status does not carry them. The requests go through the API server's pod proxy, which not every user may
- * use.
+ * so the App's status does not carry them. Not every user has the permission to connect to pods.
  */
 import { hasSeveralServers } from '../../app/several-servers.ts';
 import { defined } from '../../base/defined.ts';
 import type { AgentState } from '../../database/agent/agent-state.ts';
 import type { MemberState } from '../../database/cluster/member.ts';
 import { volumeWarnings } from '../../database/storage/volume-warning.ts';
-import type { KubeClient } from '../../kube/kube-client.ts';
-import { objectPath, RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import { fetchFromPod, type PodClient } from '../../kube/pod-http.ts';
 import { PORTS } from '../../platform/kubernetes/objects/names.ts';
 import type { Status } from '../../platform/status.ts';
 
@@ -18,16 +16,17 @@ const ANSWER_TIMEOUT = 2_000;
 
 export async function withAgentReports(
   database: Status['database'],
-  client: Pick<KubeClient, 'raw'>,
+  client: PodClient,
   namespace: string,
 ): Promise<Status['database']> {
   if (database.topology !== 'single' && !hasSeveralServers(database)) return database;
   const ask = async <State>(id: string, path: string): Promise<State | undefined> => {
-    const pod = objectPath(RESOURCE_TYPES.Pod, { namespace, name: `${id}:${PORTS.state}` }, 'proxy');
+    const agent = { pod: { namespace, name: id }, port: PORTS.state };
     try {
       const signal = AbortSignal.timeout(ANSWER_TIMEOUT);
-      const { status, body } = await client.raw('GET', `${pod}/${path}`, { signal });
-      return status === 200 ? (JSON.parse(body.toString()) as State) : undefined;
+      const response = await fetchFromPod(client, agent, { method: 'GET', path: `/${path}`, signal });
+      const text = await response.text();
+      return response.ok ? (JSON.parse(text) as State) : undefined;
     } catch {
       return undefined;
     }

@@ -14,7 +14,8 @@ import { instanceState, pinState, TOKEN_HEADER } from '../../routing/router/rout
 import { parseHistoryText } from '../../routing/table-history.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { isForbidden, parseObject, apiError } from '../../kube/kube-error.ts';
-import { objectPath, RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import { fetchFromPod } from '../../kube/pod-http.ts';
 import { namesOf, PORTS, selectorOf } from '../../platform/kubernetes/objects/names.ts';
 import {
   conditionOf,
@@ -89,10 +90,14 @@ async function readyRouters(client: KubeClient, { namespace, name }: AppRef): Pr
     pick: (answer: unknown) => T | undefined,
   ): Promise<T | undefined> => {
     for (const { metadata } of ready) {
-      const pod = `http:${metadata.name}:${PORTS.state}`;
-      const path = `${objectPath(RESOURCE_TYPES.Pod, { namespace, name: pod }, 'proxy')}/${query}`;
-      const options = { headers: { [TOKEN_HEADER]: token }, timeoutMs: ROUTER_TIMEOUT };
-      const { status, body } = await client.raw('GET', path, options);
+      const request = {
+        method: 'GET',
+        path: `/${query}`,
+        headers: { [TOKEN_HEADER]: token },
+        timeoutMs: ROUTER_TIMEOUT,
+      };
+      const response = await fetchFromPod(client, { pod: metadata, port: PORTS.state }, request);
+      const [status, body] = [response.status, Buffer.from(await response.arrayBuffer())];
       if (status === 403) throw apiError('ask a router', status, body);
       const picked = status === 200 ? pick(parseObject(body.toString())) : undefined;
       if (picked !== undefined) return picked;

@@ -1,19 +1,21 @@
-/** Reaches the ledger of an application on a cluster, through the API server's service proxy, which not every user may use. */
+/** Reaches the ledger of an application on a cluster, through a forwarded port or else the API server's service proxy. */
 import { UserError } from '../../base/errors.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { parseObject } from '../../kube/kube-error.ts';
-import { objectPath, RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import { objectPath, RESOURCE_TYPES, type ObjectRef } from '../../kube/kube-object.ts';
+import { forwardedFetch } from '../../kube/pod-http.ts';
 import { Ledger } from '../../ledger/client/ledger.ts';
 import { TOKEN_HEADER } from '../../ledger/service/forward.ts';
 import { clusterCheckpoints } from '../../platform/kubernetes/ledger-checkpoints.ts';
-import { namesOf } from '../../platform/kubernetes/objects/names.ts';
-import type { Secret } from '../../platform/kubernetes/observe/kinds.ts';
+import { APP_LABEL, namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
+import { isConditionTrue, type Pod, type Secret } from '../../platform/kubernetes/observe/kinds.ts';
 import type { LedgerAccess } from '../app-client.ts';
 import { readApp } from './app-access.ts';
 import type { ClusterApp } from './connection.ts';
 
 interface LedgerService {
   readonly client: KubeClient;
+  readonly app: string;
   readonly service: { readonly namespace: string; readonly name: string };
   readonly secret: (key: string) => string;
 }
@@ -22,22 +24,37 @@ interface LedgerService {
 export async function clusterLedger(app: ClusterApp): Promise<LedgerAccess> {
   const found = await find(app);
   return {
-    connect: () => Promise.resolve(proxiedLedger(found)),
+    connect: () => Promise.resolve(remoteLedger(found)),
     checkpoints: () => Promise.resolve(clusterCheckpoints(found.client, found.service)),
     seed: () => Promise.resolve(found.secret('key')),
   };
 }
 
-function proxiedLedger({ client, service, secret }: LedgerService): Ledger {
-  const token = secret('token');
+function remoteLedger(found: LedgerService): Ledger {
+  const { client, service, secret } = found;
+  const proxy = objectPath(RESOURCE_TYPES.Service, { ...service, name: `${service.name}:http` }, 'proxy');
   return new Ledger({
-    url: objectPath(RESOURCE_TYPES.Service, { ...service, name: `${service.name}:http` }, 'proxy'),
-    // The token goes in a header, because API servers write paths to their audit log.
-    fetch: async (path, { method, headers, ...request }) =>
-      withReason(
-        await client.open(method, path, { ...request, headers: { ...headers, [TOKEN_HEADER]: token } }),
-      ),
+    url: proxy,
+    fetch: async (path, options) => {
+      // The token goes in a header, because API servers write paths to their audit log.
+      const request = { ...options, headers: { ...options.headers, [TOKEN_HEADER]: secret('token') } };
+      const pod = await readyPod(found);
+      const direct = { ...request, path: path.slice(proxy.length) };
+      const response = pod && (await forwardedFetch(client, { pod, port: PORTS.ledger }, direct));
+      return withReason(response ?? (await client.open(request.method, path, request)));
+    },
   });
+}
+
+/** Returns undefined if there is none, or if the user may not list pods. */
+async function readyPod({ client, service, app }: LedgerService): Promise<ObjectRef | undefined> {
+  const labelSelector = `${APP_LABEL}=${app},app.kubernetes.io/name=ledger`;
+  const list = await client
+    .list<Pod>(RESOURCE_TYPES.Pod, { namespace: service.namespace, labelSelector })
+    .catch(() => undefined);
+  return list?.items.find(
+    (pod) => isConditionTrue(pod, 'Ready') && pod.metadata.deletionTimestamp === undefined,
+  )?.metadata;
 }
 
 async function find({ client, ref }: ClusterApp): Promise<LedgerService> {
@@ -48,7 +65,12 @@ async function find({ client, ref }: ClusterApp): Promise<LedgerService> {
     throw new UserError(
       `${ref.name} has no ledger: holdfast.yaml needs \`ledger: { store: database }\`; then: holdfast deploy`,
     );
-  return { client, service, secret: (key) => Buffer.from(found.data?.[key] ?? '', 'base64').toString() };
+  return {
+    client,
+    app: ref.name,
+    service,
+    secret: (key) => Buffer.from(found.data?.[key] ?? '', 'base64').toString(),
+  };
 }
 
 /** Converts an error of the API server to the form of the ledger's own errors. */

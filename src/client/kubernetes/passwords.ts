@@ -13,7 +13,8 @@ import {
   type FileChanges,
 } from '../../database/agent/rotation.ts';
 import { parseConnectionUrl } from '../../database/connection-url.ts';
-import { objectPath, RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import { fetchFromPod } from '../../kube/pod-http.ts';
 import { databaseServers, namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
 import { MIGRATOR_KEY } from '../../platform/kubernetes/objects/service-environment.ts';
 import type { Deployment, Secret } from '../../platform/kubernetes/observe/kinds.ts';
@@ -113,14 +114,14 @@ class ClusterPasswords implements PasswordRotation {
     await client.mergePatch(RESOURCE_TYPES.Secret, { ...ref, name }, { data: Object.fromEntries(data) });
   }
 
-  /** Returns the digest of the accounts that a server has applied, through the API server's pod proxy. */
+  /** Returns the digest of the accounts that a server has applied. */
   async #digestOf(pod: string): Promise<string | undefined> {
     const { client, ref } = this.#cluster;
-    const address = { namespace: ref.namespace, name: `${pod}:${PORTS.state}` };
+    const agent = { pod: { namespace: ref.namespace, name: pod }, port: PORTS.state };
     try {
-      const path = `${objectPath(RESOURCE_TYPES.Pod, address, 'proxy')}/state`;
-      const { body } = await client.raw('GET', path, { signal: AbortSignal.timeout(ANSWER_TIMEOUT) });
-      return agentStateSchema.parse(JSON.parse(body.toString())).accounts?.digest;
+      const signal = AbortSignal.timeout(ANSWER_TIMEOUT);
+      const response = await fetchFromPod(client, agent, { method: 'GET', path: '/state', signal });
+      return agentStateSchema.parse(await response.json()).accounts?.digest;
     } catch {
       return undefined;
     }

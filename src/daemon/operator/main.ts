@@ -45,6 +45,7 @@ export async function clusterController(context: DaemonContext): Promise<number>
     images: imagesOf(env),
     // Services that name no IP family get that of the API server, and so do their endpoints.
     ipv6: isIPv6(env['KUBERNETES_SERVICE_HOST'] ?? ''),
+    controllerNamespace: isInPod ? client.namespace : undefined,
     identity: env['POD_NAME'] ?? `holdfast-${process.pid}`,
     routers: routerStates,
     askAgent: fetchAgentReport,

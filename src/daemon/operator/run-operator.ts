@@ -28,7 +28,7 @@ const CONCURRENCY = 4;
 
 export interface OperatorDependencies
   extends
-    Pick<ReconcileServices, 'images' | 'ipv6' | 'routers' | 'now' | 'random'>,
+    Pick<ReconcileServices, 'images' | 'ipv6' | 'controllerNamespace' | 'routers' | 'now' | 'random'>,
     Pick<ReconcileContext, 'identity' | 'log'> {
   readonly client: KubeClient;
   /** The namespace to watch. The default is all namespaces. */

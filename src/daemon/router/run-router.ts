@@ -47,7 +47,7 @@ export async function runRouter({ settings, watch, log, interrupted, hurried }: 
   const release = (service: string, name: string): Promise<void> => driver.release(service, name);
   const asked = routerQueries({ haproxy, pins, view: () => source.view(), isReady, token, release });
   const server = createAdaptorServer({ fetch: stateApi(asked).fetch }) as Server;
-  await listen(server, settings.host);
+  await listen(server);
   const driving = driver.run(rounds.signal);
   try {
     await aborted(interrupted);
@@ -63,10 +63,11 @@ export async function runRouter({ settings, watch, log, interrupted, hurried }: 
   }
 }
 
-async function listen(server: Server, host: string): Promise<void> {
+/** Listens on all of the pod's addresses, because commands arrive through a forwarded port, on loopback. */
+async function listen(server: Server): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
-    server.listen(PORTS.state, host, resolve);
+    server.listen(PORTS.state, resolve);
   });
 }
 

@@ -4,7 +4,8 @@ import type { App } from '../../app/model.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
-import { objectPath, RESOURCE_TYPES, type KubeObject, type OwnerReference } from '../../kube/kube-object.ts';
+import { RESOURCE_TYPES, type KubeObject, type OwnerReference } from '../../kube/kube-object.ts';
+import { fetchFromPod } from '../../kube/pod-http.ts';
 import { loadJob, loadSecret, type LoadJobInput } from '../../platform/kubernetes/objects/load-job.ts';
 import { ownerOf } from '../../platform/kubernetes/objects/manifest.ts';
 import { namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
@@ -48,13 +49,12 @@ export async function startLoadPod(input: LoadPodInput): Promise<LoadPod> {
   try {
     await client.create<KubeObject>(loadSecret(ownedBy(made), job, files));
     const { metadata, spec } = await running(input, { namespace, name });
-    const pod = { namespace, name: `${metadata.name}:${PORTS.state}` };
-    const proxy = objectPath(RESOURCE_TYPES.Pod, pod, 'proxy');
+    const to = { pod: metadata, port: PORTS.state };
     return {
       node: spec.nodeName,
       send: async (path, body, headers) => {
-        const answer = await client.raw('POST', `${proxy}${path}`, { body, headers });
-        return { status: answer.status, body: answer.body.toString() };
+        const answer = await fetchFromPod(client, to, { method: 'POST', path, body, headers });
+        return { status: answer.status, body: await answer.text() };
       },
       remove,
     };

@@ -32,6 +32,7 @@ import { NO_GATEWAY_API, routerProblem } from './observe/router-problems.ts';
 import type { AppObject, ConfigMap, Secret } from './observe/kinds.ts';
 import type { AgentReport } from './database/single-agents.ts';
 import type { DatabaseUpgradeQueue } from './database/upgrade-queue.ts';
+import { isIsolatedByDefault } from './state/config-map-state-store.ts';
 import { stoppedServices } from './volumes/plan-agents.ts';
 import { requireSharing, storageIn } from './volumes/volume-problems.ts';
 import { observeApplication } from './observe/observe-application.ts';
@@ -51,6 +52,7 @@ export interface ClusterPlatformInput {
   readonly images: Images;
   /** Whether pods have IPv6 addresses, possibly in addition to IPv4. */
   readonly ipv6: boolean;
+  readonly controllerNamespace?: string | undefined;
   readonly scale: Readonly<Record<string, number>>;
   readonly restarts: Readonly<Record<string, number>>;
   /** The last known good release. */
@@ -239,6 +241,7 @@ export class ClusterPlatform {
   #renderContext(): RenderContext {
     const { view, images, ipv6, object, scale, restarts, random, userSecrets } = this.#input;
     const namespace = this.#namespace;
+    const memory = view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(this.#name).memory });
     const stopped = stoppedServices(view, this.#ref(), this.#input.now());
     return {
       namespace,
@@ -253,10 +256,9 @@ export class ClusterPlatform {
       lease: leaseOf(view, this.#ref()),
       restore: { hold: this.#hold, copyOf: object.metadata.annotations?.[ANNOTATIONS.copyOf] },
       deleteData: object.metadata.annotations?.[ANNOTATIONS.deleteData] === 'true',
-      isInForce:
-        view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(this.#name).memory })?.data?.[
-          'inForce'
-        ] !== undefined,
+      isInForce: memory?.data?.['inForce'] !== undefined,
+      isIsolatedByDefault: isIsolatedByDefault(memory),
+      controllerNamespace: this.#input.controllerNamespace,
       count: (service) => (stopped.includes(service.name) ? 0 : instanceCount(service, scale)),
       secret: (name) => view.get<Secret>('Secret', { namespace, name }) ?? userSecrets.get(name),
       configMap: (name) => this.#input.userConfigMaps?.get(name),

@@ -20,6 +20,7 @@ export const OWNED_KINDS = [
   'PodDisruptionBudget',
   'HorizontalPodAutoscaler',
   'Ingress',
+  'NetworkPolicy',
 ] as const;
 
 /** The same with the kinds that not every cluster has. */

@@ -41,6 +41,8 @@ export interface ReconcileServices {
   readonly images: Images;
   /** Whether pods have IPv6 addresses, possibly in addition to IPv4. */
   readonly ipv6: boolean;
+  /** Absent if the controller does not run in a pod. */
+  readonly controllerNamespace?: string | undefined;
   readonly routers: ConnectRouters;
   readonly confirmed: ConfirmedRouters;
   readonly sessions: ClusterSessions;

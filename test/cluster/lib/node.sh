@@ -157,3 +157,23 @@ node_joined() { # N: as mend_node left it
   touch "$RUN/node$1/joined"
   say "node$1 Ready"
 }
+
+# kube-network-policies decides on every new connection to one of the node's pods. Its own rules need the nftables
+# statement `queue`, which not every kernel has, so an iptables rule sends it the packets.
+enforce_policies() { # N
+  local account=$RUN/node$1/run/secrets/kubernetes.io/serviceaccount server
+  [ "$POLICIES" = 1 ] && ! alive "policies$1" || return 0
+  [ -x "$CACHE/kube-network-policies" ] || "$HERE/source/build" "$CACHE" kube-network-policies
+  if ! kubectl get clusterrolebinding network-policies >/dev/null 2>&1; then
+    kubectl -n kube-system create serviceaccount network-policies >/dev/null
+    kubectl create clusterrolebinding network-policies --clusterrole=view --serviceaccount=kube-system:network-policies >/dev/null
+  fi
+  mkdir -p "$account"; cp "$PKI/ca.crt" "$account/"
+  kubectl -n kube-system create token network-policies --duration=24h | tr -d '\n' > "$account/token"
+  server=$(kubectl config view -o 'jsonpath={.clusters[0].cluster.server}')
+  spawn "node$1/system" "policies$1" nsenter -t "$(pid_of "node$1")" --mount --net --uts -- \
+    env "KUBERNETES_SERVICE_HOST=$HOST" "KUBERNETES_SERVICE_PORT=${server##*:}" \
+    "$CACHE/kube-network-policies" --hostname-override="node$1" --disable-nri --metrics-bind-address=127.0.0.1:9080
+  wait_for 60 "the policy enforcer; see $RUN/log/policies$1.log" on_node "$1" grep -q 100 /proc/net/netfilter/nfnetlink_queue
+  on_node "$1" iptables -A FORWARD -d "$PODS.$1.0/24" -m conntrack --ctstate NEW -j NFQUEUE --queue-num 100
+}

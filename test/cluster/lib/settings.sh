@@ -11,6 +11,7 @@ TIMING=${HOLDFAST_CLUSTER_TIMING:-fast}
 METRICS=${HOLDFAST_CLUSTER_METRICS:-1}
 DEFAULT_CLASS=${HOLDFAST_CLUSTER_DEFAULT_CLASS:-1}
 OWNER_SECONDS=${HOLDFAST_CLUSTER_OWNER_SECONDS:-1800}
+POLICIES=${HOLDFAST_CLUSTER_POLICIES:-0}
 IPV6=${HOLDFAST_CLUSTER_IPV6:-0}
 HOST=$NET.1 BRIDGE=${NAME}0
 KUBE=$CACHE/kube ADDONS=$CACHE/addons PAUSE=$CACHE/pause.tar
@@ -38,7 +39,7 @@ case $TIMING in
 esac
 
 # What a running cluster can't change: `up` with other settings replaces the cluster.
-settings() { printf '%s\n' "$NAME" "$NET" "$PODS" "$SERVICES" "$PROXY_MODE" "$TIMING" "$METRICS" "$DEFAULT_CLASS" "$IPV6" "$(seed_folder)"; }
+settings() { printf '%s\n' "$NAME" "$NET" "$PODS" "$SERVICES" "$PROXY_MODE" "$TIMING" "$METRICS" "$DEFAULT_CLASS" "$IPV6" "$POLICIES" "$(seed_folder)"; }
 
 now() { echo "${EPOCHREALTIME/[^0-9]/}"; }
 STARTED=$(now)

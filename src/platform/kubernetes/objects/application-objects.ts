@@ -14,6 +14,7 @@ import { databaseObjects } from './database-objects.ts';
 import { ledgerObjects } from './ledger-objects.ts';
 import { digest, type DesiredObject } from './manifest.ts';
 import { ANNOTATIONS } from './names.ts';
+import { networkPolicies, type PolicyContext } from './network-policies.ts';
 import type { Images } from './container-settings.ts';
 import { routerObjects } from './router-objects.ts';
 import { routingStructure } from './routing-structure.ts';
@@ -24,7 +25,7 @@ import { userObjectDigests, type FindUserObject, type UserObject } from './user-
 import { serviceObjects, revisionHashOf, type ServiceInput } from './service-objects.ts';
 
 /** The inputs of rendering other than the application itself. */
-export interface RenderContext {
+export interface RenderContext extends PolicyContext {
   readonly namespace: string;
   readonly owner: OwnerReference;
   readonly images: Images;
@@ -58,13 +59,14 @@ export interface RenderContext {
 }
 
 /**
- * Returns the objects of the Secrets, the database, the ledger and the backups.
+ * Returns the objects of the NetworkPolicies, the Secrets, the database, the ledger and the backups.
  * @throws UserError when the file refers to something that the cluster lacks
  */
 export function foundationLayer(app: App, context: RenderContext): DesiredObject[] {
   const input = { app, ...context };
   const revision = digest(secretValues([urlSource(app, MIGRATOR_KEY)], context));
   return [
+    ...networkPolicies(app, context),
     ...secretObjects(input),
     ...fileObjects(app, context),
     ...databaseObjects(input),

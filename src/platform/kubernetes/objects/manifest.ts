@@ -9,7 +9,7 @@ import type {
   Service,
   ServiceAccount,
 } from 'kubernetes-types/core/v1.js';
-import type { Ingress } from 'kubernetes-types/networking/v1.js';
+import type { Ingress, NetworkPolicy } from 'kubernetes-types/networking/v1.js';
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.js';
 import type { PolicyRule, Role, RoleBinding } from 'kubernetes-types/rbac/v1.js';
 import { shortDigest } from '../../../base/digest.ts';
@@ -52,6 +52,7 @@ interface ManifestKinds {
   'batch/v1 Job': Job;
   'gateway.networking.k8s.io/v1 HTTPRoute': HttpRoute;
   'networking.k8s.io/v1 Ingress': Ingress;
+  'networking.k8s.io/v1 NetworkPolicy': NetworkPolicy;
   'policy/v1 PodDisruptionBudget': PodDisruptionBudget;
   'rbac.authorization.k8s.io/v1 Role': Role;
   'rbac.authorization.k8s.io/v1 RoleBinding': RoleBinding;

@@ -163,5 +163,7 @@ export function selectorOf(app: string, part: string, service?: string): Record<
     : { [APP_LABEL]: app, [SERVICE_LABEL]: service };
 }
 
+/** Where `deploy` and the manual install the controller. */
+export const CONTROLLER_NAMESPACE = 'holdfast-system';
 /** The Lease for the controllers' leader election. */
 export const CONTROLLER_LEASE = 'holdfast-controller';

@@ -17,6 +17,7 @@ import { accountsSecret } from './database-objects.ts';
 import { ownerOf, type Manifest } from './manifest.ts';
 import { commandJob, migrationCommand } from './command-job.ts';
 import { migrationJob } from './migration-job.ts';
+import { CONTROLLER_NAMESPACE } from './names.ts';
 import type { Images } from './container-settings.ts';
 import type { Secret } from '../observe/kinds.ts';
 
@@ -56,6 +57,8 @@ function offlineContext(app: App, { namespace, images }: OfflineRenderOptions): 
     namespace,
     images,
     owner: ownerOf({ ...RESOURCE_TYPES.App, metadata: { name: app.name, uid: UID } }),
+    isIsolatedByDefault: true,
+    controllerNamespace: CONTROLLER_NAMESPACE,
     deleteData: false,
     restarts: {},
     count: (service) => instanceCount(service, {}),

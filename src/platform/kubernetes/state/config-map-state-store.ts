@@ -77,6 +77,7 @@ export class ConfigMapStateStore implements ControllerStateStore {
     const entries = {
       ...this.#written('inForce', inForce),
       ...this.#written('accepted', accepted),
+      ...(isIsolatedByDefault(memory) ? { isolated: 'true' } : {}),
       ...defined({ contracting: JSON.stringify(contracting) }),
       ...(refused === undefined
         ? {}
@@ -122,6 +123,14 @@ export class ConfigMapStateStore implements ControllerStateStore {
     const spec = app === undefined ? undefined : this.#specs.get(app);
     return spec === undefined ? {} : { [key]: JSON.stringify(spec) };
   }
+}
+
+/**
+ * Returns whether an App gets NetworkPolicies without asking for them. One whose state was first written by a release
+ * without them does not, because something may rely on a connection that they would block.
+ */
+export function isIsolatedByDefault(memory: ConfigMap | undefined): boolean {
+  return memory === undefined || memory.data?.['isolated'] === 'true';
 }
 
 /** Returns the known good specs, oldest first. */

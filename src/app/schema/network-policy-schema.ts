@@ -1,0 +1,13 @@
+/** The schema of `networkPolicy`. */
+import { z } from 'zod';
+import { group, listOf, namespaceName } from './schema-terms.ts';
+
+export const networkPolicy = group('enabled, monitoringNamespaces', {
+  enabled: z
+    .boolean({ error: 'true or false' })
+    .optional()
+    .describe('Whether the App has NetworkPolicies; by default it does, unless it predates them.'),
+  monitoringNamespaces: listOf(namespaceName.describe('One namespace.'), '[monitoring]', 10)
+    .optional()
+    .describe('The namespaces whose pods may scrape metrics.'),
+});

@@ -1,0 +1,179 @@
+/** Runs an application on a cluster that enforces NetworkPolicies. Each test continues from the previous one. */
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { after, before, describe, it } from 'node:test';
+import { parse, stringify } from 'yaml';
+import { until } from '../cluster/until.ts';
+import { DeployedFolder, WITHIN } from './support/deployed-folder.ts';
+import { startHoldfast, type Holdfast } from './support/holdfast.ts';
+import { shopFolder } from './support/shop-folder.ts';
+
+const IMAGE = 'localhost/community/login:1';
+const LISTEN = `node -e "for (const port of [6379, 9121, 2222]) require('net').createServer((s) => s.on('error', () => {}).end()).listen(port)"`;
+const CACHE = {
+  image: IMAGE,
+  command: LISTEN,
+  protocol: 'tcp',
+  port: 6379,
+  ports: { metrics: { port: 9121 }, ssh: { port: 2222, publish: 2222 } },
+  instances: { min: 1, max: 1 },
+  stop: '1s',
+};
+const PUBLIC = ['cache:2222', 'router:8080'];
+const SQL = ['database:3306', 'database:3308', 'database:3309'];
+
+/** Prints the ports on which a pod listens, in hexadecimal. */
+const LISTENING = `cat /proc/net/tcp /proc/net/tcp6 | awk '$4 == "0A" { sub(/.*:/, "", $2); print $2 }'`;
+/** Takes NAME,ADDRESS,PORT, and prints NAME:PORT for each that accepts a connection. A policy drops the others' packets. */
+const PROBE = `for to; do IFS=, read -r name ip port <<< "$to"; (timeout 4 bash -c ": < /dev/tcp/$ip/$port" 2>/dev/null && echo "$name:$port") & done; wait`;
+
+interface Pod {
+  metadata: { name: string; labels: Record<string, string>; deletionTimestamp?: string };
+  status: { phase: string; podIP: string };
+}
+
+describe('an application on a cluster that enforces NetworkPolicies', () => {
+  const resources = new AsyncDisposableStack();
+  let holdfast: Holdfast;
+  let app: DeployedFolder;
+  let file: { services: Record<string, object>; [key: string]: unknown };
+
+  const deploy = async (more: object): Promise<string> => {
+    await app.folder.write('holdfast.yaml', stringify(Object.assign(file, more)));
+    return app.must('deploy');
+  };
+  const bash = (namespace: string, pod: string, ...words: string[]): Promise<string> =>
+    holdfast.cluster.kubectl(['-n', namespace, 'exec', pod, '--', 'bash', '-c', ...words]);
+  const pods = async (): Promise<{ kind: string; name: string; ip: string }[]> =>
+    (JSON.parse(await app.kubectl('get', 'pods', '-l', 'holdfast.dev/app', '-o', 'json')).items as Pod[])
+      .filter(({ metadata, status }) => status.phase === 'Running' && !metadata.deletionTimestamp)
+      .map(({ metadata: { name, labels }, status }) => ({
+        kind: labels['app.kubernetes.io/name'] ?? '',
+        name,
+        ip: status.podIP,
+      }));
+  const policies = (): Promise<string[]> => app.select(['networkpolicies'], '.items[*].metadata.name');
+
+  /** The targets are whatever listens in the application's pods, so a port that the policies forget shows up too. */
+  let targets: { kind: string; name: string; ip: string; port: number }[];
+  async function findTargets(): Promise<void> {
+    const found = (await pods()).map(async (pod) => {
+      const ports = (await bash('isolated', pod.name, LISTENING)).split('\n').filter(Boolean);
+      return [...new Set(ports)].map((port) => ({ ...pod, port: Number.parseInt(port, 16) }));
+    });
+    targets = (await Promise.all(found)).flat();
+  }
+  async function reachedFrom(namespace: string, pod: string): Promise<string[]> {
+    const others = targets
+      .filter(({ name }) => name !== pod)
+      .map(({ kind, ip, port }) => `${kind},${ip},${port}`);
+    return [...new Set((await bash(namespace, pod, PROBE, '-', ...others)).split('\n'))]
+      .filter(Boolean)
+      .toSorted();
+  }
+  const reachedBy = (kind: string): Promise<string[]> =>
+    reachedFrom('isolated', targets.find((one) => one.kind === kind)?.name ?? '');
+  const assertReaches = (reached: string[], ...expected: string[]): void =>
+    assert.deepEqual(reached, [...PUBLIC, ...expected].toSorted());
+
+  before(async () => {
+    const env = {
+      HOLDFAST_CLUSTER_NAME: 'hfpolicy',
+      HOLDFAST_CLUSTER_RUN: '/run/holdfast-hfpolicy',
+      HOLDFAST_CLUSTER_NET: '10.71.0',
+      HOLDFAST_CLUSTER_PODS: '10.239',
+      HOLDFAST_CLUSTER_SERVICES: '10.88',
+      HOLDFAST_CLUSTER_POLICIES: '1',
+    };
+    holdfast = resources.use(await startHoldfast({ env }));
+    const kubectl = (args: string[]) => holdfast.cluster.kubectl(args);
+    for (const namespace of ['isolated', 'elsewhere', 'monitoring']) {
+      await kubectl(['create', 'namespace', namespace]);
+      // The labels are those of an instance, which must not help in another namespace.
+      const labels =
+        namespace === 'isolated' ? 'a=b' : 'holdfast.dev/app=community,holdfast.dev/service=login';
+      await kubectl([
+        '-n',
+        namespace,
+        'run',
+        'stranger',
+        `--image=${IMAGE}`,
+        `--labels=${labels}`,
+        '--command',
+        'sleep',
+        '3600',
+      ]);
+    }
+    const folder = resources.adopt(await shopFolder(holdfast.cluster), (one) => one.dispose());
+    app = new DeployedFolder(holdfast, folder, 'isolated');
+    file = parse(
+      (await readFile(`${folder.path}/holdfast.yaml`, 'utf8')).replaceAll('start: 15s', 'start: 60s'),
+    );
+    file.services['cache'] = CACHE;
+    await deploy({
+      database: { topology: 'galera', memory: '32Mi', storage: '1Gi' },
+      backup: { to: './backups' },
+      networkPolicy: { monitoringNamespaces: ['monitoring'] },
+    });
+    await findTargets();
+  });
+  after(() => resources.disposeAsync());
+
+  it('lets other pods reach only the routers and the published ports', async () => {
+    assertReaches(await reachedFrom('elsewhere', 'stranger'));
+    assertReaches(await reachedFrom('isolated', 'stranger'));
+  });
+
+  it('lets each component reach what it needs, and nothing else', async () => {
+    const services = ['login:8080', 'community:8080'];
+    const shared = [...services, ...SQL, 'cache:6379', 'cache:9121', 'ledger:8082', 'router:8081'];
+    const [login, community, router, database, ledger, monitoring] = await Promise.all([
+      ...['login', 'community', 'router', 'database', 'ledger'].map(reachedBy),
+      reachedFrom('monitoring', 'stranger'),
+    ]);
+    assertReaches(login ?? [], ...shared, 'login:7071');
+    assertReaches(community ?? [], ...shared);
+    assertReaches(router ?? [], ...services, 'router:1024', 'router:8081');
+    assertReaches(database ?? [], ...SQL, 'database:3307', 'database:4567', 'database:8081');
+    assertReaches(ledger ?? [], ...SQL, 'ledger:8082');
+    assertReaches(monitoring ?? [], ...services, 'cache:9121', 'database:8081', 'ledger:8082', 'router:8081');
+  });
+
+  it('answers the commands that connect to pods', async () => {
+    assert.match(await app.must('status', '--json'), /"gtid"/);
+    assert.doesNotMatch(await app.must('explain', 'alice@example.org'), /lack the permission/);
+    assert.match(await app.must('backup', 'now'), /stored/);
+    assert.match(await app.must('database', 'shell', '-e', 'SELECT 6 * 7'), /42/);
+    const connect = `: < /dev/tcp/community-database/3306 && echo connected`;
+    assert.match(await app.must('run', 'community', '--', 'bash', '-c', connect), /connected/);
+  });
+
+  it('hands sessions off and fails over under load', async () => {
+    await app.folder.write(
+      'capacity.yaml',
+      (await readFile(new URL('../../examples/community/capacity.yaml', import.meta.url), 'utf8')).replaceAll(
+        '5000',
+        '100',
+      ),
+    );
+    for (const drill of ['kill-instance', 'kill-primary']) await app.must('drill', drill, '--calm', '2s');
+    await app.must('ledger', 'verify', 'transfers');
+  });
+
+  it('adds none to an application of an earlier release until its file asks for them', async () => {
+    await app.kubectl(
+      'patch',
+      'configmap/community-holdfast',
+      '--type=json',
+      '-p',
+      '[{"op":"remove","path":"/data/isolated"}]',
+    );
+    await until('the policies are gone', WITHIN, async () => (await policies()).length === 0);
+    await deploy({ networkPolicy: {} });
+    assert.deepEqual(await policies(), []);
+    await findTargets();
+    assert.ok((await reachedFrom('elsewhere', 'stranger')).includes('database:3306'));
+    await deploy({ networkPolicy: { enabled: true } });
+    assertReaches(await reachedFrom('elsewhere', 'stranger'));
+  });
+});
