@@ -6,7 +6,7 @@ export interface OperationCall {
   readonly request: RequestOf<OperationName>;
 }
 
-/** The last message is a result or an error. */
+/** Exactly one message is a result or an error. */
 export type OperationMessage =
   | { readonly progress: string }
   | { readonly warning: string }

@@ -43,7 +43,7 @@ async function runInPod(
 ): Promise<unknown> {
   const { metadata: pod } = await backupPod(cluster);
   const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
-  const [errors, last] = [text(stderr), lastMessage(stdout, progress, target)];
+  const [errors, last] = [text(stderr), outcomeOf(stdout, progress, target)];
   stdin.write(`${JSON.stringify(call)}\n`);
   const command = { pod, container: 'backup', command: ['holdfast', 'backup', 'operation'] };
   await cluster.client
@@ -62,19 +62,22 @@ async function runInPod(
   );
 }
 
-async function lastMessage(
+/** Returns the result or the error. Progress may still follow it, if the operation was quick. */
+async function outcomeOf(
   input: PassThrough,
   progress: ShowProgress,
   { notify }: Target,
 ): Promise<OperationMessage | undefined> {
-  let message: OperationMessage | undefined;
+  let outcome: OperationMessage | undefined;
   for await (const line of createInterface({ input })) {
     // A connection that breaks leaves half a line.
-    message = line.endsWith('}') ? (JSON.parse(line) as OperationMessage) : undefined;
-    if (message !== undefined && 'progress' in message) progress(message.progress);
-    if (message !== undefined && 'warning' in message) notify(`warning: ${message.warning}`);
+    if (!line.endsWith('}')) continue;
+    const message = JSON.parse(line) as OperationMessage;
+    if ('progress' in message) progress(message.progress);
+    else if ('warning' in message) notify(`warning: ${message.warning}`);
+    else outcome = message;
   }
-  return message;
+  return outcome;
 }
 
 async function backupPod({ client, ref }: ClusterApp): Promise<Pod> {
