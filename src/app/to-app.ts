@@ -26,7 +26,7 @@ export function toApp(file: AppFile): App {
     ...defined({
       ledger: file.ledger,
       backup: file.backup,
-      networkPolicy: file.networkPolicy && defined(file.networkPolicy),
+      networkPolicy: toNetworkPolicy(file),
     }),
     logs: file.logs,
     smoke: file.smoke.map(toSmokeRequest),
@@ -34,6 +34,10 @@ export function toApp(file: AppFile): App {
     testing: file.testing ?? false,
     paused: file.paused,
   };
+}
+
+function toNetworkPolicy({ networkPolicy = {} }: AppFile): App['networkPolicy'] {
+  return Object.keys(networkPolicy).length === 0 ? undefined : defined(networkPolicy);
 }
 
 function toJobs({ jobs = {} }: AppFile): ScheduledJob[] {

@@ -9,6 +9,7 @@ import { objectPath, RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import type { AppObject } from '../../../platform/kubernetes/observe/kinds.ts';
 import { requireAppType, type AppRef } from '../app-access.ts';
 import { differences, mayShowOfSpec } from './differences.ts';
+import { withoutEmptiedMaps } from './emptied-maps.ts';
 import { adopted, foreignManagers, MANAGER, type ManagedFields } from './field-managers.ts';
 
 /** How often taking over fields is tried when the App changes concurrently. */
@@ -26,10 +27,16 @@ export interface AppToApply {
  * @throws UserError when the API server refuses the spec, or other managers have set conflicting fields
  */
 export async function tryApply(client: KubeClient, application: AppToApply): Promise<void> {
-  const { ref, spec, force } = application;
-  const fields = (await managedApp(client, ref))?.metadata.managedFields ?? [];
+  const { ref, force } = application;
+  const live = await managedApp(client, ref);
+  const spec = withoutEmptiedMaps(application.spec, live?.spec);
+  const fields = live?.metadata.managedFields ?? [];
   const foreign = foreignManagers(fields);
-  const result = await send(client, application, { force: force || foreign.length === 0, dryRun: true });
+  const result = await send(
+    client,
+    { ...application, spec },
+    { force: force || foreign.length === 0, dryRun: true },
+  );
   const added = differences(spec, result.spec, mayShowOfSpec).map(({ path }) => path);
   if (foreign.length === 0 || force || added.length === 0) return;
   throw overruled(foreign, added);
@@ -41,27 +48,28 @@ export async function tryApply(client: KubeClient, application: AppToApply): Pro
  */
 export async function applyApp(client: KubeClient, application: AppToApply): Promise<AppObject> {
   const { force } = application;
-  const fields = await adoptFields(client, application);
-  return send(client, application, {
-    force: force || foreignManagers(fields).length === 0,
-    dryRun: false,
-  });
+  const live = await adoptFields(client, application);
+  return send(
+    client,
+    { ...application, spec: withoutEmptiedMaps(application.spec, live?.spec) },
+    {
+      force: force || foreignManagers(live?.metadata.managedFields ?? []).length === 0,
+      dryRun: false,
+    },
+  );
 }
 
-/** Takes ownership of fields. It retries on conflicts, because the controller also writes to the App. */
-async function adoptFields(
-  client: KubeClient,
-  { ref, force }: AppToApply,
-): Promise<readonly ManagedFields[]> {
+/** Takes ownership of fields, and returns the App as it was. Conflicts are retried, because the controller writes too. */
+async function adoptFields(client: KubeClient, { ref, force }: AppToApply): Promise<ManagedApp | undefined> {
   for (let attempt = 1; ; attempt += 1) {
     const live = await managedApp(client, ref);
     const fields = live?.metadata.managedFields ?? [];
     const own = adopted(fields, RESOURCE_TYPES.App.apiVersion, force);
-    if (live === undefined || own === undefined) return fields;
+    if (live === undefined || own === undefined) return live;
     const { resourceVersion } = live.metadata;
     try {
       await client.mergePatch(RESOURCE_TYPES.App, ref, { metadata: { resourceVersion, managedFields: own } });
-      return fields;
+      return live;
     } catch (error) {
       if (!isConflict(error) || attempt === ADOPTION_ATTEMPTS) throw error;
     }
