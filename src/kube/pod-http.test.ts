@@ -25,12 +25,12 @@ test('a request goes through a forwarded port, which closes afterwards', async (
   await closed;
 });
 
-test('the proxy is used only if the request cannot have reached the pod', async () => {
+test('the proxy is used only if no port is forwarded', async () => {
   const through = async (forward: () => Promise<string | undefined>) =>
     (await fetchFromPod({ forward, open }, to, request)).text();
   const proxied = 'POST /api/v1/namespaces/team/pods/db-0:8081/proxy/watch?for=1';
   assert.equal(await through(() => Promise.reject(new Error('forbidden'))), proxied);
-  assert.equal(await through(() => Promise.resolve('connect: connection refused')), proxied);
+  assert.equal(await through(() => Promise.resolve('connection refused')), 'connection refused');
   await assert.rejects(
     through(() => Promise.resolve('connection reset')),
     /pod team\/db-0: connection reset/,

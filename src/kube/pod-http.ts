@@ -21,13 +21,19 @@ export async function fetchFromPod(
   to: PodPort,
   request: ExchangeRequest,
 ): Promise<Response> {
-  const forwarded = await forwardedFetch(client, to, request);
-  if (forwarded !== undefined) return forwarded;
-  const proxy = objectPath(RESOURCE_TYPES.Pod, { ...to.pod, name: `${to.pod.name}:${to.port}` }, 'proxy');
+  return (await forwardedFetch(client, to, request)) ?? proxiedFetch(client, to, request);
+}
+
+export function proxiedFetch(
+  client: PodClient,
+  { pod, port }: PodPort,
+  request: ExchangeRequest,
+): Promise<Response> {
+  const proxy = objectPath(RESOURCE_TYPES.Pod, { ...pod, name: `${pod.name}:${port}` }, 'proxy');
   return client.open(request.method, `${proxy}${request.path}`, request);
 }
 
-/** Returns undefined if the request has certainly not reached the pod, so that it is safe to send it again. */
+/** Returns undefined if the API server forwards no port. Like the proxy, it answers 503 if the pod refuses the connection. */
 export function forwardedFetch(
   client: Pick<KubeClient, 'forward'>,
   to: PodPort,
@@ -42,18 +48,20 @@ export function forwardedFetch(
   );
   sent.once('close', () => far.destroy());
   return new Promise<Response | undefined>((resolve, reject) => {
-    const giveUp = (): void => {
-      resolve(undefined);
+    const giveUp = (response?: Response): void => {
+      resolve(response);
       sent.destroy();
     };
     sent.once('response', (response) => resolve(toResponse(response)));
     sent.on('error', (error) => reject(signal?.aborted === true ? signal.reason : error)).end(body);
-    client.forward(to, far).then((problem) => {
-      // Routers of earlier releases do not listen on loopback, which is where a forwarded port leads.
-      if (problem?.includes('connection refused') === true) giveUp();
-      else if (problem === undefined) far.end();
-      else sent.destroy(failure(problem));
-    }, giveUp);
+    client.forward(to, far).then(
+      (problem) => {
+        if (problem?.includes('connection refused') === true) giveUp(new Response(problem, { status: 503 }));
+        else if (problem === undefined) far.end();
+        else sent.destroy(failure(problem));
+      },
+      () => giveUp(),
+    );
   }).finally(() => clearTimeout(timer));
 }
 

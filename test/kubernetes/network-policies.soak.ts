@@ -7,6 +7,7 @@ import { until } from '../cluster/until.ts';
 import { DeployedFolder, WITHIN } from './support/deployed-folder.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { shopFolder } from './support/shop-folder.ts';
+import { BY_HEADER, NOTES } from './support/small-app.ts';
 
 const IMAGE = 'localhost/community/login:1';
 const LISTEN = `node -e "for (const port of [6379, 9121, 2222]) require('net').createServer((s) => s.on('error', () => {}).end()).listen(port)"`;
@@ -109,9 +110,13 @@ describe('an application on a cluster that enforces NetworkPolicies', () => {
     file = parse(
       (await readFile(`${folder.path}/holdfast.yaml`, 'utf8')).replaceAll('start: 15s', 'start: 60s'),
     );
-    file.services['cache'] = CACHE;
+    Object.assign(file.services, {
+      cache: CACHE,
+      notes: { ...NOTES, instances: { min: 1 }, stateful: BY_HEADER },
+    });
     await deploy({
       database: { topology: 'galera', memory: '32Mi', storage: '1Gi' },
+      routes: { '/': 'community', '/login': 'login', '/notes': 'notes' },
       backup: { to: './backups' },
       networkPolicy: { monitoringNamespaces: ['monitoring'] },
     });
@@ -125,7 +130,7 @@ describe('an application on a cluster that enforces NetworkPolicies', () => {
   });
 
   it('lets each component reach what it needs, and nothing else', async () => {
-    const services = ['login:8080', 'community:8080'];
+    const services = ['login:8080', 'community:8080', 'notes:8080'];
     const shared = [...services, ...SQL, 'cache:6379', 'cache:9121', 'ledger:8082', 'router:8081'];
     const [login, community, router, database, ledger, monitoring] = await Promise.all([
       ...['login', 'community', 'router', 'database', 'ledger'].map(reachedBy),
@@ -141,7 +146,10 @@ describe('an application on a cluster that enforces NetworkPolicies', () => {
 
   it('answers the commands that connect to pods', async () => {
     assert.match(await app.must('status', '--json'), /"gtid"/);
-    assert.doesNotMatch(await app.must('explain', 'alice@example.org'), /lack the permission/);
+    assert.doesNotMatch(
+      await app.must('explain', 'alice@example.org', '--service', 'notes'),
+      /lack the permission/,
+    );
     assert.match(await app.must('backup', 'now'), /stored/);
     assert.match(await app.must('database', 'shell', '-e', 'SELECT 6 * 7'), /42/);
     const connect = `: < /dev/tcp/community-database/3306 && echo connected`;

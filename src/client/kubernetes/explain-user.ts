@@ -15,7 +15,7 @@ import { parseHistoryText } from '../../routing/table-history.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { isForbidden, parseObject, apiError } from '../../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
-import { fetchFromPod } from '../../kube/pod-http.ts';
+import { forwardedFetch, proxiedFetch } from '../../kube/pod-http.ts';
 import { namesOf, PORTS, selectorOf } from '../../platform/kubernetes/objects/names.ts';
 import {
   conditionOf,
@@ -96,7 +96,11 @@ async function readyRouters(client: KubeClient, { namespace, name }: AppRef): Pr
         headers: { [TOKEN_HEADER]: token },
         timeoutMs: ROUTER_TIMEOUT,
       };
-      const response = await fetchFromPod(client, { pod: metadata, port: PORTS.state }, request);
+      const router = { pod: metadata, port: PORTS.state };
+      const direct = await forwardedFetch(client, router, request);
+      // Routers of earlier releases do not listen on loopback, which is where a forwarded port leads.
+      const response =
+        direct === undefined || direct.status === 503 ? await proxiedFetch(client, router, request) : direct;
       const [status, body] = [response.status, Buffer.from(await response.arrayBuffer())];
       if (status === 403) throw apiError('ask a router', status, body);
       const picked = status === 200 ? pick(parseObject(body.toString())) : undefined;
