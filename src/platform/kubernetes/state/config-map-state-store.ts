@@ -77,7 +77,7 @@ export class ConfigMapStateStore implements ControllerStateStore {
     const entries = {
       ...this.#written('inForce', inForce),
       ...this.#written('accepted', accepted),
-      ...(isIsolatedByDefault(memory) ? { isolated: 'true' } : {}),
+      ...isolationEntry(memory),
       ...defined({ contracting: JSON.stringify(contracting) }),
       ...(refused === undefined
         ? {}
@@ -131,6 +131,10 @@ export class ConfigMapStateStore implements ControllerStateStore {
  */
 export function isIsolatedByDefault(memory: ConfigMap | undefined): boolean {
   return memory === undefined || memory.data?.['isolated'] === 'true';
+}
+
+function isolationEntry(memory: ConfigMap | undefined): Record<string, string> {
+  return isIsolatedByDefault(memory) ? { isolated: 'true' } : {};
 }
 
 /** Returns the known good specs, oldest first. */
