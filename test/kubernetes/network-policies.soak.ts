@@ -153,7 +153,12 @@ describe('an application on a cluster that enforces NetworkPolicies', () => {
     assert.match(await app.must('backup', 'now'), /stored/);
     assert.match(await app.must('database', 'shell', '-e', 'SELECT 6 * 7'), /42/);
     const connect = `: < /dev/tcp/community-database/3306 && echo connected`;
-    assert.match(await app.must('run', 'community', '--', 'bash', '-c', connect), /connected/);
+    const where = ['--context', '.', '--namespace', 'isolated'];
+    const { stdout, stderr } = await app.folder.run(
+      ['run', ...where, 'community', '--', 'bash', '-c', connect],
+      WITHIN,
+    );
+    assert.match(stdout, /connected/, stderr);
   });
 
   it('hands sessions off and fails over under load', async () => {
