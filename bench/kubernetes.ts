@@ -3,30 +3,23 @@
  * with both the test cluster's fast timing and Kubernetes' defaults.
  */
 import { execFileSync } from 'node:child_process';
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { parse } from 'yaml';
 import { RESOURCE_TYPES } from '../src/kube/kube-object.ts';
 import { conditionOf, type Node, type Pod } from '../src/platform/kubernetes/observe/kinds.ts';
 import { until } from '../test/cluster/until.ts';
 import { buildImages } from '../test/kubernetes/support/cluster.ts';
 import { Community, exampleMigrations, isReady } from '../test/kubernetes/support/community.ts';
-import { APP_CHART_IMAGE, startHoldfast, type Holdfast } from '../test/kubernetes/support/holdfast.ts';
+import { startHoldfast, type Holdfast } from '../test/kubernetes/support/holdfast.ts';
 import { crew, homesOf, membersSql, startLoad } from '../test/kubernetes/support/members.ts';
 import { loadUnderTags } from '../test/kubernetes/support/more-tags.ts';
 import type { Finding } from '../test/example/session-load.ts';
 import type { Bench } from './bench.ts';
+import { timeToFirstLogin } from './first-login.ts';
 import { median, spread, type Measurement } from './measurement.ts';
 import { OWN_CLUSTER } from './own-cluster.ts';
 import { timesInForce } from './routers-in-force.ts';
 
 const ROOT = join(import.meta.dirname, '..');
-const INSTALLATIONS = 3;
-const LOG_IN = {
-  method: 'POST',
-  headers: { 'content-type': 'application/json', 'x-user': 'alice@example.org' },
-  body: JSON.stringify({ email: 'alice@example.org', password: 'holdfast' }),
-};
 const WAIT = 180_000;
 
 export const kubernetes: Bench = {
@@ -56,38 +49,8 @@ async function onCluster(
   return await measure(holdfast);
 }
 
-/** Measures from `helm install` to the first login, with the images already on the nodes. */
 async function installations(holdfast: Holdfast, progress: Progress): Promise<Measurement[]> {
-  const file = parse(await readFile(join(ROOT, 'examples/community/holdfast.yaml'), 'utf8')) as object;
-  const values = { ...file, global: { holdfast: { image: APP_CHART_IMAGE, waitSeconds: 0 } } };
-  const times: number[] = [];
-  while (times.length < INSTALLATIONS) {
-    await using space = await holdfast.namespace('install');
-    const begun = performance.now();
-    const args = ['install', 'community', 'charts/app', `--namespace=${space.name}`];
-    const { code, output } = await holdfast.helm('helm4', args, values);
-    if (code !== 0) throw new Error(output);
-    await until('somebody is logged in', WAIT, () => canLogIn(holdfast, space.name));
-    times.push((performance.now() - begun) / 1000);
-    progress(`installed and logged in after ${times.at(-1)?.toFixed(1)} s`);
-  }
-  return [
-    {
-      name: 'kubernetes.install',
-      value: median(times),
-      unit: 's',
-      goal: 45,
-      about: `helm install to the first routed login, median, ${spread(times)}`,
-    },
-  ];
-}
-
-async function canLogIn({ client }: Holdfast, namespace: string): Promise<boolean> {
-  const service = await client.get(RESOURCE_TYPES.Service, { namespace, name: 'community-router' });
-  if (service === undefined) return false;
-  const { clusterIP } = (service as unknown as { readonly spec: { readonly clusterIP: string } }).spec;
-  const answer = await fetch(`http://${clusterIP}/login/session`, LOG_IN).catch(() => undefined);
-  return answer?.status === 201;
+  return [{ name: 'kubernetes.install', goal: 45, ...(await timeToFirstLogin(holdfast, progress)) }];
 }
 
 /** Gives both services a new image while a hundred members make 200 requests/s. */

@@ -8,6 +8,7 @@ import { backup } from './backup.ts';
 import type { Bench } from './bench.ts';
 import { databaseCluster } from './database-cluster.ts';
 import { database, galera } from './database.ts';
+import { deploy } from './deploy.ts';
 import { down } from './down.ts';
 import { idle } from './idle.ts';
 import { importBench } from './import.ts';
@@ -50,6 +51,7 @@ const benches: Readonly<Record<string, Bench>> = {
   overload,
   'database-cluster': databaseCluster,
   kubernetes,
+  deploy,
 };
 
 async function main(args: string[]): Promise<number> {
