@@ -6,7 +6,8 @@ import type { MigrateLintOptions } from '../migrate/migrate-lint.ts';
 import type { MigrateRecordOptions } from '../migrate/migrate-record.ts';
 import type { MigrateRepairOptions } from '../migrate/migrate-repair.ts';
 import type { MigrateBaselineOptions, MigrateTakeOverOptions } from '../migrate/migrate-take-over.ts';
-import type { MigrateRunOptions, MigrateStatusOptions, MigrateWaitOptions } from '../migrate/migrate.ts';
+import type { MigrateRunOptions, MigrateStatusOptions } from '../migrate/migrate.ts';
+import type { MigrateWaitOptions } from '../migrate/migrate-wait.ts';
 import type { TopologyOptions } from '../migrate/topology-option.ts';
 import { NO_WAIT, onCluster } from './define.ts';
 import { withoutCluster } from './without-cluster.ts';
@@ -55,7 +56,7 @@ export function addMigrate(add: AddCommand): void {
     add<MigrateWaitOptions & WithFolder>(
       `wait ${optionalFolder}`,
       'wait until the database in DATABASE_URL has every migration of a folder',
-      async (c, o, args) => (await import('../migrate/migrate.ts')).migrateWait(required(o, args), o, c),
+      async (c, o, args) => (await import('../migrate/migrate-wait.ts')).migrateWait(required(o, args), o, c),
     ),
     'it watches the database in DATABASE_URL. To wait for a release: holdfast wait --app-resource APP --context NAME',
   )

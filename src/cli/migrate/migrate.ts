@@ -1,28 +1,25 @@
 /**
- * `holdfast migrate run`, `wait` and `status`. With a folder they work directly on the database in DATABASE_URL, which
- * is how a Job migrates and an init container waits without any Kubernetes permissions. The code for a running
- * application is loaded on demand, because an init container starts before every instance.
+ * `holdfast migrate run` and `status`. With a folder they work directly on the database in DATABASE_URL, which is how a
+ * Job migrates without any Kubernetes permissions. The code for a running application is loaded on demand.
  */
 import { writeFile } from 'node:fs/promises';
 import { EXIT_FAILED, UserError } from '../../base/errors.ts';
 import { counted } from '../../base/format.ts';
-import { parseDuration } from '../../base/units.ts';
 import { connect } from '../../client/connect.ts';
-import { waitForDatabase, type ReportWait } from '../../database/wait.ts';
+import { waitForDatabase } from '../../database/wait.ts';
 import { describeBackfill } from '../../migration/backfill/chunk-progress.ts';
 import { reportText } from '../../migration/job-report.ts';
 import { migrationStatus } from '../../migration/migration-status.ts';
 import type { FileStatus } from '../../migration/plan.ts';
 import type { ReleasePhase } from '../../migration/release-phase.ts';
 import { runMigrations, type MigrationReport } from '../../migration/run/run.ts';
-import { readMigrations } from '../../migration/files/source.ts';
-import { waitForMigrations } from '../../migration/wait.ts';
 import type { Status } from '../../platform/status.ts';
 import type { ChangeOptions } from '../change.ts';
 import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { painter, paintState } from '../display/render-status.ts';
 import { databaseUrl, endingClearly, readSet, replicaUrls, shadowSettings } from './migrate-database.ts';
+import { milliseconds, reportWait } from './migrate-wait.ts';
 import { MigrationLines } from './migration-lines.ts';
 
 export interface MigrateRunOptions extends CommonOptions {
@@ -37,13 +34,6 @@ export interface MigrateRunOptions extends CommonOptions {
   readonly phase?: string;
   /** With a folder: the file that receives a report for the cluster's controller. */
   readonly report?: string;
-}
-
-export interface MigrateWaitOptions extends CommonOptions {
-  /** A duration such as `1h`. */
-  readonly timeout: string;
-  /** Keeps waiting after a migration has failed. */
-  readonly throughFailures?: boolean;
 }
 
 export interface MigrateStatusOptions extends CommonOptions {
@@ -80,29 +70,6 @@ export async function migrateResume(options: CommonOptions, context: CommandCont
   const { releaseMigrations } = await import('../../client/backup/resume-migrations.ts');
   await releaseMigrations(await connect(targetOf(options, context)), context.interrupted);
   return migrateRun(options, context);
-}
-
-/** Waits until the database in DATABASE_URL has every migration of the folder. @returns 0 */
-export async function migrateWait(
-  folder: string,
-  options: MigrateWaitOptions,
-  context: CommandContext,
-): Promise<number> {
-  const url = databaseUrl(context);
-  const timeoutMs = milliseconds('--timeout', options.timeout);
-  const { interrupted: signal } = context;
-  const { throughFailures = false } = options;
-  const waiting = reportWait(context);
-  return endingClearly(context, async () => {
-    const set = await readMigrations(folder);
-    await waitForMigrations({ url, set, timeoutMs, signal, waiting, throughFailures });
-    const needed = set.files.filter(({ phase }) => phase !== 'contract').length;
-    const aside = needed === set.files.length ? '' : ', contracts aside';
-    if (options.json === true) printJson(context, { state: 'applied', applied: needed });
-    else
-      print(context, `${needed === 1 ? '1 migration is' : `all ${needed} migrations are`} applied${aside}`);
-    return 0;
-  });
 }
 
 /** @returns 0 when every migration is applied, 1 otherwise */
@@ -221,16 +188,4 @@ function detailOf({ migrations, waiting }: Status): string | undefined {
   return migrations.state === 'running'
     ? waiting.find(({ part }) => part === 'migrations')?.reason
     : migrations.problem;
-}
-
-function milliseconds(option: string, text: string): number {
-  const value = parseDuration(text);
-  if (Number.isNaN(value)) throw new UserError(`${option} is a time such as 30s, 10m or 1h, not "${text}"`);
-  return value;
-}
-
-function reportWait(context: CommandContext): ReportWait {
-  return (missing, waitedMs) => {
-    print(context, `waiting for ${Math.round(waitedMs / 1000)} s: ${missing}`, 'stderr');
-  };
 }

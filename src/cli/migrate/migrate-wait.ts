@@ -1,0 +1,54 @@
+/**
+ * `holdfast migrate wait`. An init container runs it before every instance, so it is apart from the other commands and
+ * loads none of the code that applies migrations.
+ */
+import { UserError } from '../../base/errors.ts';
+import { parseDuration } from '../../base/units.ts';
+import type { ReportWait } from '../../database/wait.ts';
+import { readMigrations } from '../../migration/files/source.ts';
+import { waitForMigrations } from '../../migration/wait.ts';
+import type { CommandContext, CommonOptions } from '../command.ts';
+import { print, printJson } from '../display/output.ts';
+import { databaseUrl, endingClearly } from './migrate-database.ts';
+
+export interface MigrateWaitOptions extends CommonOptions {
+  /** A duration such as `1h`. */
+  readonly timeout: string;
+  /** Keeps waiting after a migration has failed. */
+  readonly throughFailures?: boolean;
+}
+
+/** Waits until the database in DATABASE_URL has every migration of the folder. @returns 0 */
+export async function migrateWait(
+  folder: string,
+  options: MigrateWaitOptions,
+  context: CommandContext,
+): Promise<number> {
+  const url = databaseUrl(context);
+  const timeoutMs = milliseconds('--timeout', options.timeout);
+  const { interrupted: signal } = context;
+  const { throughFailures = false } = options;
+  const waiting = reportWait(context);
+  return endingClearly(context, async () => {
+    const set = await readMigrations(folder);
+    await waitForMigrations({ url, set, timeoutMs, signal, waiting, throughFailures });
+    const needed = set.files.filter(({ phase }) => phase !== 'contract').length;
+    const aside = needed === set.files.length ? '' : ', contracts aside';
+    if (options.json === true) printJson(context, { state: 'applied', applied: needed });
+    else
+      print(context, `${needed === 1 ? '1 migration is' : `all ${needed} migrations are`} applied${aside}`);
+    return 0;
+  });
+}
+
+export function milliseconds(option: string, text: string): number {
+  const value = parseDuration(text);
+  if (Number.isNaN(value)) throw new UserError(`${option} is a time such as 30s, 10m or 1h, not "${text}"`);
+  return value;
+}
+
+export function reportWait(context: CommandContext): ReportWait {
+  return (missing, waitedMs) => {
+    print(context, `waiting for ${Math.round(waitedMs / 1000)} s: ${missing}`, 'stderr');
+  };
+}
