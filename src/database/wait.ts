@@ -21,9 +21,13 @@ export interface Wait {
   readonly waiting: ReportWait;
 }
 
-/** The intervals between polls and between repeated reports, in ms. */
-const intervalMs = 1_000;
+/** The interval between repeated reports, in ms. */
 const reportMs = 10_000;
+
+/** Returns the interval between polls, in ms. Most waits are short and hold up a start, so polling begins quickly. */
+function intervalMs(waitedMs: number): number {
+  return waitedMs < 30_000 ? 250 : 1_000;
+}
 
 /** The timeout of one probe, in ms. */
 const probeTimeoutMs = 5_000;
@@ -46,7 +50,7 @@ export async function waitUntil({ look, timeoutMs, signal, waiting }: Wait): Pro
       reported = { missing, at: now };
     }
     const rest = startedAt + timeoutMs - now;
-    await sleepOrThrow(Math.min(intervalMs, rest), signal);
+    await sleepOrThrow(Math.min(intervalMs(now - startedAt), rest), signal);
   }
 }
 
