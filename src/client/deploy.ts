@@ -3,6 +3,7 @@ import { appFromData } from '../app/parse.ts';
 import { notesForCluster } from '../app/platform-keys.ts';
 import type { Environment } from '../base/environment.ts';
 import { version } from '../base/own-build.ts';
+import { valueAt } from '../base/raw-value.ts';
 import { RESOURCE_TYPES } from '../kube/kube-object.ts';
 import type { Manifest } from '../platform/kubernetes/objects/manifest.ts';
 import type { Images } from '../platform/kubernetes/objects/container-settings.ts';
@@ -13,11 +14,17 @@ import { requireAppType, type AppRef } from './kubernetes/app-access.ts';
 import { warnOfOtherVersions } from './kubernetes/cluster-versions.ts';
 import { connectCluster, type Cluster } from './kubernetes/connection.ts';
 import { applyApp, tryApply } from './kubernetes/deploy/apply-app.ts';
-import { builtServices, withDeployedImages, withoutBuilds } from './kubernetes/deploy/built-images.ts';
+import {
+  builtServices,
+  withDeployedImages,
+  withMigrationsImage,
+  withoutBuilds,
+} from './kubernetes/deploy/built-images.ts';
 import { appManifest, bundleOf } from './kubernetes/deploy/bundle.ts';
 import { clusterDotenvClashes, loadClusterFile, type ClusterFile } from './kubernetes/deploy/cluster-file.ts';
 import { createNamespace } from './kubernetes/deploy/create-namespace.ts';
 import { differences, mayShowOfSpec, type Difference } from './kubernetes/deploy/differences.ts';
+import { migrationsForImage } from './kubernetes/deploy/migration-files.ts';
 import { objectChanges, type ObjectChange } from './kubernetes/deploy/object-changes.ts';
 import type { Preparation } from './kubernetes/deploy/preparation.ts';
 import { removeOldFiles, tieToApp, uploadFiles } from './kubernetes/deploy/upload-files.ts';
@@ -54,10 +61,11 @@ async function planDeploy(target: Target, { registry, wait }: DeployRequest): Pr
   const file = await loadWithNotes(target);
   for (const clash of await clusterDotenvClashes(file)) target.notify(`warning: ${clash}`);
   await checkSecrets(cluster, file.app, target, wait !== false);
-  if (registry === undefined && builtServices(file).length === 0)
+  const migrations = await migrationsForImage(file);
+  if (registry === undefined && migrations === undefined && builtServices(file).length === 0)
     return { cluster, file, preparation: undefined };
   const { planPreparation } = await import('./kubernetes/deploy/preparation.ts');
-  const preparation = await planPreparation({ target, cluster, file }, registry);
+  const preparation = await planPreparation({ target, cluster, file, migrations }, registry);
   if (preparation === undefined) requireImages(file, target);
   return { cluster, file, preparation };
 }
@@ -77,7 +85,10 @@ function describePlan({ cluster, file, preparation }: DeployPlan): string[] {
 
 /** Returns what `deployApp` would do, one line for each step. */
 export async function previewDeploy(target: Target, request: DeployRequest): Promise<string[]> {
-  return describePlan(await planDeploy(target, request));
+  const plan = await planDeploy(target, request);
+  // A preparation has already checked that the files can be sent.
+  if (plan.preparation === undefined) await bundleOf(plan.file, plan.cluster.namespace);
+  return describePlan(plan);
 }
 
 /** Announces the plan, and carries it out up to the App. */
@@ -125,8 +136,10 @@ export async function diffApp(target: Target): Promise<AppDiff> {
   const live = await client
     .get<AppObject>(RESOURCE_TYPES.App, { namespace, name: file.app.name })
     .catch(requireAppType);
-  const { ref, spec } = await bundleOf(withDeployedImages(file, live?.spec), namespace);
-  const built = builtServices(file).join(', ');
+  const hasImage = (await migrationsForImage(file)) !== undefined;
+  const source = hasImage ? withMigrationsImage(file, valueAt(live?.spec, 'migrations', 'image')) : file;
+  const { ref, spec } = await bundleOf(withDeployedImages(source, live?.spec), namespace);
+  const built = [...builtServices(file), ...(hasImage ? ['the migrations'] : [])].join(', ');
   if (built !== '')
     target.notify(`the images of ${built} are not compared; deploy --dry-run shows which would be built`);
   return {

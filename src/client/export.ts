@@ -9,10 +9,11 @@ import type { Target } from './app-client.ts';
 import { connectCluster } from './kubernetes/connection.ts';
 import { bundleOf } from './kubernetes/deploy/bundle.ts';
 import { loadClusterFile } from './kubernetes/deploy/cluster-file.ts';
+import { migrationsForImage } from './kubernetes/deploy/migration-files.ts';
 import { readChart, writeChart } from './kubernetes/export/chart-folder.ts';
 import { exportedChart } from './kubernetes/export/chart-text.ts';
 import { readDeployed } from './kubernetes/export/deployed-images.ts';
-import { pinImages } from './kubernetes/export/pin-images.ts';
+import { pinImages, withBuiltMigrations } from './kubernetes/export/pin-images.ts';
 import { readMountedFiles, refuseSecrets } from './kubernetes/export/secret-content.ts';
 
 const APP_CHART = fileURLToPath(new URL('../../charts/app', import.meta.url));
@@ -40,7 +41,8 @@ export async function exportApp(target: Target, request: ExportRequest): Promise
   const { name } = file.app;
   const cluster = target.context === undefined ? undefined : await connectCluster(target);
   const deployed = cluster && (await readDeployed(cluster, name));
-  const { spec, holdfast, images, notes } = pinImages(file.spec, request.holdfastImage, deployed);
+  const written = (await migrationsForImage(file)) === undefined ? file.spec : withBuiltMigrations(file.spec);
+  const { spec, holdfast, images, notes } = pinImages(written, request.holdfastImage, deployed);
   // The namespace is not exported, because the chart takes it from the release.
   const bundle = await bundleOf({ ...file, spec, app: appFromData(spec) }, 'default');
   const mounted = await readMountedFiles(file);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { appendFile, cp, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -257,15 +257,62 @@ describe('a first deploy from the installed package', () => {
     assert.match(output, /✔ GET \/ +200.*✘ GET \/gone +200.*holdfast rollback/s);
   });
 
-  it('lets Helm adopt the controller, and then leaves it to Helm', async () => {
-    const tag = `${version()}-${await read('node/node1', '.status.nodeInfo.architecture')}`;
-    const values = `image.repository=${host}/team/holdfast,image.tag=${tag},databaseImage.repository=${host}/team/holdfast-database,databaseImage.tag=${tag}`;
-    const chart = join(folder, 'node_modules/holdfast/charts/holdfast');
-    await succeed([join(CACHE, 'helm4'), 'install', 'holdfast', chart, SYSTEM, `--set=${values},replicas=1`]);
-    await pretend('0.2.0');
-    assert.match(
-      (await succeed(deploy('--dry-run'))).stdout,
-      /keep the older controller 0\.2\.0, because Helm/,
+  it('builds an image of migrations that do not fit a ConfigMap', async () => {
+    const file = join(folder, 'shop/holdfast.yaml');
+    await writeFile(file, (await readFile(file, 'utf8')).replace(/^smoke:.*\n/m, ''));
+    await writeFile(
+      join(folder, 'shop/migrations/V2__large.sql'),
+      `${'-- A long comment.\n'.repeat(60_000)}CREATE TABLE large (id INT PRIMARY KEY);\n`,
     );
+    await appendFile(join(folder, 'shop/.dockerignore'), 'migrations\nchart\n');
+    const place = ['--context=.', '--namespace=first'];
+    assert.match((await succeed(deploy())).output, /\] push \S+\/team\/shop-migrations:/);
+    const image = await read('app/shop --namespace=first', '.spec.migrations.image');
+    assert.match(image, /\/team\/shop-migrations@sha256:/);
+    const status = await succeed(['holdfast', 'migrate', 'status', ...place]);
+    assert.match(status.stdout, /V2__large/);
+    assert.doesNotMatch((await succeed(deploy())).output, /\] (build|push)/);
+    await succeed(['holdfast', 'diff', ...place]);
+    assert.ok((await succeed(['holdfast', 'export', 'chart', ...place])).stdout.includes(image));
+  });
+
+  it('upgrades a controller that Helm has adopted, with its values, and leaves it to Helm', async () => {
+    const chart = join(folder, 'node_modules/holdfast/charts/holdfast');
+    const older = join(folder, 'older');
+    await cp(chart, older, { recursive: true });
+    const about = await readFile(join(chart, 'Chart.yaml'), 'utf8');
+    await writeFile(join(older, 'Chart.yaml'), about.replaceAll(version(), '0.2.0'));
+    const tag = `${version()}-${await read('node/node1', '.status.nodeInfo.architecture')}`;
+    const values = {
+      image: { repository: `${host}/team/holdfast` },
+      databaseImage: { repository: `${host}/team/holdfast-database` },
+      imagePullSecrets: [{ name: 'holdfast-registry-login' }],
+      replicas: 1,
+      podAnnotations: { team: 'shop' },
+    };
+    await writeFile(join(folder, 'values.json'), JSON.stringify(values));
+    const own = [SYSTEM, `--values=${folder}/values.json`];
+    const helm = join(CACHE, 'helm4');
+    await succeed([helm, 'install', 'holdfast', older, ...own, `--set=image.tag=${tag}`]);
+    await symlink('/bin/false', join(folder, 'bin/helm'));
+    const { stdout } = await succeed(deploy('--dry-run'));
+    assert.match(stdout, /keep the older controller 0\.2\.0, because Helm manages it; install Helm/);
+
+    await rm(join(folder, 'bin/helm'));
+    await symlink(helm, join(folder, 'bin/helm'));
+    const { output } = await succeed(deploy('--no-wait'));
+    assert.match(output, /\] upgrade the controller from 0\.2\.0.* with Helm/);
+    const kept = await succeed([helm, 'get', 'values', 'holdfast', SYSTEM, '--output=json']);
+    assert.deepEqual(JSON.parse(kept.stdout), { ...values, image: { ...values.image, tag: '' } });
+    const template = (): Promise<string> => read(`deployment/holdfast ${SYSTEM}`, '.spec.template');
+    const upgraded = await template();
+    assert.ok(upgraded.includes(`/team/holdfast:${version()}"`), upgraded);
+    assert.match(upgraded, /"team":"shop"/);
+    assert.match((await succeed(deploy('--dry-run'))).stdout, /keep the controller/);
+
+    for (const program of [helm, join(CACHE, 'helm3')]) {
+      await succeed([program, 'upgrade', 'holdfast', chart, ...own, '--wait', '--timeout=30s']);
+      assert.equal(await template(), upgraded);
+    }
   });
 });

@@ -29,6 +29,19 @@ export function withImages(
   return { ...file, spec: { ...secrets, ...file.spec, services: Object.fromEntries(services) as unknown } };
 }
 
+/** Makes the migrations come from an image, and not from a ConfigMap. Anything but a string stands for an unbuilt one. */
+export function withMigrationsImage(file: ClusterFile, built: unknown): ClusterFile {
+  const { app, spec } = file;
+  if (app.migrations === undefined) return file;
+  const image = typeof built === 'string' ? built : UNBUILT;
+  const keys = isMap(spec['migrations']) ? spec['migrations'] : {};
+  return {
+    ...file,
+    app: { ...app, migrations: { ...app.migrations, image } },
+    spec: { ...spec, migrations: { ...keys, image } },
+  };
+}
+
 /** Keeps what an earlier deploy has added to the App. */
 export function withDeployedImages(file: ClusterFile, deployed: unknown): ClusterFile {
   const imageOf = (service: string): string | undefined => {

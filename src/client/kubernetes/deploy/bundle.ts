@@ -1,12 +1,11 @@
 /** Everything that `deploy` sends: the App's spec and the files that it names. */
-import { resolve } from 'node:path';
 import { isMap } from '../../../base/raw-value.ts';
 import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import type { Manifest } from '../../../platform/kubernetes/objects/manifest.ts';
 import type { AppRef } from '../app-access.ts';
 import { withoutBuilds } from './built-images.ts';
 import type { ClusterFile } from './cluster-file.ts';
-import { migrationFilesMap, readMigrationFiles } from './migration-files.ts';
+import { migrationFilesMap, migrationsFolder, readMigrationFiles } from './migration-files.ts';
 import { packServiceFiles } from './service-files.ts';
 
 export interface Bundle {
@@ -17,18 +16,14 @@ export interface Bundle {
 }
 
 /** @throws UserError for files that are invalid or cannot be sent */
-export async function bundleOf(
-  { app, spec: written, folder }: ClusterFile,
-  namespace: string,
-): Promise<Bundle> {
+export async function bundleOf(file: ClusterFile, namespace: string): Promise<Bundle> {
+  const { app, spec: written, folder } = file;
   const ref = { namespace, name: app.name };
   const { services, secrets } = await packServiceFiles(ref, withoutBuilds(written['services']), folder);
   const spec: Bundle['spec'] = { ...written, services };
-  const { migrations } = app;
-  const { image, configMap, run } = migrations ?? {};
-  const isBrought = migrations !== undefined && (image ?? configMap ?? run) === undefined;
-  if (!isBrought) return { ref, spec, files: secrets };
-  const map = migrationFilesMap(ref, await readMigrationFiles(resolve(folder, migrations.path)));
+  const migrations = migrationsFolder(file);
+  if (migrations === undefined) return { ref, spec, files: secrets };
+  const map = migrationFilesMap(ref, await readMigrationFiles(migrations));
   const keys = isMap(spec['migrations']) ? spec['migrations'] : {};
   return {
     ref,

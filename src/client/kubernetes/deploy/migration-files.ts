@@ -3,7 +3,7 @@
  * is immutable and named by its content.
  */
 import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { UserError } from '../../../base/errors.ts';
 import { placeholderFile } from '../../../migration/files/placeholders.ts';
 import { readMigrations } from '../../../migration/files/source.ts';
@@ -11,6 +11,7 @@ import { decodeText } from '../../../migration/files/text.ts';
 import { digest, manifest, type Manifest } from '../../../platform/kubernetes/objects/manifest.ts';
 import { labelsOf } from '../../../platform/kubernetes/objects/names.ts';
 import type { AppRef } from '../app-access.ts';
+import type { ClusterFile } from './cluster-file.ts';
 
 /** The maximum size of all files together, in bytes. A Kubernetes object is limited to 1 MiB. */
 const MOST_BYTES = 900_000;
@@ -18,10 +19,38 @@ const MOST_BYTES = 900_000;
 const KEY = /^[\w.-]{1,253}$/;
 export const FILES_PART = 'migration-files';
 
-/** @throws UserError when the folder is missing, or a file is invalid or cannot be sent */
+/** The files that a cluster needs, by name. */
+export type MigrationContents = Readonly<Record<string, Buffer>>;
+
+/** Returns undefined unless `deploy` has to bring the migration files to the cluster. */
+export function migrationsFolder({ app: { migrations }, folder }: ClusterFile): string | undefined {
+  if (migrations === undefined) return undefined;
+  const { image, configMap, run, path } = migrations;
+  return (image ?? configMap ?? run) === undefined ? resolve(folder, path) : undefined;
+}
+
+/** Returns the migrations if they do not fit a ConfigMap. @throws UserError when the folder is missing or invalid */
+export async function migrationsForImage(file: ClusterFile): Promise<MigrationContents | undefined> {
+  const folder = migrationsFolder(file);
+  const contents = folder === undefined ? {} : await readContents(folder);
+  return whyNoConfigMap(contents) === undefined ? undefined : contents;
+}
+
+/** @throws UserError when the folder is missing, or a file is invalid or does not fit a ConfigMap */
 export async function readMigrationFiles(folder: string): Promise<Record<string, string>> {
+  const contents = await readContents(folder);
+  const reason = whyNoConfigMap(contents);
+  if (reason !== undefined)
+    throw new UserError(
+      `the migrations in ${folder} need an image, because ${reason}. holdfast deploy --registry REGISTRY builds it. ` +
+        'Or put them into the folder /migrations of your own, and write migrations: { image: NAME }',
+    );
+  return Object.fromEntries(Object.entries(contents).map(([name, content]) => [name, content.toString()]));
+}
+
+async function readContents(folder: string): Promise<MigrationContents> {
   const { files, placeholders } = await readMigrations(folder);
-  const contents = files.map(async ({ file }) => [file, await readText(folder, file)] as const);
+  const contents = files.map(async ({ file }) => [file, await readFile(join(folder, file))] as const);
   const data = Object.fromEntries(await Promise.all(contents));
   // Only the placeholders are taken from Flyway's configuration, because the rest may hold passwords.
   const settings = placeholders?.settings ?? [];
@@ -29,30 +58,19 @@ export async function readMigrationFiles(folder: string): Promise<Record<string,
   const isNeeded =
     settings.length > 0 ||
     (placeholders?.isConfigured === true && files.some(({ unclear }) => unclear !== undefined));
-  if (isNeeded) data[placeholderFile] = `${settings.join('\n')}\n`;
-  requireFitting(folder, data);
+  if (isNeeded) data[placeholderFile] = Buffer.from(`${settings.join('\n')}\n`);
   return data;
 }
 
-async function readText(folder: string, file: string): Promise<string> {
-  const content = await readFile(join(folder, file));
-  if (decodeText(content) !== undefined) return content.toString('utf8');
-  throw new UserError(
-    `${join(folder, file)} is not UTF-8, and can't be sent to a cluster: put the migrations into an image and write migrations: { image: NAME }`,
-  );
-}
-
-function requireFitting(folder: string, data: Readonly<Record<string, string>>): void {
-  const wrong = Object.keys(data).filter((file) => !KEY.test(file));
-  if (wrong.length > 0)
-    throw new UserError(
-      `${wrong.join(', ')} in ${folder}: on a cluster a file's name has letters, digits, -, _ and . only; rename it before it is applied anywhere`,
-    );
-  const bytes = Object.values(data).reduce((sum, text) => sum + Buffer.byteLength(text), 0);
-  if (bytes > MOST_BYTES)
-    throw new UserError(
-      `the migrations in ${folder} have ${bytes} bytes; more than ${MOST_BYTES} need an image: put them into its folder /migrations and write migrations: { image: NAME }`,
-    );
+function whyNoConfigMap(contents: MigrationContents): string | undefined {
+  const entries = Object.entries(contents);
+  const bytes = entries.reduce((sum, [, content]) => sum + content.length, 0);
+  if (bytes > MOST_BYTES) return `they have ${bytes} bytes, and a ConfigMap takes ${MOST_BYTES}`;
+  for (const [name, content] of entries) {
+    if (!KEY.test(name)) return `${name} is no name for a ConfigMap, which takes letters, digits, -, _ and .`;
+    if (decodeText(content) === undefined) return `${name} is not UTF-8`;
+  }
+  return undefined;
 }
 
 /**

@@ -8,24 +8,33 @@ import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import type { Target } from '../../app-client.ts';
 import { withExplicitContext, type Cluster } from '../connection.ts';
 import { requirePrerequisites } from '../doctor/cluster-checks.ts';
-import { pullSecretName, withImages } from './built-images.ts';
+import { pullSecretName, withImages, withMigrationsImage } from './built-images.ts';
 import { bundleOf } from './bundle.ts';
 import type { ClusterFile } from './cluster-file.ts';
 import { CONTROLLER } from './controller/controller-objects.ts';
-import { planController, type ControllerPlan } from './controller/controller-plan.ts';
+import type { ControllerPlan } from './controller/controller-plan.ts';
+import { helmUpgrade } from './controller/helm-upgrade.ts';
 import {
+  checkedControllerPlan,
   installController,
-  observeController,
-  requireInstallPermission,
   unlessForbidden,
 } from './controller/install-controller.ts';
 import { createNamespace } from './create-namespace.ts';
 import { buildCommand, findBuilder } from './images/builder.ts';
 import { loadCommand, nodeStore, registryStore, taggedName, type ImageStore } from './images/image-store.ts';
+import { migrationsImage } from './images/migrations-image.ts';
 import { findLogin } from './images/registry-login.ts';
 import { parseRegistry, type Registry } from './images/registry.ts';
 import { runTool } from './images/run-tool.ts';
-import { ownImages, platformOf, serviceImages, type WantedImage } from './images/wanted-images.ts';
+import {
+  ownImages,
+  ownTag,
+  platformOf,
+  platformsOf,
+  serviceImages,
+  type WantedImage,
+} from './images/wanted-images.ts';
+import type { MigrationContents } from './migration-files.ts';
 import { applyPullSecret } from './pull-secret.ts';
 
 export interface Preparation {
@@ -45,10 +54,12 @@ interface Inputs {
   readonly target: Target;
   readonly cluster: Cluster;
   readonly file: ClusterFile;
+  /** The migrations, if they need an image. */
+  readonly migrations: MigrationContents | undefined;
 }
 
-/** The images' references by name. A step adds those that were missing. */
-type References = Map<string, string>;
+/** The references that pods use. A step adds those that were missing. */
+type References = Map<WantedImage, string>;
 
 /** Returns undefined if images have nowhere to go: there is no registry, and the cluster is not a local one. */
 export async function planPreparation(
@@ -61,15 +72,21 @@ export async function planPreparation(
   const load = loadCommand((await withExplicitContext(target)).context ?? '');
   if (registry === undefined && load === undefined) return undefined;
   // Files that cannot be sent are reported before any build.
+  const unbuilt = withImages(file, () => undefined);
   await bundleOf(
-    withImages(file, () => undefined),
+    inputs.migrations === undefined ? unbuilt : withMigrationsImage(unbuilt, undefined),
     namespace,
   );
   await requirePrerequisites({ client, namespace, app: file.app }, target.notify);
   const nodes = (await client.list(RESOURCE_TYPES.Node).catch(unlessForbidden))?.items ?? [];
   const store =
     registry === undefined ? nodeStore(load ?? [], nodes, target) : registryStore(registry, target);
-  return planSteps(inputs, { store, registry, platform: platformOf(nodes, target.env) });
+  return planSteps(inputs, {
+    store,
+    registry,
+    platform: platformOf(nodes, target.env),
+    isMixed: platformsOf(nodes).length > 1,
+  });
 }
 
 async function withLogin(registry: Registry, { env }: Target): Promise<Registry> {
@@ -80,44 +97,65 @@ interface Destination {
   readonly store: ImageStore;
   readonly registry: Registry | undefined;
   readonly platform: string;
+  /** Whether the nodes have several architectures. */
+  readonly isMixed: boolean;
 }
 
-async function planSteps(inputs: Inputs, { store, registry, platform }: Destination): Promise<Preparation> {
-  const { target, cluster, file } = inputs;
-  const controller = planController(await observeController(cluster.client), version(), store.prefix);
+async function planSteps(inputs: Inputs, destination: Destination): Promise<Preparation> {
+  const { target, cluster, file, migrations } = inputs;
+  const { store, registry, platform } = destination;
+  const { controller, own } = await planOwn(inputs, destination);
   const isKept = controller.action === 'keep';
-  if (!isKept) await requireInstallPermission(cluster.client);
-  const images = [
-    ...(await serviceImages(file, platform)),
-    ...(controller.needsImages ? ownImages(platform, target.env) : []),
-  ];
+  const services = await serviceImages(file, platform);
+  const ofMigrations = migrations && migrationsImage(file.app.name, migrations, platform, target.env);
+  const images = [...services, ...(ofMigrations ? [ofMigrations] : []), ...own];
   const references: References = new Map();
   const found = await Promise.all(images.map((image) => store.find(image)));
-  for (const [index, { name }] of images.entries())
-    if (found[index] !== undefined) references.set(name, found[index]);
+  for (const [index, image] of images.entries())
+    if (found[index] !== undefined) references.set(image, found[index]);
   const [present, missing] = [images.filter((_, i) => found[i]), images.filter((_, i) => !found[i])];
   const secret =
     file.spec['imagePullSecrets'] === undefined ? secretSteps(cluster, file.app.name, registry) : [];
   const imageOf = (service: string): string | undefined =>
-    references.get(images.find(({ services }) => services.includes(service))?.name ?? '');
+    [...references].find(([image]) => image.services.includes(service))?.[1];
+  const ownReferences = (): Map<string, string> =>
+    new Map(own.map((image) => [image.name, references.get(image) ?? '']));
   return {
     kept: [
       ...present.map((image) => `keep ${taggedName(store, image)}`),
       ...(isKept ? [controller.description] : []),
     ],
     steps: [
-      ...(await imageSteps(missing, store, references, target)),
-      ...(isKept ? [] : await controllerSteps(inputs, controller, references, registry)),
+      ...(await imageSteps(missing, destination, references, target)),
+      ...(isKept ? [] : await controllerSteps(inputs, controller, ownReferences, registry)),
       ...(await namespaceSteps(cluster)),
       ...secret,
     ],
-    file: () => withImages(file, imageOf, secret.length > 0),
+    file() {
+      const built = withImages(file, imageOf, secret.length > 0);
+      return ofMigrations ? withMigrationsImage(built, references.get(ofMigrations)) : built;
+    },
   };
+}
+
+/** Plans the controller, and lists the images of Holdfast itself that it needs. */
+async function planOwn(
+  { cluster, target }: Inputs,
+  { store: { prefix }, platform, isMixed }: Destination,
+): Promise<{ controller: ControllerPlan; own: WantedImage[] }> {
+  const helmBlocker = isMixed
+    ? 'Helm manages it, and the nodes need multi-platform images; push those, then run helm upgrade'
+    : undefined;
+  const offer = { version: version(), prefix, tag: ownTag(platform), helmBlocker };
+  const controller = await checkedControllerPlan(cluster.client, offer, target);
+  // The chart's default tag must exist, or the user's next `helm upgrade` with their own values would break the controller.
+  const tag = controller.release === undefined ? offer.tag : offer.version;
+  return { controller, own: controller.needsImages ? ownImages(tag, platform, target.env) : [] };
 }
 
 async function imageSteps(
   images: readonly WantedImage[],
-  store: ImageStore,
+  { store, platform }: Destination,
   references: References,
   target: Target,
 ): Promise<Step[]> {
@@ -127,30 +165,32 @@ async function imageSteps(
     const name = taggedName(store, image);
     return [
       {
-        description: `build ${name} for ${image.input.platform} with ${builder}`,
-        run: () => runTool(buildCommand(builder, name, image.input), target),
+        description: `build ${name} for ${platform} with ${builder}`,
+        run: () => image.withInput((input) => runTool(buildCommand(builder, name, input), target)),
       },
       {
         description: `${store.verb} ${name}`,
-        run: async () => references.set(image.name, await store.add(image, builder)),
+        run: async () => references.set(image, await store.add(image, builder)),
       },
     ];
   });
 }
 
+/** @param images returns the references of Holdfast's images by name, once they have been pushed */
 async function controllerSteps(
   { cluster: { client }, target }: Inputs,
-  { description }: ControllerPlan,
-  images: References,
+  { description, release }: ControllerPlan,
+  images: () => ReadonlyMap<string, string>,
   registry: Registry | undefined,
 ): Promise<Step[]> {
+  if (release !== undefined) return [{ description, run: () => helmUpgrade(release, images(), target) }];
   const cluster = { client, namespace: CONTROLLER.namespace };
   const secret = secretSteps(cluster, CONTROLLER.name, registry);
   const pullSecret = secret.length === 0 ? undefined : pullSecretName(CONTROLLER.name);
   return [
     ...(await namespaceSteps(cluster)),
     ...secret,
-    { description, run: () => installController(client, { images, pullSecret }, target) },
+    { description, run: () => installController(client, { images: images(), pullSecret }, target) },
   ];
 }
 

@@ -50,6 +50,11 @@ export function pinImages(written: Spec, holdfastImage: string | undefined, depl
   return { spec, holdfast: imageParts(images[HOLDFAST_KEY] ?? ''), images, notes };
 }
 
+/** Marks the migrations as an image that `deploy` builds, so that they are pinned like a service with `build`. */
+export function withBuiltMigrations(spec: Spec): Spec {
+  return { ...spec, migrations: { ...(isMap(spec['migrations']) ? spec['migrations'] : {}), build: {} } };
+}
+
 /** Returns the paths of the maps that have an `image` or a `build`. */
 function imageOwners(spec: Spec): string[][] {
   const containers = (path: string[]): string[][] => {

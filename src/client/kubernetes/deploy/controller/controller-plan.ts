@@ -2,6 +2,7 @@
 import { valueAt } from '../../../../base/raw-value.ts';
 import type { KubeObject } from '../../../../kube/kube-object.ts';
 import { compareVersions } from '../../../../platform/version-mismatch.ts';
+import { releaseBlocker, type HelmRelease } from './helm-release.ts';
 
 /** Marks the Deployment of a controller that has the chart's default values, so that applying those loses nothing. */
 export const INSTALLED_BY = 'holdfast.dev/installed-by';
@@ -9,7 +10,8 @@ export const INSTALLED_BY = 'holdfast.dev/installed-by';
 export interface InstalledController {
   readonly deployments: readonly KubeObject[];
   readonly hasDefinition: boolean;
-  readonly hasHelmRelease: boolean;
+  /** The Helm release that the first Deployment belongs to. */
+  readonly release: HelmRelease | 'forbidden' | undefined;
 }
 
 export interface ControllerPlan {
@@ -17,55 +19,87 @@ export interface ControllerPlan {
   /** Whether Holdfast's images must be in the registry. */
   readonly needsImages: boolean;
   readonly description: string;
+  /** The release to upgrade, if Helm does the work. */
+  readonly release?: HelmRelease;
 }
 
-/**
- * @param installed undefined if the user may not look
- * @param prefix the start of the names of the images that this deploy pushes
- */
-export function planController(
-  installed: InstalledController | undefined,
-  version: string,
-  prefix: string,
-): ControllerPlan {
+/** What this deploy can install. */
+export interface Offer {
+  readonly version: string;
+  /** The start of the names of the images that this deploy pushes. */
+  readonly prefix: string;
+  /** The tag of those images, unless Helm upgrades the controller. */
+  readonly tag: string;
+  /** Why Helm cannot be used here, and what to do about it. */
+  readonly helmBlocker?: string | undefined;
+}
+
+/** @param installed undefined if the user may not look */
+export function planController(installed: InstalledController | undefined, offer: Offer): ControllerPlan {
   if (installed === undefined) return keep('the controller, which you lack the permission to check');
   const [deployment, ...others] = installed.deployments;
   if (deployment === undefined)
     return change(
       'install',
-      `the controller ${version} in holdfast-system, with the App CRD and cluster-wide RBAC roles`,
+      `the controller ${offer.version} in holdfast-system, with the App CRD and cluster-wide RBAC roles`,
     );
   if (others.length > 0) return keep('the controllers, of which there are several');
-  return planExisting(deployment, installed, version, prefix);
+  return planExisting(deployment, installed, offer);
 }
 
-function planExisting(
-  deployment: KubeObject,
-  installed: InstalledController,
-  version: string,
-  prefix: string,
-): ControllerPlan {
+function planExisting(deployment: KubeObject, installed: InstalledController, offer: Offer): ControllerPlan {
+  const { version } = offer;
   const theirs = valueAt(deployment, 'metadata', 'labels', 'app.kubernetes.io/version');
   if (typeof theirs !== 'string') return keep('the controller, whose version is unknown');
   const order = compareVersions(theirs, version);
   if (order > 0) return keep(`the controller ${theirs}, which is newer than this program`);
-  const blocker = blockerOf(deployment, installed, prefix);
+  const blocker = gitOpsBlocker(deployment, offer) ?? blockerOf(deployment, installed, offer);
   if (order < 0)
     return blocker === undefined
-      ? change('upgrade', `the controller from ${theirs} to ${version}, for every App of the cluster`)
+      ? change(
+          'upgrade',
+          `the controller from ${theirs} to ${version}, for every App of the cluster`,
+          installed,
+        )
       : { ...keep(`the older controller ${theirs}, because ${blocker}`), needsImages: true };
-  return blocker !== undefined || (installed.hasDefinition && isServing(deployment))
-    ? keep(`the controller ${theirs}`)
-    : change('repair', `the controller ${version}, which is not ready`);
+  return blocker === undefined && isBroken(deployment, installed)
+    ? change('repair', `the controller ${version}, which is not ready`, installed)
+    : keep(`the controller ${theirs}`);
+}
+
+/** Repeating a Helm upgrade helps only if the last one failed. */
+function isBroken(deployment: KubeObject, { hasDefinition, release }: InstalledController): boolean {
+  return typeof release === 'object' ? release.status === 'failed' : !hasDefinition || !isServing(deployment);
+}
+
+function inItsSource({ version, prefix, tag }: Offer): string {
+  return `the chart version ${version}, and the tag ${tag} for ${prefix}/holdfast and ${prefix}/holdfast-database`;
+}
+
+/** These tools would undo an upgrade, and so downgrade the controller. */
+function gitOpsBlocker({ metadata: { labels, annotations } }: KubeObject, offer: Offer): string | undefined {
+  const marks = { ...labels, ...annotations };
+  const commit = `commit ${inItsSource(offer)}, then run:`;
+  for (const [group, kind] of Object.entries({ helm: 'helmrelease', kustomize: 'kustomization' })) {
+    const [name, namespace] = ['name', 'namespace'].map((key) => marks[`${group}.toolkit.fluxcd.io/${key}`]);
+    if (name !== undefined)
+      return `Flux manages it; ${commit} flux reconcile ${kind} ${name} --namespace ${namespace} --with-source`;
+  }
+  const argo = marks['argocd.argoproj.io/tracking-id'] ?? marks['argocd.argoproj.io/instance'];
+  return argo && `Argo CD manages it; ${commit} argocd app sync ${argo.replace(/:.*/, '').replace('_', '/')}`;
 }
 
 function blockerOf(
   deployment: KubeObject,
-  { hasHelmRelease }: InstalledController,
-  prefix: string,
+  { release }: InstalledController,
+  offer: Offer,
 ): string | undefined {
-  if (hasHelmRelease || deployment.metadata.annotations?.[INSTALLED_BY] === undefined)
-    return 'Helm or another tool manages it; upgrade it there';
+  const { version, prefix, helmBlocker } = offer;
+  if (release === 'forbidden')
+    return 'you may not read its Helm release; ask a cluster administrator to deploy';
+  if (release !== undefined) return releaseBlocker(release, version, prefix) ?? helmBlocker;
+  if (deployment.metadata.annotations?.[INSTALLED_BY] === undefined)
+    return `another tool manages it; give that ${inItsSource(offer)}`;
   const image = String(valueAt(deployment, 'spec', 'template', 'spec', 'containers', '0', 'image'));
   const repository = image.replace(/(@.*|:[^:/]*)$/, '');
   // Every App's routers and databases run the controller's images, and have logins only for their present registry.
@@ -88,6 +122,14 @@ function keep(what: string): ControllerPlan {
   return { action: 'keep', needsImages: false, description: `keep ${what}` };
 }
 
-function change(action: ControllerPlan['action'], what: string): ControllerPlan {
-  return { action, needsImages: true, description: `${action} ${what}` };
+function change(
+  action: ControllerPlan['action'],
+  what: string,
+  installed?: InstalledController,
+): ControllerPlan {
+  const plan = { action, needsImages: true, description: `${action} ${what}` };
+  const release = installed?.release;
+  if (typeof release !== 'object') return plan;
+  const how = `with Helm and the values of the release ${release.namespace}/${release.name}`;
+  return { ...plan, release, description: `${plan.description}, ${how}` };
 }

@@ -1,4 +1,4 @@
-/** Observes and installs the controller, without Helm. */
+/** Observes the controller, and installs it without Helm. */
 import { OperationError, UserError } from '../../../../base/errors.ts';
 import { pollUntil } from '../../../../base/poll.ts';
 import type { KubeClient } from '../../../../kube/kube-client.ts';
@@ -8,7 +8,15 @@ import type { Pod } from '../../../../platform/kubernetes/observe/kinds.ts';
 import { podProblem } from '../../../../platform/kubernetes/observe/pod-problem.ts';
 import type { Target } from '../../../app-client.ts';
 import { CONTROLLER, controllerObjects, type ControllerSettings } from './controller-objects.ts';
-import { INSTALLED_BY, isServing, type InstalledController } from './controller-plan.ts';
+import {
+  isServing,
+  planController,
+  type ControllerPlan,
+  type InstalledController,
+  type Offer,
+} from './controller-plan.ts';
+import { latestRelease } from './helm-release.ts';
+import { hasHelm } from './helm-upgrade.ts';
 
 const labelSelector = 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component=controller';
 const READY_TIMEOUT_MS = 300_000;
@@ -20,37 +28,70 @@ export function unlessForbidden(error: unknown): undefined {
   throw error;
 }
 
+/**
+ * Plans the controller, and checks that the plan can be carried out. An application can be deployed without upgrading a
+ * Helm release, so whatever prevents that is only reported.
+ * @throws UserError if the user may not install the controller
+ */
+export async function checkedControllerPlan(
+  client: KubeClient,
+  offer: Offer,
+  target: Target,
+): Promise<ControllerPlan> {
+  const installed = await observeController(client);
+  const plan = planController(installed, offer);
+  if (plan.action === 'keep') return plan;
+  const refusal = await installRefusal(client);
+  if (plan.release === undefined) {
+    if (refusal === undefined) return plan;
+    throw new UserError(
+      `${refusal}\nA cluster administrator must run this deploy once, or install the chart holdfast.`,
+    );
+  }
+  const without = (helmBlocker: string): ControllerPlan =>
+    planController(installed, { ...offer, helmBlocker });
+  if (refusal !== undefined) return without('you may not upgrade it; ask a cluster administrator to deploy');
+  return (await hasHelm(target))
+    ? plan
+    : without('Helm manages it; install Helm 3.14 or newer, and deploy again');
+}
+
 /** Returns undefined if the user may not look. */
-export async function observeController(client: KubeClient): Promise<InstalledController | undefined> {
+async function observeController(client: KubeClient): Promise<InstalledController | undefined> {
   const observe = async (): Promise<InstalledController> => {
     const [{ items }, { status }] = await Promise.all([
       client.list(RESOURCE_TYPES.Deployment, { labelSelector }),
       client.raw('GET', `/apis/${RESOURCE_TYPES.App.apiVersion}`),
     ]);
-    const isOurs = items.some(({ metadata }) => metadata.annotations?.[INSTALLED_BY] !== undefined);
-    const ofRelease = {
-      namespace: CONTROLLER.namespace,
-      labelSelector: `owner=helm,name=${CONTROLLER.name}`,
-    };
-    const releases = isOurs ? (await client.list(RESOURCE_TYPES.Secret, ofRelease)).items : [];
-    return { deployments: items, hasDefinition: status === 200, hasHelmRelease: releases.length > 0 };
+    return { deployments: items, hasDefinition: status === 200, release: await releaseOf(client, items[0]) };
   };
   return observe().catch(unlessForbidden);
 }
 
+async function releaseOf(
+  client: KubeClient,
+  deployment: KubeObject | undefined,
+): Promise<InstalledController['release']> {
+  const { 'meta.helm.sh/release-name': name, 'meta.helm.sh/release-namespace': namespace } =
+    deployment?.metadata.annotations ?? {};
+  if (name === undefined || namespace === undefined) return undefined;
+  const current = { namespace, labelSelector: `owner=helm,name=${name},status!=superseded` };
+  const secrets = await client.list(RESOURCE_TYPES.Secret, current).catch(unlessForbidden);
+  return secrets === undefined ? 'forbidden' : latestRelease(secrets.items);
+}
+
 /** Tries the cluster-scoped objects as a dry run, so that nobody waits for a build that they may not install. */
-export async function requireInstallPermission(client: KubeClient): Promise<void> {
+async function installRefusal(client: KubeClient): Promise<string | undefined> {
   const objects = controllerObjects({ images: new Map(), pullSecret: undefined });
   try {
     for (const object of objects.filter(({ kind }) =>
       ['CustomResourceDefinition', 'ClusterRole'].includes(kind),
     ))
       await apply(client, object, '&dryRun=All');
+    return undefined;
   } catch (error) {
     if (!isForbidden(error)) throw error;
-    throw new UserError(
-      `${error.message}\nA cluster administrator must run this deploy once, or install the chart holdfast.`,
-    );
+    return error.message;
   }
 }
 

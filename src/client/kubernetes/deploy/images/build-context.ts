@@ -18,7 +18,7 @@ export interface BuildInput {
   readonly platform: string;
 }
 
-const TAG_LENGTH = 20;
+export const TAG_LENGTH = 20;
 
 /** @throws UserError when the context or the Dockerfile does not exist */
 export function resolveBuild(build: Build, folder: string, platform: string): BuildInput {

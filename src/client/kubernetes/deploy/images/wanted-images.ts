@@ -13,8 +13,9 @@ import { contentTag, resolveBuild, type BuildInput } from './build-context.ts';
 import type { ImageName } from './image-store.ts';
 
 export interface WantedImage extends ImageName {
-  readonly input: BuildInput;
-  /** The services that run it. Holdfast's own images have none. */
+  /** Calls `build` while the build context exists. */
+  withInput(build: (input: BuildInput) => Promise<void>): Promise<void>;
+  /** The services that run it. Holdfast's own images and that of the migrations have none. */
   readonly services: readonly string[];
 }
 
@@ -26,9 +27,7 @@ export function platformOf(nodes: readonly KubeObject[], env: Environment): stri
   const chosen = env['HOLDFAST_PLATFORM'];
   if (chosen !== undefined && /^linux\/\w+$/.test(chosen)) return chosen;
   if (chosen !== undefined) throw new UserError(`HOLDFAST_PLATFORM is like linux/amd64, not "${chosen}"`);
-  const info = (node: KubeObject, key: string): string => String(valueAt(node, 'status', 'nodeInfo', key));
-  const all = nodes.map((node) => `${info(node, 'operatingSystem')}/${info(node, 'architecture')}`);
-  const [only, ...others] = new Set(all.filter((platform) => platform.startsWith('linux/')));
+  const [only, ...others] = platformsOf(nodes);
   if (only === undefined)
     throw new UserError(
       'you can see no node of the cluster; name its platform, as in HOLDFAST_PLATFORM=linux/amd64',
@@ -38,6 +37,12 @@ export function platformOf(nodes: readonly KubeObject[], env: Environment): stri
     `the nodes are ${[only, ...others].join(' and ')}, and images are built for one platform. ` +
       'Choose it with HOLDFAST_PLATFORM, and keep the pods on its nodes (docs/placement.md)',
   );
+}
+
+export function platformsOf(nodes: readonly KubeObject[]): string[] {
+  const info = (node: KubeObject, key: string): string => String(valueAt(node, 'status', 'nodeInfo', key));
+  const all = nodes.map((node) => `${info(node, 'operatingSystem')}/${info(node, 'architecture')}`);
+  return [...new Set(all.filter((platform) => platform.startsWith('linux/')))];
 }
 
 /** Services with the same `build` share the image of the first. */
@@ -51,7 +56,7 @@ export async function serviceImages({ app, folder }: ClusterFile, platform: stri
       const image = images.get(key) ?? {
         name: `${app.name}-${name}`,
         tag: await contentTag(input),
-        input,
+        withInput: (use: (input: BuildInput) => Promise<void>) => use(input),
         services: [],
       };
       images.set(key, { ...image, services: [...image.services, name] });
@@ -64,14 +69,19 @@ export async function serviceImages({ app, folder }: ClusterFile, platform: stri
 }
 
 /** The tag names the architecture, because clusters with different nodes may share a registry. */
-export function ownImages(platform: string, env: Environment): WantedImage[] {
+export function ownTag(platform: string): string {
+  return `${version()}-${platform.replace('linux/', '')}`;
+}
+
+export function ownImages(tag: string, platform: string, env: Environment): WantedImage[] {
   const isCheckout = existsSync(join(PACKAGE_FOLDER, 'src'));
   const dockerfile = isCheckout ? 'images/Containerfile' : 'dist/image/Containerfile';
   const args = defined({ BASE: env['HOLDFAST_BASE_IMAGE'], NODE: env['HOLDFAST_NODE_IMAGE'] });
   return ['holdfast', 'holdfast-database'].map((name) => ({
     name,
-    tag: `${version()}-${platform.replace('linux/', '')}`,
-    input: resolveBuild({ context: '.', dockerfile, target: name, args }, PACKAGE_FOLDER, platform),
+    tag,
+    withInput: (build) =>
+      build(resolveBuild({ context: '.', dockerfile, target: name, args }, PACKAGE_FOLDER, platform)),
     services: [],
   }));
 }

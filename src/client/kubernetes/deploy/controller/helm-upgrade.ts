@@ -1,0 +1,44 @@
+/** Upgrades a controller that Helm installed by running the user's Helm, so that the release and its history stay true. */
+import { join } from 'node:path';
+import type { Target } from '../../../app-client.ts';
+import { withExplicitContext } from '../../connection.ts';
+import { runTool } from '../images/run-tool.ts';
+import { PACKAGE_FOLDER } from '../images/wanted-images.ts';
+import { changedValues, type HelmRelease } from './helm-release.ts';
+
+/** Keeps the user's values, and takes the defaults from the new chart. Helm has it since 3.14. */
+const KEEP_VALUES = '--reset-then-reuse-values';
+
+export function hasHelm(target: Target): Promise<boolean> {
+  return runTool(['helm', 'upgrade', KEEP_VALUES, '--help'], { ...target, notify: () => undefined }).then(
+    () => true,
+    () => false,
+  );
+}
+
+/** A failed upgrade is not rolled back, because that would downgrade the CRD and a controller that may have run. */
+export async function helmUpgrade(
+  release: HelmRelease,
+  images: ReadonlyMap<string, string>,
+  target: Target,
+): Promise<void> {
+  const { context } = await withExplicitContext(target);
+  // These variables would send Helm to another cluster or release than the one that was checked.
+  const env = Object.fromEntries(
+    Object.entries(target.env).filter(([name]) => !/^HELM_(KUBE|DRIVER)/.test(name)),
+  );
+  await runTool(
+    [
+      'helm',
+      'upgrade',
+      release.name,
+      join(PACKAGE_FOLDER, 'charts/holdfast'),
+      `--kube-context=${context}`,
+      `--namespace=${release.namespace}`,
+      KEEP_VALUES,
+      ...changedValues(release, images).map((value) => `--set-string=${value}`),
+      '--wait',
+    ],
+    { ...target, env },
+  );
+}

@@ -1,0 +1,79 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { appFromData } from '../../../../app/parse.ts';
+import { withMigrationsImage } from '../built-images.ts';
+import { bundleOf } from '../bundle.ts';
+import type { ClusterFile } from '../cluster-file.ts';
+import { migrationsForImage } from '../migration-files.ts';
+import { migrationsImage } from './migrations-image.ts';
+
+const TABLE = 'CREATE TABLE a (id INT);\n';
+const LARGE = { 'V1__a.sql': `${'-- A comment.\n'.repeat(70_000)}${TABLE}` };
+
+async function folderWith(
+  files: Record<string, string>,
+  keys: object = {},
+): Promise<ClusterFile & AsyncDisposable> {
+  const folder = await mkdtemp(join(tmpdir(), 'holdfast-migrations-image-'));
+  await mkdir(join(folder, 'migrations'));
+  for (const [name, text] of Object.entries(files)) await writeFile(join(folder, 'migrations', name), text);
+  const spec = {
+    name: 'shop',
+    services: { web: { image: 'web' } },
+    database: { topology: 'single' },
+    migrations: { path: './migrations', ...keys },
+  };
+  return {
+    app: appFromData(spec),
+    spec,
+    folder,
+    [Symbol.asyncDispose]: () => rm(folder, { recursive: true }),
+  };
+}
+
+test('only migrations that do not fit a ConfigMap, and have no image, get one', async () => {
+  const needsImage = async (...content: Parameters<typeof folderWith>): Promise<boolean> => {
+    await using file = await folderWith(...content);
+    return (await migrationsForImage(file)) !== undefined;
+  };
+  assert.equal(await needsImage({ 'V1__a.sql': TABLE }), false);
+  assert.equal(await needsImage(LARGE, { image: 'own' }), false);
+  assert.equal(await needsImage(LARGE), true);
+  assert.equal(await needsImage({ 'V1__a b.sql': TABLE }), true);
+});
+
+test('the App gets the image in place of a ConfigMap', async () => {
+  await using file = await folderWith(LARGE);
+  await assert.rejects(bundleOf(file, 'shop'), /deploy --registry REGISTRY builds it/);
+  const { spec, files } = await bundleOf(withMigrationsImage(file, 'built'), 'shop');
+  assert.deepEqual([spec['migrations'], files], [{ path: './migrations', image: 'built' }, []]);
+});
+
+test("the image has files that anyone may read, and neither Flyway's password nor other files", async (t) => {
+  const umask = process.umask(0o077);
+  t.after(() => process.umask(umask));
+  const settings = 'flyway.password=secret\nflyway.placeholders.site=x\n';
+  await using file = await folderWith({ ...LARGE, 'flyway.conf': settings, '.env': 'A=secret' });
+  let folder = '';
+  await migrationsImage('shop', (await migrationsForImage(file)) ?? {}, 'linux/amd64', {}).withInput(
+    async ({ context }) => {
+      folder = join(context, 'migrations');
+      assert.deepEqual((await readdir(folder)).toSorted(), ['V1__a.sql', 'flyway.conf']);
+      assert.equal(await readFile(join(folder, 'flyway.conf'), 'utf8'), 'flyway.placeholders.site=x\n');
+      for (const name of ['.', 'V1__a.sql']) assert.ok((await stat(join(folder, name))).mode & 0o004);
+    },
+  );
+  assert.ok(folder !== '' && !existsSync(folder));
+});
+
+test('the tag follows the names, the contents and the platform, and not the order', () => {
+  const [a, b] = [Buffer.from('a'), Buffer.from('b')];
+  const tag = (files: Record<string, Buffer>, platform = 'linux/amd64'): string =>
+    migrationsImage('shop', files, platform, {}).tag;
+  assert.equal(tag({ a, b }), tag({ b, a }));
+  assert.equal(new Set([tag({ a }), tag({ a: b }), tag({ b: a }), tag({ a }, 'linux/arm64')]).size, 4);
+});

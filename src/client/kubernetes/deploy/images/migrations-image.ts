@@ -1,0 +1,50 @@
+/** The image of migrations that do not fit a ConfigMap. It has only the files that Holdfast reads, not the whole folder. */
+import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { sha256 } from '../../../../base/digest.ts';
+import type { Environment } from '../../../../base/environment.ts';
+import type { MigrationContents } from '../migration-files.ts';
+import { TAG_LENGTH, type BuildInput } from './build-context.ts';
+import type { WantedImage } from './wanted-images.ts';
+
+/** Holdfast's own images have the same base, so the nodes have its layer. It provides `cp`. */
+const BASE = 'docker.io/library/debian:bookworm-slim';
+/** Without a RUN instruction, a build for another platform needs no emulation. */
+const DOCKERFILE = `ARG BASE=${BASE}\nFROM \${BASE}\nCOPY migrations /migrations\nUSER 10001:10001\n`;
+
+export function migrationsImage(
+  app: string,
+  files: MigrationContents,
+  platform: string,
+  env: Environment,
+): WantedImage {
+  const args = { BASE: env['HOLDFAST_BASE_IMAGE'] ?? BASE };
+  const digests = Object.entries(files).map(([name, content]) => `${sha256(content)} ${name}`);
+  return {
+    name: `${app}-migrations`,
+    tag: sha256(JSON.stringify([DOCKERFILE, args, platform, digests.toSorted()])).slice(0, TAG_LENGTH),
+    services: [],
+    async withInput(build: (input: BuildInput) => Promise<void>): Promise<void> {
+      const context = await mkdtemp(join(tmpdir(), 'holdfast-migrations-'));
+      try {
+        const dockerfile = join(context, 'Dockerfile');
+        await writeFile(dockerfile, DOCKERFILE);
+        await writeReadable(join(context, 'migrations'), files);
+        await build({ context, dockerfile, ignoreFile: undefined, target: undefined, args, platform });
+      } finally {
+        await rm(context, { recursive: true, force: true });
+      }
+    },
+  };
+}
+
+/** Pods read the files as any user, so the modes must not depend on the umask. */
+async function writeReadable(folder: string, files: MigrationContents): Promise<void> {
+  await mkdir(folder);
+  await chmod(folder, 0o755);
+  for (const [name, content] of Object.entries(files)) {
+    await writeFile(join(folder, name), content);
+    await chmod(join(folder, name), 0o644);
+  }
+}
