@@ -3,23 +3,16 @@ import { appFromData } from '../app/parse.ts';
 import { notesForCluster } from '../app/platform-keys.ts';
 import type { Environment } from '../base/environment.ts';
 import { version } from '../base/own-build.ts';
-import { valueAt } from '../base/raw-value.ts';
-import { RESOURCE_TYPES } from '../kube/kube-object.ts';
 import type { Manifest } from '../platform/kubernetes/objects/manifest.ts';
 import type { Images } from '../platform/kubernetes/objects/container-settings.ts';
 import { renderedObjects } from '../platform/kubernetes/objects/rendered-objects.ts';
-import type { AppObject } from '../platform/kubernetes/observe/kinds.ts';
 import type { Target } from './app-client.ts';
-import { requireAppType, type AppRef } from './kubernetes/app-access.ts';
+import type { AppRef } from './kubernetes/app-access.ts';
 import { warnOfOtherVersions } from './kubernetes/cluster-versions.ts';
 import { connectCluster, type Cluster } from './kubernetes/connection.ts';
 import { applyApp, tryApply } from './kubernetes/deploy/apply-app.ts';
-import {
-  builtServices,
-  withDeployedImages,
-  withMigrationsImage,
-  withoutBuilds,
-} from './kubernetes/deploy/built-images.ts';
+import { asDeployed, deployedSpec } from './kubernetes/deploy/as-deployed.ts';
+import { builtServices, withDeployedPullSecret, withoutBuilds } from './kubernetes/deploy/built-images.ts';
 import { appManifest, bundleOf } from './kubernetes/deploy/bundle.ts';
 import { clusterDotenvClashes, loadClusterFile, type ClusterFile } from './kubernetes/deploy/cluster-file.ts';
 import { createNamespace } from './kubernetes/deploy/create-namespace.ts';
@@ -107,7 +100,10 @@ export async function deployApp(target: Target, request: DeployRequest): Promise
   const { cluster } = plan;
   const { client, namespace } = cluster;
   const file = await preparedFile(plan, target);
-  const { ref, spec, files } = await bundleOf(file, namespace);
+  const { ref, spec, files } = await bundleOf(
+    withDeployedPullSecret(file, await deployedSpec(cluster, file)),
+    namespace,
+  );
   await warnOfOtherVersions({ client, ref }, target);
   const application = { ref, spec, force: request.force === true };
   if (request.createNamespace === true) await createNamespace(cluster);
@@ -131,22 +127,21 @@ export interface AppDiff {
 
 /** Compares the file with the deployed App, and the objects that each renders to. Secret values are masked. */
 export async function diffApp(target: Target): Promise<AppDiff> {
-  const { client, namespace } = await connectCluster(target);
+  const cluster = await connectCluster(target);
+  const { namespace } = cluster;
   const file = await loadClusterFile(target);
-  const live = await client
-    .get<AppObject>(RESOURCE_TYPES.App, { namespace, name: file.app.name })
-    .catch(requireAppType);
-  const hasImage = (await migrationsForImage(file)) !== undefined;
-  const source = hasImage ? withMigrationsImage(file, valueAt(live?.spec, 'migrations', 'image')) : file;
-  const { ref, spec } = await bundleOf(withDeployedImages(source, live?.spec), namespace);
+  const live = await deployedSpec(cluster, file);
+  const completed = await asDeployed(file, live);
+  const { ref, spec } = await bundleOf(completed, namespace);
+  const hasImage = completed.app.migrations?.image !== file.app.migrations?.image;
   const built = [...builtServices(file), ...(hasImage ? ['the migrations'] : [])].join(', ');
   if (built !== '')
     target.notify(`the images of ${built} are not compared; deploy --dry-run shows which would be built`);
   return {
     ref,
     app: live === undefined ? 'missing' : 'there',
-    spec: differences(live?.spec, spec, mayShowOfSpec),
-    objects: objectChanges(live?.spec, spec, { namespace, images: defaultImages(target.env) }),
+    spec: differences(live, spec, mayShowOfSpec),
+    objects: objectChanges(live, spec, { namespace, images: defaultImages(target.env) }),
   };
 }
 

@@ -7,12 +7,13 @@ import { defined } from '../base/defined.ts';
 import { UserError } from '../base/errors.ts';
 import type { Target } from './app-client.ts';
 import { connectCluster } from './kubernetes/connection.ts';
+import { pullSecretName, withDeployedPullSecret } from './kubernetes/deploy/built-images.ts';
 import { bundleOf } from './kubernetes/deploy/bundle.ts';
-import { loadClusterFile } from './kubernetes/deploy/cluster-file.ts';
+import { loadClusterFile, type ClusterFile } from './kubernetes/deploy/cluster-file.ts';
 import { migrationsForImage } from './kubernetes/deploy/migration-files.ts';
 import { readChart, writeChart } from './kubernetes/export/chart-folder.ts';
 import { exportedChart } from './kubernetes/export/chart-text.ts';
-import { readDeployed } from './kubernetes/export/deployed-images.ts';
+import { readDeployed, type Deployed } from './kubernetes/export/deployed-images.ts';
 import { pinImages, withBuiltMigrations } from './kubernetes/export/pin-images.ts';
 import { readMountedFiles, refuseSecrets } from './kubernetes/export/secret-content.ts';
 
@@ -41,7 +42,7 @@ export async function exportApp(target: Target, request: ExportRequest): Promise
   const { name } = file.app;
   const cluster = target.context === undefined ? undefined : await connectCluster(target);
   const deployed = cluster && (await readDeployed(cluster, name));
-  const written = (await migrationsForImage(file)) === undefined ? file.spec : withBuiltMigrations(file.spec);
+  const written = await completedSpec(file, deployed, target);
   const { spec, holdfast, images, notes } = pinImages(written, request.holdfastImage, deployed);
   // The namespace is not exported, because the chart takes it from the release.
   const bundle = await bundleOf({ ...file, spec, app: appFromData(spec) }, 'default');
@@ -55,4 +56,16 @@ export async function exportApp(target: Target, request: ExportRequest): Promise
       `warning: the chart contains ${path} unencrypted; commit it only if that file has no secret`,
     );
   return { name, ...defined({ namespace: cluster?.namespace }), folder, images };
+}
+
+/** Adds what `deploy` adds to the file's spec. */
+async function completedSpec(
+  file: ClusterFile,
+  deployed: Deployed | undefined,
+  { notify }: Target,
+): Promise<ClusterFile['spec']> {
+  const { spec } = withDeployedPullSecret(file, deployed?.spec);
+  if (spec['imagePullSecrets'] !== file.spec['imagePullSecrets'])
+    notify(`warning: the chart needs the pull secret ${pullSecretName(file.app.name)} in its namespace`);
+  return (await migrationsForImage(file)) === undefined ? spec : withBuiltMigrations(spec);
 }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { appFromData } from '../../../app/parse.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import { kubernetesRevisionHash, machineRevisionHash } from '../../../platform/revision-hash.ts';
-import { withDeployedImages, withImages } from './built-images.ts';
+import { withDeployedImages, withDeployedPullSecret, withImages } from './built-images.ts';
 import { bundleOf } from './bundle.ts';
 import type { ClusterFile } from './cluster-file.ts';
 
@@ -29,6 +29,16 @@ test('the App gets the built image and the pull secret, and no build', async () 
 test("the file's own pull secrets stay", () => {
   const file = fileWith({ build: {} }, { imagePullSecrets: [{ name: 'own' }] });
   assert.deepEqual(valueAt(withImages(file, () => 'new', true).spec, 'imagePullSecrets'), [{ name: 'own' }]);
+});
+
+test('a deploy without a registry keeps the pull secret of an earlier one, unless the file has its own list', () => {
+  const secretsAfter = (name: string, more: object = {}): unknown =>
+    withDeployedPullSecret(fileWith({ image: 'web' }, more), { imagePullSecrets: [{ name }] }).spec[
+      'imagePullSecrets'
+    ];
+  assert.deepEqual(secretsAfter('shop-registry-login'), [{ name: 'shop-registry-login' }]);
+  assert.deepEqual(secretsAfter('shop-registry-login', { imagePullSecrets: [] }), []);
+  assert.equal(secretsAfter('removed-from-the-file'), undefined);
 });
 
 test('a service that has not been built cannot be sent', async () => {

@@ -48,8 +48,14 @@ export function withDeployedImages(file: ClusterFile, deployed: unknown): Cluste
     const image = valueAt(deployed, 'services', service, 'image');
     return typeof image === 'string' ? image : undefined;
   };
-  const secret = valueAt(deployed, 'imagePullSecrets', '0', 'name');
-  return withImages(file, imageOf, secret === pullSecretName(file.app.name));
+  return withDeployedPullSecret(withImages(file, imageOf), deployed);
+}
+
+/** Keeps the pull secret of an earlier deploy, without which no new pod could pull. The file's own list comes first. */
+export function withDeployedPullSecret(file: ClusterFile, deployed: unknown): ClusterFile {
+  const name = pullSecretName(file.app.name);
+  if (valueAt(deployed, 'imagePullSecrets', '0', 'name') !== name) return file;
+  return { ...file, spec: { imagePullSecrets: [{ name }], ...file.spec } };
 }
 
 /** @throws UserError for a service that has no image yet */

@@ -104,11 +104,11 @@ test('an upgrade replaces only the values that pin the old images', () => {
 });
 
 test("the latest of Helm's revisions counts, and an unreadable one is never upgraded", () => {
-  const secret = (version: string, content: Buffer): KubeObject => ({
+  const secret = (version: string, content: Buffer): KubeObject & { data: object } => ({
     apiVersion: 'v1',
     kind: 'Secret',
     metadata: { name: version, namespace: 'system', labels: { name: 'ops', version } },
-    ...{ data: { release: btoa(content.toString('base64')) } },
+    data: { release: btoa(content.toString('base64')) },
   });
   const chart = { metadata: { name: 'holdfast', appVersion: '0.8.0' } };
   const stored = gzipSync(JSON.stringify({ info: { status: 'deployed' }, chart, config: VALUES }));

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { appFromData } from '../../../../app/parse.ts';
+import { asDeployed } from '../as-deployed.ts';
 import { withMigrationsImage } from '../built-images.ts';
 import { bundleOf } from '../bundle.ts';
 import type { ClusterFile } from '../cluster-file.ts';
@@ -51,6 +52,7 @@ test('the App gets the image in place of a ConfigMap', async () => {
   await assert.rejects(bundleOf(file, 'shop'), /deploy --registry REGISTRY builds it/);
   const { spec, files } = await bundleOf(withMigrationsImage(file, 'built'), 'shop');
   assert.deepEqual([spec['migrations'], files], [{ path: './migrations', image: 'built' }, []]);
+  assert.deepEqual((await bundleOf(await asDeployed(file, spec), 'shop')).spec, spec);
 });
 
 test("the image has files that anyone may read, and neither Flyway's password nor other files", async (t) => {

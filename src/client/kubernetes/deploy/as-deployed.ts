@@ -1,0 +1,23 @@
+/** Completes a file with what an earlier deploy has built, for commands that build nothing. */
+import { valueAt } from '../../../base/raw-value.ts';
+import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
+import type { AppObject } from '../../../platform/kubernetes/observe/kinds.ts';
+import { requireAppType } from '../app-access.ts';
+import type { Cluster } from '../connection.ts';
+import { withDeployedImages, withMigrationsImage } from './built-images.ts';
+import type { ClusterFile } from './cluster-file.ts';
+import { migrationsForImage } from './migration-files.ts';
+
+/** Returns undefined if the file's App does not exist. */
+export async function deployedSpec({ client, namespace }: Cluster, { app }: ClusterFile): Promise<unknown> {
+  const live = await client
+    .get<AppObject>(RESOURCE_TYPES.App, { namespace, name: app.name })
+    .catch(requireAppType);
+  return live?.spec;
+}
+
+export async function asDeployed(file: ClusterFile, deployed: unknown): Promise<ClusterFile> {
+  const completed = withDeployedImages(file, deployed);
+  if ((await migrationsForImage(file)) === undefined) return completed;
+  return withMigrationsImage(completed, valueAt(deployed, 'migrations', 'image'));
+}
