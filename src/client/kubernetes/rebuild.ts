@@ -30,6 +30,7 @@ import { statusOfApp } from './app-status.ts';
 import { clusterBackup, inBackupPod } from './backup.ts';
 import { connectCluster, type ClusterApp } from './connection.ts';
 import { clusterDatabase } from './database.ts';
+import { asDeployed, deployedSpec } from './deploy/as-deployed.ts';
 import { appManifest, bundleOf } from './deploy/bundle.ts';
 import { loadClusterFile } from './deploy/cluster-file.ts';
 import { createNamespace } from './deploy/create-namespace.ts';
@@ -53,7 +54,13 @@ export async function clusterRebuild(
   const source = await sourceOf(app, request, { client, ref: { namespace, name: app.name } }, target);
   const cluster = { client, ref: { namespace: into ?? namespace, name: app.name } };
   await requireVolumes({ client, namespace: cluster.ref.namespace, app });
-  const isNew = await deployHeld(cluster, await bundleOf(file, cluster.ref.namespace), into && source.from);
+  const deployed = await deployedSpec({ client, namespace }, file);
+  const completed = deployed === undefined ? file : await asDeployed(file, deployed);
+  const isNew = await deployHeld(
+    cluster,
+    await bundleOf(completed, cluster.ref.namespace),
+    into && source.from,
+  );
   // This is a patch, because the next deploy would remove what has been applied.
   if (into !== undefined)
     await changeApp(client, cluster.ref, () => ({
