@@ -1,4 +1,6 @@
 /** The `doctor` checks of a cluster. Each failed check comes with a remedy. */
+import { fileURLToPath } from 'node:url';
+import { shellWord } from '../../../base/shell-command.ts';
 import { OperationError, UserError } from '../../../base/errors.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import { isForbidden, KubeUnreachable, parseObject } from '../../../kube/kube-error.ts';
@@ -23,9 +25,10 @@ type Check = (input: CheckInput) => Promise<Finding | undefined>;
 
 /** The oldest Kubernetes with all features that Holdfast uses: sidecar containers and the preStop sleep action. */
 const OLDEST_MINOR = 30;
+const CHART = shellWord(fileURLToPath(new URL('../../../../charts/holdfast', import.meta.url)));
 const INSTALL =
   'holdfast deploy --context NAME --registry REGISTRY, or: ' +
-  'helm upgrade --install holdfast charts/holdfast --namespace holdfast-system --create-namespace ' +
+  `helm upgrade --install holdfast ${CHART} --namespace holdfast-system --create-namespace ` +
   '--set image.repository=REGISTRY/holdfast --set databaseImage.repository=REGISTRY/holdfast-database';
 
 /** Runs all checks. If the API server is unreachable, that is the only finding. */
