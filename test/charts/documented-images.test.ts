@@ -1,4 +1,4 @@
-/** Checks that the images and chart values in docs/kubernetes.md exist. */
+/** Checks that the images and chart values in docs/kubernetes.md and the example's README exist. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,7 +8,11 @@ import { valueAt } from '../../src/base/raw-value.ts';
 import { repository } from '../cluster/run-script.ts';
 
 const read = (path: string): Promise<string> => readFile(join(repository, path), 'utf8');
-const manual = await read('docs/kubernetes.md');
+// The package's folder has the layout of the repository, and its Containerfile has the same stages.
+const manual = `${await read('docs/kubernetes.md')}${await read('examples/community/README.md')}`
+  .replaceAll('dist/image/', 'images/')
+  .replaceAll('"$HOLDFAST"', '.')
+  .replaceAll(/"\$HOLDFAST\/(\S+)"/g, '$1');
 
 test('each image that the manual builds is a stage of its file, and has the tag that the chart asks for', async () => {
   const builds = [...manual.matchAll(/for image in ([\w -]+); do\n +docker build (.+)/g)];

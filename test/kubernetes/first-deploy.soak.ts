@@ -1,46 +1,35 @@
 /** A new user's way to a cluster: install the package, `holdfast init`, `holdfast deploy`. Each test builds on the last. */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { appendFile, cp, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { text } from 'node:stream/consumers';
+import { appendFile, cp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { version } from '../../src/base/own-build.ts';
-import { cacheFolder, clusterFolder, repository } from '../cluster/run-script.ts';
 import { until } from '../cluster/until.ts';
-import { buildImages, startCluster, type TestCluster } from './support/cluster.ts';
+import type { TestCluster } from './support/cluster.ts';
 import { PASSWORD, startDistribution, USER } from './support/distribution.ts';
+import {
+  CACHE,
+  newUser,
+  NODE,
+  runProgram,
+  succeeded,
+  type Result,
+  type RunOptions,
+} from './support/new-user.ts';
 
-const NODE = 'localhost/holdfast-test/node:24';
 const NODE_PORT = 30_480;
 const SYSTEM = '--namespace=holdfast-system';
-const CACHE = cacheFolder(process.env);
 const server = (greeting: string): string =>
   `require('node:http').createServer((_, response) => response.end('${greeting}')).listen(process.env.PORT);\n` +
   `process.on('SIGTERM', () => process.exit());\n`;
 
-/** The application, and programs that stand in for the user's: Buildah with this machine's package sources, and kind. */
 const FILES = {
-  'package.json': '{}',
   'shop/package.json': '{ "name": "shop", "scripts": { "start": "node server.js" } }',
   'shop/server.js': server('first'),
   'shop/Dockerfile': `FROM ${NODE}\nCOPY server.js /\nUSER 10001\nCMD ["node", "/server.js"]\n`,
   'shop/.dockerignore': '*.md\nholdfast.yaml\n',
   'shop/migrations/V1__orders.sql': 'CREATE TABLE orders (id INT PRIMARY KEY);\n',
-  'bin/buildah': `#!/bin/bash
-[ "$1" != build ] || { mkdir -p "$HOME/apt"; apt-config dump Acquire | grep -E '^Acquire::(https?|Check-|AllowInsecure)' > "$HOME/apt/machine"
-  set -- build --pull-never --volume "${CACHE}/npm:/root:rw" --volume "$HOME/apt:/etc/apt/apt.conf.d:ro" "\${@:2}"; }
-PATH=\${PATH#*:} exec "${clusterFolder}/buildah" "$@"\n`,
-  'bin/kind': `#!/bin/bash\n[ "$1 $2 $3" = "load image-archive --name=test" ] && exec "${clusterFolder}/cluster" load "$4"\n`,
 };
-
-interface Result {
-  readonly code: number | null;
-  readonly stdout: string;
-  readonly output: string;
-}
 
 describe('a first deploy from the installed package', () => {
   const resources = new AsyncDisposableStack();
@@ -49,24 +38,9 @@ describe('a first deploy from the installed package', () => {
   let host: string;
   let env: NodeJS.ProcessEnv;
 
-  async function run(
-    [program = '', ...args]: readonly string[],
-    options: { cwd?: string; env?: NodeJS.ProcessEnv; input?: string } = {},
-  ): Promise<Result> {
-    const child = spawn(program, args, { cwd: options.cwd ?? join(folder, 'shop'), env: options.env ?? env });
-    child.stdin.end(options.input);
-    const [stdout, stderr] = await Promise.all([
-      text(child.stdout),
-      text(child.stderr),
-      once(child, 'close'),
-    ]);
-    return { code: child.exitCode, stdout, output: stderr + stdout };
-  }
-  async function succeed(...call: Parameters<typeof run>): Promise<Result> {
-    const result = await run(...call);
-    assert.equal(result.code, 0, result.output.slice(-6_000));
-    return result;
-  }
+  const run = (command: readonly string[], options: Partial<RunOptions> = {}): Promise<Result> =>
+    runProgram(command, { cwd: join(folder, 'shop'), env, ...options });
+  const succeed = async (...call: Parameters<typeof run>): Promise<Result> => succeeded(await run(...call));
   const deploy = (...more: readonly string[]): string[] => [
     ...'holdfast deploy --context . --namespace first --timeout 90s'.split(' '),
     `--registry=http://${host}/team`,
@@ -89,56 +63,10 @@ describe('a first deploy from the installed package', () => {
       '--overwrite',
       `app.kubernetes.io/version=${other}`,
     ]);
-  async function removeHoldfast(): Promise<void> {
-    await cluster.kubectl(['delete', 'namespace/first', '--ignore-not-found']);
-    await cluster.kubectl([
-      'delete',
-      'namespace/holdfast-system',
-      'crd/apps.holdfast.dev',
-      '--ignore-not-found',
-    ]);
-    await cluster.kubectl([
-      'delete',
-      'clusterrole,clusterrolebinding',
-      '--selector=app.kubernetes.io/instance=holdfast',
-    ]);
-  }
 
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'holdfast-first-'));
-    resources.defer(() => rm(folder, { recursive: true, force: true }));
-    for (const [path, content] of Object.entries(FILES)) {
-      await mkdir(dirname(join(folder, path)), { recursive: true });
-      await writeFile(join(folder, path), content, { mode: 0o755 });
-    }
-    const install = async (): Promise<void> => {
-      await succeed(['npm', 'pack', `--pack-destination=${folder}`], { cwd: repository, env: process.env });
-      await succeed(['npm', 'install', '--no-audit', '--prefer-offline', `./holdfast-${version()}.tgz`], {
-        cwd: folder,
-        env: process.env,
-      });
-    };
-    const start = async (): Promise<void> => {
-      cluster = resources.use(await startCluster({ nodes: 1, images: await buildImages() }));
-    };
-    await Promise.all([install(), start()]);
-    assert.ok(cluster.isOwn, 'this test removes Holdfast from the cluster, so it needs one of its own');
-    await removeHoldfast();
-    resources.defer(removeHoldfast);
-    const api = await cluster.kubectl(['config', 'view', '-o=jsonpath={.clusters[0].cluster.server}']);
-    host = `${new URL(api).hostname}:5000`;
+    ({ cluster, folder, host, env } = await newUser(resources, 'first', FILES));
     resources.use(await startDistribution(host, folder));
-    env = {
-      PATH: `${folder}/bin:${folder}/node_modules/.bin:${dirname(process.execPath)}:${process.env['PATH']}`,
-      HOME: folder,
-      REGISTRY_AUTH_FILE: join(folder, 'auth.json'),
-      KUBECONFIG: cluster.kubeconfig,
-      HOLDFAST_BUILDER: 'buildah',
-      HOLDFAST_BASE_IMAGE: 'localhost/holdfast-test/debian:12',
-      HOLDFAST_NODE_IMAGE: NODE,
-      HOLDFAST_CLUSTER_CACHE: CACHE,
-      HOLDFAST_CLUSTER_RUN: dirname(cluster.kubeconfig),
-    };
     await succeed(['holdfast', 'init']);
     await appendFile(
       join(folder, 'shop/holdfast.yaml'),
@@ -234,17 +162,17 @@ describe('a first deploy from the installed package', () => {
       'kind-test',
     ]);
     await writeFile(join(folder, 'shop/server.js'), server('third'));
-    // Holdfast's own images are still those in the registry.
-    await appendFile(
-      join(folder, 'shop/holdfast.yaml'),
-      'imagePullSecrets: [{ name: shop-registry-login }]\n',
-    );
     const { output } = await succeed(
       'holdfast deploy --context kind-test --namespace first --timeout 60s'.split(' '),
       { env: { ...env, KUBECONFIG } },
     );
     assert.match(output, /\] load localhost\/shop-shop:/);
     await answers('third');
+    // Holdfast's own images are still those in the registry.
+    assert.equal(
+      await read('app/shop --namespace=first', '.spec.imagePullSecrets[0].name'),
+      'shop-registry-login',
+    );
   });
 
   it('sends the smoke requests, and fails if one does', async () => {
@@ -270,7 +198,7 @@ describe('a first deploy from the installed package', () => {
     const image = await read('app/shop --namespace=first', '.spec.migrations.image');
     assert.match(image, /\/team\/shop-migrations@sha256:/);
     const status = await succeed(['holdfast', 'migrate', 'status', ...place]);
-    assert.match(status.stdout, /V2__large/);
+    assert.match(status.stdout, /2 applied, 0 pending/);
     assert.doesNotMatch((await succeed(deploy())).output, /\] (build|push)/);
     await succeed(['holdfast', 'diff', ...place]);
     assert.ok((await succeed(['holdfast', 'export', 'chart', ...place])).stdout.includes(image));

@@ -16,7 +16,11 @@ const UNPACK =
   'cd "$1" && apt-get download docker-registry && dpkg-deb -x docker-registry_*.deb deb && mv deb/usr/bin/docker-registry "$2"';
 
 /** @param host the address to listen on, with its port */
-export async function startDistribution(host: string, folder: string): Promise<AsyncDisposable> {
+export async function startDistribution(
+  host: string,
+  folder: string,
+  { hasLogin = true } = {},
+): Promise<AsyncDisposable> {
   const program = join(cacheFolder(process.env), 'docker-registry');
   if (!existsSync(program))
     await runScript('sh', ['-c', UNPACK, 'sh', folder, program], { env: process.env, timeoutMs: 120_000 });
@@ -27,7 +31,7 @@ export async function startDistribution(host: string, folder: string): Promise<A
     JSON.stringify({
       version: '0.1',
       storage: { filesystem: { rootdirectory: join(folder, 'registry') } },
-      auth: { htpasswd: { realm: 'holdfast-test', path: passwords } },
+      ...(hasLogin ? { auth: { htpasswd: { realm: 'holdfast-test', path: passwords } } } : {}),
       http: { addr: host },
     }),
   );
@@ -38,7 +42,7 @@ export async function startDistribution(host: string, folder: string): Promise<A
   const ended = once(server, 'close');
   await until('the registry listens', 20_000, () =>
     fetch(`http://${host}/v2/`).then(
-      ({ status }) => status === 401,
+      ({ status }) => status === (hasLogin ? 401 : 200),
       () => false,
     ),
   );

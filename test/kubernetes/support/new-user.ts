@@ -1,0 +1,119 @@
+/** A new user's machine: the package installed from a tarball outside the repository, a builder, and a bare cluster. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { version } from '../../../src/base/own-build.ts';
+import { cacheFolder, clusterFolder, repository } from '../../cluster/run-script.ts';
+import { buildImages, startCluster, type TestCluster } from './cluster.ts';
+
+export const BASE = 'localhost/holdfast-test/debian:12';
+export const NODE = 'localhost/holdfast-test/node:24';
+export const CACHE = cacheFolder(process.env);
+
+/** Programs that stand in for the user's: Buildah with this machine's package sources, and the loading of kind. */
+const FILES = {
+  'package.json': '{}',
+  'auth.json': '{}',
+  'bin/buildah': `#!/bin/bash
+[ "$1" != build ] || { mkdir -p "$HOME/apt"; apt-config dump Acquire | grep -E '^Acquire::(https?|Check-|AllowInsecure)' > "$HOME/apt/machine"
+  set -- build --pull-never --volume "${CACHE}/npm:/root:rw" --volume "$HOME/apt:/etc/apt/apt.conf.d:ro" "\${@:2}"; }
+PATH=\${PATH#*:} exec "${clusterFolder}/buildah" "$@"\n`,
+  'bin/kind': `#!/bin/bash\n[[ "$1 $2 $3" =~ ^load\\ image-archive\\ --name=(test|kind)$ ]] && exec "${clusterFolder}/cluster" load "$4"\n`,
+};
+
+export interface NewUser {
+  readonly cluster: TestCluster;
+  /** The home folder, with `node_modules` and `bin`. */
+  readonly folder: string;
+  /** The address of a registry that the nodes can pull from, once a test has started it. */
+  readonly host: string;
+  readonly env: NodeJS.ProcessEnv;
+}
+
+export interface Result {
+  readonly code: number | null;
+  readonly stdout: string;
+  readonly output: string;
+}
+
+export interface RunOptions {
+  readonly cwd: string;
+  readonly env: NodeJS.ProcessEnv;
+  readonly input?: string;
+}
+
+export async function runProgram(
+  [program = '', ...args]: readonly string[],
+  { cwd, env, input }: RunOptions,
+): Promise<Result> {
+  const child = spawn(program, args, { cwd, env });
+  child.stdin.end(input);
+  const [stdout, stderr] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
+  return { code: child.exitCode, stdout, output: stderr + stdout };
+}
+
+export function succeeded(result: Result): Result {
+  assert.equal(result.code, 0, result.output.slice(-6_000));
+  return result;
+}
+
+/** @param namespace the application's */
+export async function removeHoldfast(cluster: TestCluster, namespace: string): Promise<void> {
+  await cluster.kubectl(['delete', `namespace/${namespace}`, '--ignore-not-found']);
+  await cluster.kubectl([
+    'delete',
+    'namespace/holdfast-system',
+    'crd/apps.holdfast.dev',
+    '--ignore-not-found',
+  ]);
+  await cluster.kubectl([
+    'delete',
+    'clusterrole,clusterrolebinding',
+    '--selector=app.kubernetes.io/instance=holdfast',
+  ]);
+}
+
+/** @param files further files of the home folder, by path */
+export async function newUser(
+  resources: AsyncDisposableStack,
+  namespace: string,
+  files: Readonly<Record<string, string>>,
+  nodes = 1,
+): Promise<NewUser> {
+  const folder = await mkdtemp(join(tmpdir(), 'holdfast-first-'));
+  resources.defer(() => rm(folder, { recursive: true, force: true }));
+  for (const [path, content] of Object.entries({ ...FILES, ...files })) {
+    await mkdir(dirname(join(folder, path)), { recursive: true });
+    await writeFile(join(folder, path), content, { mode: 0o755 });
+  }
+  const start = async (): Promise<TestCluster> =>
+    resources.use(await startCluster({ nodes, images: await buildImages() }));
+  const [cluster] = await Promise.all([start(), installPackage(folder)]);
+  assert.ok(cluster.isOwn, 'this test removes Holdfast from the cluster, so it needs one of its own');
+  await removeHoldfast(cluster, namespace);
+  resources.defer(() => removeHoldfast(cluster, namespace));
+  const api = await cluster.kubectl(['config', 'view', '-o=jsonpath={.clusters[0].cluster.server}']);
+  const env = {
+    PATH: `${folder}/bin:${folder}/node_modules/.bin:${dirname(process.execPath)}:${process.env['PATH']}`,
+    HOME: folder,
+    REGISTRY_AUTH_FILE: join(folder, 'auth.json'),
+    KUBECONFIG: cluster.kubeconfig,
+    HOLDFAST_BUILDER: 'buildah',
+    HOLDFAST_BASE_IMAGE: BASE,
+    HOLDFAST_NODE_IMAGE: NODE,
+    HOLDFAST_CLUSTER_CACHE: CACHE,
+    HOLDFAST_CLUSTER_RUN: dirname(cluster.kubeconfig),
+  };
+  return { cluster, folder, host: `${new URL(api).hostname}:5000`, env };
+}
+
+async function installPackage(folder: string): Promise<void> {
+  const { env } = process;
+  succeeded(await runProgram(['npm', 'pack', `--pack-destination=${folder}`], { cwd: repository, env }));
+  const install = ['npm', 'install', '--no-audit', '--prefer-offline', `./holdfast-${version()}.tgz`];
+  succeeded(await runProgram(install, { cwd: folder, env }));
+}
