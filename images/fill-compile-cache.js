@@ -10,6 +10,8 @@ const program = process.argv[2];
 for (const file of readdirSync(program, { recursive: true }).sort()) {
   // main.js would run a command. No other module has side effects.
   if (!file.endsWith('.js') || file === 'main.js') continue;
+  // This adapter needs a package that only services install.
+  if (file.endsWith('express-sessions.js')) continue;
   // A module that fails to load is only missing from the cache.
   await import(pathToFileURL(join(program, file)).href).catch((error) => console.error(file, error));
 }
