@@ -11,7 +11,7 @@ export interface ServiceTraffic {
   readonly requests: readonly (number | null)[];
   /** Responses with a status of 500 or more, per second. */
   readonly errors: readonly (number | null)[];
-  /** The mean response time, in ms. */
+  /** The time until the response headers arrive, in ms, as HAProxy's moving average over recent requests. */
   readonly latency: readonly (number | null)[];
   /** The number of sessions. It is absent for a stateless service. */
   readonly sessions?: readonly (number | null)[];

@@ -10,23 +10,15 @@ import {
   type ExplainRequest,
 } from '../../routing/explain.ts';
 import { decodeStoredText, HISTORY_KEY, TABLE_KEY } from '../../routing/router/published-structure.ts';
-import { instanceState, pinState, TOKEN_HEADER } from '../../routing/router/router-state.ts';
+import { instanceState, pinState } from '../../routing/router/router-state.ts';
 import { parseHistoryText } from '../../routing/table-history.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
-import { isForbidden, parseObject, apiError } from '../../kube/kube-error.ts';
+import { isForbidden, parseObject } from '../../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
-import { forwardedFetch, proxiedFetch } from '../../kube/pod-http.ts';
-import { namesOf, PORTS, selectorOf } from '../../platform/kubernetes/objects/names.ts';
-import {
-  conditionOf,
-  type ConfigMap,
-  type Pod,
-  type Secret,
-} from '../../platform/kubernetes/observe/kinds.ts';
+import { namesOf } from '../../platform/kubernetes/objects/names.ts';
+import type { ConfigMap } from '../../platform/kubernetes/observe/kinds.ts';
 import type { AppRef } from './app-access.ts';
-
-/** The timeout for a router's response, in ms. */
-const ROUTER_TIMEOUT = 5_000;
+import { reachRouters } from './router-requests.ts';
 
 /** @throws UserError for a stateless service */
 export async function explainUser(
@@ -75,35 +67,16 @@ interface Routers {
   usersOf(service: string, instances: readonly string[]): Promise<Record<string, number>>;
 }
 
-/** The routers are queried through the API server, because the user's machine cannot reach pods. */
-async function readyRouters(client: KubeClient, { namespace, name }: AppRef): Promise<Routers> {
-  const secret = await client.get<Secret>(RESOURCE_TYPES.Secret, { namespace, name: namesOf(name).internal });
-  const token = Buffer.from(secret?.data?.['token'] ?? '', 'base64').toString();
-  const labelSelector = Object.entries(selectorOf(name, 'router'))
-    .map(([label, value]) => `${label}=${value}`)
-    .join(',');
-  const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, { namespace, labelSelector });
-  const ready = items.filter((pod) => conditionOf(pod, 'Ready')?.status === 'True');
+async function readyRouters(client: KubeClient, ref: AppRef): Promise<Routers> {
+  const ready = await reachRouters(client, ref);
   /** Returns the first response for which `pick` returns a value. */
   const first = async <T>(
     query: string,
     pick: (answer: unknown) => T | undefined,
   ): Promise<T | undefined> => {
-    for (const { metadata } of ready) {
-      const request = {
-        method: 'GET',
-        path: `/${query}`,
-        headers: { [TOKEN_HEADER]: token },
-        timeoutMs: ROUTER_TIMEOUT,
-      };
-      const router = { pod: metadata, port: PORTS.state };
-      const direct = await forwardedFetch(client, router, request);
-      // Routers of earlier releases do not listen on loopback, which is where a forwarded port leads.
-      const response =
-        direct === undefined || direct.status === 503 ? await proxiedFetch(client, router, request) : direct;
-      const [status, body] = [response.status, Buffer.from(await response.arrayBuffer())];
-      if (status === 403) throw apiError('ask a router', status, body);
-      const picked = status === 200 ? pick(parseObject(body.toString())) : undefined;
+    for (const router of ready) {
+      const { status, body } = await router.get(`/${query}`);
+      const picked = status === 200 ? pick(parseObject(body)) : undefined;
       if (picked !== undefined) return picked;
     }
     return undefined;

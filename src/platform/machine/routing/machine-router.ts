@@ -25,7 +25,7 @@ import type { MachineResolvedApp } from '../resolve-app.ts';
 import { ROUTER, type ProcessRecord } from '../processes/process-record.ts';
 import type { ProcessTable } from '../processes/process-table.ts';
 import { routerSpec, routerUrl } from './router-spec.ts';
-import type { StateFolder } from '../state/state-folder.ts';
+import { routerSocket, type StateFolder } from '../state/state-folder.ts';
 import { exitedBeforeReady, takenPort } from '../ports/taken-port.ts';
 import type { TableFiles } from './table-files.ts';
 
@@ -56,7 +56,7 @@ export class MachineRouter {
     this.#deps = deps;
     this.#certificates = new MachineCertificates(deps.state);
     this.#files = new RouterFiles(deps.state.routing);
-    this.#haproxy = new HaproxyRouter(new RuntimeSocket(this.#socket('router')));
+    this.#haproxy = new HaproxyRouter(new RuntimeSocket(routerSocket(deps.state)));
     this.#changes = new RouterChanges({
       files: this.#files,
       haproxy: this.#haproxy,
@@ -278,7 +278,11 @@ export class MachineRouter {
   }
 
   #spec(prepared: MachineResolvedApp, instances: readonly InstanceObservation[]): RouterSpec {
-    const [runtime, peer, next] = [this.#socket('router'), this.#socket('peer'), this.#socket('next')];
+    const [runtime, peer, next] = [
+      routerSocket(this.#deps.state),
+      this.#socket('peer'),
+      this.#socket('next'),
+    ];
     return routerSpec(prepared, instances, { runtime, peer, next });
   }
 

@@ -105,6 +105,11 @@ export function controlSocket(state: StateFolder): string {
   return join(state.sockets, 'control.sock');
 }
 
+/** Returns the path of the router's runtime socket. */
+export function routerSocket(state: StateFolder): string {
+  return join(state.sockets, 'router.sock');
+}
+
 function defaultHome(): { temp: string; uid: number } {
   return { temp: tmpdir(), uid: ownUser() };
 }

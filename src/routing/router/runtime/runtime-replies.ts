@@ -78,7 +78,7 @@ function column(row: Row, name: string): string {
 }
 
 /** Parses the rows after the header line, which starts with `# `. */
-function table(reply: string, separator: string): Row[] {
+export function table(reply: string, separator: string): Row[] {
   const lines = reply.split('\n');
   const header = lines.findIndex((line) => line.startsWith('# '));
   const columns = lines[header]?.slice(2).split(separator) ?? [];

@@ -1,0 +1,46 @@
+/** Queries the routers' state API through the API server, because the user's machine cannot reach pods. */
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { apiError } from '../../kube/kube-error.ts';
+import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import { forwardedFetch, proxiedFetch } from '../../kube/pod-http.ts';
+import { namesOf, PORTS, selectorOf } from '../../platform/kubernetes/objects/names.ts';
+import { conditionOf, type Pod, type Secret } from '../../platform/kubernetes/observe/kinds.ts';
+import { TOKEN_HEADER } from '../../routing/router/router-state.ts';
+import type { AppRef } from './app-access.ts';
+
+/** The timeout for a router's response, in ms. */
+const ROUTER_TIMEOUT = 5_000;
+
+export interface ReachableRouter {
+  readonly name: string;
+  /** @throws the API server's error when the caller lacks the permission */
+  get(path: string): Promise<{ readonly status: number; readonly body: string }>;
+}
+
+/** Returns the routers that are ready. */
+export async function reachRouters(
+  client: KubeClient,
+  { namespace, name }: AppRef,
+): Promise<ReachableRouter[]> {
+  const secret = await client.get<Secret>(RESOURCE_TYPES.Secret, { namespace, name: namesOf(name).internal });
+  const headers = { [TOKEN_HEADER]: Buffer.from(secret?.data?.['token'] ?? '', 'base64').toString() };
+  const labelSelector = Object.entries(selectorOf(name, 'router'))
+    .map(([label, value]) => `${label}=${value}`)
+    .join(',');
+  const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, { namespace, labelSelector });
+  const ready = items.filter((pod) => conditionOf(pod, 'Ready')?.status === 'True');
+  return ready.map(({ metadata }) => ({
+    name: metadata.name,
+    async get(path) {
+      const request = { method: 'GET', path, headers, timeoutMs: ROUTER_TIMEOUT };
+      const router = { pod: metadata, port: PORTS.state };
+      const direct = await forwardedFetch(client, router, request);
+      // Routers of earlier releases do not listen on loopback, which is where a forwarded port leads.
+      const response =
+        direct === undefined || direct.status === 503 ? await proxiedFetch(client, router, request) : direct;
+      const [status, body] = [response.status, Buffer.from(await response.arrayBuffer())];
+      if (status === 403) throw apiError('ask a router', status, body);
+      return { status, body: body.toString() };
+    },
+  }));
+}

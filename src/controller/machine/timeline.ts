@@ -1,0 +1,95 @@
+/** The events of the last hour on a machine, derived from successive statuses. Pure. */
+import { HISTORY_SPAN, type TimelineEvent } from '../../platform/history.ts';
+import { sessionLosses } from '../../platform/history/session-losses.ts';
+import {
+  crashes,
+  failovers,
+  primaryOf,
+  scalings,
+  type Change,
+} from '../../platform/history/status-changes.ts';
+import type { Status } from '../../platform/status.ts';
+
+/** Bounds the memory while many instances are in a crash loop. The oldest crashes go first. */
+const MAX_EVENTS = 500;
+
+export interface Snapshot {
+  readonly status: Status;
+  /** The revision hash of each service in the active version. */
+  readonly revisions: Readonly<Record<string, string>>;
+}
+
+export class Timeline {
+  #events: TimelineEvent[] = [];
+  #last: Snapshot | undefined;
+  #primary: string | undefined;
+  /** The number of applied migration files when it was last known. */
+  #applied: number | undefined;
+  /** The revision that each service had before its active one. */
+  readonly #replaced = new Map<string, string>();
+
+  observe(at: number, snapshot: Snapshot): void {
+    const { status } = snapshot;
+    const last = this.#last ?? snapshot;
+    const primary = primaryOf(status.database);
+    const changes = [
+      ...this.#migrations(status),
+      ...this.#releases(last, snapshot),
+      ...scalings(last.status.services, status.services),
+      ...failovers(this.#primary, primary),
+      ...crashes(last.status.services, status.services),
+      ...sessionLosses(last.status.services, status.services),
+      ...replicatedLosses(last.status, status),
+    ];
+    this.#last = snapshot;
+    this.#primary = primary ?? this.#primary;
+    if (changes.length === 0) return;
+    const events = [...this.events(at), ...changes.map((change) => ({ at, ...change }))];
+    const oldest = new Set(
+      events.filter(({ kind }) => kind === 'crash').slice(0, Math.max(0, events.length - MAX_EVENTS)),
+    );
+    this.#events = events.filter((event) => !oldest.has(event)).slice(-MAX_EVENTS);
+  }
+
+  events(now: number): TimelineEvent[] {
+    return this.#events.filter(({ at }) => at > now - HISTORY_SPAN);
+  }
+
+  /** A machine does not roll back by itself, so a rollback is a release that returns to the previous revision. */
+  #releases(last: Snapshot, { revisions }: Snapshot): Change[] {
+    return Object.entries(revisions).flatMap(([part, revision]): Change[] => {
+      const was = Object.hasOwn(last.revisions, part) ? last.revisions[part] : undefined;
+      if (was === revision) return [];
+      if (was === undefined) return [{ kind: 'release', part, text: 'its first revision is rolled out' }];
+      const isBack = this.#replaced.get(part) === revision;
+      this.#replaced.set(part, was);
+      return isBack
+        ? [{ kind: 'rollback', part, text: 'its previous revision is rolled out again' }]
+        : [{ kind: 'release', part, text: 'a new revision is rolled out' }];
+    });
+  }
+
+  /** The count is only reliable after a complete run. The controller's first run has nothing to compare with. */
+  #migrations({ migrations: { state, applied } }: Status): Change[] {
+    if (state !== 'applied') return [];
+    const added = applied - (this.#applied ?? applied);
+    this.#applied = applied;
+    const text = `applied ${added} ${added === 1 ? 'migration' : 'migrations'}`;
+    return added > 0 ? [{ kind: 'migration', part: 'migrations', text }] : [];
+  }
+}
+
+/** With handoff, the status reports the last loss itself. */
+function replicatedLosses(before: Status, now: Status): Change[] {
+  const known = new Map(before.services.map(({ name, lost }) => [name, lost?.epoch]));
+  return now.services.flatMap(({ name, lost, copies }): Change[] => {
+    if (lost === undefined || copies === undefined || lost.epoch === known.get(name)) return [];
+    return [
+      {
+        kind: 'session-loss',
+        part: name,
+        text: `the sessions of ${lost.slots} slots are lost: ${lost.reason}`,
+      },
+    ];
+  });
+}

@@ -1,0 +1,69 @@
+/** Derives the events of the timeline from two successive statuses, for both platforms. Pure. */
+import type { TimelineEvent } from '../history.ts';
+import type { InstanceStatus, ServiceStatus, Status } from '../status.ts';
+
+export type Change = Omit<TimelineEvent, 'at'>;
+
+type Services = readonly ServiceStatus[];
+
+/** Reports each service whose desired number of instances has changed. */
+export function scalings(before: Services, now: Services): Change[] {
+  const counts = new Map(before.map(({ name, wanted }) => [name, wanted]));
+  return now.flatMap(({ name, wanted }): Change[] => {
+    const was = counts.get(name) ?? wanted;
+    const text = `scaled from ${was} to ${wanted} ${wanted === 1 ? 'instance' : 'instances'}`;
+    return was === wanted ? [] : [{ kind: 'scaling', part: name, text }];
+  });
+}
+
+/** Reports each instance that has exited without being told to. */
+export function crashes(before: Services, now: Services): Change[] {
+  const known = new Map(before.flatMap(({ instances }) => instances).map((one) => [one.id, one]));
+  return now
+    .flatMap(({ instances }) => instances)
+    .filter((instance) => hasCrashed(known.get(instance.id), instance))
+    .map(({ id, problem }) => ({
+      kind: 'crash',
+      part: id,
+      text: problem === undefined ? 'crashed' : `crashed: ${problem}`,
+    }));
+}
+
+/**
+ * The count of failures starts again after a stable run, so it need not grow with a crash. The kubelet restarts a
+ * container without the instance ever being dead, but that is no sign of a crash in a worker, which may exit cleanly.
+ */
+function hasCrashed(was: InstanceStatus | undefined, now: InstanceStatus): boolean {
+  if (was === undefined || was.state === 'dead') return false;
+  if (now.failures > was.failures) return true;
+  if (was.state !== 'ready' && was.state !== 'unready') return false;
+  return now.state === 'dead' ? now.failures > 0 : hasRestarted(was, now);
+}
+
+function hasRestarted(was: InstanceStatus, now: InstanceStatus): boolean {
+  return was.address !== '' && (now.state === 'starting' || now.incarnation !== was.incarnation);
+}
+
+export function primaryOf(database: Status['database'] | undefined): string | undefined {
+  return database?.members?.find(({ role }) => role === 'primary')?.id;
+}
+
+/**
+ * Reports a failover or a switchover, which a status does not tell apart.
+ * @param before the last known primary, because there is none during a failover
+ */
+export function failovers(before: string | undefined, now: string | undefined): Change[] {
+  if (before === undefined || now === undefined || before === now) return [];
+  return [{ kind: 'failover', part: 'database', text: `the primary changed from ${before} to ${now}` }];
+}
+
+/** Returns the sessions that the instances of each service with handoff report, which no router knows. */
+export function handoffSessions(services: Services): Map<string, number> {
+  const reported = services.filter(({ copies }) => copies !== undefined);
+  return new Map(
+    reported.map(({ name, instances }) => [
+      name,
+      instances.reduce((sum, one) => sum + (one.sessions ?? 0), 0),
+    ]),
+  );
+}

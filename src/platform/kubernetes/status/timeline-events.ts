@@ -1,0 +1,61 @@
+/** Stores the events of the timeline as Kubernetes Events, and reads them back. */
+import type { KubeObject } from '../../../kube/kube-object.ts';
+import { HISTORY_SPAN, type TimelineEvent } from '../../history.ts';
+import { crashes, failovers, primaryOf, scalings, type Change } from '../../history/status-changes.ts';
+import type { Status } from '../../status.ts';
+import type { AppEvent } from './events.ts';
+
+/** The last known primary of an App, which the controller remembers because the status has none during a failover. */
+export interface LastPrimary {
+  id?: string | undefined;
+}
+
+/** Returns the Events about changes that no step of the controller reports, and updates `last`. */
+export function timelineEvents(
+  before: Partial<Status> = {},
+  now: Partial<Status> = {},
+  last: LastPrimary = {},
+): AppEvent[] {
+  const [was, is] = [before.services ?? [], now.services ?? []];
+  const as = (about: Omit<AppEvent, 'note'>, changes: readonly Change[]): AppEvent[] =>
+    changes.map(({ part, text }) => ({ ...about, note: `${part}: ${text}` }));
+  const [previous, primary] = [primaryOf(before.database) ?? last.id, primaryOf(now.database)];
+  last.id = primary ?? previous;
+  const primaries = failovers(previous, primary);
+  return [
+    ...as({ reason: 'InstancesChanged', action: 'Scale', type: 'Normal' }, scalings(was, is)),
+    ...as({ reason: 'PrimaryChanged', action: 'Replicate', type: 'Normal' }, primaries),
+    ...as({ reason: 'Crashed', action: 'Run', type: 'Warning' }, crashes(was, is)),
+  ];
+}
+
+export interface StoredEvent extends KubeObject {
+  readonly eventTime?: string | null;
+  readonly reason?: string;
+  readonly note?: string;
+}
+
+/** The reasons that belong on the timeline. Without a `part` here, the note starts with it. */
+const REASONS = new Map<string, { readonly kind: TimelineEvent['kind']; readonly part?: string }>([
+  ['InForce', { kind: 'release', part: 'application' }],
+  ['RolledBack', { kind: 'rollback', part: 'application' }],
+  ['Migrating', { kind: 'migration', part: 'migrations' }],
+  ['Contracting', { kind: 'migration', part: 'migrations' }],
+  ['InstancesChanged', { kind: 'scaling' }],
+  ['PrimaryChanged', { kind: 'failover' }],
+  ['Crashed', { kind: 'crash' }],
+  ['SessionsLost', { kind: 'session-loss' }],
+]);
+
+/** Returns the timeline of the hour before `now`, from the Events of an App. */
+export function timelineOf(events: readonly StoredEvent[], now: number): TimelineEvent[] {
+  return events
+    .flatMap(({ eventTime, reason = '', note = '' }): TimelineEvent[] => {
+      const [known, at] = [REASONS.get(reason), Date.parse(eventTime ?? '')];
+      if (known === undefined || !(at > now - HISTORY_SPAN)) return [];
+      if (known.part !== undefined) return [{ at, kind: known.kind, part: known.part, text: note }];
+      const [part = '', ...text] = note.split(': ');
+      return [{ at, kind: known.kind, part, text: text.join(': ') }];
+    })
+    .toSorted((one, other) => one.at - other.at);
+}
