@@ -8,6 +8,7 @@ import type { DataStamp } from '../database/data-stamp.ts';
 import type { LeaseStore } from '../database/cluster/lease-store.ts';
 import type { CheckpointStore } from '../ledger/checkpoint-store.ts';
 import type { Ledger } from '../ledger/client/ledger.ts';
+import type { History } from '../platform/history.ts';
 import type { JobResult } from '../platform/job-status.ts';
 import type { Status } from '../platform/status.ts';
 import type { BackupAccess } from './backup/backup-access.ts';
@@ -40,6 +41,8 @@ export interface AppClient extends ApplicationControl {
   readonly hasMigrationJob: boolean;
   /** Returns the most detailed status available, which is slower to collect than `status`. */
   inspect(): Promise<AppStatus>;
+  /** Returns the traffic and the events of the last hour. What cannot be read is explained in `notes`. */
+  history(): Promise<History>;
   /** Calls `onLine` for each selected line. With `follow` it resolves only when the target is interrupted. */
   logs(query: LogQuery, onLine: (line: LogLine) => void): Promise<void>;
   /** Returns the last lines that an instance or a component has written. */

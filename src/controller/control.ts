@@ -1,4 +1,5 @@
 /** The operations that a running application's controller offers, on both platforms. */
+import type { History } from '../platform/history.ts';
 import type { Status } from '../platform/status.ts';
 import type { Explanation, ExplainRequest } from '../routing/explain.ts';
 import type { NamedPhasePlan } from './plan.ts';
@@ -38,6 +39,8 @@ export interface MachineControl extends ApplicationControl {
   apply(shell: Readonly<Record<string, string>>): Promise<AppStatus | undefined>;
   /** Returns what `apply` would do now. */
   preview(shell: Readonly<Record<string, string>>): Promise<readonly NamedPhasePlan[]>;
+  /** Returns the traffic and the events of the last hour. */
+  history(): Promise<History>;
   /** Starts a manual run of a job, and returns the run's id. */
   runJob(name: string): Promise<string>;
   /** Stops the application, and resolves when no process is left. */

@@ -2,6 +2,7 @@
 import { logLineAsText } from '../../base/log.ts';
 import type { AppStatus } from '../../controller/control.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import type { History } from '../../platform/history.ts';
 import type { JobResult } from '../../platform/job-status.ts';
 import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
 import type { Explanation, ExplainRequest } from '../../routing/explain.ts';
@@ -77,6 +78,11 @@ export class KubernetesClient implements AppClient {
       return { ...status, database: await withAgentReports(status.database, client, ref.namespace) };
     const { items: pods } = await client.list<Pod>(RESOURCE_TYPES.Pod, appSelector(ref));
     return withoutController(status, pods);
+  }
+
+  async history(): Promise<History> {
+    const { clusterHistory } = await import('./history.ts');
+    return clusterHistory(await this.app(), (await this.status()).services);
   }
 
   async logs(query: LogQuery, onLine: (line: LogLine) => void): Promise<void> {

@@ -4,6 +4,7 @@ import { defined } from '../../base/defined.ts';
 import { errorCode, OperationError, UserError } from '../../base/errors.ts';
 import type { Build } from '../../base/own-build.ts';
 import type { AppStatus, MachineControl } from '../../controller/control.ts';
+import type { History } from '../../platform/history.ts';
 
 /** No controller listens on the socket. */
 export class NotRunning extends Error {
@@ -36,6 +37,13 @@ const QUESTION_TIMEOUT = 10_000;
 const CHANGE_TIMEOUT = 120_000;
 const PACE = 80;
 
+const NO_HISTORY: History = {
+  times: [],
+  traffic: [],
+  events: [],
+  notes: ['The controller is from an earlier release and records no history. holdfast up replaces it.'],
+};
+
 /** Returns a client for the socket at `path`. Its methods throw NotRunning, UserError or OperationError. */
 export function controlClient(path: string): MachineControl {
   // Every release responds with these types, or with fewer of their optional fields.
@@ -57,6 +65,10 @@ export function controlClient(path: string): MachineControl {
     migrate: async () => (await post('/migrate')) ?? undefined,
     apply: async (shell) => (await post('/apply', { shell })) ?? undefined,
     preview: (shell) => post('/preview', { shell }),
+    async history() {
+      const response = await exchange(path, { method: 'GET', path: '/history' });
+      return response.status === 404 ? NO_HISTORY : (resultOf(response) as History);
+    },
     runJob: (name) => post('/run-job', { name }),
     end: async () => void (await post('/end')),
   };

@@ -1,6 +1,7 @@
 /** The `AppClient` for an application on this machine. It uses the control socket and the state folder. */
 import { UserError } from '../../base/errors.ts';
 import type { AppStatus, Detail, MachineControl } from '../../controller/control.ts';
+import type { History } from '../../platform/history.ts';
 import type { JobResult } from '../../platform/job-status.ts';
 import { checkStateFolder } from '../../platform/machine/state/open-state-folder.ts';
 import { controlSocket } from '../../platform/machine/state/state-folder.ts';
@@ -68,6 +69,10 @@ export class MachineClient implements AppClient {
     const status = await this.status('full');
     if (status === undefined) throw new UserError('the application is still starting; try again in a moment');
     return status;
+  }
+
+  history(): Promise<History> {
+    return this.#request((control) => control.history());
   }
 
   async logs(query: LogQuery, onLine: (line: LogLine) => void): Promise<void> {

@@ -34,6 +34,7 @@ export function controlApi(control: MachineControl): Hono {
     const [service, changes] = [c.req.query('service'), c.req.queries('if') ?? []];
     return c.json(await control.explain({ key, service, changes }));
   });
+  api.get('/history', async (c) => c.json(await control.history()));
   api.post('/apply', async (c) =>
     c.json((await control.apply(applyBody.parse(await c.req.json()).shell)) ?? null),
   );

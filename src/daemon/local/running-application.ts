@@ -4,6 +4,7 @@
  */
 import { loadApp } from '../../app/load.ts';
 import { OperationError } from '../../base/errors.ts';
+import { RuntimeSocket } from '../../base/haproxy/runtime-socket.ts';
 import type { ControllerExit, LocalSetup } from '../../client/machine/local-setup.ts';
 import { lockMachine, type LockedMachine } from '../../client/machine/locked-machine.ts';
 import type { MachineControl } from '../../controller/control.ts';
@@ -11,10 +12,11 @@ import { requireRunnable } from '../../controller/jobs.ts';
 import { listenForControl } from '../../controller/machine/control-server.ts';
 import { Controller } from '../../controller/machine/controller.ts';
 import type { ControllerEvent } from '../../controller/machine/events.ts';
+import { recordHistory } from '../../controller/machine/record-history.ts';
 import type { MachinePlatform } from '../../platform/machine/machine-platform.ts';
 import { refuseOrphans } from '../../platform/machine/processes/orphans.ts';
 import { fileStateStore } from '../../platform/machine/state/file-state-store.ts';
-import { controlSocket } from '../../platform/machine/state/state-folder.ts';
+import { controlSocket, routerSocket } from '../../platform/machine/state/state-folder.ts';
 import type { Status } from '../../platform/status.ts';
 import { watchFolder } from './watch-folder.ts';
 
@@ -82,7 +84,7 @@ async function start({ controller, machine, setup }: ControllerSetup): Promise<R
   };
   const end: RunningApplication['end'] = (progress, hurry) =>
     stop({ kind: 'ended' }, () => machine.platform.end(progress, hurry));
-  const control = controlOf({ controller, machine, setup }, end);
+  const control = controlOf({ controller, machine, setup }, end, stopping.signal);
   const listener = await listenForControl(controlSocket(setup.state), control);
   const running = controller.run(stopping.signal);
   void watchFolder(setup, machine.lock, stopping.signal).then(
@@ -100,7 +102,9 @@ async function start({ controller, machine, setup }: ControllerSetup): Promise<R
 function controlOf(
   { controller, machine, setup }: ControllerSetup,
   end: RunningApplication['end'],
+  stopping: AbortSignal,
 ): MachineControl {
+  const history = recordHistory(controller, new RuntimeSocket(routerSocket(setup.state)), stopping);
   const { platform } = machine;
   const statusAfter = async (change: Promise<void>): Promise<Status | undefined> => {
     await change;
@@ -125,6 +129,7 @@ function controlOf(
       const { app } = await loadApp(setup.file, setup.folder);
       return platform.tryShell(shell, () => controller.preview(app));
     },
+    history: async () => history(),
     async runJob(name) {
       await controller.nextRound();
       requireRunnable(name, controller.status());

@@ -6,6 +6,7 @@ import type { LoadScaling } from '../../controller/load-scaling.ts';
 import { reconcile, type ReconcileInput, type ReconcileResult } from '../../controller/reconcile.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { KubeApiError } from '../../kube/kube-error.ts';
+import { keyOf } from '../../kube/kube-object.ts';
 import type { ReconcileInputs } from '../../platform/kubernetes/reconcile-inputs.ts';
 import { isDenial } from '../../platform/kubernetes/cluster-platform.ts';
 import type { ClusterSessions } from '../../platform/kubernetes/handoff/cluster-sessions.ts';
@@ -18,6 +19,7 @@ import { eventOf } from '../../platform/kubernetes/status/event-of-step.ts';
 import { writeEvent, type AppEvent } from '../../platform/kubernetes/status/events.ts';
 import { adoptRelease } from '../../platform/kubernetes/state/helm-release.ts';
 import { lossEvents } from '../../platform/kubernetes/status/loss-events.ts';
+import { timelineEvents, type LastPrimary } from '../../platform/kubernetes/status/timeline-events.ts';
 import type { ClusterResolvedApp } from '../../platform/kubernetes/objects/resolved-app.ts';
 import type { AppObject, Condition } from '../../platform/kubernetes/observe/kinds.ts';
 import type { PerApp } from '../../platform/kubernetes/per-app.ts';
@@ -56,6 +58,7 @@ export interface ReconcileContext {
   >;
   readonly agents?: SingleAgents | undefined;
   readonly probes?: PerApp<UnreadyProbes> | undefined;
+  readonly primaries?: PerApp<LastPrimary> | undefined;
   readonly confirmed: ConfirmedRouters;
   readonly sessions: ClusterSessions;
   readonly loadLooks: PerApp<LoadSampler>;
@@ -122,6 +125,7 @@ export async function reconcileApp(
 function forget(key: string, context: ReconcileContext): void {
   const { confirmed, sessions, loadLooks, computed, scaling, agents, probes } = context;
   for (const kept of [confirmed, sessions, loadLooks, computed, scaling, agents, probes]) kept?.forget(key);
+  context.primaries?.forget(key);
 }
 
 /**
@@ -179,9 +183,10 @@ async function report(
   const services = (object.status?.['services'] ?? []) as readonly ServiceStatus[];
   const jobs = jobEvents((object.status as Partial<Status> | undefined)?.jobs, result.status?.jobs);
   const losses = lossEvents(services, result.status?.services ?? []);
+  const changes = timelineEvents(object.status, result.status, context.primaries?.of(keyOf(object.metadata)));
   await writeEvents(
     object,
-    [...roleEvents(before, conditions), ...backupEvents(before, conditions), ...losses, ...jobs],
+    [...roleEvents(before, conditions), ...backupEvents(before, conditions), ...losses, ...jobs, ...changes],
     context,
   );
 }

@@ -96,6 +96,7 @@ async function reconcileAll(
     agents: ask && new SingleAgents({ ask, wake: (key) => queue.add(key), signal }),
     probes: sendProbe && new PerApp(() => new UnreadyProbes(sendProbe, () => performance.now())),
     loadLooks: new PerApp(() => new LoadSampler(() => performance.now())),
+    primaries: new PerApp(() => ({})),
     computed: new PerApp(() => new ReconcileCache()),
     scaling: new PerApp(() => new LoadScaling()),
   };

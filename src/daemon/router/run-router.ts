@@ -4,10 +4,13 @@ import type { Server } from 'node:http';
 import { createAdaptorServer } from '@hono/node-server';
 import { sleep } from '../../base/sleep.ts';
 import type { Log } from '../../base/log.ts';
+import { RuntimeSocket } from '../../base/haproxy/runtime-socket.ts';
+import { recordTraffic } from '../../platform/history/record-traffic.ts';
+import { readCounters } from '../../routing/router/runtime/traffic-counters.ts';
 import { PORTS } from '../../platform/kubernetes/objects/names.ts';
 import { routerQueries } from './router-queries.ts';
 import { RouterDriver } from './router-driver.ts';
-import type { RouterSettings } from '../../platform/kubernetes/objects/router-settings.ts';
+import { runtimeSocket, type RouterSettings } from '../../platform/kubernetes/objects/router-settings.ts';
 import { RouterSource, type WatchObjects } from './router-source.ts';
 import { stateApi } from './state-api.ts';
 
@@ -46,7 +49,9 @@ export async function runRouter({ settings, watch, log, interrupted, hurried }: 
   const isReady = (): boolean => driver.isComplete && !interrupted.aborted;
   const release = (service: string, name: string): Promise<void> => driver.release(service, name);
   const asked = routerQueries({ haproxy, pins, view: () => source.view(), isReady, token, release });
-  const server = createAdaptorServer({ fetch: stateApi(asked).fetch }) as Server;
+  const runtime = new RuntimeSocket(runtimeSocket(settings));
+  const traffic = recordTraffic(() => readCounters(runtime, rounds.signal), rounds.signal);
+  const server = createAdaptorServer({ fetch: stateApi(asked, traffic).fetch }) as Server;
   await listen(server);
   const driving = driver.run(rounds.signal);
   try {

@@ -4,6 +4,7 @@
  */
 import { Hono } from 'hono';
 import { isSameSecret } from '../../base/digest.ts';
+import type { Traffic } from '../../platform/history/traffic-recorder.ts';
 import {
   TOKEN_HEADER,
   type RoutedInstanceState,
@@ -23,7 +24,7 @@ export interface RouterQueries {
 }
 
 /** Returns the API as a Hono application, which can be tested without a port. */
-export function stateApi(router: RouterQueries): Hono {
+export function stateApi(router: RouterQueries, traffic: () => Traffic): Hono {
   const api = new Hono();
   api.get('/live', (c) => c.text('live\n'));
   api.get('/ready', (c) => (router.isReady ? c.text('ready\n') : c.text('not ready\n', 503)));
@@ -46,6 +47,7 @@ export function stateApi(router: RouterQueries): Hono {
     if (key === undefined) return c.json({ error: 'a key is needed: ?key=…' }, 400);
     return c.json({ instance: (await router.pinOf(c.req.param('service'), key)) ?? null });
   });
+  api.get('/traffic', (c) => c.json(traffic()));
   api.onError((error, c) => c.json({ error: error.message }, 503));
   return api;
 }
