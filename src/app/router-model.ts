@@ -89,6 +89,8 @@ export interface Router {
   readonly ipFamilyPolicy?: 'SingleStack' | 'PreferDualStack' | 'RequireDualStack';
   /** The addresses and networks whose `X-Forwarded-*` headers are trusted. Unset trusts every caller. */
   readonly trustedProxies?: readonly string[];
+  /** Whether each request gets an id and a line in the router's log. */
+  readonly accessLog?: true;
   readonly redirects?: readonly Redirect[];
   readonly rateLimits?: readonly RateLimit[];
   readonly tls?: RouterTls;

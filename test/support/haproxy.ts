@@ -116,7 +116,7 @@ export class TestInstance {
 
 export type Layout = Pick<
   RouterSpec,
-  'routes' | 'backends' | 'tls' | 'trustedProxies' | 'redirects' | 'rateLimits' | 'ownNames'
+  'routes' | 'backends' | 'tls' | 'trustedProxies' | 'redirects' | 'rateLimits' | 'ownNames' | 'accessLog'
 >;
 /** What a test changes in the configuration. */
 export type ConfigChange = (config: string) => string;
@@ -185,9 +185,10 @@ export class TestRouter {
   async start(generation: string): Promise<void> {
     const child = spawn(this.#binary, haproxyArguments(this.configFile), {
       cwd: this.folder,
-      stdio: ['ignore', 'ignore', 'pipe'],
+      stdio: ['ignore', 'pipe', 'pipe'],
     });
-    child.stderr.setEncoding('utf8').on('data', (text: string) => (this.#log += text));
+    for (const output of [child.stdout, child.stderr])
+      output.setEncoding('utf8').on('data', (text: string) => (this.#log += text));
     this.#process = child;
     this.#log = '';
     await eventually(`HAProxy runs ${generation}`, async () => {

@@ -173,6 +173,10 @@ export const router = group('host, port and more', {
   trustedProxies: networks
     .optional()
     .describe('The only proxies whose X-Forwarded-For and X-Forwarded-Proto headers are trusted.'),
+  accessLog: z
+    .boolean({ error: 'true or false' })
+    .optional()
+    .describe('Logs each request as JSON, with an id that the service gets in X-Request-Id.'),
   stripPrefix: listOf(routeKey.describe('A key of `routes`.'), '[/api]', MAX_MAP_ENTRIES)
     .optional()
     .describe('The routes whose service gets the path without their prefix.'),

@@ -49,11 +49,11 @@ export class HaproxyProcess {
     const args = ['--pdeathsig', 'TERM', '--', program, ...haproxyArguments(config, name)];
     const child = spawn('setpriv', args, {
       cwd: folder,
-      stdio: ['ignore', 'pipe', 'pipe'],
+      // Standard output has only the access log, which is JSON already and need not pass through this process.
+      stdio: ['ignore', 'inherit', 'pipe'],
       env: { PATH: searchPath },
     });
-    for (const output of [child.stdout, child.stderr])
-      createInterface(output).on('line', (line) => this.#log(line, levelOf(line)));
+    createInterface(child.stderr).on('line', (line) => this.#log(line, levelOf(line)));
     this.#child = child;
     this.#ended = new Promise((resolve) => {
       const over = (how: string): void => {

@@ -46,6 +46,7 @@ function routerSpec(
     ...tlsSpec(structure.tls),
     ...defined({ trustedProxies: structure.trustedProxies, isProxied: structure.isProxied }),
     ...defined({ redirects: structure.redirects, rateLimits: structure.rateLimits }),
+    ...defined({ accessLog: structure.accessLog }),
     ownNames: routerNames(settings.app, settings.namespace),
     sockets: {
       runtime: runtimeSocket(settings),

@@ -210,7 +210,7 @@ async function routerPort(
 }
 
 function structureOf(
-  { router: { host, tls, trustedProxies, redirects, rateLimits }, routes, services: all }: App,
+  { router: { host, tls, trustedProxies, redirects, rateLimits, accessLog }, routes, services: all }: App,
   {
     routerPort: port,
     tlsPort,
@@ -232,7 +232,7 @@ function structureOf(
     host,
     port,
     ...secure,
-    ...defined({ trustedProxies, redirects, rateLimits }),
+    ...defined({ trustedProxies, redirects, rateLimits, accessLog }),
     routes,
     services,
     code,

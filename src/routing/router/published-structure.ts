@@ -40,6 +40,8 @@ const publishedStructure = z.object({
   trustedProxies: z.array(name).readonly().optional(),
   /** Whether there are proxies in front, which keep idle connections for a long time. The default is false. */
   isProxied: z.boolean().optional(),
+  /** Whether each request gets an id and a line in the log. The default is false. */
+  accessLog: z.boolean().optional(),
   /** In the order in which they are tried. */
   routes: z.array(match.extend({ service: name, stripPrefix: z.literal(true).optional() })).readonly(),
   redirects: z

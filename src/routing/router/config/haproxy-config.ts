@@ -6,6 +6,7 @@
  * Other files are referenced by name only, so HAProxy must run in their folder. This keeps the folder's path, with
  * whatever characters it has, out of HAProxy's expressions.
  */
+import { accessLogLines } from './access-log.ts';
 import { backendSection, PEERS } from './haproxy-backend.ts';
 import { clientAddressLines } from './client-address.ts';
 import { address, quoted, token } from '../../../base/haproxy/syntax.ts';
@@ -141,6 +142,7 @@ function frontendSection(spec: RouterSpec): string[] {
     '  option idle-close-on-response',
     // These come first because they include session rules, and HAProxy warns if those follow request rules.
     ...clientAddressLines(spec),
+    ...accessLogLines(spec),
     ...READY_LINES,
     CROWDED_LINE,
     ...(fleet === undefined ? [] : [CLOSE_ON_SHUTDOWN_LINE]),

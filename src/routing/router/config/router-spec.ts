@@ -12,6 +12,8 @@ export interface RouterSpec {
   readonly trustedProxies?: readonly string[];
   /** Whether there are proxies in front, which keep idle connections for a long time. */
   readonly isProxied?: boolean;
+  /** Whether each request gets an id and a line on standard output. */
+  readonly accessLog?: boolean;
   /** The paths of the Unix sockets, each at most 100 bytes long. */
   readonly sockets: RouterSockets;
   /**
