@@ -30,18 +30,19 @@ export function crashes(before: Services, now: Services): Change[] {
 }
 
 /**
- * The count of failures starts again after a stable run, so it need not grow with a crash. The kubelet restarts a
- * container without the instance ever being dead, but that is no sign of a crash in a worker, which may exit cleanly.
+ * A crash after a stable run does not count as a failure, so an instance that stops serving without a drain has crashed
+ * too. That does not hold for a worker, which has no address and may exit cleanly.
  */
 function hasCrashed(was: InstanceStatus | undefined, now: InstanceStatus): boolean {
   if (was === undefined || was.state === 'dead') return false;
   if (now.failures > was.failures) return true;
-  if (was.state !== 'ready' && was.state !== 'unready') return false;
-  return now.state === 'dead' ? now.failures > 0 : hasRestarted(was, now);
+  return was.address !== '' && (was.state === 'ready' || was.state === 'unready') && hasExited(was, now);
 }
 
-function hasRestarted(was: InstanceStatus, now: InstanceStatus): boolean {
-  return was.address !== '' && (now.state === 'starting' || now.incarnation !== was.incarnation);
+/** The kubelet restarts a container without the instance ever being dead. */
+function hasExited(was: InstanceStatus, now: InstanceStatus): boolean {
+  if (now.state === 'dead') return now.problem !== undefined;
+  return now.state === 'starting' || now.incarnation !== was.incarnation;
 }
 
 export function primaryOf(database: Status['database'] | undefined): string | undefined {
