@@ -1,0 +1,97 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { HISTORY_SPAN } from '../../platform/history.ts';
+import type { InstanceStatus, ServiceStatus } from '../../platform/status.ts';
+import { Timeline, type Snapshot } from './timeline.ts';
+
+interface Facts {
+  readonly revision?: string;
+  readonly primary?: string;
+  readonly migrations?: readonly [state: string, applied: number];
+  readonly service?: Partial<ServiceStatus>;
+  readonly instance?: Partial<InstanceStatus>;
+}
+
+function snapshot({
+  revision = 'a',
+  primary,
+  migrations = ['applied', 1],
+  service,
+  instance,
+}: Facts): Snapshot {
+  const running = { id: 'web-1', state: 'ready', pid: 1, address: 'localhost:1', incarnation: 'first' };
+  const instances = [{ ...running, since: 0, failures: 0, failed: false, ...instance }];
+  const members = primary === undefined ? [] : [{ id: primary, role: 'primary', state: 'ready' }];
+  return {
+    revisions: { web: revision },
+    status: {
+      name: 'shop',
+      url: null,
+      state: 'ready',
+      services: [{ name: 'web', stateful: true, wanted: 1, ready: 1, instances, ...service }],
+      database: { topology: 'replication', state: 'ready', members },
+      migrations: { state: migrations[0], applied: migrations[1], pending: 0 },
+      router: { state: 'ready' },
+      waiting: [],
+    },
+  };
+}
+
+function timelineOf(story: readonly Facts[]): Timeline {
+  const timeline = new Timeline();
+  for (const [at, facts] of story.entries()) timeline.observe(at, snapshot(facts));
+  return timeline;
+}
+
+const eventsOf = (...story: readonly Facts[]): string[] =>
+  timelineOf(story)
+    .events(0)
+    .map(({ at, kind, text }) => `${at} ${kind}: ${text}`);
+
+test('a release that returns to the previous revision is a rollback', () => {
+  assert.deepEqual(eventsOf({}, { revision: 'b' }, { revision: 'b' }, {}), [
+    '1 release: a new revision is rolled out',
+    '3 rollback: its previous revision is rolled out again',
+  ]);
+});
+
+test('only another primary is a failover, even after a time without one', () => {
+  assert.deepEqual(eventsOf({}, { primary: 'one' }, {}, { primary: 'one' }, {}, { primary: 'two' }), [
+    '5 failover: the primary changed from one to two',
+  ]);
+});
+
+test('migrations count from one complete run to the next', () => {
+  assert.deepEqual(
+    eventsOf(
+      { migrations: ['unknown', 0] },
+      {},
+      { migrations: ['running', 0] },
+      { migrations: ['applied', 3] },
+    ),
+    ['3 migration: applied 2 migrations'],
+  );
+});
+
+test('a crash is reported once, and a planned stop is none', () => {
+  const dead = { instance: { state: 'dead', problem: 'code 1' } };
+  assert.deepEqual(eventsOf({}, dead, dead, { instance: { incarnation: 'second' } }), [
+    '1 crash: crashed: code 1',
+  ]);
+  assert.deepEqual(eventsOf({}, { instance: { state: 'stopping' } }, { instance: { state: 'dead' } }), []);
+});
+
+test('a loss with handoff is reported once, and not again by the next controller', () => {
+  const copies = { alone: 0, incomplete: 0, pending: 0, silent: [] };
+  const lost = { service: { copies, lost: { slots: 9, epoch: 4, at: 0, reason: 'both died' } } };
+  assert.deepEqual(eventsOf({}, lost, lost), ['1 session-loss: the sessions of 9 slots are lost: both died']);
+  assert.deepEqual(eventsOf(lost, lost), []);
+});
+
+test('a crash loop does not push other events out, but an hour does', () => {
+  const service = { wanted: 2 };
+  const loop = Array.from({ length: 600 }, (_, failures) => ({ service, instance: { failures } }));
+  const timeline = timelineOf([{}, ...loop]);
+  assert.deepEqual([timeline.events(0).length, timeline.events(0)[0]?.kind], [500, 'scaling']);
+  assert.deepEqual(timeline.events(HISTORY_SPAN + 600), []);
+});
