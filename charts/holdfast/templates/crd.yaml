@@ -734,6 +734,9 @@ spec:
                         pattern: ^[0-9A-Fa-f.:]+(\/[0-9]{1,3})?$
                         maxLength: 50
                         description: An IP address or a CIDR network.
+                    accessLog:
+                      type: boolean
+                      description: Logs each request as JSON, with an id that the service gets in X-Request-Id.
                     stripPrefix:
                       type: array
                       maxItems: 200
