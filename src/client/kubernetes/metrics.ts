@@ -1,0 +1,77 @@
+/** Reads an application's metrics from the pods that the caller may reach. */
+import { messageOf, OperationError } from '../../base/errors.ts';
+import { exposition, SOURCE_TIMEOUT } from '../../base/metrics/exposition.ts';
+import { gatherMetrics, type MetricsReport, type MetricsSource } from '../../base/metrics/merge.ts';
+import { statusMetrics } from '../../controller/status-metrics.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import type { Selector } from '../../kube/list.ts';
+import { fetchFromPod, type PodClient } from '../../kube/pod-http.ts';
+import { PORTS, SERVICE_LABEL } from '../../platform/kubernetes/objects/names.ts';
+import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import type { Status } from '../../platform/status.ts';
+import type { AppRef } from './app-access.ts';
+import { appSelector, CONTROLLER_PODS } from './logs/logs.ts';
+
+export type MetricsClient = PodClient & Pick<KubeClient, 'list'>;
+
+const METRICS_PORTS: Readonly<Record<string, number>> = {
+  router: PORTS.state,
+  database: PORTS.state,
+  ledger: PORTS.ledger,
+};
+
+export async function clusterMetrics(
+  { client, ref }: { readonly client: MetricsClient; readonly ref: AppRef },
+  status: Status,
+): Promise<MetricsReport> {
+  const labels = { namespace: ref.namespace, app: ref.name };
+  const missing: string[] = [];
+  const [pods, own] = await Promise.all([
+    runningPods(client, appSelector(ref)).catch((error: unknown) => {
+      missing.push(`routers, database and ledger: ${messageOf(error)}`);
+      return [];
+    }),
+    // Everything except the reconcile counts also follows from the App's status.
+    leaderMetrics(client, ref).catch((error: unknown) => {
+      missing.push(`the controller's reconcile counts: ${messageOf(error)}`);
+      return exposition(statusMetrics(status));
+    }),
+  ]);
+  const sources = pods.flatMap((pod): MetricsSource[] => {
+    const { name, labels: { 'app.kubernetes.io/name': part = '', [SERVICE_LABEL]: service } = {} } =
+      pod.metadata;
+    const port = METRICS_PORTS[part];
+    if (port === undefined || service !== undefined) return [];
+    const podLabels = { ...labels, pod: name, ...(part === 'database' ? { member: name } : {}) };
+    return [{ id: name, labels: podLabels, read: () => readPod(client, pod, port, '/metrics') }];
+  });
+  const app = { id: 'app', labels, read: () => Promise.resolve(own) };
+  const report = await gatherMetrics([app, ...sources], labels);
+  return { text: report.text, missing: [...missing, ...report.missing] };
+}
+
+/** A replica that does not lead responds with no metrics for an App. */
+async function leaderMetrics(client: MetricsClient, { namespace, name }: AppRef): Promise<string> {
+  const pods = await runningPods(client, CONTROLLER_PODS.selector);
+  const path = `/metrics?${new URLSearchParams({ app: `${namespace}/${name}` }).toString()}`;
+  const results = await Promise.allSettled(pods.map((pod) => readPod(client, pod, PORTS.state, path)));
+  for (const result of results) if (result.status === 'fulfilled' && result.value !== '') return result.value;
+  const failure = results.find((result) => result.status === 'rejected');
+  throw new OperationError(failure ? messageOf(failure.reason) : 'no controller is reconciling this App');
+}
+
+async function runningPods(client: MetricsClient, selector: Selector): Promise<Pod[]> {
+  const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, selector);
+  return items.filter((pod) => pod.status?.phase === 'Running');
+}
+
+async function readPod(client: PodClient, { metadata }: Pod, port: number, path: string): Promise<string> {
+  const pod = { namespace: metadata.namespace ?? '', name: metadata.name };
+  const signal = AbortSignal.timeout(SOURCE_TIMEOUT);
+  const response = await fetchFromPod(client, { pod, port }, { method: 'GET', path, signal });
+  const text = await response.text();
+  if (response.ok) return text;
+  const hint = response.status === 403 ? '; this needs get and create on pods/portforward' : '';
+  throw new OperationError(`the response was ${response.status}${hint}`);
+}

@@ -1,0 +1,61 @@
+/** Collects the metrics of every component of an application on this machine. */
+import { join } from 'node:path';
+import { OperationError } from '../../base/errors.ts';
+import { exposition } from '../../base/metrics/exposition.ts';
+import { gatherMetrics, type MetricsReport, type MetricsSource } from '../../base/metrics/merge.ts';
+import { readMetrics } from '../../base/metrics/read-metrics.ts';
+import { storedPassword } from '../../client/machine/database.ts';
+import type { ReconcileCounts } from '../../controller/reconcile-counts.ts';
+import { statusMetrics } from '../../controller/status-metrics.ts';
+import { adminUser } from '../../database/accounts.ts';
+import { serverMetrics } from '../../database/metrics/server-metrics.ts';
+import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
+import { DATABASE, LEDGER, ROUTER } from '../../platform/machine/processes/process-record.ts';
+import type { StateFolder } from '../../platform/machine/state/state-folder.ts';
+import type { Status } from '../../platform/status.ts';
+import { routerMetrics } from '../../routing/router/runtime/router-metrics.ts';
+
+export interface MeasuredController {
+  status(): Status | undefined;
+  readonly reconciles: ReconcileCounts;
+}
+
+export async function machineMetrics(
+  controller: MeasuredController,
+  state: StateFolder,
+): Promise<MetricsReport> {
+  const status = controller.status();
+  if (status === undefined)
+    throw new OperationError('the application is still starting; try again in a moment');
+  const labels = { app: status.name };
+  const running = await ownRunningProcesses(state);
+  // Only a running process is asked, because another program may have taken the port of one that has exited.
+  const fromProcess = async (id: string, key: 'port' | 'sessionPort'): Promise<string> => {
+    const record = running.find((one) => one.record.id === id)?.record;
+    if (record?.[key] === undefined) throw new OperationError('it is not running');
+    return readMetrics({ host: record.host, port: record[key] });
+  };
+  const own = [...controller.reconciles.samples(), ...statusMetrics(status)];
+  const { topology, members = [] } = status.database;
+  const sources: MetricsSource[] = [
+    { id: 'controller', labels, read: () => exposition(own) },
+    { id: ROUTER, labels, read: () => routerMetrics(state.sockets) },
+    ...members.map(({ id }) => ({
+      id,
+      labels: { ...labels, member: id },
+      read: () => (topology === 'single' ? singleServerMetrics(state) : fromProcess(id, 'sessionPort')),
+    })),
+    ...(status.ledger ? [{ id: LEDGER, labels, read: () => fromProcess(LEDGER, 'port') }] : []),
+  ];
+  return gatherMetrics(sources, labels);
+}
+
+/** A single server has no agent, so the controller queries it. */
+async function singleServerMetrics(state: StateFolder): Promise<string> {
+  const password = await storedPassword(state, adminUser);
+  return serverMetrics({
+    socketPath: join(state.sockets, `${DATABASE}.sock`),
+    admin: password === undefined ? undefined : { user: adminUser, password },
+    folder: state.database,
+  });
+}
