@@ -44,7 +44,15 @@ describe('the command line', () => {
   });
 
   it('never acts on this machine when a namespace is named without a context', async () => {
-    for (const command of ['down', 'open', 'smoke', 'run web true', 'migrate repair', 'migrate plan'])
+    for (const command of [
+      'down',
+      'open',
+      'metrics',
+      'smoke',
+      'run web true',
+      'migrate repair',
+      'migrate plan',
+    ])
       assert.match(await refusal(...command.split(' '), '--namespace', 'shop'), /needs a cluster/);
   });
 

@@ -3,7 +3,8 @@
  * writes no output, so the command line and a web server can both use it. `connect` returns an implementation.
  */
 import type { Environment } from '../base/environment.ts';
-import type { ApplicationControl, AppStatus } from '../controller/control.ts';
+import type { MetricsReport } from '../base/metrics/merge.ts';
+import type { ApplicationControl, AppStatus, MetricsEndpoint } from '../controller/control.ts';
 import type { DataStamp } from '../database/data-stamp.ts';
 import type { LeaseStore } from '../database/cluster/lease-store.ts';
 import type { CheckpointStore } from '../ledger/checkpoint-store.ts';
@@ -58,6 +59,10 @@ export interface AppClient extends ApplicationControl {
   ledger(): Promise<LedgerAccess>;
   /** @throws UserError when the application has no backups */
   backup(): Promise<BackupAccess>;
+  /** Returns the Prometheus metrics of every component that can be reached, and names the others. */
+  metrics(): Promise<MetricsReport>;
+  /** Opens the address that Prometheus scrapes. @throws UserError on a cluster, where it scrapes the pods */
+  serveMetrics(): Promise<MetricsEndpoint>;
 }
 
 export interface RouterRequest {

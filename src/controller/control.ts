@@ -1,4 +1,5 @@
 /** The operations that a running application's controller offers, on both platforms. */
+import type { MetricsReport } from '../base/metrics/merge.ts';
 import type { History } from '../platform/history.ts';
 import type { Status } from '../platform/status.ts';
 import type { Explanation, ExplainRequest } from '../routing/explain.ts';
@@ -30,6 +31,14 @@ export interface ApplicationControl {
   migrate(): Promise<AppStatus | undefined>;
 }
 
+/** Where Prometheus scrapes an application on a machine. */
+export interface MetricsEndpoint {
+  /** The host and port. */
+  readonly address: string;
+  /** The file that holds the bearer token. */
+  readonly tokenFile: string;
+}
+
 /**
  * The further operations on a machine, where the controller reads the file itself. `shell` holds the file's `from`
  * values.
@@ -43,6 +52,9 @@ export interface MachineControl extends ApplicationControl {
   history(): Promise<History>;
   /** Starts a manual run of a job, and returns the run's id. */
   runJob(name: string): Promise<string>;
+  metrics(): Promise<MetricsReport>;
+  /** Opens the address for Prometheus, which then stays open across restarts. */
+  serveMetrics(): Promise<MetricsEndpoint>;
   /** Stops the application, and resolves when no process is left. */
   end(): Promise<void>;
 }

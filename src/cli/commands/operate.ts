@@ -4,6 +4,7 @@ import type { ChangeOptions } from '../change.ts';
 import type { AddCommand } from '../command.ts';
 import type { ExplainOptions } from '../explain.ts';
 import type { LogsOptions } from '../logs.ts';
+import type { MetricsOptions } from '../metrics.ts';
 import type { OpenOptions } from '../open.ts';
 import type { RunCommandOptions } from '../run.ts';
 import type { StatusOptions } from '../status.ts';
@@ -65,6 +66,12 @@ function addAccess(add: AddCommand): void {
     async (c, o) => (await import('../open.ts')).open(o, c),
     { examples: ['open --context production --port 8080'] },
   ).option('--port <number>', 'with --context: the port on 127.0.0.1 (default: any free one)', port);
+  add<MetricsOptions>(
+    'metrics',
+    "print every component's Prometheus metrics",
+    async (c, o) => (await import('../metrics.ts')).metrics(o, c),
+    { examples: ['metrics --context production', 'metrics --scrape-config'] },
+  ).option('--scrape-config', 'on a machine: open an address for Prometheus, and print its configuration');
   add<RunCommandOptions>(
     'run',
     "run a command with a service's environment; on a cluster, in a new pod with its image",

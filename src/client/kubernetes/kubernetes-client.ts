@@ -1,5 +1,7 @@
 /** The `AppClient` for an application on a cluster. It needs only the API server, and never reaches a pod directly. */
+import { UserError } from '../../base/errors.ts';
 import { logLineAsText } from '../../base/log.ts';
+import type { MetricsReport } from '../../base/metrics/merge.ts';
 import type { AppStatus } from '../../controller/control.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import type { History } from '../../platform/history.ts';
@@ -117,6 +119,15 @@ export class KubernetesClient implements AppClient {
 
   async backup(): Promise<BackupAccess> {
     return (await import('./backup.ts')).clusterBackup(await this.app(), this.#target);
+  }
+
+  async metrics(): Promise<MetricsReport> {
+    return (await import('./metrics.ts')).clusterMetrics(await this.app(), await this.status());
+  }
+
+  serveMetrics(): Promise<never> {
+    const advice = "set monitoring.podMonitor.enabled in the controller's chart";
+    return Promise.reject(new UserError(`--scrape-config is for a machine; on a cluster, ${advice}`));
   }
 
   async #appControl(): Promise<ClusterControl> {

@@ -70,6 +70,8 @@ export function controlClient(path: string): MachineControl {
       return response.status === 404 ? NO_HISTORY : (resultOf(response) as History);
     },
     runJob: (name) => post('/run-job', { name }),
+    metrics: () => get('/metrics'),
+    serveMetrics: () => post('/serve-metrics'),
     end: async () => void (await post('/end')),
   };
 }
@@ -88,6 +90,10 @@ async function call(socketPath: string, sent: Exchange): Promise<unknown> {
 }
 
 function resultOf({ status, text }: { status: number; text: string }): unknown {
+  if (status === 404)
+    throw new UserError(
+      'the running controller is too old for this command; replace it: holdfast up --detach',
+    );
   const answer: unknown = JSON.parse(text);
   if (status < 400) return answer;
   const { error, kind } = answer as { error?: string; kind?: string };

@@ -1,6 +1,7 @@
 /** The `AppClient` for an application on this machine. It uses the control socket and the state folder. */
 import { UserError } from '../../base/errors.ts';
-import type { AppStatus, Detail, MachineControl } from '../../controller/control.ts';
+import type { MetricsReport } from '../../base/metrics/merge.ts';
+import type { AppStatus, Detail, MachineControl, MetricsEndpoint } from '../../controller/control.ts';
 import type { History } from '../../platform/history.ts';
 import type { JobResult } from '../../platform/job-status.ts';
 import { checkStateFolder } from '../../platform/machine/state/open-state-folder.ts';
@@ -119,6 +120,14 @@ export class MachineClient implements AppClient {
 
   async backup(): Promise<BackupAccess> {
     return (await import('./backup.ts')).machineBackup(this.location, this.#target);
+  }
+
+  metrics(): Promise<MetricsReport> {
+    return this.#request((control) => control.metrics());
+  }
+
+  serveMetrics(): Promise<MetricsEndpoint> {
+    return this.#request((control) => control.serveMetrics());
   }
 
   /** A missing controller is the user's to fix before the first response, and a failure after it. */

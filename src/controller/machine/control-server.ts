@@ -47,6 +47,8 @@ export function controlApi(control: MachineControl): Hono {
   );
   api.post('/migrate', async (c) => c.json((await control.migrate()) ?? null));
   api.post('/run-job', async (c) => c.json(await control.runJob(jobBody.parse(await c.req.json()).name)));
+  api.get('/metrics', async (c) => c.json(await control.metrics()));
+  api.post('/serve-metrics', async (c) => c.json(await control.serveMetrics()));
   api.post('/end', async (c) => {
     await control.end();
     return c.json({ ended: true });

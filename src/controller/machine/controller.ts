@@ -27,6 +27,7 @@ import { downgradeBlocker } from '../contract.ts';
 import { LoadScaling } from '../load-scaling.ts';
 import { observeAndPlan } from '../observe-and-plan.ts';
 import { isSettled, MACHINE_PHASES, type NamedPhasePlan } from '../plan.ts';
+import { ReconcileCounts } from '../reconcile-counts.ts';
 import { statusOf, withStickySessions } from '../status.ts';
 import { DesiredStore, type MachineDesired } from './desired-store.ts';
 import { changesBetween, type ControllerEvent } from './events.ts';
@@ -44,6 +45,7 @@ const BUSY_FOR = 5_000;
 
 export class Controller<P extends ResolvedApp> {
   readonly store: DesiredStore<P>;
+  readonly reconciles = new ReconcileCounts();
   readonly #platform: Platform<P>;
   readonly #listeners = new Set<(event: ControllerEvent) => void>();
   readonly #pause = new Pause();
@@ -146,14 +148,17 @@ export class Controller<P extends ResolvedApp> {
 
   async #round(): Promise<void> {
     const waiters = this.#roundWaiters.splice(0);
+    const started = performance.now();
     this.#atWork.observe();
     try {
       // The desired state can change during the reconciliation. Steps must use the one that they were planned for.
       const { desired } = this.store;
       if (desired !== undefined) await this.#planAndBegin(desired);
     } catch (error) {
+      this.reconciles.addError();
       this.#emit('application', 'problem', messageOf(error));
     }
+    this.reconciles.add(performance.now() - started);
     for (const resolve of waiters) resolve();
   }
 
@@ -192,6 +197,7 @@ export class Controller<P extends ResolvedApp> {
   }
 
   async #failed(part: string, error: unknown): Promise<void> {
+    this.reconciles.addError();
     this.#emit(part, 'problem', messageOf(error));
     if (!(error instanceof ResolvedAppOutdated)) return;
     await this.store.renew().catch((cause: unknown) => this.#emit(part, 'problem', messageOf(cause)));

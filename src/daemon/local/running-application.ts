@@ -18,6 +18,7 @@ import { refuseOrphans } from '../../platform/machine/processes/orphans.ts';
 import { fileStateStore } from '../../platform/machine/state/file-state-store.ts';
 import { controlSocket, routerSocket } from '../../platform/machine/state/state-folder.ts';
 import type { Status } from '../../platform/status.ts';
+import { MetricsListener } from './metrics-listener.ts';
 import { watchFolder } from './watch-folder.ts';
 
 /** The polling interval that clients should use, in ms. */
@@ -71,6 +72,7 @@ async function start({ controller, machine, setup }: ControllerSetup): Promise<R
       try {
         stopping.abort();
         await running;
+        await scrapes.close();
         await finish();
       } finally {
         // Anything that could not be stopped is left to the next `down`, which needs the lock. The socket file is
@@ -84,8 +86,16 @@ async function start({ controller, machine, setup }: ControllerSetup): Promise<R
   };
   const end: RunningApplication['end'] = (progress, hurry) =>
     stop({ kind: 'ended' }, () => machine.platform.end(progress, hurry));
-  const control = controlOf({ controller, machine, setup }, end, stopping.signal);
+  const metrics: MachineControl['metrics'] = async () =>
+    (await import('./machine-metrics.ts')).machineMetrics(controller, setup.state);
+  const scrapes = new MetricsListener(setup.state, metrics);
+  const control = {
+    ...controlOf({ controller, machine, setup }, end, stopping.signal),
+    metrics,
+    serveMetrics: () => scrapes.open(),
+  };
   const listener = await listenForControl(controlSocket(setup.state), control);
+  void scrapes.resume();
   const running = controller.run(stopping.signal);
   void watchFolder(setup, machine.lock, stopping.signal).then(
     (why) => why && stop(why, () => Promise.resolve()),
@@ -103,7 +113,7 @@ function controlOf(
   { controller, machine, setup }: ControllerSetup,
   end: RunningApplication['end'],
   stopping: AbortSignal,
-): MachineControl {
+): Omit<MachineControl, 'metrics' | 'serveMetrics'> {
   const history = recordHistory(controller, new RuntimeSocket(routerSocket(setup.state)), stopping);
   const { platform } = machine;
   const statusAfter = async (change: Promise<void>): Promise<Status | undefined> => {

@@ -9,6 +9,7 @@ import { isIPv6 } from 'node:net';
 import { defined } from '../../base/defined.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { createLogger, type LogLevel } from '../../base/log.ts';
+import { METRICS_CONTENT_TYPE } from '../../base/metrics/exposition.ts';
 import { version } from '../../base/own-build.ts';
 import { inClusterConnection } from '../../kube/config/connection.ts';
 import { KubeClient } from '../../kube/kube-client.ts';
@@ -18,6 +19,7 @@ import type { Images } from '../../platform/kubernetes/objects/container-setting
 import { routerStates } from '../../platform/kubernetes/routers/router-states.ts';
 import { sendProbe } from '../../platform/kubernetes/observe/unready-probes.ts';
 import type { DaemonContext } from '../context.ts';
+import { OperatorMetrics } from './operator-metrics.ts';
 import { runOperator, type OperatorDependencies } from './run-operator.ts';
 
 const HEALTH_PORT = '8081';
@@ -39,6 +41,7 @@ export async function clusterController(context: DaemonContext): Promise<number>
   });
   const namespace = env['HOLDFAST_NAMESPACE'];
   let ready = false;
+  const metrics = new OperatorMetrics();
   const dependencies: OperatorDependencies = {
     client,
     ...defined({ namespace: namespace === '' ? undefined : namespace }),
@@ -50,13 +53,14 @@ export async function clusterController(context: DaemonContext): Promise<number>
     routers: routerStates,
     askAgent: fetchAgentReport,
     sendProbe,
+    metrics,
     log,
     now: Date.now,
     random: (bytes) => randomBytes(bytes).toString('base64url'),
     jitter: Math.random,
     onReady: () => (ready = true),
   };
-  const health = await serveHealth(Number(env['HOLDFAST_HEALTH_PORT'] ?? HEALTH_PORT), () => ready);
+  const health = await serveHealth(Number(env['HOLDFAST_HEALTH_PORT'] ?? HEALTH_PORT), () => ready, metrics);
   try {
     await runOperator(dependencies, interrupted);
     return 0;
@@ -79,8 +83,14 @@ function imagesOf(env: DaemonContext['env']): Images {
   };
 }
 
-async function serveHealth(port: number, isReady: () => boolean): Promise<Server> {
+async function serveHealth(port: number, isReady: () => boolean, metrics: OperatorMetrics): Promise<Server> {
   const server = createServer((request, response) => {
+    const [path, query] = (request.url ?? '').split('?');
+    if (path === '/metrics')
+      return void metrics.text(new URLSearchParams(query).get('app') ?? undefined).then(
+        (text) => response.writeHead(200, { 'content-type': METRICS_CONTENT_TYPE }).end(text),
+        () => response.writeHead(500).end(),
+      );
     const isHealthy = request.url === '/live' || (request.url === '/ready' && isReady());
     response.writeHead(isHealthy ? 200 : 503).end();
   });

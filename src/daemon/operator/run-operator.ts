@@ -21,7 +21,8 @@ import { PerApp } from '../../platform/kubernetes/per-app.ts';
 import { ReconcileCache } from '../../platform/kubernetes/reconcile-cache.ts';
 import { UnreadyProbes, type SendProbe } from '../../platform/kubernetes/observe/unready-probes.ts';
 import { LoadSampler } from '../../scaling/load-sampler.ts';
-import { reconcileApp, type ReconcileContext } from './reconcile-app.ts';
+import type { OperatorMetrics } from './operator-metrics.ts';
+import { reconcileApp, type ReconcileContext, type ReconciledApp } from './reconcile-app.ts';
 
 /** How many Apps are reconciled at the same time. */
 const CONCURRENCY = 4;
@@ -36,6 +37,7 @@ export interface OperatorDependencies
   /** Absent where the operator cannot reach pods. */
   readonly askAgent?: FetchAgentReport;
   readonly sendProbe?: SendProbe;
+  readonly metrics?: OperatorMetrics;
   /** Returns a number from 0 to 1, so that replicas do not all retry at the same moment. */
   readonly jitter: () => number;
   /** Called once the cache is synced and this replica could lead. */
@@ -68,10 +70,13 @@ async function reconcileAll(
   signal: AbortSignal,
   mayAct: () => boolean,
 ): Promise<void> {
-  const { cache, log, askAgent: ask, sendProbe } = context;
+  const { cache, log, askAgent: ask, sendProbe, metrics } = context;
+  metrics?.lead(true);
   log('controller', 'became the leader');
   const onError = (key: string, error: unknown): void => {
-    if (!isStaleWrite(error)) log(key, messageOf(error), 'error');
+    if (isStaleWrite(error)) return;
+    log(key, messageOf(error), 'error');
+    metrics?.addError(key);
   };
   const ending = new TerminatingNamespaces({
     now: () => performance.now(),
@@ -81,7 +86,12 @@ async function reconcileAll(
     concurrency: CONCURRENCY,
     work: async (key) => {
       const app = { key, uid: cache.app(key)?.metadata.uid };
-      const again = await ending.look(app, async () => (await reconcileApp(key, shared, mayAct))?.again);
+      const reconcile = (): Promise<ReconciledApp | undefined> => reconcileApp(key, shared, mayAct);
+      const again = await ending.look(
+        app,
+        async () => (await (metrics?.measure(key, reconcile) ?? reconcile()))?.again,
+      );
+      if (app.uid === undefined) metrics?.forget(key);
       if (again !== undefined) queue.addAfter(key, again);
     },
     onError,
@@ -106,6 +116,7 @@ async function reconcileAll(
     await queue.run(signal);
   } finally {
     forget();
+    metrics?.lead(false);
     log('controller', 'is no longer the leader');
   }
 }

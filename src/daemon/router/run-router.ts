@@ -8,6 +8,7 @@ import { RuntimeSocket } from '../../base/haproxy/runtime-socket.ts';
 import { recordTraffic } from '../../platform/history/record-traffic.ts';
 import { readCounters } from '../../routing/router/runtime/traffic-counters.ts';
 import { PORTS } from '../../platform/kubernetes/objects/names.ts';
+import { routerMetrics } from '../../routing/router/runtime/router-metrics.ts';
 import { routerQueries } from './router-queries.ts';
 import { RouterDriver } from './router-driver.ts';
 import { runtimeSocket, type RouterSettings } from '../../platform/kubernetes/objects/router-settings.ts';
@@ -51,7 +52,8 @@ export async function runRouter({ settings, watch, log, interrupted, hurried }: 
   const asked = routerQueries({ haproxy, pins, view: () => source.view(), isReady, token, release });
   const runtime = new RuntimeSocket(runtimeSocket(settings));
   const traffic = recordTraffic(() => readCounters(runtime, rounds.signal), rounds.signal);
-  const server = createAdaptorServer({ fetch: stateApi(asked, traffic).fetch }) as Server;
+  const api = stateApi(asked, traffic, () => routerMetrics(settings.folder));
+  const server = createAdaptorServer({ fetch: api.fetch }) as Server;
   await listen(server);
   const driving = driver.run(rounds.signal);
   try {

@@ -1,9 +1,10 @@
 /**
  * A router's state API, which the kubelet's probes, other routers, drain sidecars and the controller use. Everything
- * except the probes needs the application's internal token.
+ * except the probes and the metrics needs the application's internal token.
  */
 import { Hono } from 'hono';
 import { isSameSecret } from '../../base/digest.ts';
+import { METRICS_CONTENT_TYPE } from '../../base/metrics/exposition.ts';
 import type { Traffic } from '../../platform/history/traffic-recorder.ts';
 import {
   TOKEN_HEADER,
@@ -24,10 +25,15 @@ export interface RouterQueries {
 }
 
 /** Returns the API as a Hono application, which can be tested without a port. */
-export function stateApi(router: RouterQueries, traffic: () => Traffic): Hono {
+export function stateApi(
+  router: RouterQueries,
+  traffic: () => Traffic,
+  metrics: () => Promise<string>,
+): Hono {
   const api = new Hono();
   api.get('/live', (c) => c.text('live\n'));
   api.get('/ready', (c) => (router.isReady ? c.text('ready\n') : c.text('not ready\n', 503)));
+  api.get('/metrics', async (c) => c.body(await metrics(), 200, { 'content-type': METRICS_CONTENT_TYPE }));
   api.use(async (c, next) => {
     if (isSameSecret(c.req.header(TOKEN_HEADER) ?? '', await router.token())) return next();
     return c.json({ error: `the header ${TOKEN_HEADER} is missing or wrong` }, 401);

@@ -20,8 +20,7 @@ import { LocalServer, SINGLE_SERVER, type BackupRole } from '../backup/local-ser
 import { swapInRestore } from '../backup/restored-data.ts';
 import { storedData } from '../data-stamp.ts';
 import { pathWithSstScript } from '../galera/sst-script.ts';
-import { metricsText } from '../metrics/mysqld-metrics.ts';
-import { readServerSnapshot } from '../metrics/server-snapshot.ts';
+import { serverMetrics } from '../metrics/server-metrics.ts';
 import { ChildServer } from '../server/child-server.ts';
 import { DataGuard, GUARD_INTERVAL_MS } from '../server/data-guard.ts';
 import { mismatchProblem } from '../server/data-record.ts';
@@ -49,8 +48,6 @@ import { mountedRecord } from './mounted-record.ts';
 
 /** How long to wait for another agent's server to release the lock, in seconds. */
 const lockWaitSeconds = 60;
-/** The timeout of each metrics query, in ms. Prometheus waits 10 s for the whole scrape. */
-const METRICS_TIMEOUT = 2_000;
 const NO_RECORD =
   'its data directory is empty, and it is waiting for the controller to confirm whether the database is new';
 
@@ -110,8 +107,12 @@ export class DatabaseAgent {
 
   /** Returns the server's metrics in the Prometheus text format. */
   async metrics(): Promise<string> {
-    const admin = this.#server?.accounts?.admin;
-    return metricsText(admin && (await readServerSnapshot(this.#socketPath, admin, METRICS_TIMEOUT)));
+    return serverMetrics({
+      socketPath: this.#socketPath,
+      admin: this.#server?.accounts?.admin,
+      folder: this.#deps.settings.dataFolder,
+      lag: this.#member?.state().then(({ behind }) => behind),
+    });
   }
 
   /** Anyone who has the migrator's password may see the running statements. */

@@ -13,6 +13,7 @@ import {
 import type { SequencerState } from '../sequencer/sequencer.ts';
 import { retryLater, noSuchLog, HttpError, type LedgerResponse } from './response.ts';
 import type { GrowthNotifier } from './growth-notifier.ts';
+import type { LedgerMetrics } from './ledger-metrics.ts';
 import { Prover, type LogView } from './prover.ts';
 import { logNamed, submissionOf, submissionsOf } from './submissions.ts';
 
@@ -21,6 +22,7 @@ export interface RouteDependencies {
   readonly reader: LogReader;
   readonly news: GrowthNotifier;
   readonly guard: LogGuard;
+  readonly metrics: LedgerMetrics;
   readonly state: () => SequencerState;
 }
 
@@ -144,11 +146,12 @@ export class LedgerRoutes {
     if (state.state === 'halted') throw retryLater(503, state.problem);
     if (state.state === 'standby')
       throw retryLater(503, `another ledger process is the sequencer: ${state.leader}`);
+    const started = performance.now();
     try {
       return await inTime(
         Promise.all(this.#parts.queue.add(submissions)),
         'the database is slow or unavailable, so the entry may or may not be appended; retry with the same key',
-      );
+      ).finally(() => this.#parts.metrics.noteAppend(performance.now() - started));
     } catch (error) {
       throw error instanceof QueueFull ? retryLater(429, error.message) : error;
     }

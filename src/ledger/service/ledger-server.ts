@@ -7,6 +7,7 @@ import { timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/errors.ts';
+import { METRICS_CONTENT_TYPE } from '../../base/metrics/exposition.ts';
 import { MAX_REQUEST_BYTES } from '../limits.ts';
 import { HttpError, type LedgerResponse } from './response.ts';
 import { followLog, type FollowRequest } from './follow-log.ts';
@@ -21,6 +22,7 @@ export interface LedgerServerOptions extends Pick<FollowRequest, 'followers'> {
   readonly state: () => { readonly isReady: boolean; readonly [key: string]: unknown };
   /** Returns the leader's URL if that is another process. */
   readonly leader: () => string | undefined;
+  readonly metrics: () => Promise<string>;
   readonly log: Log;
   readonly signal: AbortSignal;
 }
@@ -46,6 +48,12 @@ async function respond(
 ): Promise<void> {
   const { pathname, searchParams: query } = new URL(request.url ?? '/', 'http://ledger');
   if (pathname === '/state') return sendState(response, parts);
+  if (pathname === '/metrics')
+    return send(response, {
+      status: 200,
+      body: await parts.metrics(),
+      headers: { 'content-type': METRICS_CONTENT_TYPE },
+    });
   const path = allowedPath(request, pathname, parts.token);
   const [, log, what] = path;
   if (log !== undefined && what === 'follow')

@@ -12,6 +12,7 @@ import { LogReader } from '../log-reader.ts';
 import { AppendQueue } from '../sequencer/append-queue.ts';
 import { Sequencer, type SequencerState } from '../sequencer/sequencer.ts';
 import { Followers } from './followers.ts';
+import { LedgerMetrics } from './ledger-metrics.ts';
 import { LedgerRoutes } from './ledger-routes.ts';
 import { ledgerServer } from './ledger-server.ts';
 import type { LedgerSettings } from './ledger-settings.ts';
@@ -31,6 +32,7 @@ export async function runLedger(
   const [reader, queue, news] = [new LogReader(url), new AppendQueue(), new GrowthNotifier()];
   const guard = new LogGuard(checkpoints, app, signingKey(settings.seed));
   const followers = new Followers(reader);
+  const metrics = new LedgerMetrics();
   let state: SequencerState = { state: 'starting' };
   const sequencer = new Sequencer({
     url,
@@ -40,6 +42,7 @@ export async function runLedger(
     guard,
     clock: () => performance.timeOrigin + performance.now(),
     onCommit: (heads) => {
+      metrics.noteCommit(heads);
       for (const { log: name, after } of heads) {
         reader.noteCommitted({ log: name, size: after.tree.size });
         followers.noteSize(name, after.tree.size);
@@ -53,8 +56,9 @@ export async function runLedger(
       if (next.state === 'standby') queue.sendElsewhere();
     },
   });
-  const routes = new LedgerRoutes({ queue, reader, news, guard, state: () => state });
+  const routes = new LedgerRoutes({ queue, reader, news, guard, metrics, state: () => state });
   const server = ledgerServer({
+    metrics: () => metrics.text(state, queue.length),
     routes,
     followers,
     token: settings.token,

@@ -9,6 +9,7 @@
 import { accessLogLines } from './access-log.ts';
 import { backendSection, PEERS } from './haproxy-backend.ts';
 import { clientAddressLines } from './client-address.ts';
+import { exporterSection } from './exporter.ts';
 import { address, quoted, token } from '../../../base/haproxy/syntax.ts';
 import { CROWDED_LINE, idleLines, READY_LINES } from './load-balancer.ts';
 import { rateLimitLines, rateLimitSections } from './rate-limits.ts';
@@ -44,6 +45,7 @@ export function haproxyConfig(spec: RouterSpec): string {
     ...spec.backends.flatMap((backend) => backendSection(backend, spec)),
     ...(hasStickySessions(spec) ? syncSection() : []),
     ...(hasStickySessions(spec) && spec.fleet !== undefined ? releasedSection() : []),
+    ...exporterSection(spec.sockets.runtime),
     ...shutdownSection(spec.ends === true),
     ...rateLimitSections(spec),
     ...noRouteSection(spec),

@@ -2,6 +2,7 @@
  * Parses the replies of HAProxy's runtime API. The formats are in chapters 9.1 (CSV) and 9.3 of the management guide.
  * Columns are found by name, so later versions may add more.
  */
+import { EXPORTER_FRONTEND } from '../config/exporter.ts';
 import { RATE_TABLE_PREFIX } from '../config/rate-limits.ts';
 import { isLiveEntry } from '../config/ended-sessions.ts';
 import { SYNCED_SERVER } from '../config/wait-for-sync.ts';
@@ -176,7 +177,10 @@ export interface ClientConnections {
  * `h2_backend_open_streams`.
  */
 export function clientConnections(statistics: string): ClientConnections {
-  const [head = '', ...rows] = statistics.split('\n');
+  // Prometheus is not a client, and must not keep a router from shutting down.
+  const [head = '', ...rows] = statistics
+    .split('\n')
+    .filter((row) => !row.startsWith(`${EXPORTER_FRONTEND},`));
   const columns = head.split(',');
   const total = (column: string): number => {
     const at = columns.indexOf(column);
