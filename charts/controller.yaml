@@ -1,4 +1,4 @@
-# Written by scripts/controller-manifests.ts from the chart 733f6cfc352e2032.
+# Written by scripts/controller-manifests.ts from the chart 9cbdd7a4e2b97197.
 ---
 # Source: holdfast/templates/poddisruptionbudget.yaml
 apiVersion: policy/v1

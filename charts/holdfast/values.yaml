@@ -43,5 +43,20 @@ affinity: {}
 priorityClassName: ''
 
 networkPolicy:
-  # Denies all ingress to the controller except on its probe port.
+  # Denies all ingress to the controller except on its port for probes and metrics.
   enabled: false
+
+monitoring:
+  # Added to the objects below, for the selectors of your Prometheus: { release: kube-prometheus-stack }
+  labels: {}
+  # Scrapes the controller, and every App's routers, database and ledger. It needs the Prometheus Operator's CRDs.
+  podMonitor:
+    enabled: false
+  # A PrometheusRule with the alerts of monitoring/alerts.yaml.
+  rules:
+    enabled: false
+    # Where you publish Holdfast's docs folder. Each alert links to operations.md below it.
+    docsUrl: docs
+  # A ConfigMap with monitoring/dashboard.json, which Grafana's sidecar loads.
+  dashboard:
+    enabled: false

@@ -34,3 +34,8 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- printf "%s:%s" $image.repository (default (index . 1) $image.tag) -}}
 {{- end -}}
 {{- end -}}
+
+{{/* The labels of the monitoring objects. The chart's own win, so that no key occurs twice. */}}
+{{- define "holdfast.monitoringLabels" -}}
+{{- merge (include "holdfast.labels" . | fromYaml) .Values.monitoring.labels | toYaml -}}
+{{- end -}}
