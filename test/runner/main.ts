@@ -18,6 +18,7 @@ import { summary, type Outcome } from './outcome.ts';
 import { runJob, type Job } from './process-run.ts';
 import { makeServerData } from './server-data.ts';
 import { s3Program } from '../backup/s3-server.ts';
+import { fetchPrometheus } from '../metrics/prometheus.ts';
 import { newerMariadb, secondMariadb } from '../support/second-mariadb.ts';
 import { isTestFile, matching, needOf, needOfAll } from './test-files.ts';
 
@@ -92,6 +93,7 @@ async function runTheOthers(): Promise<void> {
     files.some((file) => /^test\/.*backup/.test(file)) && s3Program(),
     files.includes('test/example/gitea.soak.ts') && giteaProgram(),
     files.includes('test/example/queue.soak.ts') && queuePackages(),
+    fetchPrometheus(files),
     buildGoPrograms(files),
   ]);
   const env = { HOLDFAST_TEST_COMPILED: compiled, HOLDFAST_TEST_DATA: data };
