@@ -2,6 +2,7 @@
  * The interface through which programs operate a running application, wherever it runs. It takes plain values and
  * writes no output, so the command line and a web server can both use it. `connect` returns an implementation.
  */
+import type { App } from '../app/model.ts';
 import type { Environment } from '../base/environment.ts';
 import type { MetricsReport } from '../base/metrics/merge.ts';
 import type { ApplicationControl, AppStatus, MetricsEndpoint } from '../controller/control.ts';
@@ -44,6 +45,8 @@ export interface AppClient extends ApplicationControl {
   inspect(): Promise<AppStatus>;
   /** Returns the traffic and the events of the last hour. What cannot be read is explained in `notes`. */
   history(): Promise<History>;
+  /** Returns the desired application: the file on a machine, and the App's spec on a cluster. */
+  definition(): Promise<App>;
   /** Calls `onLine` for each selected line. With `follow` it resolves only when the target is interrupted. */
   logs(query: LogQuery, onLine: (line: LogLine) => void): Promise<void>;
   /** Returns the last lines that an instance or a component has written. */

@@ -35,7 +35,7 @@ export async function readLease(client: AppClient, signal: AbortSignal): Promise
 }
 
 /** The members' own reports are newer than the lease, which names a standby that has stopped until the primary replaces it. */
-function failoverOf(
+export function failoverOf(
   { topology, members = [] }: Status['database'],
   lease: DatabaseLease | undefined,
 ): FailoverReadiness {

@@ -1,5 +1,7 @@
 /** The `AppClient` for an application on a cluster. It needs only the API server, and never reaches a pod directly. */
 import { UserError } from '../../base/errors.ts';
+import type { App } from '../../app/model.ts';
+import { appFromData } from '../../app/parse.ts';
 import { logLineAsText } from '../../base/log.ts';
 import type { MetricsReport } from '../../base/metrics/merge.ts';
 import type { AppStatus } from '../../controller/control.ts';
@@ -20,6 +22,7 @@ import type {
 } from '../app-client.ts';
 import type { BackupAccess } from '../backup/backup-access.ts';
 import { withAgentReports } from './agent-reports.ts';
+import { readApp } from './app-access.ts';
 import { ClusterControl, PACE } from './app-control.ts';
 import { warnOfOtherVersions } from './cluster-versions.ts';
 import { connectCluster, findClusterApp, type Cluster, type ClusterApp } from './connection.ts';
@@ -85,6 +88,11 @@ export class KubernetesClient implements AppClient {
   async history(): Promise<History> {
     const { clusterHistory } = await import('./history.ts');
     return clusterHistory(await this.app(), (await this.status()).services);
+  }
+
+  async definition(): Promise<App> {
+    const { client, ref } = await this.app();
+    return appFromData((await readApp(client, ref)).spec);
   }
 
   async logs(query: LogQuery, onLine: (line: LogLine) => void): Promise<void> {

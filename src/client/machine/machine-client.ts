@@ -1,4 +1,5 @@
 /** The `AppClient` for an application on this machine. It uses the control socket and the state folder. */
+import type { App } from '../../app/model.ts';
 import { UserError } from '../../base/errors.ts';
 import type { MetricsReport } from '../../base/metrics/merge.ts';
 import type { AppStatus, Detail, MachineControl, MetricsEndpoint } from '../../controller/control.ts';
@@ -74,6 +75,11 @@ export class MachineClient implements AppClient {
 
   history(): Promise<History> {
     return this.#request((control) => control.history());
+  }
+
+  async definition(): Promise<App> {
+    const { loadApp } = await import('../../app/load.ts');
+    return (await loadApp(this.#target.app, this.#target.cwd)).app;
   }
 
   async logs(query: LogQuery, onLine: (line: LogLine) => void): Promise<void> {
