@@ -9,7 +9,7 @@ import type { OxlintOverride } from 'oxlint';
 /** A folder may import the layers below its own, and not the other folders of its layer. */
 const LAYERS: readonly (readonly string[])[] = [
   ['cli'],
-  ['daemon'],
+  ['daemon', 'dashboard'],
   ['drill', 'capacity'],
   ['load'],
   ['client'],
@@ -50,14 +50,14 @@ export function forbiddenFor(folder: string): string[] {
 
 /** Returns a rule for each folder, because a pattern matches the relative path as it is written in the import. */
 export function importRules(): OxlintOverride[] {
-  const files = globSync('*/**/*.ts', { cwd: new URL('../src', import.meta.url) });
+  const files = globSync('*/**/*.{ts,tsx}', { cwd: new URL('../src', import.meta.url) });
   return [...new Set(files.map(dirname))].map((folder) => {
     const paths = forbiddenFor(folder).map((path) => relative(folder, path));
     const regex = `^(\\./)?(${paths.map((path) => path.replaceAll('.', '\\.')).join('|')})(/|$)`;
     const message =
       'Imports point down the layers in scripts/import-rules.ts, and into a platform only from its own folders.';
     return {
-      files: [`src/${folder}/*.ts`],
+      files: [`src/${folder}/*.ts`, `src/${folder}/*.tsx`],
       rules: { 'no-restricted-imports': ['error', { patterns: [{ regex, message }] }] },
     };
   });

@@ -1,0 +1,122 @@
+/** Reads and changes an application for the page, through the same `AppClient` as the commands. */
+import type { App } from '../app/model.ts';
+import { hasSeveralServers } from '../app/several-servers.ts';
+import { messageOf, UserError } from '../base/errors.ts';
+import { shellWord } from '../base/shell-command.ts';
+import type { AppClient, Target } from '../client/app-client.ts';
+import { failoverOf, readLease } from '../client/database/health.ts';
+import { switchPrimary } from '../client/database/switchover.ts';
+import { targetFlags } from '../client/problems.ts';
+import type { History } from '../platform/history.ts';
+import type { Status } from '../platform/status.ts';
+import type { Explanation } from '../routing/explain.ts';
+import { LogFeeds } from './log-feeds.ts';
+import { previewOf } from './preview.ts';
+import { problemsOf } from './problems.ts';
+import { SharedPoll } from './shared-poll.ts';
+import { trafficOf } from './traffic.ts';
+import type { Action, Preview, Snapshot, Traffic } from './view.ts';
+
+/** The least time between two reads, in ms. */
+const REST = { status: 900, history: 4_000, definition: 5_000 };
+/** How many existing lines of each log to start with. */
+const FIRST_LINES = 100;
+
+export interface ApplicationOptions {
+  readonly client: AppClient;
+  readonly target: Target;
+  /** Following logs ends only with its client's target, so each reader needs a client of its own. */
+  readonly connect: (target: Target) => Promise<AppClient>;
+  readonly allowsActions: boolean;
+}
+
+export class Application {
+  readonly logs: LogFeeds;
+  readonly #options: ApplicationOptions;
+  readonly #snapshot = new SharedPoll(() => this.#readSnapshot(), REST.status);
+  readonly #history: SharedPoll<History>;
+  readonly #definition: SharedPoll<App>;
+
+  constructor(options: ApplicationOptions) {
+    const { client, target, connect } = options;
+    this.#options = options;
+    this.#history = new SharedPoll(() => client.history(), REST.history);
+    this.#definition = new SharedPoll(() => client.definition(), REST.definition);
+    this.logs = new LogFeeds(async (about, onLine, signal) => {
+      const reader = await connect({ ...target, interrupted: AbortSignal.any([signal, target.interrupted]) });
+      await reader.logs({ about, lines: FIRST_LINES, follow: true }, onLine);
+    });
+  }
+
+  snapshot(): Promise<Snapshot> {
+    return this.#snapshot.get();
+  }
+
+  async traffic(service: string | undefined): Promise<Traffic> {
+    return trafficOf(await this.#history.get(), service);
+  }
+
+  explain(key: string, service: string): Promise<Explanation> {
+    return this.#options.client.explain({ key, service, changes: [] });
+  }
+
+  async preview(action: Action): Promise<Preview> {
+    this.#snapshot.forget();
+    return previewOf(action, await this.#definition.get(), await this.snapshot());
+  }
+
+  /** @param shown the title of the preview that the user has confirmed */
+  async act(action: Action, shown: string): Promise<void> {
+    const { client, target } = this.#options;
+    if ((await this.preview(action)).title !== shown)
+      throw new UserError('the application has changed since the preview, so nothing was done; try again');
+    target.notify(shown);
+    if (action.kind === 'scale') await client.scale({ [action.service]: action.count });
+    else if (action.kind === 'restart') await client.restart(action.service);
+    // Without a server's name, a switchover never turns into a forced choice that discards writes.
+    else await switchPrimary(client, undefined, target);
+    this.#snapshot.forget();
+  }
+
+  async #readSnapshot(): Promise<Snapshot> {
+    const { client, target, allowsActions } = this.#options;
+    const status = await client.inspect();
+    const [at, flags] = [Date.now(), flagsOf(target)];
+    const problems = problemsOf(status, flags, at);
+    // A file that is being edited must not hide the running application.
+    const { routes, services } = await this.#definition.get().catch((error: unknown) => {
+      const command = `holdfast doctor${flags}`;
+      problems.push({ severity: 'warning', part: 'routes', reason: messageOf(error), command });
+      return { routes: [], services: [] };
+    });
+    return {
+      at,
+      where: target.context === undefined ? 'this machine' : `context ${target.context}`,
+      flags,
+      allowsActions,
+      status,
+      routes: routes.map(({ host = '', path, service }) => ({ match: `${host}${path}`, service })),
+      drains: Object.fromEntries(
+        services.flatMap(({ name, stateful }) => (stateful ? [[name, stateful.drain]] : [])),
+      ),
+      problems,
+      ...(await this.#readFailover(status.database)),
+    };
+  }
+
+  async #readFailover(database: Status['database']): Promise<Pick<Snapshot, 'failover' | 'standby'>> {
+    const { client, target } = this.#options;
+    if (database.topology === 'none') return { failover: undefined, standby: undefined };
+    try {
+      const lease = hasSeveralServers(database) ? await readLease(client, target.interrupted) : undefined;
+      return { failover: failoverOf(database, lease), standby: lease?.standby?.id };
+    } catch (error) {
+      const sentence = `This is unknown, because the lease could not be read: ${messageOf(error)}`;
+      return { failover: { sentence, isSafe: false }, standby: undefined };
+    }
+  }
+}
+
+function flagsOf(target: Target): string {
+  return `${target.app === undefined ? '' : ` --app ${shellWord(target.app)}`}${targetFlags(target)}`;
+}

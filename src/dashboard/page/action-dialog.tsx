@@ -1,0 +1,71 @@
+/** Shows what an action would do, and runs it once that is confirmed. */
+import type { VNode } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { messageOf } from '../../base/errors.ts';
+import type { Action, Preview } from '../view.ts';
+import { request } from './api.ts';
+import { Failure, Loading } from './parts.tsx';
+
+const LABELS = { scale: 'Scale', restart: 'Restart', switchover: 'Switch over' };
+
+export function ActionDialog({ first, onClose }: { first: Action; onClose: () => void }): VNode {
+  const dialog = useRef<HTMLDialogElement>(null);
+  const [action, setAction] = useState(first);
+  const [result, setResult] = useState<{ of: Action; preview?: Preview; error?: string }>();
+  const { preview, error } = result?.of === action ? result : { preview: undefined, error: undefined };
+  useEffect(() => dialog.current?.showModal(), []);
+  useEffect(() => {
+    let isCurrent = true;
+    void request<Preview>('actions/preview', action)
+      .then(
+        (found) => ({ preview: found }),
+        (failure: unknown) => ({ error: messageOf(failure) }),
+      )
+      .then((outcome) => isCurrent && setResult({ of: action, ...outcome }));
+    return () => void (isCurrent = false);
+  }, [action]);
+  const run = (): void => {
+    setResult(undefined);
+    request('actions/run', { action, shown: preview?.title }).then(
+      () => dialog.current?.close(),
+      (failure: unknown) => setResult({ of: action, error: messageOf(failure) }),
+    );
+  };
+  return (
+    <dialog ref={dialog} onClose={onClose} aria-labelledby="action-title">
+      <h2 id="action-title">{preview?.title ?? LABELS[action.kind]}</h2>
+      {action.kind === 'scale' && (
+        <label>
+          Instances
+          <input
+            type="number"
+            min="0"
+            defaultValue={action.count}
+            onInput={(event) => setAction({ ...action, count: event.currentTarget.valueAsNumber })}
+          />
+        </label>
+      )}
+      <Effects preview={preview} error={error} />
+      <footer>
+        <button onClick={() => dialog.current?.close()}>Close</button>
+        <button class="primary" disabled={preview === undefined} onClick={run}>
+          {LABELS[action.kind]}
+        </button>
+      </footer>
+    </dialog>
+  );
+}
+
+function Effects({ preview, error }: { preview: Preview | undefined; error: string | undefined }): VNode {
+  if (preview === undefined) return error === undefined ? <Loading /> : <Failure error={error} />;
+  return (
+    <div>
+      <ul>
+        {preview.effects.map((text) => (
+          <li key={text}>{text}</li>
+        ))}
+      </ul>
+      <code>{preview.command}</code>
+    </div>
+  );
+}

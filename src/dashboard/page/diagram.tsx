@@ -1,0 +1,175 @@
+/** The application from left to right: routes, services with their instances, the data, and its copies. */
+import type { ComponentChildren, VNode } from 'preact';
+import { duration } from '../../base/format.ts';
+import type { InstanceStatus, MemberStatus, ServiceStatus } from '../../platform/status.ts';
+import type { Snapshot } from '../view.ts';
+import { Shape, State, toneOf, wordOf } from './parts.tsx';
+import type { ViewProps } from './view-props.ts';
+import { Wires, type Wire } from './wires.tsx';
+
+/** A service with more instances shows the ready ones as shapes without names. */
+const NAMED_INSTANCES = 6;
+/** With more services the columns start at the top, because their middle would be far down the page. */
+const CENTRED_SERVICES = 4;
+
+export function Diagram({ snapshot, propose }: ViewProps): VNode {
+  const { status } = snapshot;
+  // In the order of their services, the routes' lines do not cross.
+  const order = status.services.map(({ name }) => name);
+  const routes = snapshot.routes.toSorted((a, b) => order.indexOf(a.service) - order.indexOf(b.service));
+  return (
+    <div class={`diagram ${status.services.length > CENTRED_SERVICES ? 'tall' : ''}`}>
+      <Wires wires={wiresOf(snapshot)} />
+      <Column title="Routes">
+        {routes.length === 0 && <p class="dim">No routes</p>}
+        {routes.map(({ match, service }) => (
+          <div key={match} class="node route" data-node={`route ${match}`}>
+            <span class="mono">{match}</span>
+            <span class="dim">to {service}</span>
+          </div>
+        ))}
+      </Column>
+      <Column title="Services">
+        {status.services.map((service) => (
+          <Service key={service.name} service={service} propose={propose} />
+        ))}
+      </Column>
+      <Data snapshot={snapshot} />
+      <Copies snapshot={snapshot} />
+    </div>
+  );
+}
+
+function replicasOf({ status }: Snapshot): readonly MemberStatus[] {
+  const { members = [] } = status.database;
+  return members.length < 2 ? [] : members.filter(({ role }) => role !== 'primary');
+}
+
+/** A wire to a node that the application does not have is not drawn. */
+function wiresOf(snapshot: Snapshot): Wire[] {
+  const copy = (to: string, state = ''): Wire => ({
+    from: 'database',
+    to,
+    kind: toneOf(state) === 'bad' ? 'broken' : 'copy',
+  });
+  return [
+    ...snapshot.routes.map(({ match, service }) => ({ from: `route ${match}`, to: `service ${service}` })),
+    ...snapshot.status.services.flatMap(({ name }): Wire[] => [
+      { from: `service ${name}`, to: 'ledger', kind: 'faint' },
+      { from: `service ${name}`, to: 'database' },
+    ]),
+    { from: 'ledger', to: 'database' },
+    ...replicasOf(snapshot).map(({ id, state }) => copy(`member ${id}`, state)),
+    copy('backup', snapshot.status.backup?.state),
+  ];
+}
+
+function Column({ title, children }: { title: string; children: ComponentChildren }): VNode {
+  return (
+    <div class="column">
+      <h3>{title}</h3>
+      <div>{children}</div>
+    </div>
+  );
+}
+
+interface NodeProps {
+  readonly id: string;
+  readonly name: string;
+  readonly state: string;
+  readonly detail: string;
+  readonly children?: ComponentChildren;
+}
+
+function Node({ id, name, state, detail, children }: NodeProps): VNode {
+  return (
+    <div class={`node is-${toneOf(state)}`} data-node={id}>
+      <div class="row">
+        <strong>{name}</strong>
+        <State state={state} />
+      </div>
+      <p class="dim">{detail}</p>
+      {children}
+    </div>
+  );
+}
+
+function Service({ service, propose }: { service: ServiceStatus; propose: ViewProps['propose'] }): VNode {
+  const { name, ready, wanted, stateful, instances } = service;
+  const isSettled = ready >= wanted && instances.every(({ state }) => state === 'ready');
+  const unsettled = instances.some(({ failed }) => failed) ? 'failing' : 'changing';
+  const detail = `${ready} of ${wanted} ready · ${stateful ? 'stateful' : 'stateless'}`;
+  return (
+    <Node id={`service ${name}`} name={name} state={isSettled ? 'ready' : unsettled} detail={detail}>
+      <ul class="instances">
+        {instances.map((one) => (
+          <Instance key={one.id} instance={one} isNamed={instances.length <= NAMED_INSTANCES} />
+        ))}
+      </ul>
+      {propose && (
+        <div class="actions">
+          <button
+            aria-label={`Scale ${name}`}
+            onClick={() => propose({ kind: 'scale', service: name, count: wanted + 1 })}
+          >
+            Scale
+          </button>
+          <button aria-label={`Restart ${name}`} onClick={() => propose({ kind: 'restart', service: name })}>
+            Restart
+          </button>
+        </div>
+      )}
+    </Node>
+  );
+}
+
+function Instance({ instance, isNamed }: { instance: InstanceStatus; isNamed: boolean }): VNode {
+  const { id, state, address, node } = instance;
+  const isReady = state === 'ready';
+  return (
+    <li title={[id, address, node].filter(Boolean).join(' · ')} data-instance={id} data-state={state}>
+      <Shape state={state} />
+      <span class={isNamed || !isReady ? '' : 'unseen'}>{id}</span>
+      <span class={isReady ? 'unseen' : `state ${toneOf(state)}`}>{wordOf(state)}</span>
+    </li>
+  );
+}
+
+function Data({ snapshot: { status } }: { snapshot: Snapshot }): VNode {
+  const { database, ledger } = status;
+  const primary = database.members?.find(({ role }) => role === 'primary');
+  const detail = `${primary === undefined ? 'MariaDB' : 'primary'} · ${database.topology}`;
+  return (
+    <Column title="Data">
+      {ledger && <Node id="ledger" name="ledger" state={ledger.state} detail="orders transactions" />}
+      {database.topology === 'none' ? (
+        <p class="dim">No database</p>
+      ) : (
+        <Node id="database" name={primary?.id ?? 'database'} state={database.state} detail={detail} />
+      )}
+    </Column>
+  );
+}
+
+function Copies({ snapshot }: { snapshot: Snapshot }): VNode {
+  const { backup } = snapshot.status;
+  const until = backup?.until;
+  const reach =
+    until === undefined
+      ? 'nothing to restore yet'
+      : `restorable to ${duration(Math.max(0, snapshot.at - until))} ago`;
+  return (
+    <Column title="Copies">
+      {replicasOf(snapshot).map(({ id, state, behind }) => {
+        const role = id === snapshot.standby ? 'standby' : 'replica';
+        const lag = behind === undefined ? '' : ` · ${behind} s behind`;
+        return <Node key={id} id={`member ${id}`} name={id} state={state} detail={`${role}${lag}`} />;
+      })}
+      {backup ? (
+        <Node id="backup" name="backup" state={backup.state} detail={reach} />
+      ) : (
+        <p class="dim">No backup</p>
+      )}
+    </Column>
+  );
+}

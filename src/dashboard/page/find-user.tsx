@@ -1,0 +1,83 @@
+/** Looks up the owner of a user's key, as `holdfast explain` does. */
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { duration, printable } from '../../base/format.ts';
+import type { Explanation } from '../../routing/explain.ts';
+import { request, usePoll } from './api.ts';
+import { Card, Choice, Failure, State } from './parts.tsx';
+
+const MOVES_SHOWN = 5;
+
+export function FindUser({ services, now }: { services: readonly string[]; now: number }): VNode {
+  const [chosen, setChosen] = useState('');
+  const [typed, setTyped] = useState('');
+  const [key, setKey] = useState('');
+  const service = services.includes(chosen) ? chosen : (services[0] ?? '');
+  const { value: found, error } = usePoll(`${service} ${key}`, 3_000, async () =>
+    key === '' ? undefined : request<Explanation>('explain', { key, service }),
+  );
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    setKey(typed);
+  };
+  return (
+    <Card title="Find a user">
+      <form class="toolbar" onSubmit={submit}>
+        <input
+          type="search"
+          aria-label="User key"
+          placeholder="The user's key, such as the value of the header or cookie"
+          autocomplete="off"
+          onInput={(event) => setTyped(event.currentTarget.value)}
+        />
+        {services.length > 1 && (
+          <Choice label="Service" options={services} value={service} onChange={setChosen} />
+        )}
+        <button class="primary">Find</button>
+      </form>
+      <Failure error={error} />
+      {found && <Found found={found} now={now} />}
+    </Card>
+  );
+}
+
+function Found({ found, now }: { found: Explanation; now: number }): VNode {
+  const facts = {
+    User: printable(found.key),
+    'Served by': found.servedBy ?? 'nobody',
+    Owner: found.owner ?? 'nobody',
+    'Backup owner': found.second ?? 'none',
+    Slot: found.slot,
+  };
+  return (
+    <div class="found">
+      <dl class="facts">
+        {Object.entries(facts).map(([name, value]) => (
+          <div key={name}>
+            <dt>{name}</dt>
+            <dd data-fact={name}>{value}</dd>
+          </div>
+        ))}
+      </dl>
+      <p class="dim inset">{found.reason}</p>
+      <ul class="moves rows" aria-label="Last moves">
+        {found.moves.slice(0, MOVES_SHOWN).map(({ epoch, at, from, to, reason, lost }) => (
+          <li key={epoch}>
+            <span class="dim">{duration(Math.max(0, now - at))} ago</span>
+            <strong>
+              {from ?? 'nobody'} → {to ?? 'nobody'}
+            </strong>
+            <span>
+              {lost === true && (
+                <>
+                  <State state="warning" /> the session was lost:{' '}
+                </>
+              )}
+              {reason}
+            </span>
+          </li>
+        ))}
+      </ul>
+    </div>
+  );
+}

@@ -1,0 +1,151 @@
+/** The database's servers, its failover readiness, the migrations, and what can be restored. */
+import type { VNode } from 'preact';
+import { duration } from '../../../base/format.ts';
+import type { BackupStatus } from '../../../backup/report.ts';
+import type { Snapshot } from '../../view.ts';
+import { dateAndTime } from '../format.ts';
+import { Bar, Card, Empty, Failure, State } from '../parts.tsx';
+import type { ViewProps } from '../view-props.ts';
+
+export function Database({ snapshot, propose }: ViewProps): VNode {
+  const { failover, standby, status } = snapshot;
+  if (failover === undefined)
+    return (
+      <Card title="Database">
+        <Empty title="The application has no database">
+          To get one, add <code>database: {'{ topology: single }'}</code> to holdfast.yaml.
+        </Empty>
+      </Card>
+    );
+  const switchover = propose && standby !== undefined && (
+    <button onClick={() => propose({ kind: 'switchover' })}>Switch over</button>
+  );
+  return (
+    <>
+      <div class="pair">
+        <Card
+          title="If the primary failed now"
+          aside={
+            status.database.topology !== 'external' && <State state={failover.isSafe ? 'safe' : 'at risk'} />
+          }
+        >
+          <p class="lead">{failover.sentence}</p>
+        </Card>
+        <Migrations snapshot={snapshot} />
+      </div>
+      <Card title={`Servers (${status.database.topology})`} aside={switchover}>
+        <Failure error={status.database.problem} />
+        <Members snapshot={snapshot} />
+      </Card>
+      <Card title="Restorable window" aside={status.backup && <State state={status.backup.state} />}>
+        <Failure error={status.backup?.problem} />
+        <Restorable backup={status.backup} now={snapshot.at} />
+      </Card>
+    </>
+  );
+}
+
+function Members({ snapshot: { status, standby } }: { snapshot: Snapshot }): VNode {
+  const { database } = status;
+  const members = database.members ?? [
+    { id: 'database', role: 'primary', state: database.state, address: database.address ?? '' },
+  ];
+  return (
+    <table>
+      <thead>
+        <tr>
+          <th>Server</th>
+          <th>Role</th>
+          <th>State</th>
+          <th class="end">Lag</th>
+          <th class="optional">Position</th>
+          <th class="optional">Address</th>
+        </tr>
+      </thead>
+      <tbody>
+        {members.map(({ id, role, state, behind, gtid, address }) => (
+          <tr key={id} data-member={id} data-role={role}>
+            <th scope="row">{id}</th>
+            <td>
+              <span class={`tag ${role}`}>{id === standby ? 'standby' : role}</span>
+            </td>
+            <td>
+              <State state={state} />
+            </td>
+            <td class="end">{role === 'primary' || behind === undefined ? '–' : `${behind} s`}</td>
+            <td class="optional mono">{gtid}</td>
+            <td class="optional mono">{address}</td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}
+
+function Migrations({ snapshot: { status } }: { snapshot: Snapshot }): VNode {
+  const { state, applied, pending, problem, contract } = status.migrations;
+  const progress = status.waiting.find(({ part, reason }) => part === 'migrations' && reason !== problem);
+  const total = applied + pending;
+  return (
+    <Card title="Migrations" aside={<State state={state} />}>
+      {state === 'none' && <p class="lead">The application has no migrations.</p>}
+      {total > 0 && (
+        <p class="lead progress">
+          <Bar share={applied / total} /> {applied} of {total} files applied
+        </p>
+      )}
+      {progress && <p class="inset">{progress.reason}</p>}
+      {contract && (
+        <p class="inset">
+          Contract <State state={contract.state} /> {contract.files.join(', ')}{' '}
+          <span class="dim">{contract.reason}</span>
+        </p>
+      )}
+      <Failure error={problem} />
+    </Card>
+  );
+}
+
+function Restorable({ backup, now }: { backup: BackupStatus | undefined; now: number }): VNode {
+  if (backup === undefined)
+    return (
+      <Empty title="The database is not backed up">
+        To turn that on, add <code>backup: {'{ to: ./backups }'}</code> to holdfast.yaml.
+      </Empty>
+    );
+  const { from, until, lastBase, verified } = backup;
+  if (from === undefined || until === undefined)
+    return <Empty title="Nothing can be restored yet">{backup.progress}</Empty>;
+  const place = (at: number): string =>
+    `${Math.max(0, Math.min(100, (100 * (at - from)) / Math.max(1, now - from)))}%`;
+  const ago = (at: number | undefined): string =>
+    at === undefined ? 'never' : `${duration(Math.max(0, now - at))} ago`;
+  const facts = {
+    'Newest point': ago(until),
+    '◆ Last base backup': ago(lastBase),
+    'Last verified restore': ago(verified),
+    Archive: backup.to,
+  };
+  return (
+    <>
+      <div class="window">
+        <div class="track hatched" aria-hidden="true">
+          <span style={{ width: place(until) }} />
+          {lastBase !== undefined && <i style={{ left: place(lastBase) }} />}
+        </div>
+        <div class="row">
+          <span>From {dateAndTime(from)}</span>
+          <span class="end">to {dateAndTime(until)}</span>
+        </div>
+      </div>
+      <dl class="facts">
+        {Object.entries(facts).map(([name, value]) => (
+          <div key={name}>
+            <dt>{name}</dt>
+            <dd>{value}</dd>
+          </div>
+        ))}
+      </dl>
+    </>
+  );
+}

@@ -1,0 +1,104 @@
+/** Problems first, then the current traffic and the diagram. */
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { counted } from '../../../base/format.ts';
+import type { JobStatus } from '../../../platform/job-status.ts';
+import type { Problem, Series, Traffic } from '../../view.ts';
+import { request, usePoll } from '../api.ts';
+import { Diagram } from '../diagram.tsx';
+import { EventList } from '../events.tsx';
+import { dateAndTime, latest, MEASURES, number } from '../format.ts';
+import { Card, State } from '../parts.tsx';
+import type { ViewProps } from '../view-props.ts';
+
+const FIRST_PROBLEMS = 5;
+const LAST_EVENTS = 4;
+
+export function Overview(props: ViewProps): VNode {
+  const { status, problems } = props.snapshot;
+  const { value: traffic } = usePoll('traffic', 5_000, () => request<Traffic>('traffic'));
+  const instances = status.services.reduce((sum, service) => sum + service.instances.length, 0);
+  const facts = [status.url, counted(status.services.length, 'service'), counted(instances, 'instance')];
+  return (
+    <>
+      {problems.length > 0 && <Problems problems={problems} />}
+      <div class="tiles">
+        {MEASURES.map(({ name, title, unit }) => (
+          <div key={name} class={`card tile ${name}`}>
+            <h2>{title}</h2>
+            <p class="figure">
+              {number(latest(traffic?.[name] ?? []))} <small>{unit}</small>
+            </p>
+            <Sparkline values={traffic?.[name] ?? []} />
+          </div>
+        ))}
+      </div>
+      <Card title="Application" aside={<span class="dim">{facts.filter(Boolean).join(' · ')}</span>}>
+        <Diagram {...props} />
+      </Card>
+      <Jobs jobs={status.jobs ?? []} />
+      {traffic && (
+        <Card title="Latest events">
+          <EventList events={traffic.events.slice(-LAST_EVENTS)} />
+        </Card>
+      )}
+    </>
+  );
+}
+
+function Problems({ problems }: { problems: readonly Problem[] }): VNode {
+  const [showsAll, setShowsAll] = useState(false);
+  const toggle = problems.length > FIRST_PROBLEMS && (
+    <button onClick={() => setShowsAll(!showsAll)}>
+      {showsAll ? 'Show fewer' : `Show all ${problems.length}`}
+    </button>
+  );
+  const isProgress = problems.every(({ severity }) => severity === 'waiting');
+  return (
+    <Card title={isProgress ? 'In progress' : 'Needs attention'} aside={toggle}>
+      <ul class="problems rows">
+        {problems
+          .slice(0, showsAll ? undefined : FIRST_PROBLEMS)
+          .map(({ severity, part, reason, command }, index) => (
+            <li key={index}>
+              <State state={severity} />
+              <strong>{part}</strong>
+              <span class="reason">{reason}</span>
+              <code>{command}</code>
+            </li>
+          ))}
+      </ul>
+    </Card>
+  );
+}
+
+function Jobs({ jobs }: { jobs: readonly JobStatus[] }): VNode | null {
+  if (jobs.length === 0) return null;
+  return (
+    <Card title="Jobs">
+      <ul class="problems rows">
+        {jobs.map(({ name, state, held, next, schedule }) => (
+          <li key={name}>
+            <State state={state} />
+            <strong>{name}</strong>
+            <span>{held ?? (next === undefined ? '' : `next run ${dateAndTime(next)}`)}</span>
+            <code>{schedule}</code>
+          </li>
+        ))}
+      </ul>
+    </Card>
+  );
+}
+
+function Sparkline({ values }: { values: Series }): VNode {
+  const known = values.filter((value) => value !== null);
+  const peak = Math.max(...known) || 1;
+  const points = known.map((value, index) => `${index},${30 - (27 * value) / peak}`).join(' ');
+  const last = Math.max(1, known.length - 1);
+  return (
+    <svg class="spark" viewBox={`0 0 ${last} 32`} preserveAspectRatio="none" aria-hidden="true">
+      {known.length > 1 && <polygon points={`0,32 ${points} ${last},32`} />}
+      <polyline points={points} />
+    </svg>
+  );
+}
