@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { writePackageImage } from './package-image.js';
+import { writePage } from './package-page.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 if (!`${process.env.INIT_CWD}/`.startsWith(root)) {
@@ -14,6 +15,7 @@ if (!`${process.env.INIT_CWD}/`.startsWith(root)) {
     stdio: 'inherit',
   });
   if (error) process.stderr.write(`holdfast: ${error.message}\n`);
+  if (status === 0) await writePage(root);
   if (status === 0) writePackageImage(root);
   process.exit(status ?? 1);
 }

@@ -1,6 +1,7 @@
 /** `holdfast up` starts an application on this machine, or applies the file to one that is running. */
 import { basename, join } from 'node:path';
 import { EXIT_FAILED, OperationError } from '../base/errors.ts';
+import { shellWord } from '../base/shell-command.ts';
 import { LocalApp } from '../client/local-app.ts';
 import { describeProblems } from '../client/problems.ts';
 import { isDecided } from '../client/readiness.ts';
@@ -126,11 +127,16 @@ function describeApplied({ restart }: UpOptions, isReady: boolean): string {
     : `${file}, but not every instance could be replaced yet.`;
 }
 
+function dashboardHint({ app }: UpOptions): string {
+  return `To watch it in a browser: holdfast dashboard${app === undefined ? '' : ` --app ${shellWord(app)}`}`;
+}
+
 async function report(status: Status | undefined, { local, options, context }: UpCall): Promise<number> {
   if (status === undefined)
     throw new OperationError('the controller has not reported a status; see .holdfast/logs/controller.log');
   if (options.json === true) printJson(context, status);
   else print(context, `\n${painter(context.stdout)('bold', status.url ?? 'no routes')}\n`);
+  if (options.json !== true && status.state === 'ready') print(context, dashboardHint(options), 'stderr');
   if (status.state === 'ready') {
     if (status.router.problem !== undefined) print(context, `router: ${status.router.problem}`, 'stderr');
     return 0;

@@ -2,6 +2,7 @@
 import { InvalidArgumentError } from 'commander';
 import type { ChangeOptions } from '../change.ts';
 import type { AddCommand } from '../command.ts';
+import type { DashboardOptions } from '../dashboard.ts';
 import type { ExplainOptions } from '../explain.ts';
 import type { LogsOptions } from '../logs.ts';
 import type { MetricsOptions } from '../metrics.ts';
@@ -72,6 +73,14 @@ function addAccess(add: AddCommand): void {
     async (c, o) => (await import('../metrics.ts')).metrics(o, c),
     { examples: ['metrics --context production', 'metrics --scrape-config'] },
   ).option('--scrape-config', 'on a machine: open an address for Prometheus, and print its configuration');
+  add<DashboardOptions>(
+    'dashboard',
+    'serve a live page about the application on 127.0.0.1, until Ctrl-C',
+    async (c, o) => (await import('../dashboard.ts')).dashboard(o, c),
+    { examples: ['dashboard', 'dashboard --context production --actions'] },
+  )
+    .option('--actions', 'allow the page to scale, restart and switch over')
+    .option('--port <number>', 'the port on 127.0.0.1 (default: any free one)', port);
   add<RunCommandOptions>(
     'run',
     "run a command with a service's environment; on a cluster, in a new pod with its image",
