@@ -1,5 +1,5 @@
 /** The application from left to right: routes, services with their instances, the data, and its copies. */
-import type { ComponentChildren, VNode } from 'preact';
+import { Fragment, type ComponentChildren, type VNode } from 'preact';
 import { duration } from '../../base/format.ts';
 import type { InstanceStatus, MemberStatus, ServiceStatus } from '../../platform/status.ts';
 import type { Snapshot } from '../view.ts';
@@ -13,27 +13,28 @@ const NAMED_INSTANCES = 6;
 const CENTRED_SERVICES = 4;
 
 export function Diagram({ snapshot, propose }: ViewProps): VNode {
-  const { status } = snapshot;
-  // In the order of their services, the routes' lines do not cross.
-  const order = status.services.map(({ name }) => name);
-  const routes = snapshot.routes.toSorted((a, b) => order.indexOf(a.service) - order.indexOf(b.service));
+  const { routes, status } = snapshot;
   return (
     <div class={`diagram ${status.services.length > CENTRED_SERVICES ? 'tall' : ''}`}>
       <Wires wires={wiresOf(snapshot)} />
-      <Column title="Routes">
-        {routes.length === 0 && <p class="dim">No routes</p>}
-        {routes.map(({ match, service }) => (
-          <div key={match} class="node route" data-node={`route ${match}`}>
-            <span class="mono">{match}</span>
-            <span class="dim">to {service}</span>
-          </div>
-        ))}
-      </Column>
-      <Column title="Services">
+      <div class="services">
+        <h3>Routes</h3>
+        <h3>Services</h3>
         {status.services.map((service) => (
-          <Service key={service.name} service={service} propose={propose} />
+          <Fragment key={service.name}>
+            <div class="routes">
+              {routes
+                .filter((route) => route.service === service.name)
+                .map(({ match }) => (
+                  <div key={match} class="node route mono" data-node={`route ${match}`}>
+                    {match}
+                  </div>
+                ))}
+            </div>
+            <Service service={service} propose={propose} />
+          </Fragment>
         ))}
-      </Column>
+      </div>
       <Data snapshot={snapshot} />
       <Copies snapshot={snapshot} />
     </div>

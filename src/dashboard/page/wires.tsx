@@ -2,6 +2,9 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
+/** Lines that climb more px than this share one vertical trunk, because many long curves would be a blur. */
+const LONGEST_CURVE = 220;
+
 export interface Wire {
   readonly from: string;
   readonly to: string;
@@ -47,5 +50,7 @@ function measure(frame: HTMLElement, wires: readonly Wire[]): { line: string; ki
 function lineBetween(a: DOMRect, b: DOMRect): string {
   if (b.left < a.right) return `M${a.left + a.width / 2} ${a.bottom}V${b.top - 1}`;
   const [start, end, middle] = [a.top + a.height / 2, b.top + b.height / 2, (a.right + b.left) / 2];
+  if (start - end > LONGEST_CURVE)
+    return `M${a.right} ${start}H${middle - 10}q10 0 10-10V${end + 10}q0-10 10-10H${b.left - 1}`;
   return `M${a.right} ${start}C${middle} ${start} ${middle - 6} ${end} ${b.left - 7} ${end}h6`;
 }
