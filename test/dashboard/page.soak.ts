@@ -1,0 +1,132 @@
+/** The dashboard's guards, and its page in Chromium, over a fake application. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { gzipSync } from 'node:zlib';
+import { request } from 'undici';
+import { loadAssets } from '../../src/dashboard/assets.ts';
+import { openPage } from '../example/browser.ts';
+import { assertAccessible, findUser, show, VIEW_NAMES } from './browser.ts';
+import { FakeApplication } from './fake-application.ts';
+
+type Headers = Record<string, string>;
+
+async function statusOf(url: URL | string, headers: Headers = {}, body?: object): Promise<number> {
+  const response = await request(url, {
+    headers,
+    ...(body && { method: 'POST', body: JSON.stringify(body) }),
+  });
+  await response.body.dump();
+  return response.statusCode;
+}
+
+async function admit(link: string): Promise<{ cookie: string; origin: string }> {
+  const { headers } = await fetch(link);
+  const cookie = headers.get('set-cookie') ?? '';
+  assert.match(cookie, /; Path=\/[\w-]{12}\/; HttpOnly; SameSite=Strict$/);
+  assert.match(
+    headers.get('content-security-policy') ?? '',
+    /^default-src 'none'; script-src 'self'; style-src 'self';/,
+  );
+  return { cookie: cookie.split(';')[0] ?? '', origin: new URL(link).origin };
+}
+
+test('only the browser that opened the link is admitted, and only from its own page', async () => {
+  const fake = new FakeApplication();
+  await using dashboard = await fake.serve();
+  const { link } = dashboard;
+  const snapshot = new URL('api/snapshot', link);
+  for (const url of [snapshot, new URL('/', link), new URL('main.js', link), `${link}x`])
+    assert.equal(await statusOf(url), 401);
+  const own = await admit(link);
+  assert.equal(await statusOf(link), 401);
+  assert.equal(await statusOf(snapshot, { cookie: `${own.cookie}x` }), 401);
+  assert.equal(await statusOf(snapshot, { cookie: own.cookie, host: `other.example:${snapshot.port}` }), 403);
+  assert.equal(await statusOf(snapshot, { ...own, origin: 'http://127.0.0.1:1' }), 403);
+  assert.equal(
+    await statusOf(new URL('api/explain', link), { cookie: own.cookie }, { key: 'a', service: 'cart' }),
+    403,
+  );
+  const restart = { action: { kind: 'restart', service: 'web' }, shown: 'Restart web' };
+  assert.equal(await statusOf(new URL('api/actions/run', link), own, restart), 403);
+  assert.deepEqual([fake.polls, fake.changes], [0, []]);
+  assert.equal(await statusOf(snapshot, own), 200);
+  await admit(fake.links[0] ?? '');
+  await assert.rejects(fake.serve({ port: Number(snapshot.port) }), /is in use; choose another --port/);
+});
+
+test('an action runs only as it was shown', async () => {
+  const fake = new FakeApplication();
+  await using dashboard = await fake.serve({ allowsActions: true });
+  const own = await admit(dashboard.link);
+  const run = (count: unknown, shown: string): Promise<number> =>
+    statusOf(new URL('api/actions/run', dashboard.link), own, {
+      action: { kind: 'scale', service: 'web', count },
+      shown,
+    });
+  assert.equal(await run(4, 'Scale web from 5 to 4 instances'), 400);
+  assert.equal(await run('many', ''), 400);
+  assert.equal(await run(4, 'Scale web from 3 to 4 instances'), 200);
+  assert.deepEqual(fake.changes, [{ web: 4 }]);
+});
+
+test('the page is under 150 KB compressed', async (t) => {
+  const bytes = Object.values(await loadAssets()).reduce((sum, text) => sum + gzipSync(text).length, 0);
+  t.diagnostic(`${bytes} bytes`);
+  assert.ok(bytes < 150_000);
+});
+
+test('every view is accessible in the dark and on a phone, and the page recovers from an outage', async () => {
+  const fake = new FakeApplication();
+  fake.changeInstance({ state: 'dead', problem: '<b>exit code 1</b>' });
+  await using dashboard = await fake.serve({ allowsActions: true });
+  await using opened = await openPage(dashboard.link);
+  const { page } = opened;
+  await page.getByText('<b>exit code 1</b>').waitFor();
+  assert.doesNotMatch(page.url(), /token/);
+  await page.getByRole('button', { name: 'Scale cart' }).press('Enter');
+  await page.getByText('holdfast scale cart=4').waitFor();
+  await assertAccessible(page, 'the preview');
+  await page.keyboard.press('Escape');
+  await page.emulateMedia({ colorScheme: 'dark' });
+  await page.setViewportSize({ width: 360, height: 740 });
+  for (const view of VIEW_NAMES) {
+    await show(page, view);
+    if (view === 'Sessions') await findUser(page, '<i>alice</i>');
+    if (view === 'Logs') await page.getByLabel('Search the logs').fill('/cart/499');
+    await assertAccessible(page, view);
+    assert.equal(await page.evaluate('document.documentElement.scrollWidth'), 360, view);
+  }
+  await page.getByRole('link', { name: 'Logs' }).press('1');
+  await page.locator('.diagram').waitFor();
+  assert.deepEqual([opened.errors, fake.changes], [[], []]);
+
+  fake.failure = new Error('the controller has exited');
+  await page.locator('.outage').getByText('the controller has exited').waitFor();
+  assert.equal(await page.locator('[data-instance]').count(), 6);
+  assert.equal(await page.getByRole('button', { name: 'Scale cart' }).count(), 0);
+  await assertAccessible(page, 'disconnected');
+  fake.failure = undefined;
+  await page.locator('.outage').waitFor({ state: 'detached' });
+});
+
+test('the page follows 100 services with 1,000 instances', async (t) => {
+  const fake = new FakeApplication(
+    Array.from({ length: 100 }, (_, n) => `service${n}`),
+    10,
+  );
+  await using dashboard = await fake.serve();
+  await using opened = await openPage(dashboard.link);
+  const { page } = opened;
+  await show(page, 'Overview');
+  assert.equal(await page.locator('[data-instance]').count(), 1_000);
+  const session = await page.context().newCDPSession(page);
+  await session.send('Performance.enable', { timeDomain: 'threadTicks' });
+  fake.changeInstance({ state: 'dead' });
+  await page.getByText('holdfast logs service0-10').waitFor();
+  const { metrics } = await session.send('Performance.getMetrics');
+  t.diagnostic(
+    `CPU seconds until a change was shown: ${metrics.find(({ name }) => name === 'TaskDuration')?.value}`,
+  );
+  for (const view of VIEW_NAMES) await show(page, view);
+  assert.deepEqual(opened.errors, []);
+});
