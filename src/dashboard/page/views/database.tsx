@@ -97,7 +97,8 @@ function Migrations({ snapshot: { status } }: { snapshot: Snapshot }): VNode {
       {progress && <p class="inset">{progress.reason}</p>}
       {contract && (
         <p class="inset">
-          Contract <State state={contract.state} /> {contract.files.join(', ')}{' '}
+          Contract <State state={contract.state} /> {contract.files.join(', ')}
+          <br />
           <span class="dim">{contract.reason}</span>
         </p>
       )}
@@ -124,7 +125,6 @@ function Restorable({ backup, now }: { backup: BackupStatus | undefined; now: nu
     'Newest point': ago(until),
     '◆ Last base backup': ago(lastBase),
     'Last verified restore': ago(verified),
-    Archive: backup.to,
   };
   return (
     <>
