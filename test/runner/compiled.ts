@@ -14,6 +14,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { build, type BuildOptions, type Plugin } from 'esbuild';
+import { loadAssets } from '../../src/dashboard/assets.ts';
 
 /** The files that the program looks up relative to itself. */
 const BESIDE = ['bin/holdfast.js', 'bin/older-node.cjs', 'package.json', 'charts'];
@@ -54,11 +55,13 @@ export async function compile(root: string): Promise<string> {
       logLevel: 'error',
       banner: { js: REQUIRE },
       plugins: [plainHttp],
+      external: ['esbuild'],
     };
     // The bundle must be two folders deep, because it finds files by the same relative paths as its sources.
     const entryPoints = { main: join(root, 'src/main.ts') };
     await build({ ...common, entryPoints, splitting: true, outdir: join(next, 'dist/program') });
     writeFileSync(join(next, 'dist/main.js'), "import './program/main.js';\n");
+    writeFileSync(join(next, 'dist/program/assets.json'), JSON.stringify(await loadAssets()));
     const fixtures = globSync('test/{session/,}fixtures/*.ts', { cwd: root });
     await build({ ...common, entryPoints: fixtures, absWorkingDir: root, outbase: '.', outdir: next });
     rmSync(folder, { recursive: true, force: true });
