@@ -1,24 +1,30 @@
-/** The history of an App comes from its routers and its Events. It needs a test cluster of its own. */
+/** The history, the metrics and the dashboard of an App on a cluster. It needs a test cluster of its own. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect } from '../../src/client/connect.ts';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import { primaryOf } from '../../src/platform/history/status-changes.ts';
+import { assertAccessible, findUser, show, VIEW_NAMES } from '../dashboard/browser.ts';
+import { startDashboard } from '../dashboard/running-example.ts';
+import { openPage } from '../example/browser.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { startHoldfast } from './support/holdfast.ts';
 import { BY_HEADER, NOTES, says, smallApp } from './support/small-app.ts';
 
 const WITHIN = 90_000;
 
-test('traffic, an access log line, a scaling and a failover appear', async (t) => {
+test('traffic, an access log line, a scaling and a failover appear, also in the metrics and the dashboard', async (t) => {
   await using holdfast = await startHoldfast();
   await using app = await smallApp(holdfast, 'history', {
     services: { login: { ...NOTES, instances: { min: 1, max: 3 }, stateful: BY_HEADER } },
     router: { accessLog: true },
+    ledger: { store: 'database' },
     database: { topology: 'replication', instances: 2, memory: '32Mi', storage: '256Mi' },
   });
   await app.ready();
-  await using folder = await AppFolder.create('name: community\nservices: { login: { run: none } }\n');
+  await using folder = await AppFolder.create('name: community\nservices: { login: { run: none } }\n', {
+    env: { KUBECONFIG: holdfast.cluster.kubeconfig },
+  });
   const { signal } = new AbortController();
   const client = await connect({
     context: '.',
@@ -62,4 +68,45 @@ test('traffic, an access log line, a scaling and a failover appear', async (t) =
     history.events.map(({ kind, part }) => `${kind} ${part}`),
     ['release application', 'scaling login', 'failover database'],
   );
+
+  await says(app, 'DatabaseRedundant', 'True');
+  const where = ['--context', '.', '--namespace', app.namespace];
+
+  await t.test('every component has metrics', async () => {
+    const { text, missing } = JSON.parse((await folder.must('metrics', '--json', ...where)).stdout) as {
+      text: string;
+      missing: string[];
+    };
+    assert.deepEqual(missing, []);
+    const names = [
+      'holdfast_reconciles_total',
+      'haproxy_backend_http_responses_total',
+      'mysql_up',
+      'holdfast_database_volume_free_bytes',
+      'holdfast_ledger_leading',
+    ];
+    for (const metric of names) assert.match(text, new RegExp(`^${metric}\\{.*app="community"`, 'm'));
+  });
+
+  await t.test('the dashboard shows every view, and scales', async () => {
+    const { command, link } = await startDashboard(folder, '--actions', ...where);
+    await using opened = await openPage(link);
+    const { page } = opened;
+    for (const view of VIEW_NAMES) {
+      await show(page, view);
+      await assertAccessible(page, view);
+    }
+    await show(page, 'Traffic');
+    await page.locator('.lane [data-kind=failover]').first().waitFor();
+    await show(page, 'Sessions');
+    await findUser(page, 'ann');
+    await show(page, 'Overview');
+    await page.getByRole('button', { name: 'Scale login' }).click();
+    await page.getByRole('dialog').getByText('Scale login from 2 to 3 instances').waitFor();
+    await page.getByRole('dialog').getByRole('button', { name: 'Scale' }).click();
+    await page.getByText('3 of 3 ready').first().waitFor({ timeout: WITHIN });
+    assert.deepEqual(opened.errors, []);
+    command.signal('SIGINT');
+    assert.equal((await command.result).code, 0);
+  });
 });
