@@ -43,7 +43,7 @@ export const PARTS = {
   },
   session: { 'test/session/': { SIMULATIONS: 20_000 } },
   handoff: { 'test/handoff/': { CUTS: 32, SESSIONS: 5_000, LIES: 2, AWAY_SECONDS: 180 } },
-  example: { 'test/example/': {}, 'test/metrics/': {} },
+  example: { 'test/example/': {}, 'test/metrics/': {}, 'test/dashboard/': {} },
   /** All tests that need a cluster, as `npm run test:kubernetes` runs them. */
   kubernetes: { 'test/kubernetes': {}, 'test/cluster/': {}, 'test/charts/': {} },
 };
