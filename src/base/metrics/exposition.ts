@@ -34,7 +34,8 @@ export function withLabels(samples: readonly Sample[], labels: Labels): Sample[]
 
 export async function exposition(samples: readonly Sample[]): Promise<string> {
   if (samples.length === 0) return '';
-  const { Counter, Gauge, Registry } = await import('prom-client');
+  // A bundle gives a CommonJS package only a default export.
+  const { Counter, Gauge, Registry } = (await import('prom-client')).default;
   const registry = new Registry();
   for (const [name, family] of Map.groupBy(samples, (sample) => sample.name)) {
     const labelNames = [...new Set(family.flatMap(({ labels }) => Object.keys(labels)))];

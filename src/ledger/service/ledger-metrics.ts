@@ -47,7 +47,7 @@ export class LedgerMetrics {
 }
 
 async function makeHistograms(): Promise<Histograms> {
-  const client = await import('prom-client');
+  const { default: client } = await import('prom-client');
   const registry = new client.Registry();
   return {
     registry,
