@@ -2,6 +2,7 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import type { Server } from 'node:http';
 import { createAdaptorServer } from '@hono/node-server';
+import { messageOf } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import type { Log } from '../../base/log.ts';
 import { RuntimeSocket } from '../../base/haproxy/runtime-socket.ts';
@@ -53,8 +54,14 @@ export async function runRouter({ settings, watch, log, interrupted, hurried }: 
   const runtime = new RuntimeSocket(runtimeSocket(settings));
   const traffic = recordTraffic(() => readCounters(runtime, rounds.signal), rounds.signal);
   const api = stateApi(asked, traffic, () => routerMetrics(settings.folder));
-  const server = createAdaptorServer({ fetch: api.fetch }) as Server;
-  await listen(server);
+  const { fetch } = api;
+  const [server, local] = [
+    createAdaptorServer({ fetch }) as Server,
+    createAdaptorServer({ fetch }) as Server,
+  ];
+  await listen(server, settings.host);
+  // Commands arrive through a forwarded port, which leads to loopback. Routing does not depend on them.
+  await listen(local, '127.0.0.1').catch((error: unknown) => log(messageOf(error), 'warn'));
   const driving = driver.run(rounds.signal);
   try {
     await aborted(interrupted);
@@ -65,16 +72,14 @@ export async function runRouter({ settings, watch, log, interrupted, hurried }: 
     rounds.abort();
     await driving;
     await driver.finish(FINISH_WITHIN, hurried);
-    server.close();
-    server.closeAllConnections();
+    for (const one of [server, local]) one.close().closeAllConnections();
   }
 }
 
-/** Listens on all of the pod's addresses, because commands arrive through a forwarded port, on loopback. */
-async function listen(server: Server): Promise<void> {
+async function listen(server: Server, host: string): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
-    server.listen(PORTS.state, resolve);
+    server.listen(PORTS.state, host, resolve);
   });
 }
 
