@@ -48,7 +48,7 @@ export interface NumberedLine {
 }
 
 export interface LogBatch {
-  /** Identifies the reader. When it changes the page starts again, because old lines are read anew. */
+  /** Identifies the reader. When it changes the page clears its lines, because a new reader repeats old ones. */
   readonly first: number;
   readonly lines: readonly NumberedLine[];
 }
