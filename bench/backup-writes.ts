@@ -47,15 +47,11 @@ export async function insertRows(app: AppFolder, { isDone, rate, onCommit }: Loa
   return count;
 }
 
-export async function archivingCosts(
-  program: string,
-  progress: (text: string) => void,
-): Promise<Measurement[]> {
+export async function archivingCosts(progress: (text: string) => void): Promise<Measurement[]> {
   await using s3 = await S3Server.start();
   await using app = await createShop({
     backup: inBucket({ endpoint: s3.directEndpoint }),
     env: s3.env,
-    program,
   });
   await start(app);
   progress(`${RATE} writes a second`);

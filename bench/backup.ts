@@ -8,7 +8,6 @@ import { SEQUENCES_PER_RESTORE } from '../src/database/backup/restored-data.ts';
 import { sequenceOf } from '../src/database/replication/gtid.ts';
 import { createShop, json, must, start } from '../test/backup/shop.ts';
 import { until } from '../test/database/command.ts';
-import { compile } from '../test/runner/compiled.ts';
 import type { AppFolder } from '../test/support/app-folder.ts';
 import { write } from '../test/support/database-sql.ts';
 import { archivingCosts, insertRows } from './backup-writes.ts';
@@ -37,19 +36,16 @@ type Progress = (text: string) => void;
 export const backup: Bench = {
   title: 'backups and restores, against mariadb-backup and mariadb-binlog',
   async run(progress) {
-    // Running TypeScript sources takes some 50 MB more than a package or an image does.
-    const program = join(await compile(join(import.meta.dirname, '..')), 'bin/holdfast.js');
     const figures = { writes: archivingCosts, replay, base: baseAndRestore };
     const found: Measurement[] = [];
     for (const [name, measure] of Object.entries(figures))
-      if ((process.env['BACKUP_FIGURES'] ?? name).includes(name))
-        found.push(...(await measure(program, progress)));
+      if ((process.env['BACKUP_FIGURES'] ?? name).includes(name)) found.push(...(await measure(progress)));
     return found;
   },
 };
 
-async function startShop(program: string): Promise<AppFolder> {
-  const app = await createShop({ program });
+async function startShop(): Promise<AppFolder> {
+  const app = await createShop();
   await app.edit('32Mi', '256Mi');
   await start(app);
   const password = await readFile(join(app.state.generated, 'database', adminUser), 'utf8');
@@ -83,8 +79,8 @@ async function compare(
 }
 
 /** Both sides also unpack a small base backup and start a server. */
-async function replay(program: string, progress: Progress): Promise<Measurement[]> {
-  await using app = await startShop(program);
+async function replay(progress: Progress): Promise<Measurement[]> {
+  await using app = await startShop();
   await shell(app, BACK_UP);
   const gtid = await write(app, 'SELECT @@gtid_binlog_pos');
   await insertRows(app, { isDone: (count) => count >= TRANSACTIONS });
@@ -99,8 +95,8 @@ async function replay(program: string, progress: Progress): Promise<Measurement[
   return [{ ...found, goal: found.peer * GOALS.replay, about }];
 }
 
-async function baseAndRestore(program: string, progress: Progress): Promise<Measurement[]> {
-  await using app = await startShop(program);
+async function baseAndRestore(progress: Progress): Promise<Measurement[]> {
+  await using app = await startShop();
   await write(
     app,
     'CREATE TABLE post (id INT PRIMARY KEY, author INT, title VARCHAR(64), body TEXT, KEY (author))',

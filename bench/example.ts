@@ -4,13 +4,14 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFile, cp, mkdtemp, rm, symlink } from 'node:fs/promises';
+import { cp, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { controlSocket, stateFolder } from '../src/platform/machine/state/state-folder.ts';
 import type { Status } from '../src/platform/status.ts';
 import { freePort } from '../test/support/free-port.ts';
+import { program } from '../test/support/programs.ts';
 import { eventually } from './condition.ts';
 import { findProcesses } from './process-cost.ts';
 
@@ -23,15 +24,15 @@ const repository = fileURLToPath(new URL('..', import.meta.url));
 
 export class Example implements AsyncDisposable {
   readonly url: string;
-  readonly #folder: string;
+  readonly folder: string;
 
   private constructor(folder: string, port: number) {
-    this.#folder = folder;
+    this.folder = folder;
     this.url = `http://${HOST}:${port}`;
   }
 
   /** Creates a fresh copy, with a router port that is known before the first start. */
-  static async create(): Promise<Example> {
+  static async create(topology = 'single'): Promise<Example> {
     const folder = await mkdtemp(join(tmpdir(), 'holdfast-bench-'));
     const port = await freePort();
     await cp(join(repository, 'examples/community'), folder, {
@@ -39,7 +40,9 @@ export class Example implements AsyncDisposable {
       filter: (path) => !['.holdfast', 'node_modules'].includes(basename(path)),
     });
     await symlink(join(repository, 'node_modules'), join(folder, 'node_modules'));
-    await appendFile(join(folder, 'holdfast.yaml'), `\nrouter: { port: ${port} }\n`);
+    const file = join(folder, 'holdfast.yaml');
+    const text = (await readFile(file, 'utf8')).replace('topology: single', `topology: ${topology}`);
+    await writeFile(file, `${text}\nrouter: { port: ${port} }\n`);
     return new Example(folder, port);
   }
 
@@ -48,8 +51,8 @@ export class Example implements AsyncDisposable {
    * @throws with the output if it fails
    */
   async command(...args: readonly string[]): Promise<string> {
-    const child = spawn(process.execPath, [join(repository, 'bin/holdfast.js'), ...args], {
-      cwd: this.#folder,
+    const child = spawn(process.execPath, [program, ...args], {
+      cwd: this.folder,
       stdio: ['ignore', 'pipe', 'pipe'],
       timeout: COMMAND_TIMEOUT_MS,
     });
@@ -77,19 +80,19 @@ export class Example implements AsyncDisposable {
 
   /** Returns the pid of the controller that `up --detach` started. */
   controller(): number {
-    const [pid] = findProcesses('controller', join(this.#folder, 'holdfast.yaml'));
+    const [pid] = findProcesses('controller', join(this.folder, 'holdfast.yaml'));
     if (pid === undefined) throw new Error('no controller runs');
     return pid;
   }
 
   /** The router's runtime API socket. */
   get runtimeSocket(): string {
-    return join(stateFolder(this.#folder).sockets, 'router.sock');
+    return join(stateFolder(this.folder).sockets, 'router.sock');
   }
 
   /** The controller's control socket. */
   get controlSocket(): string {
-    return controlSocket(stateFolder(this.#folder));
+    return controlSocket(stateFolder(this.folder));
   }
 
   /** Waits until a member can log in through the router. */
@@ -109,7 +112,7 @@ export class Example implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.command('down');
-    await rm(this.#folder, { recursive: true, force: true });
+    await rm(this.folder, { recursive: true, force: true });
   }
 
   async #answers(path: string, request: RequestInit): Promise<void> {

@@ -1,51 +1,131 @@
-/** Measures the idle controller. */
+/**
+ * Measures the example at rest, with replication and the ledger and without its own services. IDLE_TOPOLOGY chooses
+ * another topology, and IDLE_SETTLE the seconds to wait first.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readlinkSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
+import { defined } from '../src/base/defined.ts';
 import type { Bench } from './bench.ts';
 import { Example } from './example.ts';
-import { childrenOf, cpuSeconds, residentMegabytes } from './process-cost.ts';
+import type { Measurement } from './measurement.ts';
+import { commandLine, cpuSeconds, findProcesses, proportionalMegabytes } from './process-cost.ts';
 
-/** The wait before measuring, which excludes the startup work. */
-const SETTLE_MS = 10_000;
-const WINDOW_MS = 30_000;
-const GOAL_PERCENT = 1;
-const GOAL_MEGABYTES = 150;
+/** The wait before measuring excludes the startup work. */
+const SETTLE_SECONDS = Number(process.env['IDLE_SETTLE'] ?? 30);
+const WINDOW_SECONDS = 30;
+const TOPOLOGY = process.env['IDLE_TOPOLOGY'] ?? 'replication';
+
+interface Component {
+  readonly name: string;
+  readonly commandLine: RegExp;
+  readonly isNode?: true;
+  readonly goals?: { readonly memory?: number; readonly cpu?: number };
+}
+
+const COMPONENTS: readonly Component[] = [
+  {
+    name: 'controller',
+    commandLine: /holdfast\.js controller/,
+    isNode: true,
+    goals: { memory: 60, cpu: 0.5 },
+  },
+  { name: 'agent', commandLine: /holdfast\.js agent/, isNode: true, goals: { memory: 45 } },
+  { name: 'ledger', commandLine: /holdfast\.js ledger/, isNode: true },
+  { name: 'mariadb', commandLine: /^\S*mariadbd / },
+  { name: 'haproxy', commandLine: /^\S*haproxy / },
+];
+
+interface Cost {
+  readonly memory: number;
+  readonly cpu: number;
+}
 
 export const idle: Bench = {
-  title: 'the idle controller of the example',
+  title: `the example at rest, with ${TOPOLOGY} and the ledger`,
   async run(progress) {
-    await using example = await Example.create();
+    await using example = await Example.create(TOPOLOGY);
     await example.command('up', '--detach');
-    const { router } = await example.status();
-    const [controller, haproxy] = [example.controller(), router.pid ?? 0];
-    await delay(SETTLE_MS);
-    progress(`measuring for ${WINDOW_MS / 1000} s`);
-    const start = performance.now();
-    const before = [controller, ...childrenOf(haproxy)].map(cpuSeconds);
-    await delay(WINDOW_MS);
-    const after = [controller, ...childrenOf(haproxy)].map(cpuSeconds);
-    const seconds = (performance.now() - start) / 1000;
-    const share = (at: number): number => (100 * ((after[at] ?? NaN) - (before[at] ?? NaN))) / seconds;
+    progress(`waiting for ${SETTLE_SECONDS} s, then measuring for ${WINDOW_SECONDS} s`);
+    await delay(SETTLE_SECONDS * 1000);
+    const own = findProcesses().filter((pid) => belongsTo(pid, example.folder));
+    const costs = await Promise.all(
+      COMPONENTS.map((component) =>
+        Promise.all(own.filter((pid) => component.commandLine.test(commandLine(pid).join(' '))).map(costOf)),
+      ),
+    );
+    const emptyNode = await emptyNodeMegabytes();
+    const all = total(costs.flat());
     return [
+      { name: 'idle.memory', value: all.memory, unit: 'MB', goal: 550, about: 'PSS of all processes below' },
       {
         name: 'idle.cpu',
-        value: share(0),
+        value: all.cpu,
         unit: '%',
-        goal: GOAL_PERCENT,
-        about: `of one core, over ${WINDOW_MS / 1000} s`,
+        goal: 5,
+        about: `of one core, over ${WINDOW_SECONDS} s`,
       },
-      {
-        name: 'idle.memory',
-        value: residentMegabytes(controller),
-        unit: 'MB',
-        goal: GOAL_MEGABYTES,
-        about: 'resident, Node itself included',
-      },
-      {
-        name: 'idle.haproxy.cpu',
-        value: share(1),
-        unit: '%',
-        about: 'of one core: health checks and status polls',
-      },
+      ...COMPONENTS.flatMap((component, at) => figures(component, costs[at] ?? [], emptyNode)),
     ];
   },
 };
+
+function figures(
+  { name, isNode, goals }: Component,
+  costs: readonly Cost[],
+  emptyNode: number,
+): Measurement[] {
+  if (costs.length === 0) return [];
+  const each = (field: keyof Cost): string => costs.map((cost) => cost[field].toFixed(1)).join(', ');
+  return [
+    {
+      name: `idle.${name}.memory`,
+      value: Math.max(...costs.map(({ memory }) => memory)),
+      unit: 'MB',
+      ...defined({ goal: goals?.memory, peer: isNode && emptyNode }),
+      about: `largest PSS of ${each('memory')}${isNode ? '; peer: Node without a program' : ''}`,
+    },
+    {
+      name: `idle.${name}.cpu`,
+      value: total(costs).cpu,
+      unit: '%',
+      ...defined({ goal: goals?.cpu }),
+      about: `sum of ${each('cpu')}`,
+    },
+  ];
+}
+
+function total(costs: readonly Cost[]): Cost {
+  const sum = (field: keyof Cost): number => costs.reduce((all, cost) => all + cost[field], 0);
+  return { memory: sum('memory'), cpu: sum('cpu') };
+}
+
+function belongsTo(pid: number, folder: string): boolean {
+  try {
+    return commandLine(pid).join(' ').includes(folder) || readlinkSync(`/proc/${pid}/cwd`).startsWith(folder);
+  } catch {
+    // The process has exited, or belongs to another user.
+    return false;
+  }
+}
+
+/** The memory is the highest of one sample per second, because a heap grows and shrinks. */
+async function costOf(pid: number): Promise<Cost> {
+  const [start, before] = [performance.now(), cpuSeconds(pid)];
+  let memory = 0;
+  for (let second = 0; second < WINDOW_SECONDS; second++) {
+    await delay(1000);
+    memory = Math.max(memory, proportionalMegabytes(pid));
+  }
+  return { memory, cpu: (100_000 * (cpuSeconds(pid) - before)) / (performance.now() - start) };
+}
+
+async function emptyNodeMegabytes(): Promise<number> {
+  const child = spawn(process.execPath, ['-e', 'console.log(); process.stdin.resume()']);
+  await once(child.stdout, 'data');
+  const memory = proportionalMegabytes(child.pid ?? 0);
+  child.stdin.end();
+  await once(child, 'exit');
+  return memory;
+}

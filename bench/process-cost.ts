@@ -14,8 +14,17 @@ export function cpuSeconds(pid: number): number {
 
 /** Returns the resident memory in MB (10^6 bytes), including shared pages. */
 export function residentMegabytes(pid: number): number {
-  const kibibytes = /^Rss:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'latin1'))?.[1];
-  return (Number(kibibytes) * 1024) / 1e6;
+  return megabytes(pid, 'Rss');
+}
+
+/** Returns the PSS in MB, in which a page that several processes share is divided among them. */
+export function proportionalMegabytes(pid: number): number {
+  return megabytes(pid, 'Pss');
+}
+
+function megabytes(pid: number, field: string): number {
+  const line = new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm');
+  return (Number(line.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'latin1'))?.[1]) * 1024) / 1e6;
 }
 
 /** Returns the pids of a process's children. */
@@ -42,7 +51,7 @@ export function findProcesses(...args: readonly string[]): number[] {
     });
 }
 
-function commandLine(pid: number): string[] {
+export function commandLine(pid: number): string[] {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
   } catch {

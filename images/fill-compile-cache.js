@@ -1,5 +1,5 @@
 // Loads every module of the program once, so that Node keeps their compiled code in the folder that holdfast.js uses.
-// Argument: the folder of the compiled program.
+// Argument: the folder of the bundled program.
 import { readdirSync } from 'node:fs';
 import { enableCompileCache, flushCompileCache } from 'node:module';
 import { join } from 'node:path';
@@ -7,11 +7,9 @@ import { pathToFileURL } from 'node:url';
 
 enableCompileCache(join(process.env.XDG_CACHE_HOME, 'holdfast'));
 const program = process.argv[2];
-for (const file of readdirSync(program, { recursive: true }).sort()) {
+for (const file of readdirSync(program).sort()) {
   // main.js would run a command. No other module has side effects.
   if (!file.endsWith('.js') || file === 'main.js') continue;
-  // This adapter needs a package that only services install.
-  if (file.endsWith('express-sessions.js')) continue;
   // A module that fails to load is only missing from the cache.
   await import(pathToFileURL(join(program, file)).href).catch((error) => console.error(file, error));
 }

@@ -1,15 +1,10 @@
-// Writes dist/image/, with which the images are built from an installed package. A package has no sources to compile,
-// and npm leaves package-lock.json out of it, so the Containerfile is derived from that of the repository.
-import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+// Writes dist/image/, with which the images are built from an installed package. A package has no sources to bundle,
+// so the Containerfile is derived from that of the repository.
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const CHANGES = [
   [/^FROM \S+ AS compiled\n.*?\n\n/ms, 'FROM scratch AS compiled\nCOPY dist /build/dist\n\n'],
-  [
-    /^COPY package.json package-lock.json .*\nCOPY examples.*$/m,
-    'COPY package.json ./\nCOPY dist/image/lock.json package-lock.json\n' +
-      'COPY dist/image/workspace.json examples/community/package.json',
-  ],
   [/From the repository(.*\n.*)images\/Containerfile/, "From the package's folder$1dist/image/Containerfile"],
 ];
 const IGNORE = '*\n!bin\n!dist\n!images/fill-compile-cache.js\n!package.json\n!LICENSE\n**/*.d.ts\n';
@@ -24,6 +19,4 @@ export function writePackageImage(root) {
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, 'Containerfile'), text);
   writeFileSync(join(folder, 'Containerfile.dockerignore'), IGNORE);
-  copyFileSync(join(root, 'package-lock.json'), join(folder, 'lock.json'));
-  copyFileSync(join(root, 'examples/community/package.json'), join(folder, 'workspace.json'));
 }

@@ -1,6 +1,6 @@
 /** Looks up one of the `environments` in `holdfast.yaml`. */
 import { resolve } from 'node:path';
-import type { z } from 'zod';
+import type * as z from 'zod';
 import { UserError } from '../base/errors.ts';
 import { nearestName } from '../base/nearest-name.ts';
 import { valueAt } from '../base/raw-value.ts';

@@ -1,5 +1,5 @@
 /** The state of an application's backups, as the backup process reports it and `status` shows it. Pure. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { duration, timeText } from '../base/format.ts';
 
 const time = (description: string): z.ZodExactOptional<z.ZodInt> =>

@@ -1,13 +1,17 @@
+/** Locates Holdfast's own files. Other modules ask here, because the bundle does not keep their depth. */
 /**
  * Locates Holdfast's own executable, for the processes that it starts. Compiled files must keep this depth of two
  * folders.
  */
 // A namespace import is needed because Node 20 does not export `getCompileCacheDir`.
 import * as modules from 'node:module';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-export const ownProgram: string = fileURLToPath(new URL('../../bin/holdfast.js', import.meta.url));
+/** The folder of the checkout or the installed package. */
+export const PACKAGE_FOLDER: string = fileURLToPath(new URL('../..', import.meta.url));
+
+export const ownProgram: string = join(PACKAGE_FOLDER, 'bin/holdfast.js');
 
 /**
  * Returns NODE_COMPILE_CACHE for a child process, so that it shares this process's compile cache.

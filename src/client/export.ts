@@ -1,6 +1,6 @@
 /** Exports a `holdfast.yaml` as a Helm chart that needs no further values. */
-import { resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join, resolve } from 'node:path';
+import { PACKAGE_FOLDER } from '../base/own-program.ts';
 import { appFromData } from '../app/parse.ts';
 import { notesForCluster } from '../app/platform-keys.ts';
 import { defined } from '../base/defined.ts';
@@ -17,7 +17,7 @@ import { readDeployed, type Deployed } from './kubernetes/export/deployed-images
 import { pinImages, withBuiltMigrations } from './kubernetes/export/pin-images.ts';
 import { readMountedFiles, refuseSecrets } from './kubernetes/export/secret-content.ts';
 
-const APP_CHART = fileURLToPath(new URL('../../charts/app', import.meta.url));
+const APP_CHART = join(PACKAGE_FOLDER, 'charts/app');
 
 export interface ExportRequest {
   readonly folder: string;

@@ -5,10 +5,11 @@ import type { AddressInfo } from 'node:net';
 import { getRequestListener } from '@hono/node-server';
 import { Hono, type Context } from 'hono';
 import { getMimeType } from 'hono/utils/mime';
-import { z } from 'zod';
+import * as z from 'zod';
 import { errorCode, messageOf, UserError } from '../base/errors.ts';
 import { Application, type ApplicationOptions } from './application.ts';
-import { loadAssets, type Assets } from './assets.ts';
+import { loadAssets } from './assets.ts';
+import type { Assets } from './build-assets.ts';
 import { Guard } from './guard.ts';
 
 const service = z.string();

@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import { readIfThere, writeJson } from '../base/files.ts';
 import { serverPaths } from './server/server-config.ts';
 

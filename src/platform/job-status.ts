@@ -1,5 +1,5 @@
 /** The status and the observation of a scheduled job. */
-import { z } from 'zod';
+import * as z from 'zod';
 
 const time = (description: string): z.ZodInt => z.int().describe(`${description}, in ms since the epoch.`);
 

@@ -3,7 +3,7 @@
  * and the CRD both follow from this schema, so the API server cannot prune a field that the controller writes.
  * Field names are released and must not change.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { backupStatusSchema } from '../backup/report.ts';
 import { jobStatusSchema } from './job-status.ts';
 

@@ -4,7 +4,7 @@
  * once, its epoch only increases, and all routers use the same one. A table is never modified in place.
  */
 import { endianness } from 'node:os';
-import { z } from 'zod';
+import * as z from 'zod';
 import { defined } from '../base/defined.ts';
 import { OperationError } from '../base/errors.ts';
 import type { TableKind } from '../app/model.ts';

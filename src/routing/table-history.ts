@@ -3,7 +3,7 @@
  * serves to explain why a user is where they are, and no decision depends on it. Its size is bounded. Every record has
  * its totals, and the newer ones also say which slots moved, so that one slot's last moves can be shown.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { defined } from '../base/defined.ts';
 import { ownerOfSlot, type OwnerTable } from './owner-table.ts';
 import {

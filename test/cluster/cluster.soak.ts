@@ -91,7 +91,7 @@ describe('the test cluster', () => {
     );
     for (const tag of ['test', 'full']) {
       const log = await outputOf(`cache-${tag}`);
-      assert.match(log, /dist\/cli\/main\.js.* was accepted/, tag);
+      assert.match(log, /dist\/program\/main\.js.* was accepted/, tag);
       assert.doesNotMatch(log, /was rejected/, tag);
     }
   });

@@ -44,7 +44,7 @@ const SOURCES = [
   'package.json',
   'package-lock.json',
   'tsconfig.json',
-  'tsconfig.build.json',
+  'scripts/bundle.js',
 ];
 /** How many builds stay in the cache. */
 const KEPT = 4;

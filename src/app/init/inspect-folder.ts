@@ -2,7 +2,7 @@
 import type { Dirent } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import { errorCode, OperationError, UserError } from '../../base/errors.ts';
 import { fileText } from '../../base/file-text.ts';
 import { FRAMEWORK_FILES } from './recognise-framework.ts';

@@ -5,7 +5,7 @@
  * conditions (`oneOf`, `anyOf`, `not`) that name only required keys. Every `error` completes the sentence "expected
  * ...", and every description is one sentence for editors. `platform-keys.ts` lists the keys that apply to one platform.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { backup } from './backup-schema.ts';
 import { database, ledger, migrations } from './database-schema.ts';
 import { environments } from './environment-schema.ts';

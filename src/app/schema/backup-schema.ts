@@ -1,6 +1,6 @@
 /** The schema of `backup`. */
 import { bech32 } from '@scure/base';
-import { z } from 'zod';
+import * as z from 'zod';
 import { parseDuration } from '../../base/units.ts';
 import { LOCATION_PATTERN } from '../backup-location.ts';
 import { cronSchedule, group, mapOf, objectName, sizeWithin, text } from './schema-terms.ts';

@@ -1,5 +1,5 @@
 /** The schemas of `database`, `ledger` and `migrations`. */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { SettingInFile } from '../database-settings.ts';
 import { placementShape } from './placement-schema.ts';
 import { resources } from './resources-schema.ts';

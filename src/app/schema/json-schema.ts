@@ -1,5 +1,5 @@
 /** The schema of `holdfast.yaml` for editors and other tools. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { keysOf, valueAt } from '../../base/raw-value.ts';
 import { appFileSchema } from './app-schema.ts';
 

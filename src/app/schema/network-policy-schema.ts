@@ -1,5 +1,5 @@
 /** The schema of `networkPolicy`. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { group, listOf, namespaceName } from './schema-terms.ts';
 
 export const networkPolicy = group('enabled, monitoringNamespaces', {

@@ -1,5 +1,5 @@
 /** The keys that place a pod and give it an identity. The App has them as defaults, and a service or the database as overrides. */
-import { z } from 'zod';
+import * as z from 'zod';
 import {
   annotations,
   group,

@@ -1,5 +1,5 @@
 /** The keys of a service that say how its process is started and stopped, and where it listens. */
-import { z } from 'zod';
+import * as z from 'zod';
 import {
   filePath,
   group,

@@ -1,6 +1,6 @@
 /** The schemas of `routes` and `router`. */
 import { isIP } from 'node:net';
-import { z } from 'zod';
+import * as z from 'zod';
 import { resources } from './resources-schema.ts';
 import {
   annotations,

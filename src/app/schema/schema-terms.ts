@@ -3,7 +3,7 @@
  * fails.
  */
 import { Cron } from 'croner';
-import { z } from 'zod';
+import * as z from 'zod';
 import {
   CPU_PATTERN,
   DURATION_PATTERN,

@@ -1,5 +1,5 @@
 /** The schema of one service. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { placementShape } from './placement-schema.ts';
 import { processShape } from './process-schema.ts';
 import { resources } from './resources-schema.ts';

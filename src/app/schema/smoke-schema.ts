@@ -1,5 +1,5 @@
 /** The schema of the smoke test. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { group, headerName, httpPath, mapOf, text, wholeNumber } from './schema-terms.ts';
 
 const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];

@@ -1,5 +1,5 @@
 /** The schema of a value's source, which is a map with exactly one kind of source. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { isMap } from '../../base/raw-value.ts';
 import {
   absolutePath,

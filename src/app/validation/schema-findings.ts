@@ -2,7 +2,7 @@
  * Converts Zod issues into findings. The schema's `error` texts say what was expected, and the data supplies what was
  * found. Follow-up errors are dropped, such as a missing `run` when the file has `rnu`.
  */
-import type { z } from 'zod';
+import type * as z from 'zod';
 import type { ValidationFinding } from './finding.ts';
 import { knownKeys } from '../schema/json-schema.ts';
 import { nearestName } from '../../base/nearest-name.ts';

@@ -3,7 +3,7 @@
  * if its number is free, so two writers cannot both continue it.
  */
 import { buffer } from 'node:stream/consumers';
-import type { z } from 'zod';
+import type * as z from 'zod';
 import { noteStreamed } from '../../base/buffer-garbage.ts';
 import { ByteReader } from '../../base/byte-reader.ts';
 import { messageOf, OperationError, UserError } from '../../base/errors.ts';

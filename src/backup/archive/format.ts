@@ -1,5 +1,5 @@
 /** The names and contents of an archive's objects. docs/backup-format.md describes them. Pure. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { sha256 } from '../../base/digest.ts';
 
 export const FORMAT_VERSION = 1;

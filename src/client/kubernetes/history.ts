@@ -2,7 +2,7 @@
  * Reads an App's history with the caller's permissions in its namespace: the traffic from its routers, and the timeline
  * from its Events. The controller is not involved.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { messageOf } from '../../base/errors.ts';
 import { isForbidden } from '../../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';

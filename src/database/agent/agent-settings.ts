@@ -1,5 +1,5 @@
 /** Reads the agent's settings from its environment variables. */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { DatabaseSettings } from '../../app/database-settings.ts';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import { defined } from '../../base/defined.ts';

@@ -1,5 +1,5 @@
 /** The response of the agent's `/state` endpoint. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { stampSchema } from '../data-stamp.ts';
 
 export const agentStateSchema = z.object({

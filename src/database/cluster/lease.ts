@@ -3,7 +3,7 @@
  * no notion of time, so each member measures expiry with its own clock. Pure.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import { memberSchema, type MemberSettings } from './member-settings.ts';
 import type { FailoverTimeouts } from './timeouts.ts';

@@ -1,5 +1,5 @@
 /** How to reach one member of a database with several servers. */
-import { z } from 'zod';
+import * as z from 'zod';
 
 export const memberSchema = z.object({
   id: z.string().regex(/^[a-z0-9-]+$/),

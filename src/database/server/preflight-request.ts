@@ -1,5 +1,5 @@
 /** What the controller tells a preflight Job. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { settingsSchema } from '../settings/settings-file.ts';
 
 /** With this environment variable, `holdfast agent` runs the check instead of a server. It holds the request as JSON. */

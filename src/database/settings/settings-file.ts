@@ -1,6 +1,6 @@
 /** Stores settings as JSON, in a file, a ConfigMap or an environment variable. */
 import { dirname, join } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { DatabaseSettings } from '../../app/database-settings.ts';
 import { shortDigest } from '../../base/digest.ts';
 import { readIfThere } from '../../base/files.ts';

@@ -4,7 +4,7 @@
  * cached until they expire or the API server rejects them.
  */
 import { execFile } from 'node:child_process';
-import { z } from 'zod';
+import * as z from 'zod';
 import { defined } from '../../base/defined.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
 import type { Credentials, Environment } from './connection.ts';

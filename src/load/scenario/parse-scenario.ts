@@ -1,5 +1,5 @@
 /** Parses a scenario file, or reports all of its problems with their positions. Pure. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { keysIn } from '../../app/schema/json-schema.ts';
 import { parseFile, type Validated } from '../../app/parse-file.ts';
 import { valueAt } from '../../base/raw-value.ts';

@@ -1,5 +1,5 @@
 /** The schema of a scenario file. As in the schema of `holdfast.yaml`, every `error` completes "expected ...". */
-import { z } from 'zod';
+import * as z from 'zod';
 import {
   duration,
   group,

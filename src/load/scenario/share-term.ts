@@ -1,5 +1,5 @@
 /** The schema of a percentage in a target. Unlike in `holdfast.yaml` it may have a fraction, as in 99.9%. */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { QuantitySchema } from '../../app/schema/schema-terms.ts';
 
 const PATTERN = /^[0-9]{1,3}(\.[0-9]{1,3})?%$/;

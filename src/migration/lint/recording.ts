@@ -8,7 +8,7 @@
  * The values are synthetic. The rows give the statements something to find. Empty lines are ignored.
  */
 
-import { z } from 'zod';
+import * as z from 'zod';
 import { UserError } from '../../base/errors.ts';
 
 /** The recording's file name in the migrations folder. */

@@ -1,5 +1,5 @@
 /** The controller's client for the handoff protocol, which docs/session-handoff.md describes. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { errorCode, OperationError } from '../../base/errors.ts';
 import type { Member } from '../../protocol/handoff-table.ts';
 import { isAboutEpoch, type TableEncodings } from '../../protocol/table-encodings.ts';

@@ -2,7 +2,7 @@
  * The structure that the controller publishes for the routers on Kubernetes: routes and services, as JSON in a
  * ConfigMap. It has no servers, because routers watch the endpoints themselves.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { OperationError } from '../../base/errors.ts';
 import { type ReplicatedTable } from '../handoff/replicated-table.ts';
 import { decodeStored } from '../handoff/stored-table.ts';

@@ -1,5 +1,5 @@
 /** The schemas of the state API of a router on Kubernetes, shared by the router and its clients. */
-import { z } from 'zod';
+import * as z from 'zod';
 
 export const routedServer = z.object({
   /** The instance id. */

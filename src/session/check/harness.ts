@@ -1,6 +1,6 @@
 /** The harness for protocol checks. It acts as the controller for the checked instance and its peer. */
 import { isDeepStrictEqual } from 'node:util';
-import { z } from 'zod';
+import * as z from 'zod';
 import { OperationError } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import { SLOTS, slotOf } from '../../protocol/slot.ts';

@@ -2,7 +2,7 @@
  * The parts of the Compose specification that `init` translates. Short and long syntaxes parse to one form. Every scalar
  * is a string, so that `1.10` and `022` stay as they were written. Other keys are kept, so that they can be listed.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { placeholder } from './interpolate.ts';
 import { splitWords } from './shell-words.ts';
 

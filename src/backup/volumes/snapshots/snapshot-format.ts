@@ -1,5 +1,5 @@
 /** The names and contents of the objects that hold volumes. docs/backup-format.md describes them. Pure. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { compactTime } from '../../archive/format.ts';
 
 export const SNAPSHOTS = 'snapshots';

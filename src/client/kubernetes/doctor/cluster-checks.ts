@@ -1,5 +1,6 @@
 /** The `doctor` checks of a cluster. Each failed check comes with a remedy. */
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
+import { PACKAGE_FOLDER } from '../../../base/own-program.ts';
 import { shellWord } from '../../../base/shell-command.ts';
 import { OperationError, UserError } from '../../../base/errors.ts';
 import { valueAt } from '../../../base/raw-value.ts';
@@ -25,7 +26,7 @@ type Check = (input: CheckInput) => Promise<Finding | undefined>;
 
 /** The oldest Kubernetes with all features that Holdfast uses: sidecar containers and the preStop sleep action. */
 const OLDEST_MINOR = 30;
-const CHART = shellWord(fileURLToPath(new URL('../../../../charts/holdfast', import.meta.url)));
+const CHART = shellWord(join(PACKAGE_FOLDER, 'charts/holdfast'));
 const INSTALL =
   'holdfast deploy --context NAME --registry REGISTRY, or: ' +
   `helm upgrade --install holdfast ${CHART} --namespace holdfast-system --create-namespace ` +

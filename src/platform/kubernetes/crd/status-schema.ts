@@ -2,7 +2,7 @@
  * The structural schema of an App's `status`: the application's status plus the fields of kstatus, so that a tool which
  * knows nothing of Holdfast can wait for `observedGeneration` and the conditions. The API server prunes any other field.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { defined } from '../../../base/defined.ts';
 import { STATUS_SCHEMA } from '../../status.ts';
 

@@ -1,5 +1,5 @@
 /** A client for the state API of an application's routers. A failed request yields undefined, never an error. */
-import type { z } from 'zod';
+import type * as z from 'zod';
 import { inUrl } from '../../../base/host-and-port.ts';
 import {
   instanceState,

@@ -2,7 +2,7 @@
  * What the backup pod and the controller tell each other in the backups' ConfigMap. The pod cannot mount the volumes, and may not
  * create pods, so it requests a volume agent from the controller. Pure.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 
 /** Each request has its own key, so that several processes can patch the ConfigMap. */
 export const REQUEST_PREFIX = 'request.';

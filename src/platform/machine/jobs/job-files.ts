@@ -4,7 +4,7 @@
  */
 import { mkdir, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import { OperationError } from '../../../base/errors.ts';
 import { isMissing, readIfThere, removeFile, writeFileSafely, writeJson } from '../../../base/files.ts';
 import { shellCommand } from '../../../base/shell-command.ts';

@@ -1,6 +1,6 @@
 /** Remembers an application's ports across restarts, so that addresses that were written down stay valid. */
 import { createHash } from 'node:crypto';
-import { z } from 'zod';
+import * as z from 'zod';
 import { isFree, choosePort } from './ports.ts';
 import { readIfThere, writeJson } from '../../../base/files.ts';
 

@@ -5,7 +5,7 @@
  */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import { OperationError } from '../../../base/errors.ts';
 import { readIfThere, removeFile, writeJson } from '../../../base/files.ts';
 

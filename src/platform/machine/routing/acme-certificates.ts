@@ -4,7 +4,7 @@
  */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Acme } from '../../../app/model.ts';
 import { defined } from '../../../base/defined.ts';
 import { messageOf, OperationError } from '../../../base/errors.ts';

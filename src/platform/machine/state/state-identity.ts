@@ -4,7 +4,7 @@
  */
 import { lstat, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import { UserError } from '../../../base/errors.ts';
 import { isMissing, readIfThere, writeJson } from '../../../base/files.ts';
 import { bootId } from '../../../base/process-identity.ts';

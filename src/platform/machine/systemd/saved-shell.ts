@@ -3,7 +3,7 @@
  * itself, because systemd would read an `EnvironmentFile` as root, from a folder that the user controls.
  */
 import { join } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import { UserError } from '../../../base/errors.ts';
 import { readIfThere, writeJson } from '../../../base/files.ts';
 import type { StateFolder } from '../state/state-folder.ts';

@@ -6,7 +6,7 @@ import { version } from '../../../../base/own-build.ts';
 import { valueAt } from '../../../../base/raw-value.ts';
 import type { KubeObject } from '../../../../kube/kube-object.ts';
 import { appCustomResourceDefinition } from '../../../../platform/kubernetes/crd/app-definition.ts';
-import { PACKAGE_FOLDER } from '../images/wanted-images.ts';
+import { PACKAGE_FOLDER } from '../../../../base/own-program.ts';
 import { INSTALLED_BY } from './controller-plan.ts';
 
 export const CONTROLLER = { namespace: 'holdfast-system', name: 'holdfast' } as const;

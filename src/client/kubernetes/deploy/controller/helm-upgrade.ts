@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Target } from '../../../app-client.ts';
 import { withExplicitContext } from '../../connection.ts';
 import { runTool } from '../images/run-tool.ts';
-import { PACKAGE_FOLDER } from '../images/wanted-images.ts';
+import { PACKAGE_FOLDER } from '../../../../base/own-program.ts';
 import { changedValues, type HelmRelease } from './helm-release.ts';
 
 /** Keeps the user's values, and takes the defaults from the new chart. Helm has it since 3.14. */

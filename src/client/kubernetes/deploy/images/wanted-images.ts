@@ -1,7 +1,7 @@
 /** Lists the images that a deploy needs, and says for which platform they are built. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { PACKAGE_FOLDER } from '../../../../base/own-program.ts';
 import { defined } from '../../../../base/defined.ts';
 import type { Environment } from '../../../../base/environment.ts';
 import { errorCode, messageOf, UserError } from '../../../../base/errors.ts';
@@ -18,9 +18,6 @@ export interface WantedImage extends ImageName {
   /** The services that run it. Holdfast's own images and that of the migrations have none. */
   readonly services: readonly string[];
 }
-
-/** The folder of the checkout or the installed package. */
-export const PACKAGE_FOLDER = fileURLToPath(new URL('../../../../..', import.meta.url));
 
 /** @throws UserError unless the nodes have one architecture, or the user has chosen one */
 export function platformOf(nodes: readonly KubeObject[], env: Environment): string {
