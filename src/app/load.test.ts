@@ -7,7 +7,8 @@ import { UserError } from '../base/errors.ts';
 import { FileError } from './file-error.ts';
 import { initFile } from './init/init-file.ts';
 import { inspectFolder } from './init/inspect-folder.ts';
-import { findAppFile, loadApp } from './load.ts';
+import { loadApp } from './load.ts';
+import { findAppFile } from './locate.ts';
 import { parseApp } from './parse.ts';
 
 const VALID = 'name: shop\nservices: { web: { run: node web.js } }\n';

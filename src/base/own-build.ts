@@ -1,6 +1,6 @@
 /** Identifies the running build of Holdfast. `package.json` is the only source of the version. */
 import { createHash } from 'node:crypto';
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -40,6 +40,9 @@ export function codeHash(folder: string, manifest: string): string {
         hash.update(`\0${name}\0`).update(readFileSync(join(folder, name)));
     }
   };
-  add('');
+  // The bundle's entry point imports its other files by names that are hashes of their contents.
+  const bundle = join(folder, 'program/main.js');
+  if (existsSync(bundle)) hash.update(readFileSync(bundle));
+  else add('');
   return hash.digest('hex').slice(0, 12);
 }

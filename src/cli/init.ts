@@ -6,7 +6,7 @@ import { inspectCompose } from '../app/init/compose/inspect-compose.ts';
 import { initFile } from '../app/init/init-file.ts';
 import { inspectFolder } from '../app/init/inspect-folder.ts';
 import { appJsonSchema } from '../app/schema/json-schema.ts';
-import { APP_FILE_NAME } from '../app/load.ts';
+import { APP_FILE_NAME } from '../app/locate.ts';
 import { parseApp } from '../app/parse.ts';
 import { errorCode, UserError } from '../base/errors.ts';
 import { listed } from '../base/format.ts';

@@ -3,7 +3,7 @@ import { jobId } from '../app/jobs/job-id.ts';
 import { EXIT_FAILED, OperationError } from '../base/errors.ts';
 import { duration } from '../base/format.ts';
 import { connect } from '../client/connect.ts';
-import { describeResult } from '../platform/job-status.ts';
+import { describeResult } from '../platform/job-results.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 

@@ -1,5 +1,5 @@
 import type { App } from '../app/model.ts';
-import { NO_BACKUP } from '../backup/report.ts';
+import { NO_BACKUP } from '../backup/messages.ts';
 
 /** The result of one `doctor` check. */
 export interface Finding {

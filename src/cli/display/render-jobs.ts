@@ -1,7 +1,8 @@
 /** Formats the scheduled jobs of a status. Pure. */
 import { jobId } from '../../app/jobs/job-id.ts';
 import { duration } from '../../base/format.ts';
-import { describeResult, type JobResult, type JobStatus } from '../../platform/job-status.ts';
+import type { JobResult, JobStatus } from '../../platform/job-status.ts';
+import { describeResult } from '../../platform/job-results.ts';
 
 type Paint = (format: 'bold' | 'dim' | 'green' | 'yellow' | 'red', text: string) => string;
 

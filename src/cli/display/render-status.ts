@@ -1,6 +1,6 @@
 /** Formats a status, with one aligned line for each component and instance. Pure. */
 import { styleText } from 'node:util';
-import { NO_BACKUP } from '../../backup/report.ts';
+import { NO_BACKUP } from '../../backup/messages.ts';
 import { defined } from '../../base/defined.ts';
 import { counted, duration } from '../../base/format.ts';
 import { replicationState } from '../../client/database/members.ts';

@@ -85,7 +85,7 @@ export async function migrateStatus(options: MigrateStatusOptions, context: Comm
 /** A user who has set DATABASE_URL but named no folder is asked for the folder, rather than for a holdfast.yaml. */
 async function requireApplication(options: CommonOptions, { cwd, env }: CommandContext): Promise<void> {
   if (options.app !== undefined || options.context !== undefined || !env['DATABASE_URL']) return;
-  const { locateApp } = await import('../../app/load.ts');
+  const { locateApp } = await import('../../app/locate.ts');
   await locateApp(undefined, cwd).catch((cause: unknown) => {
     throw new UserError(
       'which folder has the migrations? Name it for the database in DATABASE_URL; without a folder it is about the application of a holdfast.yaml, and there is none here',

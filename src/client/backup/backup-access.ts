@@ -9,7 +9,7 @@ import type {
   RestoreResult,
   ResultOf,
 } from '../../backup/operations.ts';
-import { NO_BACKUP, stagingCopyOf } from '../../backup/report.ts';
+import { NO_BACKUP, stagingCopyOf } from '../../backup/messages.ts';
 import { UserError } from '../../base/errors.ts';
 
 export type ShowProgress = (text: string) => void;

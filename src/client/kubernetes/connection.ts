@@ -1,5 +1,6 @@
 /** Connects to the cluster that a target names, and finds its App. */
-import { loadApp, locateApp, readTexts } from '../../app/load.ts';
+import { loadApp, readTexts } from '../../app/load.ts';
+import { locateApp } from '../../app/locate.ts';
 import { readYaml } from '../../app/yaml-text.ts';
 import { UserError } from '../../base/errors.ts';
 import { version } from '../../base/own-build.ts';

@@ -5,7 +5,7 @@
 import { isBucket } from '../../app/backup-location.ts';
 import type { App } from '../../app/model.ts';
 import { identityOf } from '../../backup/archive/keys.ts';
-import { NOT_RESTORED_YET } from '../../backup/report.ts';
+import { NOT_RESTORED_YET } from '../../backup/messages.ts';
 import { defined } from '../../base/defined.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { timeText } from '../../base/format.ts';

@@ -1,5 +1,5 @@
 /** Stops an application on a cluster by deleting its App, which keeps its volumes and passwords. */
-import { locateApp } from '../../app/load.ts';
+import { locateApp } from '../../app/locate.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { counted } from '../../base/format.ts';
 import { pollUntil } from '../../base/poll.ts';

@@ -1,6 +1,6 @@
 /** Finds the folder of an application on this machine, and explains why its controller does not respond. */
 import { dirname, resolve } from 'node:path';
-import { locateApp } from '../../app/load.ts';
+import { locateApp } from '../../app/locate.ts';
 import { UserError } from '../../base/errors.ts';
 import { stateFolder, type StateFolder } from '../../platform/machine/state/state-folder.ts';
 import type { Target } from '../app-client.ts';

@@ -2,7 +2,8 @@
 import { existsSync } from 'node:fs';
 import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { loadApp, locateApp } from '../../app/load.ts';
+import { loadApp } from '../../app/load.ts';
+import { locateApp } from '../../app/locate.ts';
 import type { App } from '../../app/model.ts';
 import { compactTime, type ApplicationState } from '../../backup/archive/format.ts';
 import { identityOf } from '../../backup/archive/keys.ts';

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { locateApp } from '../../app/load.ts';
+import { locateApp } from '../../app/locate.ts';
 import { isMissing, syncFolder } from '../../base/files.ts';
 import { checkStateFolder } from '../../platform/machine/state/open-state-folder.ts';
 import { stateFolder } from '../../platform/machine/state/state-folder.ts';

@@ -1,6 +1,7 @@
 /** Sets, lists and removes the user's own secrets, on either platform. No operation returns a value. */
 import { isUtf8 } from 'node:buffer';
-import { loadApp, locateApp } from '../../app/load.ts';
+import { loadApp } from '../../app/load.ts';
+import { locateApp } from '../../app/locate.ts';
 import { secretKey, secretName } from '../../app/schema/value-source.ts';
 import { UserError } from '../../base/errors.ts';
 import { listed } from '../../base/format.ts';

@@ -2,7 +2,7 @@
 import { jobId } from '../../app/jobs/job-id.ts';
 import { hostAndPort } from '../../base/host-and-port.ts';
 import { COMPONENT_NAMES } from '../../platform/components.ts';
-import { describeResult, newResults } from '../../platform/job-status.ts';
+import { describeResult, newResults } from '../../platform/job-results.ts';
 import type { InstanceObservation, Observation } from '../../platform/observation.ts';
 
 export interface ControllerEvent {

@@ -4,7 +4,7 @@
  */
 import { nextTick } from '../../app/jobs/ticks.ts';
 import type { ScheduledJob } from '../../app/model.ts';
-import { TIMED_OUT } from '../../platform/job-status.ts';
+import { TIMED_OUT } from '../../platform/job-results.ts';
 import type { MachineJobStep } from '../../platform/step.ts';
 import { holdOf, observedJob } from '../jobs.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';

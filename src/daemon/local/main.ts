@@ -1,6 +1,7 @@
 /** `holdfast controller` runs an application without a terminal, for `up --detach` and for process supervisors. */
 import { basename, join } from 'node:path';
-import { loadApp, type AppLocation } from '../../app/load.ts';
+import { loadApp } from '../../app/load.ts';
+import type { AppLocation } from '../../app/locate.ts';
 import { createLogger, type Logger } from '../../base/log.ts';
 import { EXIT_TAKEN, type ControllerExit } from '../../client/machine/local-setup.ts';
 import { stateFolder } from '../../platform/machine/state/state-folder.ts';

@@ -1,5 +1,5 @@
 /** Prepares a load test of an application on a cluster. */
-import { locateApp } from '../../app/load.ts';
+import { locateApp } from '../../app/locate.ts';
 import { appFromData } from '../../app/parse.ts';
 import type { AppClient, Target } from '../../client/app-client.ts';
 import { readApp } from '../../client/kubernetes/app-access.ts';

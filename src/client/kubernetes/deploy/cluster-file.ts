@@ -2,7 +2,8 @@
  * Loads a `holdfast.yaml` for a cluster. Keys that work only on a machine are refused, with their position in the file.
  */
 import { dotenvClashes } from '../../../app/dotenv-clashes.ts';
-import { locateApp, readTexts } from '../../../app/load.ts';
+import { readTexts } from '../../../app/load.ts';
+import { locateApp } from '../../../app/locate.ts';
 import type { App, ExternalDatabase, Service, ValueSource } from '../../../app/model.ts';
 import { parseMergedApp } from '../../../app/parse.ts';
 import type { Target } from '../../app-client.ts';

@@ -1,5 +1,5 @@
 /** Runs the `doctor` checks for a cluster, and for the file that would be deployed to it. */
-import { locateApp } from '../../../app/load.ts';
+import { locateApp } from '../../../app/locate.ts';
 import type { App } from '../../../app/model.ts';
 import { UserError } from '../../../base/errors.ts';
 import type { Target } from '../../app-client.ts';

@@ -1,6 +1,7 @@
 /** Derives Events about scheduled jobs from two successive statuses. Pure. */
 import { jobId } from '../../../app/jobs/job-id.ts';
-import { describeResult, newResults, type JobStatus } from '../../job-status.ts';
+import type { JobStatus } from '../../job-status.ts';
+import { describeResult, newResults } from '../../job-results.ts';
 import type { AppEvent } from '../status/events.ts';
 
 /** Returns a Warning for each run that has failed or has got stuck. */

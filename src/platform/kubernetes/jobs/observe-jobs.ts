@@ -3,7 +3,8 @@ import { jobId } from '../../../app/jobs/job-id.ts';
 import type { App } from '../../../app/model.ts';
 import { defined } from '../../../base/defined.ts';
 import { valueAt } from '../../../base/raw-value.ts';
-import { TIMED_OUT, type JobObservation, type JobResult, type JobRun } from '../../job-status.ts';
+import type { JobObservation, JobResult, JobRun } from '../../job-status.ts';
+import { TIMED_OUT } from '../../job-results.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import {
   conditionOf,

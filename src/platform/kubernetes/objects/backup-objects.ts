@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 import type { PodSpec, Volume } from 'kubernetes-types/core/v1.js';
 import { isBucket } from '../../../app/backup-location.ts';
 import type { App, Backup } from '../../../app/model.ts';
-import { NOT_RESTORED_YET, stagingCopyOf } from '../../../backup/report.ts';
+import { NOT_RESTORED_YET, stagingCopyOf } from '../../../backup/messages.ts';
 import {
   backupSettings,
   CREDENTIAL_KEYS,

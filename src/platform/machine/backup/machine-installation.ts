@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { isBucket } from '../../../app/backup-location.ts';
-import { locateApp } from '../../../app/load.ts';
+import { locateApp } from '../../../app/locate.ts';
 import type { Installation } from '../../../backup/installation.ts';
 import type { BackupSettings } from '../../../backup/settings.ts';
 import { disappeared } from '../../../backup/store/folder-store.ts';

@@ -4,31 +4,35 @@
  */
 import { lstat, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import * as z from 'zod';
 import { UserError } from '../../../base/errors.ts';
 import { isMissing, readIfThere, writeJson } from '../../../base/files.ts';
 import { bootId } from '../../../base/process-identity.ts';
 import type { StateFolder } from './state-folder.ts';
 
-const identitySchema = z.object({
-  device: z.string(),
-  inode: z.string(),
+export interface StateIdentity {
+  readonly device: string;
+  readonly inode: string;
   /** The boot id, because device numbers can change with a reboot. */
-  boot: z.string(),
+  readonly boot: string;
   /** The folder of its Unix sockets. */
-  sockets: z.string(),
+  readonly sockets: string;
   /** The folder's path when it was last used. Versions before 0.3.0 did not record it. */
-  root: z.string().optional(),
-});
+  readonly root?: string;
+}
 
-export type StateIdentity = z.infer<typeof identitySchema>;
+/** Every command reads the identity, and loading a schema library for it would slow them all. */
+function isIdentity(value: unknown): value is StateIdentity {
+  const { device, inode, boot, sockets, root = '' } = Object(value) as Record<string, unknown>;
+  return [device, inode, boot, sockets, root].every((field) => typeof field === 'string');
+}
 
 /** Returns the recorded identity, or undefined if none has been recorded yet. */
 export async function recordedIdentity(state: StateFolder): Promise<StateIdentity | undefined> {
   const text = await readIfThere(identityFile(state));
   if (text === undefined) return undefined;
   try {
-    return identitySchema.safeParse(JSON.parse(text)).data;
+    const value: unknown = JSON.parse(text);
+    return isIdentity(value) ? value : undefined;
   } catch {
     // A file that was truncated while being copied counts as missing.
     return undefined;
