@@ -6,6 +6,7 @@ import { parseArgs } from 'node:util';
 import { backfill } from './backfill.ts';
 import { backup } from './backup.ts';
 import type { Bench } from './bench.ts';
+import { commands } from './commands.ts';
 import { databaseCluster } from './database-cluster.ts';
 import { database, galera } from './database.ts';
 import { deploy } from './deploy.ts';
@@ -34,6 +35,7 @@ const benches: Readonly<Record<string, Bench>> = {
   down,
   kill,
   idle,
+  commands,
   router,
   routing,
   session,

@@ -6,10 +6,20 @@ const TICKS_PER_SECOND = 100;
 
 /** Returns the user and system time of a process, in seconds with a resolution of 0.01. */
 export function cpuSeconds(pid: number): number {
+  return secondsAt(pid, 14);
+}
+
+/** Returns the user and system time of this process's children that have exited. */
+export function childrenCpuSeconds(): number {
+  return secondsAt(process.pid, 16);
+}
+
+/** Adds a field of `stat`, numbered as in proc(5), to the next one. */
+function secondsAt(pid: number, field: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-  // The program name in parentheses may contain spaces. utime and stime are fields 14 and 15.
+  // The program name in parentheses is field 2, and may contain spaces.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
+  return (Number(fields[field - 3]) + Number(fields[field - 2])) / TICKS_PER_SECOND;
 }
 
 /** Returns the resident memory in MB (10^6 bytes), including shared pages. */

@@ -45,6 +45,11 @@ export async function bundle(dist) {
     ...BUNDLE_OPTIONS,
     entryPoints: ['src/main.ts'],
     splitting: true,
+    // A process keeps the text of its code, at two bytes per character if a comment has one beyond Latin-1. Names stay,
+    // for stack traces.
+    minifyWhitespace: true,
+    lineLimit: 200,
+    legalComments: 'none',
     metafile: true,
     outdir,
   });

@@ -5,7 +5,6 @@ import { environment, node, root, setUp } from './set-up.js';
 
 setUp();
 const args = [
-  '--max-semi-space-size=2',
   join(root, 'bin', 'holdfast.js'),
   'up',
   '--app',

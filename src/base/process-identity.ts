@@ -75,7 +75,9 @@ function readStat(pid: number): Stat | undefined {
   }
 }
 
+let thisBoot: string | undefined;
+
 /** Returns an id that is unique to this boot of the machine. */
 export function bootId(): string {
-  return readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim();
+  return (thisBoot ??= readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim());
 }

@@ -68,6 +68,29 @@ export function readMachine(parts: readonly ProcessGroup[]): MachineCounters {
   };
 }
 
+/** Reads only CPU times, cheaply enough to do so all the time. */
+export class CpuReader {
+  /** The session of each process at the last reading. A process can leave its session, but not join another. */
+  #sessions = new Map<number, number>();
+
+  /** Returns the CPU seconds of each session, by the pid of its leader. */
+  read(leaders: readonly number[]): Map<number, number> {
+    const used = new Map(leaders.map((pid) => [pid, 0]));
+    const sessions = new Map<number, number>();
+    for (const pid of readdirSync('/proc').map(Number).filter(Number.isInteger)) {
+      const known = this.#sessions.get(pid);
+      const isForeign = known !== undefined && !used.has(known) && !used.has(pid);
+      for (const { session, cpu } of isForeign ? [{ session: known, cpu: 0 }] : statOf(pid)) {
+        sessions.set(pid, session);
+        const before = used.get(session);
+        if (before !== undefined) used.set(session, before + cpu);
+      }
+    }
+    this.#sessions = sessions;
+    return used;
+  }
+}
+
 /** @param allowed the numbers of the CPUs to count; an empty list counts all */
 function cpuTimes(stat: string, allowed: readonly number[]): { busy: number; total: number } {
   const lines = [...stat.matchAll(/^cpu(\d+) +(.*)$/gm)]

@@ -1,6 +1,7 @@
 /** `holdfast up` starts an application on this machine, or applies the file to one that is running. */
 import { basename, join } from 'node:path';
 import { EXIT_FAILED, OperationError } from '../base/errors.ts';
+import { withSmallHeap } from '../base/small-heap.ts';
 import { shellWord } from '../base/shell-command.ts';
 import { LocalApp } from '../client/local-app.ts';
 import { describeProblems } from '../client/problems.ts';
@@ -35,7 +36,7 @@ export async function up(options: UpOptions, context: CommandContext): Promise<n
   if (options.dryRun === true) return showPlan(call);
   if (options.detach === true) return detached(call);
   // The controller is two thirds of all modules, so `--detach` does not load it in this process as well.
-  const { runApplication } = await import('../daemon/local/running-application.ts');
+  const { runApplication } = await withSmallHeap(import('../daemon/local/running-application.ts'));
   const running = await runApplication(local.setup);
   return running === undefined ? applyToRunning(call) : foreground(running, call);
 }

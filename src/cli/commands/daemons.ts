@@ -1,4 +1,5 @@
 /** Defines the long-running processes that `up` or a cluster starts. They are left out of `--help`. */
+import { withSmallHeap } from '../../base/small-heap.ts';
 import type { AddCommand, CommonOptions } from '../command.ts';
 
 interface ControllerOptions extends CommonOptions {
@@ -9,17 +10,17 @@ export function addDaemons(addCommand: AddCommand): void {
   const add: AddCommand = (usage, about, action) => addCommand(usage, about, action, { hidden: true });
   add<ControllerOptions>('controller', 'run the controller without a terminal', async (c, o) =>
     o.cluster === true
-      ? (await import('../../daemon/operator/main.ts')).clusterController(c)
-      : (await import('../../daemon/local/main.ts')).controller(o.app, c),
+      ? (await withSmallHeap(import('../../daemon/operator/main.ts'))).clusterController(c)
+      : (await withSmallHeap(import('../../daemon/local/main.ts'))).controller(o.app, c),
   ).option('--cluster', 'run as the Kubernetes operator, in a pod');
   add('router', 'run a router, in its pod', async (c) =>
-    (await import('../../daemon/router/main.ts')).router(c),
+    (await withSmallHeap(import('../../daemon/router/main.ts'))).router(c),
   );
   add('agent', 'run and supervise a database server', async (c) =>
-    (await import('../../daemon/agent.ts')).agent(c),
+    (await withSmallHeap(import('../../daemon/agent.ts'))).agent(c),
   );
   add('drain', "delay a pod's shutdown until its users have left, as a sidecar", async (c) =>
-    (await import('../../daemon/drain/main.ts')).drain(c),
+    (await withSmallHeap(import('../../daemon/drain/main.ts'))).drain(c),
   );
   add('load', 'run the virtual users of capacity and drill, in a pod', async (c) =>
     (await import('../../daemon/load/main.ts')).load(c),

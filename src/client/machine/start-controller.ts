@@ -7,12 +7,9 @@ import { ownProgram } from '../../base/own-program.ts';
 import { ControllerLost } from './control-client.ts';
 import { EXIT_TAKEN, type LocalSetup } from './local-setup.ts';
 
-/** Without this bound V8 grows the young generation to 50 MB, although a controller allocates little. */
-const CONTROLLER_FLAGS = ['--max-semi-space-size=2'];
-
 /** Returns Node's arguments for the controller of the application in `file`. */
 export function controllerArguments(file: string): string[] {
-  return [...CONTROLLER_FLAGS, ownProgram, 'controller', '--app', file];
+  return [ownProgram, 'controller', '--app', file];
 }
 
 export interface StartedController {

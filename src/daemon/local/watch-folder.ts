@@ -17,9 +17,9 @@ export async function watchFolder(
   lock: ControllerLock,
   signal: AbortSignal,
 ): Promise<ControllerExit | undefined> {
-  const taken = await lock.path();
+  const taken = lock.path();
   while (!signal.aborted) {
-    const now = await lock.path();
+    const now = lock.path();
     if (now === undefined)
       // If only the lock file was removed, a new controller starts in the same folder and takes a new lock.
       return existsSync(state.processes) ? { kind: 'moved', folder } : { kind: 'removed' };

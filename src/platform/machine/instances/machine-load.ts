@@ -11,7 +11,7 @@ import {
 } from '../../../scaling/load.ts';
 import { LoadSampler } from '../../../scaling/load-sampler.ts';
 import type { InstanceObservation, RouterObservation } from '../../observation.ts';
-import { readMachine } from '../../../base/process-usage.ts';
+import { CpuReader } from '../../../base/process-usage.ts';
 
 export interface LoadSources {
   /** Returns the number of sticky sessions on each instance of a service. */
@@ -23,6 +23,7 @@ export interface LoadSources {
 export class MachineLoad {
   readonly #sources: LoadSources;
   readonly #sampler: LoadSampler;
+  readonly #cpu = new CpuReader();
 
   constructor(sources: LoadSources) {
     this.#sources = sources;
@@ -61,15 +62,12 @@ export class MachineLoad {
   ): Promise<[string, InstanceLoad][]> {
     const { name, instances: limits } = service;
     const own = ready.filter((instance) => instance.service === name);
-    const parts = own.map(({ id, pid }) => ({ name: id, pids: pid === undefined ? [] : [pid] }));
-    const used = new Map(
-      limits.cpu === undefined ? [] : readMachine(parts).parts.map(({ name, cpu }) => [name, cpu * 1000]),
-    );
+    const used = limits.cpu === undefined ? undefined : this.#cpu.read(own.flatMap(({ pid }) => pid ?? []));
     const pins = scalesByStickySessions(service) ? await this.#sources.pinsOf(name) : {};
-    return own.map(({ id, incarnation, session }) => {
+    return own.map(({ id, pid = 0, incarnation, session }) => {
       const served = router.backends[name]?.servers.find((server) => server.name === id)?.served;
       const sessions = session?.answer?.sessions ?? pins[id];
-      return [incarnation, defined({ cpu: used.get(id), requests: served, sessions })];
+      return [incarnation, defined({ cpu: used && 1000 * (used.get(pid) ?? 0), requests: served, sessions })];
     });
   }
 }

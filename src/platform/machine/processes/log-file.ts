@@ -3,6 +3,7 @@
  * copying its content to one older file and truncating it. The file is opened in append mode, so the process then
  * continues at the start.
  */
+import { statSync } from 'node:fs';
 import { open, rename, rm, stat, truncate, type FileHandle } from 'node:fs/promises';
 import { isMissing } from '../../../base/files.ts';
 
@@ -90,7 +91,10 @@ export function startLogRotation(
 ): NodeJS.Timeout {
   let running: Promise<void> | undefined;
   const boundAll = async (bytes: number | undefined): Promise<void> => {
-    if (bytes !== undefined) for (const file of files()) await rotateLog(file, bytes);
+    if (bytes === undefined) return;
+    // An asynchronous `stat` costs ten times as much, and a log is rarely too large.
+    const isLarge = (file: string): boolean => (statSync(file, { throwIfNoEntry: false })?.size ?? 0) > bytes;
+    for (const file of files().filter(isLarge)) await rotateLog(file, bytes);
   };
   const over = (): void => (running = undefined);
   return setInterval(

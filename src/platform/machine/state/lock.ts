@@ -1,10 +1,10 @@
 /** The lock that allows one controller for each application. The kernel releases it when its process exits. */
-import { readlink } from 'node:fs/promises';
+import { readlinkSync } from 'node:fs';
 import { lockFile } from '../../../base/file-lock.ts';
 
 export interface ControllerLock {
   /** Returns the current path of the locked file, which follows moves of its folder, or undefined if it was deleted. */
-  path(): Promise<string | undefined>;
+  path(): string | undefined;
   release(): Promise<void>;
 }
 
@@ -16,9 +16,9 @@ export async function tryLock(path: string, searchPath: string): Promise<Control
   const file = await lockFile({ path, searchPath, waitSeconds: 0 });
   if (file === undefined) return undefined;
   return {
-    async path() {
+    path() {
       // The kernel tracks the path of an open file (proc(5)).
-      const path = await readlink(`/proc/self/fd/${file.fd}`);
+      const path = readlinkSync(`/proc/self/fd/${file.fd}`);
       return path.endsWith(' (deleted)') ? undefined : path;
     },
     release: () => file.close(),

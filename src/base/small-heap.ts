@@ -1,0 +1,13 @@
+/** V8's defaults suit a busy server, and let a process that mostly waits grow to 200 MB. */
+
+/**
+ * Loads a long-running process's code, and then makes V8 favor memory over speed. The flags are set here, because
+ * NODE_OPTIONS does not accept them in a pod. They are set last, because V8 rejects the compile cache under other flags.
+ */
+export async function withSmallHeap<Module>(loading: Promise<Module>): Promise<Module> {
+  const module = await loading;
+  const { setFlagsFromString } = await import('node:v8');
+  setFlagsFromString('--optimize-for-size');
+  setFlagsFromString('--semi-space-growth-factor=1');
+  return module;
+}
