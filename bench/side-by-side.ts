@@ -5,7 +5,8 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, readlinkSync } from 'node:fs';
-import { eventually } from './condition.ts';
+import { pollUntil } from '../src/base/poll.ts';
+import { requireProgram } from '../src/base/programs.ts';
 import type { Example } from './example.ts';
 import { commandLine } from './process-cost.ts';
 
@@ -19,6 +20,8 @@ export interface Script {
   readonly commands: readonly Command[];
   /** Everything is up when each of these responds with 2xx. */
   readonly urls: readonly string[];
+  /** The router only has to respond, because its health checks would make the script slower than it need be. */
+  readonly router: string;
 }
 
 /** Copies the commands from the running example. */
@@ -26,12 +29,17 @@ export async function scriptOf(example: Example): Promise<Script> {
   const { services, database, router, ledger } = await example.status();
   const instances = services.flatMap((service) => service.instances);
   return {
-    commands: [database, router, ledger, ...instances].map((part) => commandOf(part?.pid ?? 0)),
-    urls: [
-      ...instances.map(({ address }) => `http://${address}/ready`),
-      `http://${ledger?.address}/state`,
-      `${example.url}/.holdfast/ready`,
+    commands: [
+      ...[database, ledger, ...instances].map((part) => commandOf(part?.pid ?? 0)),
+      // HAProxy's master has replaced its own arguments and environment.
+      {
+        args: [requireProgram('haproxy', process.env['PATH'] ?? ''), '-f', 'haproxy.cfg'],
+        env: {},
+        cwd: commandOf(router.pid ?? 0).cwd,
+      },
     ],
+    urls: [...instances.map(({ address }) => `http://${address}/ready`), `http://${ledger?.address}/state`],
+    router: example.url,
   };
 }
 
@@ -45,13 +53,14 @@ function commandOf(pid: number): Command {
 }
 
 /** Runs the script while the example is down. Returns the seconds until everything responded. */
-export async function timeScript({ commands, urls }: Script): Promise<number> {
+export async function timeScript({ commands, urls, router }: Script): Promise<number> {
   const start = performance.now();
   const children = commands.map(({ args: [program = '', ...args], ...setting }) =>
     spawn(program, args, { ...setting, stdio: 'ignore', detached: true }),
   );
   try {
-    for (const url of urls) await eventually(`${url} responds`, () => responds(url));
+    for (const url of urls) await until(url, ({ ok }) => ok);
+    await until(router, () => true);
     return (performance.now() - start) / 1000;
   } finally {
     // The database shuts down cleanly and last, so that the next start has nothing to recover.
@@ -61,10 +70,14 @@ export async function timeScript({ commands, urls }: Script): Promise<number> {
   }
 }
 
-async function responds(url: string): Promise<true | undefined> {
-  const response = await fetch(url).catch(() => undefined);
-  await response?.arrayBuffer();
-  return response?.ok === true ? true : undefined;
+/** Faster polling would take CPU time from the processes that are starting. */
+async function until(url: string, isUp: (response: Response) => boolean): Promise<void> {
+  const ask = async (): Promise<boolean> => {
+    const response = await fetch(url).catch(() => undefined);
+    await response?.arrayBuffer();
+    return response !== undefined && isUp(response);
+  };
+  if (!(await pollUntil(ask, { interval: 25, timeout: 20_000 }))) throw new Error(`${url} does not respond`);
 }
 
 async function stop(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
