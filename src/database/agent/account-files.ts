@@ -3,10 +3,9 @@
  * Files with other names are ignored.
  */
 import { createHmac } from 'node:crypto';
-import { readdir, readFile, realpath } from 'node:fs/promises';
+import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { UserError } from '../../base/errors.ts';
-import { readIfThere } from '../../base/files.ts';
 import {
   adminUser,
   heartbeatUser,
@@ -17,6 +16,7 @@ import {
   type DatabaseAccounts,
 } from '../accounts.ts';
 import { GROUP_CERTIFICATE } from '../cluster/group-certificate.ts';
+import { readSmallFile } from '../small-file.ts';
 
 /** File name prefixes for the next and the previous value during a rotation. Both values are valid too. */
 export const NEXT = 'next.';
@@ -111,20 +111,24 @@ export function accountsDigest(files: AccountFiles): string {
  * that link returns either all old or all new files, or fails if the swap happens meanwhile.
  */
 export async function readAccountFiles(folder: string): Promise<AccountFiles> {
-  const current = await realpath(join(folder, '..data')).catch(() => folder);
-  const found = await readdir(current).catch((cause: unknown) => {
-    throw new UserError(`the folder ${folder} with the accounts can't be read: mount the Secret there`, {
-      cause,
-    });
-  });
+  const { current, found } = listAccountFolder(folder);
   const accounts = accountFileNames(Object.fromEntries(found.map((name) => [name, ''])));
   const others = accounts.flatMap((name) => [NEXT + name, BEFORE + name]);
   const names = [...accounts, ...others.filter((name) => found.includes(name))];
-  const read = async (name: string): Promise<[string, string]> => [
-    name,
-    await readFile(join(current, name), 'utf8'),
-  ];
-  return Object.fromEntries(await Promise.all(names.map(read)));
+  return Object.fromEntries(names.map((name) => [name, readFileSync(join(current, name), 'utf8')]));
+}
+
+/** The calls are synchronous for the reason that small-file.ts gives. */
+function listAccountFolder(folder: string): { readonly current: string; readonly found: string[] } {
+  try {
+    const link = join(folder, '..data');
+    const current = existsSync(link) ? realpathSync.native(link) : folder;
+    return { current, found: readdirSync(current) };
+  } catch (cause) {
+    throw new UserError(`the folder ${folder} with the accounts can't be read: mount the Secret there`, {
+      cause,
+    });
+  }
 }
 
 /**
@@ -132,8 +136,8 @@ export async function readAccountFiles(folder: string): Promise<AccountFiles> {
  * trusted certificates are appended. Returns undefined if the installation has no certificate yet.
  */
 export async function groupCertificate(folder: string): Promise<string | undefined> {
-  const [own, ...others] = await Promise.all(
-    ['', NEXT, BEFORE].map((prefix) => readIfThere(join(folder, prefix + GROUP_CERTIFICATE))),
+  const [own, ...others] = ['', NEXT, BEFORE].map((prefix) =>
+    readSmallFile(join(folder, prefix + GROUP_CERTIFICATE)),
   );
   return own && [own, ...others.map((other = '') => certificateIn(other))].join('');
 }

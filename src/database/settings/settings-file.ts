@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import * as z from 'zod';
 import type { DatabaseSettings } from '../../app/database-settings.ts';
 import { shortDigest } from '../../base/digest.ts';
-import { readIfThere } from '../../base/files.ts';
+import { readSmallFile } from '../small-file.ts';
 
 /**
  * The file with the dynamic settings, which a platform writes once they have passed their check. It is beside the data
@@ -28,7 +28,7 @@ export function parseSettings(text: string | undefined): DatabaseSettings {
 
 /** A missing file means no settings. */
 export async function readSettings(file: string): Promise<DatabaseSettings> {
-  return parseSettings(await readIfThere(file));
+  return parseSettings(readSmallFile(file));
 }
 
 export function settingsDigest(settings: DatabaseSettings): string {
