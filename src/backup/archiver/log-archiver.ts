@@ -33,6 +33,7 @@ export class LogArchiver {
   #unsent: ReturnType<typeof nextEntry>;
   #sentAt = 0;
   #wantedUntil = 0;
+  #onPolled: (() => void) | undefined;
   readonly follower: LogFollower;
   head: Entry | undefined;
   /** The object that the next entry names as the application's state. */
@@ -91,6 +92,8 @@ export class LogArchiver {
     } catch (error) {
       this.#problems.read = messageOf(error);
       return TIMING.idlePoll;
+    } finally {
+      this.#onPolled?.();
     }
   }
 
@@ -98,12 +101,23 @@ export class LogArchiver {
     while (!signal.aborted)
       try {
         if (this.#isDue()) await this.#write();
-        else await sleep(TIMING.send, signal);
+        else await this.#untilMaybeDue(signal);
       } catch (error) {
         if (error instanceof Superseded) throw error;
         this.#problems.write = messageOf(error);
         await sleep(TIMING.retry, signal);
       }
+  }
+
+  /** While the application is idle, only a poll can make an entry due. */
+  async #untilMaybeDue(signal: AbortSignal): Promise<void> {
+    if (!isIdle(this.#pending)) return sleep(TIMING.send, signal);
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const wake = (): void => resolve();
+    this.#onPolled = wake;
+    signal.addEventListener('abort', wake);
+    await promise;
+    signal.removeEventListener('abort', wake);
   }
 
   #isDue(): boolean {

@@ -19,7 +19,16 @@ import type {
 } from './backup-server.ts';
 import { writeBaseBackup } from './base-backup.ts';
 import { readChunks } from './binlog-files.ts';
-import { firstPosition, lastPosition, locate, scan, type LogRead, type ScanLimit } from './binlog-scan.ts';
+import {
+  firstPosition,
+  lastPosition,
+  locate,
+  scan,
+  type LogOffset,
+  type LogPosition,
+  type LogRead,
+  type ScanLimit,
+} from './binlog-scan.ts';
 import { commitRestore, pendingRestore, replacedData, stagedData } from './restored-data.ts';
 
 /** What a server's place in the topology means for backups. */
@@ -70,11 +79,24 @@ export class LocalServer implements BackupServer {
     if (sequence === undefined) return { kind: 'not-primary' };
     const run = await this.#run();
     const limit = { sequence, committed: await this.#committed() };
-    const from = after && (cursor?.run === run ? cursor : await locate(this.#data, after));
-    const read = after && from && (await scan(this.#data, after, from, limit));
+    const read = after && (await this.#read(after, cursor?.run === run ? cursor : undefined, limit));
     const result: FollowResult = read ? { kind: 'read', run, ...read } : await this.#ends(limit);
     // A server that has restarted meanwhile may have truncated its log, or have other data.
     return run === (await this.#run()) ? result : { kind: 'not-primary' };
+  }
+
+  /** Returns undefined if the log does not continue `after`. */
+  async #read(
+    after: LogPosition,
+    cursor: LogOffset | undefined,
+    limit: ScanLimit,
+  ): Promise<LogRead | undefined> {
+    const { file, offset } = limit.committed ?? {};
+    // Nothing has committed since the last request, so there is no need to open the log.
+    if (cursor !== undefined && cursor.file === file && cursor.offset === offset)
+      return { batches: [], cursor, isAtEnd: true };
+    const from = cursor ?? (await locate(this.#data, after));
+    return from && scan(this.#data, after, from, limit);
   }
 
   async #ends(limit: ScanLimit): Promise<FollowResult> {
