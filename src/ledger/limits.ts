@@ -19,6 +19,9 @@ export const MAX_REQUEST_BYTES = 8 * 2 ** 20;
 /** The payload limit of one batch. Even in the longest encoding, it fits the server's 16 MiB packet limit. */
 export const MAX_BATCH_CHARACTERS = 2_000_000;
 
+/** The open streams of one process. */
+export const MAX_FOLLOWERS = 10_000;
+
 /** The limits of one sequencer's queue, in entries and in payload characters. */
 export const MAX_QUEUED = 20_000;
 export const MAX_QUEUED_CHARACTERS = 64 * 2 ** 20;

@@ -76,6 +76,10 @@ export class LedgerProcesses implements AsyncDisposable {
     return new Ledger({ url: this.url(name), timeout });
   }
 
+  pid(name: string): number {
+    return this.#children.get(name)?.pid ?? 0;
+  }
+
   /** Pauses or resumes a process. */
   freeze(name: string, isFrozen: boolean): void {
     this.#children.get(name)?.kill(isFrozen ? 'SIGSTOP' : 'SIGCONT');

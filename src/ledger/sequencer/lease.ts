@@ -3,7 +3,7 @@
  * which increases with each holder, and which each batch checks under a lock.
  */
 import { sequencerTable } from '../../database/ledger-tables.ts';
-import { text, type Statements } from './ledger-session.ts';
+import { text, type LedgerSession, type Statements } from './ledger-session.ts';
 
 export interface SequencerLease {
   readonly epoch: number;
@@ -43,6 +43,12 @@ export async function takeLease(
   return now?.['holder'] === name
     ? { epoch: Number(now['epoch']) }
     : { heldAt: String(now?.['address'] ?? row?.['address']) };
+}
+
+/** Returns whether the holder at this address still has the lease. */
+export async function isHeldAt(session: LedgerSession, address: string): Promise<boolean> {
+  const held = `SELECT 1 FROM ${sequencerTable} WHERE id = 1 AND until >= UTC_TIMESTAMP(6) AND address = ${text(address)}`;
+  return (await session.rows(held, RENEW_EVERY)).length > 0;
 }
 
 /** @returns whether it was still held */

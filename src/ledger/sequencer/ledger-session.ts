@@ -64,8 +64,8 @@ export class LedgerSession implements Statements {
     return session;
   }
 
-  async rows(sql: string): Promise<readonly Row[]> {
-    const [rows] = await this.connection.query<RowDataPacket[]>({ sql, timeout: STATEMENT_TIMEOUT });
+  async rows(sql: string, timeout: number = STATEMENT_TIMEOUT): Promise<readonly Row[]> {
+    const [rows] = await this.connection.query<RowDataPacket[]>({ sql, timeout });
     return rows;
   }
 

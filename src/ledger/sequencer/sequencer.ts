@@ -14,6 +14,7 @@ import type { AppendQueue, PendingAppend } from './append-queue.ts';
 import { BatchWriter, type BatchInput } from './batch.ts';
 import { isLocked, hasLostRace, isRefusal, LedgerSession } from './ledger-session.ts';
 import {
+  isHeldAt,
   releaseLease,
   renewLease,
   RENEW_EVERY,
@@ -69,15 +70,16 @@ export class Sequencer {
   /** Runs until `signal` is aborted. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await this.#serve(signal).catch((error: unknown) => {
+      const role = await this.#serve(signal).catch((error: unknown) => {
         const problem = messageOf(error);
         this.#parts.onState({ state: error instanceof LogChanged ? 'halted' : 'away', problem });
       });
-      await sleep(TRY_AGAIN, signal);
+      // A standby returns when the lease may be free.
+      if (role !== 'standby') await sleep(TRY_AGAIN, signal);
     }
   }
 
-  async #serve(signal: AbortSignal): Promise<void> {
+  async #serve(signal: AbortSignal): Promise<'leader' | 'standby'> {
     const { url, holder, guard, onState } = this.#parts;
     const session = await LedgerSession.open(url);
     try {
@@ -88,7 +90,10 @@ export class Sequencer {
       }
       this.#hasTables = true;
       const lease = await takeLease(session, holder);
-      if ('heldAt' in lease) return onState({ state: 'standby', leader: lease.heldAt });
+      if ('heldAt' in lease) {
+        await this.#standBy(session, lease.heldAt, signal);
+        return 'standby';
+      }
       do {
         await this.#check(session, lease);
         onState({ state: 'leading' });
@@ -96,9 +101,18 @@ export class Sequencer {
       // The next leader starts from the stored checkpoints.
       await guard.save().catch(() => undefined);
       await releaseLease(session, lease);
+      return 'leader';
     } finally {
       session.close();
     }
+  }
+
+  /** Polls the lease on one connection. A poll that fails or is slow ends this too, and the next attempt connects again. */
+  async #standBy(session: LedgerSession, leader: string, signal: AbortSignal): Promise<void> {
+    do {
+      this.#parts.onState({ state: 'standby', leader });
+      await sleep(TRY_AGAIN, signal);
+    } while (!signal.aborted && (await isHeldAt(session, leader).catch(() => false)));
   }
 
   /** Checks the logs while renewing the lease, because many logs can take longer than it lasts. */

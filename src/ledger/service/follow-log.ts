@@ -5,7 +5,9 @@
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import type { Entry } from '../entry.ts';
+import { MAX_FOLLOWERS } from '../limits.ts';
 import type { Followers } from './followers.ts';
+import { HttpError } from './response.ts';
 
 /** An idle stream gets a comment this often, by which both sides notice a dead connection. */
 const KEEP_ALIVE_MS = 15_000;
@@ -16,8 +18,30 @@ export interface FollowRequest {
   readonly from: number;
 }
 
-/** Runs until the client is gone or `signal` is aborted. */
+/**
+ * Runs until the client is gone or `signal` is aborted.
+ * @throws HttpError if the process has no room for another follower
+ */
 export async function followLog(
+  response: ServerResponse,
+  request: FollowRequest,
+  signal: AbortSignal,
+): Promise<void> {
+  const { followers } = request;
+  if (followers.count >= MAX_FOLLOWERS)
+    throw new HttpError(
+      429,
+      `a ledger process serves at most ${MAX_FOLLOWERS} followers; share a stream, or try again later`,
+      {
+        'retry-after': '1',
+        connection: 'close',
+      },
+    );
+  followers.count += 1;
+  await stream(response, request, signal).finally(() => (followers.count -= 1));
+}
+
+async function stream(
   response: ServerResponse,
   { followers, log, from }: FollowRequest,
   signal: AbortSignal,

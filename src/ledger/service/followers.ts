@@ -23,6 +23,9 @@ export class Followers {
   readonly #reads = new Map<string, Promise<Entry[]>>();
   readonly #lanes: Promise<unknown>[] = Array.from({ length: READS_AT_ONCE }, () => Promise.resolve());
 
+  /** The number of open streams. */
+  count = 0;
+
   constructor(reader: Pick<LogReader, 'page' | 'heads'>) {
     this.#reader = reader;
   }
