@@ -17,7 +17,8 @@ import type { Bench } from './bench.ts';
 import { median, spread, type Measurement } from './measurement.ts';
 import { writeCosts } from './write-cost.ts';
 
-const TIMES = 5;
+/** The variable allows a quick trial run. */
+export const TIMES = Number(process.env['HOLDFAST_FAULTS'] ?? 5);
 const CLIENTS = 8;
 const FROZEN = 8_000;
 const GOALS = { killed: 2, frozen: 6, 'cut-off': 6, switchover: 0.5, 'two-killed': undefined };
@@ -95,7 +96,7 @@ async function pausesOf(
  * Waits for all members. A replaced Galera writer takes some seconds to rejoin, and a fault before that would be a
  * double fault.
  */
-async function untilAllJoined(servers: ReplicatedDatabase): Promise<void> {
+export async function untilAllJoined(servers: ReplicatedDatabase): Promise<void> {
   await until(
     () => `one server takes writes, and all others apply them: ${servers.told()}`,
     async () => {

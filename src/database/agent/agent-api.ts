@@ -14,6 +14,7 @@ import { backupApi } from '../backup/backup-api.ts';
 import type { BackupServer } from '../backup/backup-server.ts';
 import type { AgentState } from './agent-state.ts';
 import type { DatabaseAgent } from './database-agent.ts';
+import { EXIT_PATH } from './exit-watch.ts';
 import { groupTls } from './group-tls.ts';
 import { listenHttpAndHttps, type AgentListener } from './http-and-https.ts';
 import { MEMBER_HEADER } from './member-client.ts';
@@ -34,6 +35,7 @@ export type AgentApi = Hono<{ Bindings: HttpBindings }>;
  *
  * A member also serves:
  * - `/primary`, `/writer` (with `writers: all`) and `/replica?behind=SECONDS`, which return 200 while it should get such connections.
+ * - `/exit`, which responds only when its server has exited.
  * - `/member` (a MemberState), `/logged` (the last GTID of each writer), `/events` (its scheduled events) and `/copy` (a clone of
  *   its data). Other members request these with the shared certificate.
  *
@@ -72,11 +74,15 @@ export function agentApi(
     return c.text(health, WRITER_STATUS[health]);
   });
   api.get('/replica', async (c) => {
-    const { role, applies, behind = Infinity } = (await meantMember(c)?.state()) ?? {};
+    const { role, applies, behind = Infinity } = (await meantMember(c)?.recentState()) ?? {};
     if (role !== 'replica') return c.text('no', 503);
     const most = Number(c.req.query('behind') ?? Number.MAX_VALUE);
     // After a 404 the proxy sends no new connections here, but lets running queries finish.
     return applies === true && behind <= most ? c.text('replica') : c.text('behind', 404);
+  });
+  api.get(EXIT_PATH, async (c) => {
+    await agent.member?.untilExit(c.req.raw.signal);
+    return c.text('exited');
   });
   api.get('/member', async (c) => {
     const memberState = await agent.member?.state();

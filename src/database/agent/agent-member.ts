@@ -41,6 +41,7 @@ import { TableWatch } from '../tables/table-watch.ts';
 import type { AgentSettings, Membership } from './agent-settings.ts';
 import type { MemberSettings } from '../cluster/member-settings.ts';
 import { requestClone } from './clone-request.ts';
+import { watchExit } from './exit-watch.ts';
 import { MemberAuth } from './member-auth.ts';
 import { Peers } from './peers.ts';
 import { ProxyRoutes } from './proxy-routes.ts';
@@ -48,8 +49,11 @@ import { recordServer } from './recorded-server.ts';
 import { allWantTopology, commitTopologyChange } from './topology-change.ts';
 
 const SESSION_TIMEOUT = 10_000;
-/** The interval between checks for a topology change, in ms. */
+/** The interval between checks for a topology change or a restore, and that of a member that can lead neither, in ms. */
 const CHANGE_POLL = 200;
+const FOLLOWER_POLL = 2_000;
+/** At rest, the proxies' checks of a replica share one state for this many ms. */
+const STATE_MAX_AGE = 900;
 /** The interval between checks whether the lease holder has started to accept writes, in ms. */
 const OPEN_POLL = 10;
 /** How long the primary waits for the other members to stop after a restore, in ms. */
@@ -92,6 +96,7 @@ export class AgentMember {
   #galera: GaleraServer | undefined;
   #keeper: LeaseKeeper;
   #start: ServerStart | undefined;
+  #lastState: { readonly state: MemberState; readonly at: number } | undefined;
 
   constructor(deps: AgentMemberDependencies) {
     const { membership, meeting, child, supervisor, settings, log, signal } = deps;
@@ -143,6 +148,7 @@ export class AgentMember {
       database: settings.database,
       isRunning: () => this.#server.isRunning,
       isPrimary: () => this.acceptsWrites,
+      isResting: () => this.#member.isResting,
       mayStart: async () => mayStartScheduler(await this.#member.state(), await this.#otherStates()),
       peerEvents: async () =>
         (await Promise.all(this.#others.map(({ id }) => this.#members.events(id)))).flat(),
@@ -235,6 +241,7 @@ export class AgentMember {
       admin: liveAccount(() => this.#accounts.admin),
       keeper: this.#keeper,
       hasEnded: (member) => this.#members.hasEnded(member),
+      watchExit: ({ id }, signal) => watchExit(this.#members.of(id), signal),
       withdrawn: () => this.proxies.withdrawn(),
       clock,
       log,
@@ -341,15 +348,23 @@ export class AgentMember {
    * @returns the change, if this member has to write it to the lease
    */
   async #untilChange(): Promise<Restart | undefined> {
-    const { signal, membership } = this.#deps;
-    while (!signal.aborted) {
-      if (this.#keeper.stored !== undefined && this.#keeper.lease === undefined) return undefined;
+    const { signal, membership, settings } = this.#deps;
+    while (!signal.aborted && !this.#isSuperseded) {
       const restore = await this.#dueRestore();
       if (restore !== undefined) return { topology: this.#topology, restore };
       if (await this.#mayLead()) return { topology: membership.topology };
-      await sleep(CHANGE_POLL, signal);
+      // The lease may have changed during these checks.
+      if (this.#isSuperseded) break;
+      const mayLead = settings.isArchived || membership.topology !== this.#topology;
+      const isPrimary = this.#keeper.lease?.primary === membership.self;
+      await this.#keeper.nextChange(mayLead && isPrimary ? CHANGE_POLL : FOLLOWER_POLL, signal);
     }
     return undefined;
+  }
+
+  /** The lease names another topology or restore than this member runs. */
+  get #isSuperseded(): boolean {
+    return this.#keeper.stored !== undefined && this.#keeper.lease === undefined;
   }
 
   /** Only the primary may replace the database, so any other member abandons its restore. */
@@ -421,9 +436,29 @@ export class AgentMember {
     await supervisor.stop(settings.graceMs, new AbortController().signal);
   }
 
+  /** Resolves when this member has no running server, or the signal is aborted. */
+  untilExit(signal: AbortSignal): Promise<void> {
+    return this.#deps.child.untilExit(signal);
+  }
+
+  /** Returns the state by which the proxies route reads. */
+  async recentState(): Promise<MemberState> {
+    if (this.acceptsWrites) return { role: 'primary' };
+    const last = this.#lastState;
+    const isRecent = last !== undefined && this.#member.isResting && clock() - last.at < STATE_MAX_AGE;
+    return isRecent ? last.state : this.#freshState();
+  }
+
+  async #freshState(): Promise<MemberState> {
+    const at = clock();
+    const state = await this.#member.state();
+    this.#lastState = { state, at };
+    return state;
+  }
+
   async state(): Promise<MemberState> {
     const { topology: wanted } = this.#deps.membership;
-    const state = await this.#member.state();
+    const state = await this.#freshState();
     // A member without a server is waiting for its peers, so an unreachable peer is its problem and not just a warning.
     const peers = this.#members.warnings;
     const cause = state.role === 'down' ? peers[0] : undefined;

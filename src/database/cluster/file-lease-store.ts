@@ -12,11 +12,15 @@ import type { LeaseStore } from './lease-store.ts';
 /** The number of old versions that are kept, so that a concurrent reader still finds its file. */
 const KEPT = 8;
 /** The polling interval when the file system sends no event, in ms. */
-const POLL_INTERVAL = 200;
+const POLL_INTERVAL = 2_000;
+/** A version is written under this prefix first. */
+const DRAFT = 'new-';
 
 export class FileLeaseStore implements LeaseStore {
   readonly #folder: string;
   #names = 0;
+  /** Resolves when the folder has changed since the last call of `news` returned. */
+  #change: Promise<void> | undefined;
 
   /** @param folder is created if it is missing, and must contain nothing else */
   constructor(folder: string) {
@@ -49,9 +53,21 @@ export class FileLeaseStore implements LeaseStore {
     return { isDone, lease: isDone ? next : lease };
   }
 
+  /**
+   * The next watch begins before this returns, so no change is missed while the caller reads. Each watch is a new one,
+   * because the folder may have been replaced.
+   */
   async news(signal: AbortSignal): Promise<void> {
-    await new Promise<void>((resolve) => {
-      const watcher = watch(this.#folder, () => end());
+    const change = this.#change;
+    this.#change = undefined;
+    await change;
+    if (!signal.aborted) this.#change = this.#watch(signal);
+  }
+
+  /** @throws if the folder cannot be watched, which makes the caller poll */
+  #watch(signal: AbortSignal): Promise<void> {
+    const watcher = watch(this.#folder);
+    return new Promise<void>((resolve) => {
       const timer = setTimeout(() => end(), POLL_INTERVAL);
       const end = (): void => {
         clearTimeout(timer);
@@ -59,14 +75,16 @@ export class FileLeaseStore implements LeaseStore {
         signal.removeEventListener('abort', end);
         resolve();
       };
-      watcher.on('error', end);
+      watcher.on('error', end).on('change', (_, name) => String(name).startsWith(DRAFT) || end());
       signal.addEventListener('abort', end, { once: true });
     });
   }
 
   async #versions(): Promise<number[]> {
-    await mkdir(this.#folder, { recursive: true, mode: 0o700 });
-    const names = await readdir(this.#folder);
+    const names = await readdir(this.#folder).catch(async () => {
+      await mkdir(this.#folder, { recursive: true, mode: 0o700 });
+      return readdir(this.#folder);
+    });
     return names
       .filter((name) => /^\d+$/.test(name))
       .map(Number)
@@ -75,7 +93,7 @@ export class FileLeaseStore implements LeaseStore {
 
   /** Returns false if the version already exists. A durable version is synced before any reader can see it. */
   async #write(lease: DatabaseLease, lasts: boolean): Promise<boolean> {
-    const own = join(this.#folder, `new-${process.pid}-${(this.#names += 1)}`);
+    const own = join(this.#folder, `${DRAFT}${process.pid}-${(this.#names += 1)}`);
     const file = await open(own, 'wx', 0o600);
     try {
       await file.writeFile(JSON.stringify(lease));

@@ -28,10 +28,16 @@ const STORE_TIMEOUT = 500;
 const RETRY_DELAY = 50;
 /** The delay between attempts to change the lease, in ms. */
 const CHANGE_RETRY_DELAY = 5;
+/** The longest wait for a change of the lease by a member that does not hold it, in ms. */
+const HELD_POLL = 10_000;
 /** How long the primary has to restore a lost lease before the others release it, in ms. */
 const RESTORE_TIMEOUT = 5_000;
-/** The period of the timer that measures the scheduling delay, in ms. */
+/** The period of the timer that measures the scheduling delay, in ms. It is longer on a host that has no delays. */
 const TICK = 100;
+const CALM_TICK = 500;
+/** A timer that is this many ms late shows that the host is busy. The short period then lasts for `BUSY_FOR` ms. */
+const LATE = 10;
+const BUSY_FOR = 10_000;
 
 /**
  * The lease fields that a decision was based on. Each primary has its own epoch. If `standby` is omitted, it may change
@@ -58,6 +64,8 @@ export interface LeaseKeeperDependencies {
   readonly onLease?: (lease: DatabaseLease) => void;
 }
 
+type LeaseListener = (before: DatabaseLease | undefined, after: DatabaseLease) => void;
+
 export class LeaseKeeper {
   readonly #deps: LeaseKeeperDependencies;
   readonly #delay = new SchedulingDelay();
@@ -69,7 +77,7 @@ export class LeaseKeeper {
   #unanswered: { readonly version: number; readonly change: LeaseChange } | undefined;
   /** When the store first returned an older lease than this member knows. */
   #lostSince: number | undefined;
-  readonly #waiting = new Set<() => void>();
+  readonly #listeners = new Set<LeaseListener>();
 
   constructor(deps: LeaseKeeperDependencies) {
     this.#deps = deps;
@@ -92,14 +100,32 @@ export class LeaseKeeper {
     return this.#lease;
   }
 
-  /** Resolves when the lease changes, or after `within` ms. */
-  async nextChange(within: number): Promise<void> {
+  /** @returns a function that removes the listener */
+  onChange(listener: LeaseListener): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  /** Resolves when the lease changes, after `within` ms, or when the signal is aborted. */
+  async nextChange(within: number, signal?: AbortSignal): Promise<void> {
+    if (signal?.aborted === true) return;
     const { promise, resolve } = Promise.withResolvers<void>();
-    const timer = setTimeout(resolve, Math.max(0, within));
-    this.#waiting.add(resolve);
+    const wake = (): void => resolve();
+    const timer = setTimeout(wake, Math.max(0, within));
+    const unsubscribe = this.onChange(wake);
+    signal?.addEventListener('abort', wake);
     await promise;
     clearTimeout(timer);
-    this.#waiting.delete(resolve);
+    unsubscribe();
+    signal?.removeEventListener('abort', wake);
+  }
+
+  /** Resolves when this member holds the lease, or the signal is aborted. */
+  async untilHeld(signal: AbortSignal): Promise<void> {
+    while (this.#held === undefined && !signal.aborted) {
+      // The member may learn of its own claim from the store before its write has returned.
+      await this.nextChange(this.#lease?.primary === this.#deps.self ? TICK : HELD_POLL, signal);
+    }
   }
 
   /** The active topology according to the lease, if it names one. */
@@ -186,10 +212,13 @@ export class LeaseKeeper {
 
   async #measureDelay(signal: AbortSignal): Promise<void> {
     const { clock } = this.#deps;
+    let busyUntil = 0;
     while (!signal.aborted) {
-      const due = clock() + TICK;
-      await sleep(TICK, signal);
+      const tick = clock() < busyUntil ? TICK : CALM_TICK;
+      const due = clock() + tick;
+      await sleep(tick, signal);
       this.#delay.note(clock() - due, clock());
+      if (clock() - due > LATE) busyUntil = clock() + BUSY_FOR;
     }
   }
 
@@ -285,8 +314,9 @@ export class LeaseKeeper {
 
   #adopt(lease: DatabaseLease): void {
     this.#deps.onLease?.(lease);
+    const before = this.#lease;
     this.#lease = lease;
-    for (const wake of this.#waiting) wake();
+    for (const listener of this.#listeners) listener(before, lease);
   }
 
   #limit(signal: AbortSignal): AbortSignal {

@@ -101,6 +101,8 @@ export interface ClusterMember {
   readonly coWriter?: CoWriterHealth;
   /** Whether its data is verified, so that other members may clone it. */
   readonly mayDonate: boolean;
+  /** It has nothing to do, and nothing has happened for a while. See reconcile-pace.ts. */
+  readonly isResting: boolean;
   state(): Promise<MemberState>;
   /** Called after `run`, when the server is about to be stopped cleanly. */
   prepareStop?(): Promise<void>;

@@ -23,6 +23,7 @@ export interface EventKeeperDependencies extends MaintenanceDependencies {
   readonly database: string;
   readonly isRunning: () => boolean;
   readonly isPrimary: () => boolean;
+  readonly isResting: () => boolean;
   /** Returns whether no other server can still run events. */
   readonly mayStart: () => Promise<boolean>;
   readonly peerEvents: () => Promise<readonly StoredEvent[]>;
@@ -39,6 +40,7 @@ export class EventKeeper {
   #unknown = new Map<string, number>();
   /** The events whose new status the scheduler has yet to load. */
   readonly #unloaded = new Set<string>();
+  #hasEvents = true;
   #lastFailure: string | undefined;
   /** The scheduler may be running. */
   isScheduling = false;
@@ -63,7 +65,8 @@ export class EventKeeper {
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       await this.#reconcile().catch((error: unknown) => this.#failed(error));
-      await sleep(TIMING.role, signal);
+      // Without events, it makes no difference how soon the scheduler follows the role.
+      await sleep(this.#deps.isResting() && !this.#hasEvents ? TIMING.events : TIMING.role, signal);
     }
     this.#disconnect();
   }
@@ -117,6 +120,7 @@ export class EventKeeper {
   async #copyStatuses(session: ServerSession): Promise<void> {
     const { database, peerEvents, topology, clock } = this.#deps;
     const events = await readEvents(session, database);
+    this.#hasEvents = events.length > 0;
     const replicated = events.filter(({ status }) => status === 'SLAVESIDE_DISABLED');
     const elsewhere = replicated.length === 0 ? [] : await peerEvents();
     const unknown = new Map<string, number>();

@@ -3,6 +3,7 @@ import type { Log } from '../../base/log.ts';
 import type { Account } from '../accounts.ts';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { MemberAddress, MemberState } from '../cluster/member.ts';
+import type { PaceDependencies } from '../cluster/reconcile-pace.ts';
 import type { GaleraServer } from './galera-server.ts';
 
 export interface GaleraDependencies {
@@ -19,6 +20,7 @@ export interface GaleraDependencies {
   readonly fetchState: (member: MemberAddress) => Promise<MemberState | undefined>;
   /** Returns whether a member's server has certainly exited. */
   readonly hasEnded: (member: MemberAddress) => Promise<boolean>;
+  readonly watchExit: PaceDependencies['watchExit'];
   /** Resolves when no proxy routes writes here any more. Call it after this member has stopped accepting them. */
   readonly withdrawn: () => Promise<void>;
   /** A monotonic clock, in ms. */

@@ -29,6 +29,7 @@ function memberWith({ lease, run, clock, kill }: Surroundings): GaleraMember {
   const session = { run, rows: async () => ROWS, close: () => undefined };
   const keeper = {
     follow: done,
+    onChange: () => done,
     change: done,
     insist: done,
     stretch: Number,
@@ -46,6 +47,7 @@ function memberWith({ lease, run, clock, kill }: Surroundings): GaleraMember {
       run: done,
       process: {
         isRunning: true,
+        ended: new Promise(() => undefined),
         kill,
         connect: async () => session,
         describe: async () => ({ hasData: true }),

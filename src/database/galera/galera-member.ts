@@ -4,7 +4,6 @@
  * have stopped. Only the primary accepts writes, unless the file says `writers: all`.
  */
 import { errorCode } from '../../base/errors.ts';
-import { sleep } from '../../base/sleep.ts';
 import type { DatabaseLease } from '../cluster/lease.ts';
 import type {
   ClusterMember,
@@ -13,6 +12,7 @@ import type {
   MemberState,
   RunningServer,
 } from '../cluster/member.ts';
+import { ReconcilePace, type Rest } from '../cluster/reconcile-pace.ts';
 import { DEFAULT_TIMEOUT } from '../cluster/timeouts.ts';
 import { CoWriterRole } from './co-writer-role.ts';
 import type { GaleraDependencies } from './dependencies.ts';
@@ -26,6 +26,8 @@ import { readWsrepStatus, type WsrepStatus } from './wsrep-status.ts';
 /** All values are in ms. */
 const TIMING = {
   round: 50,
+  /** The pause at rest. The primary never rests, because the lease must say at once that it takes writes again. */
+  rest: 250,
   answer: 5_000,
   /** A server status older than this is stale. */
   fresh: 1_000,
@@ -38,6 +40,7 @@ interface TimedStatus {
 
 export class GaleraMember implements ClusterMember {
   readonly #deps: GaleraDependencies;
+  readonly #pace: ReconcilePace;
   readonly #entry: JoinerRole;
   readonly #writer: WriterRole;
   readonly #coWriter: CoWriterRole;
@@ -52,6 +55,7 @@ export class GaleraMember implements ClusterMember {
 
   constructor(deps: GaleraDependencies) {
     this.#deps = deps;
+    this.#pace = new ReconcilePace(deps, TIMING.round);
     this.#entry = new JoinerRole(deps, (problem) => this.#report(problem));
     this.#coWriter = new CoWriterRole(deps);
     this.#writer = new WriterRole(deps, () => this.#coWriter.isWanted);
@@ -72,6 +76,10 @@ export class GaleraMember implements ClusterMember {
 
   get mayDonate(): boolean {
     return this.#lastStatus?.status.isPart === true && this.#running !== undefined;
+  }
+
+  get isResting(): boolean {
+    return this.#pace.isResting;
   }
 
   async state(): Promise<MemberState> {
@@ -101,13 +109,23 @@ export class GaleraMember implements ClusterMember {
 
   async run(signal: AbortSignal): Promise<void> {
     const { keeper } = this.#deps;
+    this.#pace.start(signal);
     const following = keeper.follow(signal);
     const coWriting = this.#coWriter.run(() => this.#running !== undefined, signal);
     while (!signal.aborted) {
       await this.#reconcile().catch((error: unknown) => this.#failed(error));
-      await sleep(keeper.relax(TIMING.round), signal);
+      await this.#pace.pause(this.#rest(), signal);
     }
     await Promise.all([following, coWriting]);
+  }
+
+  /** Returns undefined while there is something to do. */
+  #rest(): Rest | undefined {
+    const { keeper, others } = this.#deps;
+    const { state, wanted, primary } = keeper.lease ?? {};
+    const watching = others.find(({ id }) => id === primary);
+    const isLed = watching !== undefined && state === 'active' && wanted === null && this.#writer.isLed;
+    return isLed && this.#status?.isSynced === true ? { ms: TIMING.rest, watching } : undefined;
   }
 
   async prepareStop(): Promise<void> {
@@ -138,6 +156,7 @@ export class GaleraMember implements ClusterMember {
     const { server, admin, log } = this.#deps;
     const started = await this.#entry.begin(lease);
     if (started === undefined) return;
+    void server.process.ended.then(() => this.#pace.alert());
     this.#running = {
       session: await server.process.connect(admin, this.#deps.keeper.stretch(TIMING.answer)),
       life: started.life,
@@ -205,6 +224,7 @@ export class GaleraMember implements ClusterMember {
       return this.#pollStatus(lease, running, true);
     }
     this.#lastStatus = { status, at };
+    this.#pace.noteWrites(status.received);
     // Conflicts are normal when every member accepts writes.
     this.#problems.note(this.#deps.isMultiPrimary ? { ...status, conflicts: 0 } : status, at);
     return status;

@@ -70,6 +70,11 @@ export class WriterRole {
     this.#gate = new SwitchoverGate(deps.keeper, deps.clock);
   }
 
+  /** Another member is the writer, and was synced at the last poll. */
+  get isLed(): boolean {
+    return !this.isReachable && this.#behindSince === undefined && this.#missingSince === undefined;
+  }
+
   /** Called when the server has exited. */
   async onExited(lease: DatabaseLease): Promise<void> {
     this.isReachable = false;

@@ -3,6 +3,7 @@ import type { Log } from '../../base/log.ts';
 import type { Account } from '../accounts.ts';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { MemberAddress, Upstream, MemberState, MemberServer } from '../cluster/member.ts';
+import type { PaceDependencies } from '../cluster/reconcile-pace.ts';
 
 export interface ReplicationDependencies {
   readonly self: MemberAddress;
@@ -32,6 +33,7 @@ export interface ReplicationDependencies {
   readonly logged: (member: MemberAddress) => Promise<string>;
   /** Returns whether a member's server has certainly exited, where that can be detected. */
   readonly hasEnded: (member: MemberAddress) => Promise<boolean>;
+  readonly watchExit: PaceDependencies['watchExit'];
   /** Resolves when no proxy routes writes here any more. Call it after this member has stopped accepting them. */
   readonly withdrawn: () => Promise<void>;
   /** A monotonic clock, in ms. */

@@ -4,10 +4,14 @@
  */
 import { sleep } from '../../base/sleep.ts';
 import { HEARTBEAT_TABLE } from '../accounts.ts';
+import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
+import type { ReconcilePace } from '../cluster/reconcile-pace.ts';
 import type { ReplicationDependencies } from './dependencies.ts';
 import type { ServerSession } from '../server/server-session.ts';
 
 const INTERVAL = 200;
+/** A heartbeat that takes more ms than this is the first sign that the server or its standby hangs. */
+const LATE = 40;
 /** How long a heartbeat may wait for its acknowledgement before its connection is closed, in ms. */
 const TIMEOUT = 1_000;
 /** The number of rows to keep, and the number of heartbeats between cleanups. */
@@ -18,38 +22,48 @@ const SWEEP_EVERY = 500;
 const BEAT = `INSERT INTO ${HEARTBEAT_TABLE} () VALUES ()`;
 const SWEEP = `DELETE FROM ${HEARTBEAT_TABLE} WHERE id < (SELECT MAX(id) - ${KEPT} FROM ${HEARTBEAT_TABLE})`;
 
+/** Returns the pause between two heartbeats, in ms. */
+export function heartbeatInterval(keeper: LeaseKeeper): number {
+  return Math.min(keeper.relax(INTERVAL), keeper.term / 6);
+}
+
 /**
  * Writes heartbeats while `isOpen` and this member holds the lease. It pauses without a standby, since they would only
  * block.
  */
 export async function runHeartbeat(
   deps: ReplicationDependencies,
+  pace: ReconcilePace,
   isOpen: () => boolean,
   signal: AbortSignal,
 ): Promise<void> {
   const { keeper } = deps;
-  const heart = new HeartbeatWriter(deps);
+  const heart = new HeartbeatWriter(deps, pace);
   while (!signal.aborted) {
-    await sleep(Math.min(keeper.relax(INTERVAL), keeper.term / 6), signal);
+    await sleep(heartbeatInterval(keeper), signal);
     const epoch = keeper.held;
     if (epoch === undefined || !isOpen() || !keeper.hasStandby) heart.rest();
     else await heart.beat(epoch);
+    if (epoch === undefined) await keeper.untilHeld(signal);
   }
   heart.rest();
 }
 
 class HeartbeatWriter {
   readonly #deps: ReplicationDependencies;
+  readonly #pace: ReconcilePace;
   #session: ServerSession | undefined;
   #beats = 0;
 
-  constructor(deps: ReplicationDependencies) {
+  constructor(deps: ReplicationDependencies, pace: ReconcilePace) {
+    this.#pace = pace;
     this.#deps = deps;
   }
 
   async beat(epoch: number): Promise<void> {
     const { server, heartbeat, keeper, clock } = this.#deps;
     const since = clock();
+    const late = setTimeout(() => this.#pace.alert(), LATE);
     try {
       this.#session ??= await server.connect(heartbeat, keeper.stretch(TIMEOUT));
       await this.#session.run(BEAT);
@@ -58,6 +72,9 @@ class HeartbeatWriter {
       if (this.#beats % SWEEP_EVERY === 0) await this.#session.run(SWEEP);
     } catch {
       this.rest();
+      this.#pace.alert();
+    } finally {
+      clearTimeout(late);
     }
   }
 

@@ -5,11 +5,14 @@ import { sequenceOf } from './gtid.ts';
 import { timeoutsChange } from '../cluster/lease-keeper.ts';
 import { isStandby, type DatabaseLease, type LeaseChange } from '../cluster/lease.ts';
 import type { RunningServer } from '../cluster/member.ts';
+import type { ReconcilePace } from '../cluster/reconcile-pace.ts';
 import { appliedPosition } from './replication-sql.ts';
 
 /** All values are in ms. */
 const TIMING = {
   poll: 250,
+  /** A lag grows by at most a second per second, so a standby without one is polled this rarely at rest. */
+  rest: 2_500,
   /** The interval between polls of the standby, and between position updates while the primary has the only copy. */
   progress: 1_000,
   /**
@@ -24,12 +27,14 @@ const LEAST_LAG = 3;
 
 export class PrimaryReport {
   readonly #deps: ReplicationDependencies;
+  readonly #pace: ReconcilePace;
   #since = 0;
   #polledAt = 0;
   #recordedAt = 0;
 
-  constructor(deps: ReplicationDependencies) {
+  constructor(deps: ReplicationDependencies, pace: ReconcilePace) {
     this.#deps = deps;
+    this.#pace = pace;
   }
 
   /** @param serving returns the server while this member is the primary */
@@ -39,6 +44,7 @@ export class PrimaryReport {
       await sleep(TIMING.poll, signal);
       const [running, { lease }] = [serving(), keeper];
       if (running === undefined || lease?.state !== 'active') {
+        await keeper.untilHeld(signal);
         this.#since = clock();
         continue;
       }
@@ -57,7 +63,8 @@ export class PrimaryReport {
   /** Reports the standby's position, since the primary's own may include unacknowledged writes. */
   async #progress(lease: DatabaseLease, { session }: RunningServer): Promise<LeaseChange> {
     const { clock } = this.#deps;
-    if (clock() - this.#polledAt < TIMING.progress) return {};
+    const interval = this.#pace.isResting && lease.lag === 0 ? TIMING.rest : TIMING.progress;
+    if (clock() - this.#polledAt < interval) return {};
     this.#polledAt = clock();
     return lease.alone ? advanced(lease, await appliedPosition(session)) : this.#standbyProgress(lease);
   }

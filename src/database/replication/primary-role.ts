@@ -7,6 +7,7 @@ import { replicaUser } from '../accounts.ts';
 import { connectionsExcept, connectionsOf, killConnections } from '../cluster/connections.ts';
 import type { DatabaseLease } from '../cluster/lease.ts';
 import { addressKey, type MemberAddress, type MemberState, type RunningServer } from '../cluster/member.ts';
+import type { ReconcilePace } from '../cluster/reconcile-pace.ts';
 import { SwitchoverGate } from '../cluster/switchover-gate.ts';
 import type { ReplicationDependencies } from './dependencies.ts';
 import { sequenceOf } from './gtid.ts';
@@ -24,6 +25,8 @@ import {
 const PRIMARY_TIMING = {
   /** The standby is replaced if it acknowledges nothing for this long while writes are waiting. */
   stall: 1_500,
+  /** Without an acknowledgement for this long, a heartbeat is missing. */
+  steady: 300,
   /** How long a disconnected standby gets to reconnect. It does so at once, if at all. */
   gone: 60,
   /** The delay before an extra heartbeat follows an unacknowledged write, and the interval between further ones. */
@@ -52,6 +55,7 @@ interface Candidate {
 
 export class PrimaryRole {
   readonly #deps: ReplicationDependencies;
+  readonly #pace: ReconcilePace;
   readonly #gate: SwitchoverGate;
   #given = -1;
   #givenAt = 0;
@@ -69,9 +73,16 @@ export class PrimaryRole {
   /** When the standby was dismissed to make room for the switchover target. */
   #expectedSince: number | undefined;
 
-  constructor(deps: ReplicationDependencies) {
+  constructor(deps: ReplicationDependencies, pace: ReconcilePace) {
     this.#deps = deps;
+    this.#pace = pace;
     this.#gate = new SwitchoverGate(deps.keeper, deps.clock);
+  }
+
+  /** The standby is connected, and has acknowledged a write just now. */
+  get isSteady(): boolean {
+    const isAcknowledged = this.#deps.clock() - this.#givenAt < this.#limit('steady');
+    return isAcknowledged && this.#lackingSince === undefined;
   }
 
   /** Resets the state when this member starts to accept writes. */
@@ -92,6 +103,7 @@ export class PrimaryRole {
       this.#gate.reset();
     }
     const waiting = await acknowledgements(running.session);
+    this.#pace.noteWrites(waiting.given);
     this.#releaseStuckWrites(waiting, now);
     if (lease.standby === null) {
       await this.#chooseStandby(lease, running);

@@ -46,6 +46,8 @@ const RETRY_RESET = 10_000;
 const STATUS_EVERY = 4;
 /** The interval between polls of the standby's lag, in ms. The other replicas add it to their own. */
 const LAG_INTERVAL = 1_000;
+/** A lag grows by at most a second per second, so a standby without one is polled this rarely, in ms. */
+const NO_LAG_INTERVAL = 3_000;
 export const STOPPED = 'its SQL thread has stopped';
 
 type ReplicaState = Pick<MemberState, 'follows' | 'receives' | 'applies' | 'received' | 'behind'> & {
@@ -69,10 +71,12 @@ export class ReplicaRole {
   /** The error with which the upstream refused this replica, until a second attempt confirms it. */
   #refusal: string | undefined;
   #lag = new ApplyLag();
+  #measuredAt = -Infinity;
   #upstreamLag = { seconds: 0, at: -Infinity };
   /** The relay log of the server's last run could not be applied. */
   #lacksRelayLog = false;
   #hasCaughtUp = false;
+  #isApplying = false;
   /**
    * The server was the primary and has switched over, so it has every acknowledged write until another member accepts
    * writes.
@@ -85,6 +89,12 @@ export class ReplicaRole {
 
   constructor(deps: ReplicationDependencies) {
     this.#deps = deps;
+  }
+
+  /** It replicates from a verified position, and the last status showed nothing to repair. */
+  get isSteady(): boolean {
+    const isVerified = !this.#mayLack && !this.#lacksRelayLog && this.divergence === undefined;
+    return isVerified && this.#follows !== undefined && this.isReceiving && this.#isApplying;
   }
 
   /**
@@ -218,11 +228,13 @@ export class ReplicaRole {
     status: ReplicaStatus | undefined,
   ): Promise<void> {
     const { fetchState, clock, keeper } = this.#deps;
-    if (status === undefined || clock() - this.#upstreamLag.at < keeper.relax(LAG_INTERVAL)) return;
+    if (status === undefined || clock() - this.#measuredAt < keeper.relax(LAG_INTERVAL)) return;
+    this.#measuredAt = clock();
     const applied = sequenceOf(await appliedPosition(session));
     this.#lag.note({ received: sequenceOf(status.received), applied }, clock());
     // Once the replica has caught up, it again has everything that its lost relay log held.
     this.#hasCaughtUp = applied >= sequenceOf(lease.position) && !this.#mayLack && status.behind === 0;
+    if (this.#upstreamLag.seconds === 0 && clock() - this.#upstreamLag.at < NO_LAG_INTERVAL) return;
     const seconds = upstream.id === lease.primary ? 0 : ((await fetchState(upstream))?.behind ?? 0);
     this.#upstreamLag = { seconds, at: clock() };
   }
@@ -258,6 +270,7 @@ export class ReplicaRole {
     const { receives, applies, receiveError, applyError } = status;
     this.problem = problemOf(status);
     this.isReceiving = receives;
+    this.#isApplying = applies;
     const isBusy = applies || this.#probe !== undefined;
     if (applyError.code !== 0) await this.#applyAgain(errorText(applyError), lease, running);
     else if (receives && !isBusy && (await this.resign(STOPPED, lease, running)))

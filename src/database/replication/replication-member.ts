@@ -14,9 +14,10 @@ import { beginBranch, withBranch } from './branches.ts';
 import { CloneRole } from './clone-role.ts';
 import type { ReplicationDependencies } from './dependencies.ts';
 import { CandidateRole } from './candidate-role.ts';
-import { runHeartbeat } from './heartbeat.ts';
+import { heartbeatInterval, runHeartbeat } from './heartbeat.ts';
 import { isOpening, isStandby, type DatabaseLease } from '../cluster/lease.ts';
-import type { MemberState, RunningServer, ClusterMember } from '../cluster/member.ts';
+import type { MemberAddress, MemberState, RunningServer, ClusterMember } from '../cluster/member.ts';
+import { ReconcilePace, type Rest } from '../cluster/reconcile-pace.ts';
 import { allowOnly, appliedPosition, openForWrites } from './replication-sql.ts';
 import { PrimaryRole } from './primary-role.ts';
 import { PrimaryReport } from './primary-report.ts';
@@ -27,6 +28,9 @@ import { StandbyRole } from './standby-role.ts';
 const TIMING = {
   renewal: 300,
   round: 20,
+  /** The pauses at rest. The standby's is the heartbeat's interval, since it has to time the last one. */
+  primaryRest: 1_000,
+  replicaRest: 250,
   /** A primary whose server does not respond for this long is replaced, if a standby is there. */
   hang: 3_000,
   /** How long a member without a server waits for a failover to finish, before it starts the server for an election. */
@@ -38,6 +42,7 @@ const TIMING = {
 
 export class ReplicationMember implements ClusterMember {
   readonly #deps: ReplicationDependencies;
+  readonly #pace: ReconcilePace;
   readonly #primary: PrimaryRole;
   readonly #replica: ReplicaRole;
   readonly #standby: StandbyRole;
@@ -52,6 +57,7 @@ export class ReplicationMember implements ClusterMember {
   #downSince = 0;
   /** How many ms the current reconciliation has lasted, not counting time in which the agent itself was paused. */
   #stuckFor = 0;
+  #reconcilingSince: number | undefined;
   #hasHung = false;
   #failures = 0;
   #startsAt = 0;
@@ -59,9 +65,10 @@ export class ReplicationMember implements ClusterMember {
 
   constructor(deps: ReplicationDependencies) {
     this.#deps = deps;
-    this.#primary = new PrimaryRole(deps);
+    this.#pace = new ReconcilePace(deps, TIMING.round);
+    this.#primary = new PrimaryRole(deps, this.#pace);
     this.#replica = new ReplicaRole(deps);
-    this.#standby = new StandbyRole(deps, this.#replica);
+    this.#standby = new StandbyRole(deps, this.#replica, this.#pace);
     this.#election = new CandidateRole(deps, () => this.state());
     this.#clone = new CloneRole(deps);
   }
@@ -90,6 +97,10 @@ export class ReplicationMember implements ClusterMember {
     const { lease } = this.#deps.keeper;
     const life = this.#running?.life;
     return this.#isPrimary || (lease !== undefined && life !== undefined && isStandby(lease, life));
+  }
+
+  get isResting(): boolean {
+    return this.#pace.isResting;
   }
 
   async state(): Promise<MemberState> {
@@ -122,18 +133,41 @@ export class ReplicationMember implements ClusterMember {
     const { keeper, clock } = this.#deps;
     this.#downSince = clock();
     const serving = (): RunningServer | undefined => (this.#isPrimary ? this.#running : undefined);
+    this.#pace.start(signal);
     const others = [
       keeper.follow(signal),
       this.#renew(signal),
-      runHeartbeat(this.#deps, () => this.#isOpen, signal),
-      new PrimaryReport(this.#deps).run(serving, signal),
+      runHeartbeat(this.#deps, this.#pace, () => this.#isOpen, signal),
+      new PrimaryReport(this.#deps, this.#pace).run(serving, signal),
     ];
     while (!signal.aborted) {
-      this.#stuckFor = 0;
+      this.#reconcilingSince = clock();
       await this.#reconcile().catch((error: unknown) => this.#failed(error));
-      await sleep(keeper.relax(TIMING.round), signal);
+      [this.#stuckFor, this.#reconcilingSince] = [0, undefined];
+      await this.#pace.pause(this.#rest(), signal);
     }
     await Promise.all(others);
+  }
+
+  /** Returns undefined while there is something to do. */
+  #rest(): Rest | undefined {
+    const { keeper, others } = this.#deps;
+    const [running, { lease }] = [this.#running, keeper];
+    if (running === undefined || lease?.state !== 'active' || lease.standby === null) return undefined;
+    if (lease.wanted !== null) return undefined;
+    const [primary, standby] = [lease.primary, lease.standby.id].map((id) =>
+      others.find((other) => other.id === id),
+    );
+    if (this.#isOpen)
+      return this.#primary.isSteady ? { ms: TIMING.primaryRest, watching: standby } : undefined;
+    return this.#replicaRest(isStandby(lease, running.life), primary);
+  }
+
+  #replicaRest(isTheStandby: boolean, primary: MemberAddress | undefined): Rest | undefined {
+    if (!this.#replica.isSteady) return undefined;
+    if (!isTheStandby) return { ms: TIMING.replicaRest };
+    const ms = heartbeatInterval(this.#deps.keeper);
+    return this.#standby.isSteady ? { ms, watching: primary } : undefined;
   }
 
   async #reconcile(): Promise<void> {
@@ -274,6 +308,7 @@ export class ReplicationMember implements ClusterMember {
     this.#failures += 1;
     this.#startsAt = clock() + restartDelay(this.#failures);
     await server.start(as, life);
+    void server.ended.then(() => this.#pace.alert());
     const running = { session: await server.connect(admin, TIMING.answer), life };
     [this.#failures, this.#startsAt] = [0, 0];
     await this.#replica.recover(running);
@@ -327,10 +362,14 @@ export class ReplicationMember implements ClusterMember {
 
   /** Renews the lease through the store whenever the standby's acknowledgements do not renew it. */
   async #renew(signal: AbortSignal): Promise<void> {
-    const { keeper } = this.#deps;
+    const { keeper, clock } = this.#deps;
     while (!signal.aborted) {
-      await sleep(TIMING.renewal, signal);
-      this.#stuckFor += TIMING.renewal;
+      await keeper.untilHeld(signal);
+      // A hang is acted on as soon as it has lasted too long, and not only at the next renewal.
+      const left = keeper.stretch(TIMING.hang) - this.#stuckFor;
+      const pause = left > 0 ? Math.min(left, TIMING.renewal) : TIMING.renewal;
+      await sleep(pause, signal);
+      this.#stuckFor += Math.min(pause, clock() - (this.#reconcilingSince ?? clock()));
       const { held, lease } = keeper;
       if (held !== undefined && held === this.#claimed && lease !== undefined)
         await this.#keepLease(held, lease);
@@ -349,7 +388,7 @@ export class ReplicationMember implements ClusterMember {
   }
 
   async #isToBeReplaced(lease: DatabaseLease): Promise<boolean> {
-    const hangs = (): boolean => this.#isOpen && this.#stuckFor > this.#deps.keeper.stretch(TIMING.hang);
+    const hangs = (): boolean => this.#isOpen && this.#stuckFor >= this.#deps.keeper.stretch(TIMING.hang);
     return hangs() && (await this.#hasSuccessor(lease)) && hangs();
   }
 
@@ -374,6 +413,7 @@ export class ReplicationMember implements ClusterMember {
 
   #failed(error: unknown): void {
     const problem = messageOf(error);
+    this.#pace.alert();
     if (problem !== this.#problem) this.#deps.log(problem, 'warn');
     this.#problem = problem;
     if (this.#running !== undefined) return void this.#reconnect(this.#running);

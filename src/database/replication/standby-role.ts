@@ -5,6 +5,8 @@
 import type { ReplicationDependencies } from './dependencies.ts';
 import { claimOf, isStandby, type DatabaseLease } from '../cluster/lease.ts';
 import type { RunningServer } from '../cluster/member.ts';
+import type { ReconcilePace } from '../cluster/reconcile-pace.ts';
+import { sequenceOf } from './gtid.ts';
 import { replicaStatus } from './replication-sql.ts';
 import { STOPPED, type ReplicaRole } from './replica-role.ts';
 
@@ -14,6 +16,7 @@ const HEAD_START = 1_100;
 export class StandbyRole {
   readonly #deps: ReplicationDependencies;
   readonly #replica: ReplicaRole;
+  readonly #pace: ReconcilePace;
   /** The position received at the last poll. Any progress is a sign of life from the primary. */
   #received = '';
   /**
@@ -21,10 +24,13 @@ export class StandbyRole {
    * writes.
    */
   #hasStopped = false;
+  /** The last poll found a sign of life, and both replication threads running. */
+  isSteady = false;
 
-  constructor(deps: ReplicationDependencies, replica: ReplicaRole) {
+  constructor(deps: ReplicationDependencies, replica: ReplicaRole, pace: ReconcilePace) {
     this.#deps = deps;
     this.#replica = replica;
+    this.#pace = pace;
   }
 
   /**
@@ -43,6 +49,8 @@ export class StandbyRole {
       return false;
     }
     await this.#listen(lease, running);
+    // The primary's exit would have ended the rest.
+    if (this.isSteady && this.#pace.isResting) return false;
     return (await this.#whyGone(lease)) !== undefined;
   }
 
@@ -50,8 +58,11 @@ export class StandbyRole {
     const { clock, keeper } = this.#deps;
     const since = clock();
     const status = await replicaStatus(running.session);
+    this.isSteady = false;
     if (status !== undefined && status.received !== this.#received) {
       this.#received = status.received;
+      this.isSteady = status.receives && status.applies;
+      this.#pace.noteWrites(sequenceOf(status.received));
       keeper.sawPrimaryAlive(since);
     }
     if (keeper.unresponsiveFor < Math.max(keeper.timeout - HEAD_START, keeper.timeout / 2))

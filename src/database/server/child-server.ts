@@ -1,10 +1,10 @@
 /** Runs MariaDB as a child of the agent. The kernel kills it when the agent exits for any reason. */
 import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { OperationError } from '../../base/errors.ts';
 import { corruptionIn } from '../recovery/corruption.ts';
 import { diagnose } from './diagnosis.ts';
-import type { ServerCommand, ServerRun, ServerProcess } from './server-process.ts';
+import { isRunning, type ServerCommand, type ServerRun, type ServerProcess } from './server-process.ts';
 import { failuresAfter } from '../../base/backoff.ts';
 
 export interface ChildServerDependencies {
@@ -21,6 +21,7 @@ const keptOutput = 16_000;
 
 export class ChildServer implements ServerProcess {
   readonly #deps: ChildServerDependencies;
+  readonly #events = new EventEmitter().setMaxListeners(0);
   #child: ChildProcess | undefined;
   #life: ServerRun | undefined;
   /** The server's log message about a corrupt page. It is kept until the data has been replaced. */
@@ -77,8 +78,14 @@ export class ChildServer implements ServerProcess {
         const exit = diagnose({ code, signal, log });
         this.#life = { ...life, exitedAt, exit, failures: failuresAfter(life, exitedAt) };
         resolve();
+        this.#events.emit('exit');
       });
     });
+  }
+
+  /** Resolves when no server is running, or the signal is aborted. Unlike a wait for `exited`, an aborted one frees its memory. */
+  async untilExit(signal: AbortSignal): Promise<void> {
+    if (isRunning(this.#life)) await once(this.#events, 'exit', { signal }).catch(() => undefined);
   }
 
   signal(signal: 'SIGTERM' | 'SIGKILL'): void {

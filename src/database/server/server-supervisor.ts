@@ -3,6 +3,7 @@
  * settings in the desired state, and stops it. `observe` says when it should be started, and the caller then calls `start`.
  */
 import { mkdir } from 'node:fs/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { createConnection } from 'mysql2/promise';
 import type { DatabaseSettings } from '../../app/database-settings.ts';
 import { defined } from '../../base/defined.ts';
@@ -51,6 +52,8 @@ export interface ServerSupervisorDependencies {
 const PROBE_TIMEOUT = 2_000;
 const CHANGE_TIMEOUT = 10_000;
 const POLL = 20;
+/** A member's reconcile loop queries its server all the time, so a new connection is tried only this often, in ms. */
+const MEMBER_PROBE_INTERVAL = 5_000;
 
 export class ServerSupervisor {
   readonly #deps: ServerSupervisorDependencies;
@@ -64,6 +67,7 @@ export class ServerSupervisor {
    */
   #tables: string | undefined;
   #live: LiveSettings | undefined;
+  #probedAt = -Infinity;
   /** The file's dynamic settings that were last tried on the running server. */
   settings: DatabaseSettings | undefined;
   /** The MariaDB version at the most recent start attempt. */
@@ -164,7 +168,7 @@ export class ServerSupervisor {
     if (!isRunning(process.life)) return undefined;
     const { accounts, port } = this.#given ?? (await wanted());
     const url = connectionUrl({ ...accounts.admin, host: '127.0.0.1', port });
-    const answer = await probeDatabase(url, PROBE_TIMEOUT, signal);
+    const answer = await this.#connect(url, signal);
     const isFirst = process.life?.readyAt === undefined;
     if (!answer.answers) return stateOfFailedProbe(answer, isFirst);
     if (isFirst) await process.noteReady(clock());
@@ -172,6 +176,15 @@ export class ServerSupervisor {
     // The settings go first, because a change of the accounts may replace the password in the URL.
     const problem = await this.#followSettings(url, desired);
     return { state: 'ready', ...defined({ problem }), ...(await this.#followAccounts(url, desired)) };
+  }
+
+  async #connect(url: string, signal: AbortSignal): Promise<DatabaseProbeResult> {
+    const { clock } = this.#deps;
+    const isMember = (this.#given?.replication ?? this.#given?.galera) !== undefined;
+    const isWell = isDeepStrictEqual(this.#watch?.state, { state: 'ready' });
+    if (isMember && isWell && clock() - this.#probedAt < MEMBER_PROBE_INTERVAL) return { answers: true };
+    this.#probedAt = clock();
+    return probeDatabase(url, PROBE_TIMEOUT, signal);
   }
 
   /** Applies the dynamic settings that have changed, and returns what is wrong. */

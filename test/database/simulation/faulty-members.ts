@@ -18,7 +18,7 @@ const { change } = LeaseKeeper.prototype;
 /** Each fault has a seed from which it shows quickly. */
 export const FAULTY: Readonly<Record<string, { readonly makeFaulty: Break; readonly seed: number }>> = {
   'a member that does what it decided by an older lease': {
-    seed: 100,
+    seed: 3_013,
     makeFaulty: replacing(LeaseKeeper.prototype, 'change', {
       value: function (this: LeaseKeeper, ...[next, basis]: Parameters<typeof change>) {
         return change.call(this, next, this.lease ?? basis);
@@ -33,13 +33,13 @@ export const FAULTY: Readonly<Record<string, { readonly makeFaulty: Break; reado
     }),
   },
   'a primary that goes on when its right has ended': {
-    seed: 5,
+    seed: 16,
     makeFaulty: replacing(LeaseKeeper.prototype, 'validFor', {
       get: () => Infinity,
     }),
   },
   'a primary that becomes a replica while clients are led to it': {
-    seed: 13,
+    seed: 22,
     makeFaulty: replacing(ProxyRoutes.prototype, 'withdrawn', {
       value: () => Promise.resolve(),
     }),

@@ -118,6 +118,18 @@ export class SimulatedAgent {
         if (isOneMachine) return other.server?.isAlive === false;
         return isReached(this.number, other.number) && !other.process.isAlive;
       },
+      watchExit: (member, signal) =>
+        new Promise((resolve) => {
+          const other = agentOf(member);
+          const tell = (): void => {
+            // A partition loses the event for good.
+            if (isReached(this.number, other?.number ?? 0)) time.after(1, () => resolve(), process);
+          };
+          const server = other?.server;
+          if (server?.isAlive !== true) return tell();
+          server.onExit.add(tell);
+          signal.addEventListener('abort', () => server.onExit.delete(tell));
+        }),
       withdrawn: () => proxies.withdrawn(),
       clock: () => time.now,
       log: (line) => say(`${this.address.id}: ${line}`),
@@ -156,9 +168,12 @@ export class SimulatedAgent {
     const { time, random } = this.#about;
     const own = (): SimulatedMariadb | undefined => (process.isAlive ? this.server : undefined);
     const dataNow = (): SimulatedData => this.data;
-    const over = async (): Promise<void> => {
-      while (own()?.isAlive === true) await pause(time, 5);
-    };
+    const over = (): Promise<void> =>
+      new Promise((resolve) => {
+        const server = own();
+        if (server?.isAlive === true) server.onExit.add(() => time.after(1, () => resolve(), process));
+        else resolve();
+      });
     let damage: string | undefined;
     return {
       obstacle: undefined,

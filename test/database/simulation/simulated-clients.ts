@@ -16,6 +16,8 @@ const ASKS_OTHERS = 50;
 const SILENCE = checkTimeout(DEFAULT_TIMEOUT);
 /** How long a client waits for a response, in ms. */
 const PATIENCE = 2_000;
+/** A writer with this many ms between its writes lets the members rest. */
+const QUIET_PAUSE = 900;
 
 export class SimulatedClients {
   /** The outcome that the clients saw for each write. */
@@ -30,7 +32,11 @@ export class SimulatedClients {
   #connections = 0;
 
   constructor(
-    { time, random }: { readonly time: VirtualTime; readonly random: Random },
+    {
+      time,
+      random,
+      isQuiet,
+    }: { readonly time: VirtualTime; readonly random: Random; readonly isQuiet: boolean },
     agents: readonly SimulatedAgent[],
     proxies: number,
   ) {
@@ -39,7 +45,7 @@ export class SimulatedClients {
     for (let number = 1; number <= proxies; number += 1) {
       const up = new Set<SimulatedAgent>();
       for (const agent of agents) this.#watch(`proxy ${number}`, agent, up);
-      this.#write(up);
+      this.#write(up, isQuiet ? QUIET_PAUSE : 0);
       this.#read(up);
     }
   }
@@ -78,7 +84,7 @@ export class SimulatedClients {
   }
 
   /** Writes sequentially, with a pause in between. */
-  #write(up: ReadonlySet<SimulatedAgent>): void {
+  #write(up: ReadonlySet<SimulatedAgent>, pause: number): void {
     this.#repeat(up, (server, next) => {
       let made: Transaction | undefined;
       let isOver = false;
@@ -87,7 +93,7 @@ export class SimulatedClients {
         isOver = true;
         if (made !== undefined) this.told.set(made, outcome);
         if (outcome === 'acknowledged' && made !== undefined) this.#note(made);
-        next();
+        this.#time.after(pause, next, this.#time.world);
       };
       this.#time.after(PATIENCE, () => end('unknown'), this.#time.world);
       server.write((this.#connections += 1), end, (sequence) => (made = { sequence, server: server.number }));

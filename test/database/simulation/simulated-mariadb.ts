@@ -78,6 +78,8 @@ export class SimulatedMariadb {
   #waiting: Waiting[] = [];
   #connecting = 0;
 
+  readonly onExit = new Set<() => void>();
+
   constructor(number: number, life: string, data: SimulatedData, about: Surroundings) {
     this.number = number;
     this.life = life;
@@ -101,6 +103,7 @@ export class SimulatedMariadb {
   kill(): void {
     if (!this.isAlive) return;
     this.process.isAlive = false;
+    for (const listener of this.onExit) listener();
     for (const { tell } of this.#waiting.splice(0)) this.#about.time.after(0, () => tell('unknown'));
     for (const reader of this.readers.splice(0)) reader.replica.#lose(reader, 2013);
     this.#stopReading();

@@ -35,7 +35,7 @@ export interface Outcome {
 /** @param faults the number of faults */
 export async function simulate(seed: number, faults: number): Promise<Outcome> {
   using time = new VirtualTime();
-  const simulation = new Simulation(time, randomFrom(seed));
+  const simulation = new Simulation(time, randomFrom(seed), { isQuiet: seed % 3 === 1 });
   return await simulation.run(faults);
 }
 
@@ -50,7 +50,7 @@ class Simulation {
   readonly #cut = new Set<string>();
   readonly #said: string[] = [];
 
-  constructor(time: VirtualTime, random: Random) {
+  constructor(time: VirtualTime, random: Random, { isQuiet }: { readonly isQuiet: boolean }) {
     this.#time = time;
     this.#random = random;
     this.#lease = new SimulatedLease(time, random);
@@ -73,7 +73,7 @@ class Simulation {
       say: (line) => this.#said.push(`${Math.round(time.now)} ${line}`),
     };
     for (const number of MEMBERS) this.#agents.push(new SimulatedAgent(number, about));
-    this.#clients = new SimulatedClients({ time, random }, this.#agents, 2);
+    this.#clients = new SimulatedClients({ time, random, isQuiet }, this.#agents, 2);
     this.#storage = new StorageFaults({
       random,
       agents: this.#agents,
