@@ -8,6 +8,7 @@ import { backup } from './backup.ts';
 import type { Bench } from './bench.ts';
 import { commands } from './commands.ts';
 import { databaseCluster } from './database-cluster.ts';
+import { databaseRest } from './database-rest.ts';
 import { database, galera } from './database.ts';
 import { deploy } from './deploy.ts';
 import { down } from './down.ts';
@@ -15,6 +16,7 @@ import { idle } from './idle.ts';
 import { importBench } from './import.ts';
 import { kill } from './kill.ts';
 import { kubernetes } from './kubernetes.ts';
+import { ledgerMany } from './ledger-many.ts';
 import { ledgerServers } from './ledger-servers.ts';
 import { ledgerSize } from './ledger-size.ts';
 import { ledger } from './ledger.ts';
@@ -42,9 +44,11 @@ const benches: Readonly<Record<string, Bench>> = {
   ledger,
   'ledger-servers': ledgerServers,
   'ledger-size': ledgerSize,
+  'ledger-many': ledgerMany,
   migration,
   backfill,
   database,
+  'database-rest': databaseRest,
   galera,
   writers,
   settings,
