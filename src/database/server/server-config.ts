@@ -131,6 +131,19 @@ function settingLines({
   return `\ninnodb-log-file-size = ${redoLog}\n${collations}${optionLines(restartSettings(settings))}`;
 }
 
+/**
+ * MariaDB's defaults for these buffers occupy 45 MB even when they are unused, so a small database gets smaller ones.
+ * Every commit flushes the log buffer, only MyISAM tables use the key buffer, and only temporary tables on disk use
+ * Aria's cache. From 2 GiB of `memory` on, all three have their defaults.
+ */
+function bufferLines(memory: number): string {
+  const mebibytes = (share: number, least: number, most: number): string =>
+    `${Math.min(most, Math.max(least, Math.floor((share * memory) / 2 ** 20)))}M`;
+  return `innodb-log-buffer-size = ${mebibytes(1 / 32, 2, 16)}
+key-buffer-size = ${mebibytes(1 / 16, 8, 128)}
+aria-pagecache-buffer-size = ${mebibytes(1 / 4, 32, 128)}`;
+}
+
 function defaultsFile(options: ServerConfigOptions, paths: ServerPaths): string {
   const { replication, galera, volumeSize = 0 } = options;
   const value = quotedOption;
@@ -163,6 +176,7 @@ default-storage-engine = InnoDB
 innodb-rollback-on-timeout = ON
 
 innodb-buffer-pool-size = ${options.memory}
+${bufferLines(options.memory)}
 innodb-fast-shutdown = 1
 performance-schema = OFF
 ${replication === undefined ? archiveLines(options) : replicationLines(replication, volumeSize)}${galera === undefined ? '' : certificateLines + galeraLines(galera, gcacheSize(volumeSize))}`;
