@@ -5,6 +5,7 @@ import { groupCertificate } from '../database/agent/account-files.ts';
 import { agentApi, serveAgentApi } from '../database/agent/agent-api.ts';
 import { agentSettings, type Membership } from '../database/agent/agent-settings.ts';
 import { DatabaseAgent } from '../database/agent/database-agent.ts';
+import { checkMember } from '../database/agent/proxy-checks.ts';
 import { FileLeaseStore } from '../database/cluster/file-lease-store.ts';
 import type { Coordination } from '../database/cluster/lease-store.ts';
 import { PREFLIGHT_VARIABLE } from '../database/server/preflight-request.ts';
@@ -44,6 +45,7 @@ async function runAgent(context: DaemonContext): Promise<number> {
     port: settings.probePort,
     host: settings.host,
     certificate,
+    check: (check) => checkMember(agent.member, membership?.self, check),
   });
   try {
     const isClean = await agent.run();

@@ -7,7 +7,7 @@ import { createServer as createSecureServer, type Server as SecureServer } from 
 import { Readable } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 import { createAdaptorServer, type HttpBindings } from '@hono/node-server';
-import { Hono, type Context } from 'hono';
+import { Hono } from 'hono';
 import { stream } from 'hono/streaming';
 import { LONGEST_WATCH, PROOF_HEADER } from '../activity/watch-request.ts';
 import { backupApi } from '../backup/backup-api.ts';
@@ -18,11 +18,17 @@ import { EXIT_PATH } from './exit-watch.ts';
 import { groupTls } from './group-tls.ts';
 import { listenHttpAndHttps, type AgentListener } from './http-and-https.ts';
 import { MEMBER_HEADER } from './member-client.ts';
+import {
+  CHECK_PATHS,
+  checkMember,
+  checkResponse,
+  parseCheck,
+  STATE_HEADER,
+  type CheckResult,
+  type ProxyCheck,
+} from './proxy-checks.ts';
 
 const ONLY_MEMBERS = 'only for members of this database';
-
-/** After a 404 the proxy sends no new connections, but keeps the open ones. */
-const WRITER_STATUS = { up: 200, draining: 404, down: 503 } as const;
 
 export type AgentApi = Hono<{ Bindings: HttpBindings }>;
 
@@ -54,31 +60,10 @@ export function agentApi(
     if (self !== undefined) c.header(MEMBER_HEADER, self);
     await next();
   });
-  // A health check names the server that it is meant for. This pod may have taken over that server's IP address.
-  const meantMember = (c: Context): typeof agent.member => {
-    const meant = /\bname=[^/;]*\/([^;]+)/.exec(c.req.header('x-haproxy-server-state') ?? '')?.[1];
-    return meant === undefined || meant === self ? agent.member : undefined;
-  };
-  api.get('/primary', async (c) => {
-    const member = meantMember(c);
-    // Long polling: a proxy that already has this member marked down gets its response when the member is promoted, so
-    // it can poll far less often.
-    if (c.req.header('x-haproxy-server-state')?.startsWith('DOWN') === true) await member?.untilPrimary();
-    const isPrimary = member?.acceptsWrites === true;
-    member?.proxies.recordCheck(remoteAddress(c), isPrimary);
-    if (isPrimary) return c.text('primary');
-    return c.text('no', 503);
-  });
-  api.get('/writer', (c) => {
-    const health = meantMember(c)?.coWriter ?? 'down';
-    return c.text(health, WRITER_STATUS[health]);
-  });
-  api.get('/replica', async (c) => {
-    const { role, applies, behind = Infinity } = (await meantMember(c)?.recentState()) ?? {};
-    if (role !== 'replica') return c.text('no', 503);
-    const most = Number(c.req.query('behind') ?? Number.MAX_VALUE);
-    // After a 404 the proxy sends no new connections here, but lets running queries finish.
-    return applies === true && behind <= most ? c.text('replica') : c.text('behind', 404);
+  api.on('GET', [...CHECK_PATHS], async (c) => {
+    const [behind, serverState] = [c.req.query('behind'), c.req.header(STATE_HEADER)];
+    const check = { path: c.req.path, behind, serverState, proxy: remoteAddress(c) };
+    return c.text(...(await checkMember(agent.member, self, check)));
   });
   api.get(EXIT_PATH, async (c) => {
     await agent.member?.untilExit(c.req.raw.signal);
@@ -165,6 +150,8 @@ export interface AgentApiOptions {
   readonly host?: string | undefined;
   /** Returns the members' shared certificate, which can be rotated at any time. */
   readonly certificate: () => Promise<string | undefined>;
+  /** Responds to a proxy's health check without the HTTP server. */
+  readonly check: (check: ProxyCheck) => Promise<CheckResult>;
 }
 
 /**
@@ -173,11 +160,15 @@ export interface AgentApiOptions {
  */
 export async function serveAgentApi(
   { fetch }: AgentApi,
-  { port, host, certificate }: AgentApiOptions,
+  { port, host, certificate, check }: AgentApiOptions,
 ): Promise<AgentListener> {
   const plain = createAdaptorServer({ fetch }) as Server;
+  const shortcut = (request: string, from: string): Promise<string> | undefined => {
+    const found = parseCheck(request, from);
+    return found && check(found).then(checkResponse);
+  };
   if ((await certificate()) === undefined)
-    return listenHttpAndHttps({ plain, secure: undefined }, port, host);
+    return listenHttpAndHttps({ plain, shortcut, secure: undefined }, port, host);
   const secure = createAdaptorServer({
     fetch,
     createServer: createSecureServer,
@@ -188,5 +179,5 @@ export async function serveAgentApi(
     secure.setSecureContext(groupTls((await certificate()) ?? ''));
     return secure;
   };
-  return listenHttpAndHttps({ plain, secure: renewed }, port, host);
+  return listenHttpAndHttps({ plain, shortcut, secure: renewed }, port, host);
 }

@@ -304,10 +304,10 @@ export class AgentMember {
     return this.#member.mayDonate;
   }
 
-  /** Resolves when this member accepts writes, or after half of the proxy's health check timeout. */
+  /** Resolves when this member accepts writes, or shortly before the proxy's health check would time out. */
   async untilPrimary(): Promise<void> {
     const { self, failoverTimeout } = this.#deps.membership;
-    const end = clock() + checkTimeout(failoverTimeout) / 2;
+    const end = clock() + 0.85 * checkTimeout(failoverTimeout);
     while (!this.acceptsWrites && clock() < end) {
       const pause = this.#keeper.lease?.primary === self ? this.#keeper.relax(OPEN_POLL) : end - clock();
       await this.#keeper.nextChange(pause);

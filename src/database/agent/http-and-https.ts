@@ -10,6 +10,8 @@ const HANDSHAKE = 22;
 
 export interface HttpAndHttpsServers {
   readonly plain: HttpServer;
+  /** Gets the first bytes of each plain connection. If it returns a response, the connection ends with that. */
+  readonly shortcut: (request: string, from: string) => Promise<string> | undefined;
   /** Called for each TLS connection. Without it only HTTP is served. */
   readonly secure: (() => Promise<HttpsServer>) | undefined;
 }
@@ -24,7 +26,7 @@ export interface AgentListener {
  * @throws OperationError if the port is in use
  */
 export async function listenHttpAndHttps(
-  { plain, secure }: HttpAndHttpsServers,
+  servers: HttpAndHttpsServers,
   port: number,
   host?: string,
 ): Promise<AgentListener> {
@@ -34,7 +36,7 @@ export async function listenHttpAndHttps(
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));
     socket.on('error', () => socket.destroy());
-    socket.once('readable', () => dispatch(socket, { plain, secure }));
+    socket.once('readable', () => dispatch(socket, servers));
   });
   front.listen(port, host);
   await once(front, 'listening').catch((cause: unknown) => {
@@ -48,12 +50,17 @@ export async function listenHttpAndHttps(
   };
 }
 
-function dispatch(socket: Socket, { plain, secure }: HttpAndHttpsServers): void {
+function dispatch(socket: Socket, { plain, shortcut, secure }: HttpAndHttpsServers): void {
   const begun = socket.read() as Buffer | null;
   if (begun === null) {
     // The client closed the connection without sending anything.
     socket.destroy();
     return;
+  }
+  const response = shortcut(begun.toString('latin1'), socket.remoteAddress ?? '');
+  if (response !== undefined) {
+    const close = (): void => void socket.destroy();
+    return void response.then((text) => socket.write(text, close), close);
   }
   socket.unshift(begun);
   if (begun[0] !== HANDSHAKE) plain.emit('connection', socket);

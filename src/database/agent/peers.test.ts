@@ -7,6 +7,7 @@ import type { MemberState } from '../cluster/member.ts';
 import { agentApi, serveAgentApi } from './agent-api.ts';
 import type { AgentMember } from './agent-member.ts';
 import { Peers } from './peers.ts';
+import { checkMember } from './proxy-checks.ts';
 import { ProxyRoutes } from './proxy-routes.ts';
 
 const GROUP = makeGroupCertificate();
@@ -31,6 +32,7 @@ async function agent(
     acceptsWrites: true,
     proxies: new ProxyRoutes(() => 0),
     state: () => Promise.resolve({ role: 'replica', applies: true, behind: 0, problem }),
+    recentState: () => Promise.resolve({ role: 'replica', applies: true, behind: 0 }),
     logged: () => Promise.resolve('0-1-7'),
     hasPlainMember: async () => others?.hasPlainMember() ?? true,
   };
@@ -47,6 +49,7 @@ async function agent(
     port,
     host: HOST,
     certificate: async () => certificate,
+    check: (check) => checkMember(parts.member, self, check),
   });
   t.after(() => server.close());
   return port;

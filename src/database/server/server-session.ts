@@ -24,7 +24,14 @@ export class ServerSession {
   /** @param timeout the timeout of each query, in ms */
   static async open(socketPath: string, account: Account, timeout: number): Promise<ServerSession> {
     const { user, password } = account;
-    const connection = await createConnection({ socketPath, user, password, connectTimeout: timeout });
+    // With `trace`, the driver captures a stack for every query.
+    const connection = await createConnection({
+      socketPath,
+      user,
+      password,
+      connectTimeout: timeout,
+      trace: false,
+    });
     connection.on('error', () => undefined);
     await skipCausalReads(connection, timeout);
     const session = new ServerSession(connection, timeout);

@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { checkMember, parseCheck, type CheckedMember } from './proxy-checks.ts';
+import { ProxyRoutes } from './proxy-routes.ts';
+
+const STATE = 'UP; address=10.0.0.1; port=3306; name=replicas/db-1; node=a';
+const CHECK = `GET /replica?behind=10 HTTP/1.1\r\nhost: agent\r\nconnection: close\r\nx-haproxy-server-state: ${STATE}\r\n\r\n`;
+
+test('only one whole check of a proxy is answered without the HTTP server', () => {
+  assert.deepEqual(parseCheck(CHECK, 'a'), {
+    path: '/replica',
+    behind: '10',
+    serverState: STATE,
+    proxy: 'a',
+  });
+  const parts = Array.from({ length: CHECK.length }, (_, length) => CHECK.slice(0, length));
+  const others = [
+    CHECK + CHECK,
+    CHECK.replace('/replica', '/copy'),
+    CHECK.replace('close', 'keep-alive'),
+    CHECK.replace('x-haproxy', 'x-other'),
+  ];
+  for (const text of [...parts, ...others]) assert.equal(parseCheck(text, 'a'), undefined, text);
+});
+
+test('a check fails for another member, and drains a replica that is behind', async () => {
+  const member: CheckedMember = {
+    untilPrimary: async () => undefined,
+    acceptsWrites: true,
+    proxies: new ProxyRoutes(() => 0),
+    coWriter: 'up',
+    recentState: async () => ({ role: 'replica', applies: true, behind: 5 }),
+  };
+  const status = async (self: string, path: string, behind?: string): Promise<number> =>
+    (await checkMember(member, self, { path, behind, serverState: STATE, proxy: 'a' }))[1];
+  for (const path of ['/primary', '/writer', '/replica'])
+    assert.deepEqual([await status('db-1', path), await status('db-2', path)], [200, 503]);
+  assert.equal(await status('db-1', '/replica', '4'), 404);
+  assert.equal(member.proxies.count, 1);
+});

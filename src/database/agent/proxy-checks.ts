@@ -1,0 +1,80 @@
+/**
+ * Responds to the proxies' health checks. Each agent gets about five a second from every proxy, and Node's HTTP server
+ * takes several times as long for one as the socket does. So a check that arrives in one piece is answered on the
+ * socket, and the API's routes serve all others with the same function.
+ */
+import type { AgentMember } from './agent-member.ts';
+
+export const CHECK_PATHS = ['/primary', '/writer', '/replica'] as const;
+export const STATE_HEADER = 'x-haproxy-server-state';
+
+export interface ProxyCheck {
+  readonly path: string;
+  /** For `/replica`, the largest acceptable lag in seconds. */
+  readonly behind: string | undefined;
+  /** What the proxy currently believes about the server. */
+  readonly serverState: string | undefined;
+  /** The proxy's address. */
+  readonly proxy: string;
+}
+
+/** After a 404 the proxy sends no new connections, but keeps the open ones. */
+export type CheckResult = readonly [text: string, status: 200 | 404 | 503];
+
+export type CheckedMember = Pick<
+  AgentMember,
+  'untilPrimary' | 'acceptsWrites' | 'proxies' | 'coWriter' | 'recentState'
+>;
+
+const NO: CheckResult = ['no', 503];
+const WRITER_STATUS = { up: 200, draining: 404, down: 503 } as const;
+
+/** @param self this member's id */
+export async function checkMember(
+  own: CheckedMember | undefined,
+  self: string | undefined,
+  check: ProxyCheck,
+): Promise<CheckResult> {
+  // A health check names the server that it is meant for. This pod may have taken over that server's IP address.
+  const meant = /\bname=[^/;]*\/([^;]+)/.exec(check.serverState ?? '')?.[1] ?? self;
+  const member = meant === self ? own : undefined;
+  if (check.path === '/writer') {
+    const health = member?.coWriter ?? 'down';
+    return [health, WRITER_STATUS[health]];
+  }
+  if (member === undefined) return NO;
+  return check.path === '/primary' ? checkPrimary(member, check) : checkReplica(member, check);
+}
+
+async function checkPrimary(member: CheckedMember, { serverState, proxy }: ProxyCheck): Promise<CheckResult> {
+  // Long polling: a proxy that already has this member marked down gets its response when the member is promoted, so
+  // it can poll far less often.
+  if (serverState?.startsWith('DOWN') === true) await member.untilPrimary();
+  const isPrimary = member.acceptsWrites;
+  member.proxies.recordCheck(proxy, isPrimary);
+  return isPrimary ? ['primary', 200] : NO;
+}
+
+async function checkReplica(member: CheckedMember, check: ProxyCheck): Promise<CheckResult> {
+  const { role, applies, behind = Infinity } = await member.recentState();
+  if (role !== 'replica') return NO;
+  const most = Number(check.behind ?? Number.MAX_VALUE);
+  return applies === true && behind <= most ? ['replica', 200] : ['behind', 404];
+}
+
+const REQUEST = /^GET (\/primary|\/writer|\/replica)(?:\?behind=(\d+))? HTTP\/1\.1\r\n(?:[^\r\n]+\r\n)+\r\n$/;
+const STATE = new RegExp(`\\r\\n${STATE_HEADER}: ([^\\r\\n]*)`, 'i');
+const CLOSES = /\r\nconnection: close\r\n/i;
+
+/** Returns undefined unless the text is one whole health check of HAProxy. */
+export function parseCheck(text: string, proxy: string): ProxyCheck | undefined {
+  const [, path, behind] = REQUEST.exec(text) ?? [];
+  if (path === undefined || !CLOSES.test(text)) return undefined;
+  const serverState = STATE.exec(text)?.[1];
+  return serverState === undefined ? undefined : { path, behind, serverState, proxy };
+}
+
+/** HAProxy reads only the status. */
+export function checkResponse([text, status]: CheckResult): string {
+  return `HTTP/1.1 ${status} ${text}\r\ncontent-length: 0\r\nconnection: close\r\n\r\n`;
+}
