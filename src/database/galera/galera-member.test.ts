@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NO_LEASE, type DatabaseLease } from '../cluster/lease.ts';
+import { NO_LEASE, type DatabaseLease, type LeaseChange } from '../cluster/lease.ts';
 import { GaleraMember } from './galera-member.ts';
 import type { GaleraDependencies } from './dependencies.ts';
 
@@ -22,15 +22,16 @@ interface Surroundings {
   readonly run: (...statements: string[]) => Promise<void>;
   readonly clock: () => number;
   readonly kill?: () => void;
+  readonly change?: (fields: LeaseChange) => Promise<boolean>;
 }
 
 /** Creates the member `a`, which bootstraps the cluster. Its server always reports that it is synced. */
-function memberWith({ lease, run, clock, kill }: Surroundings): GaleraMember {
+function memberWith({ lease, run, clock, kill, change = done }: Surroundings): GaleraMember {
   const session = { run, rows: async () => ROWS, close: () => undefined };
   const keeper = {
     follow: done,
     onChange: () => done,
-    change: done,
+    change,
     insist: done,
     stretch: Number,
     relax: Number,
@@ -39,6 +40,7 @@ function memberWith({ lease, run, clock, kill }: Surroundings): GaleraMember {
   return new GaleraMember({
     self: { id: 'a' },
     others: [],
+    fetchState: async () => undefined,
     hasEnded: done,
     order: ['a'],
     keeper: Object.defineProperty(keeper, 'lease', { get: lease }),
@@ -74,6 +76,26 @@ test("a writer that waited for the previous writer's eviction keeps the clients 
   const member = memberWith({ lease: () => PROMOTING, run, clock: () => now });
   await member.run(AbortSignal.any([over.signal, AbortSignal.timeout(30_000)]));
   assert.deepEqual(answers, [true, true]);
+});
+
+test('a writer keeps its clients when a slow disk and a slow lease store together outlast its status', async () => {
+  const over = new AbortController();
+  let now = 1_000;
+  let acceptsWrites: boolean | undefined;
+  const run = async (...statements: string[]): Promise<void> => {
+    if (statements.some((sql) => sql.startsWith('FLUSH'))) now += 600;
+  };
+  const change = async ({ flushed }: LeaseChange): Promise<boolean> => {
+    if (flushed === undefined) return true;
+    now += 450;
+    acceptsWrites = member.acceptsWrites;
+    over.abort();
+    return true;
+  };
+  const outdated = { ...PROMOTING, standby: { id: 'b', life: 'gone' } };
+  const member = memberWith({ lease: () => outdated, run, clock: () => now, change });
+  await member.run(AbortSignal.any([over.signal, AbortSignal.timeout(30_000)]));
+  assert.equal(acceptsWrites, true);
 });
 
 test('a writer whose server hangs during a failover kills that server', async () => {

@@ -155,7 +155,8 @@ export class WriterRole {
       if (this.isReachable) await this.#stepDown(running);
       else if (status.isSynced && (await this.#isFree(lease))) await this.#takeOver(lease);
     } else if (this.isOpen) {
-      if (!(await this.#switchOver(lease, running))) await this.#recordProgress(lease, running, status);
+      if (!(await this.#switchOver(lease, running)))
+        await this.#recordProgress(lease, running, status, pollStatus);
     } else if (status.isSynced && (await this.#isOnlyWriter(lease))) {
       await running.session.run(CATCH_UP);
       // Catching up lasts until the previous writer is evicted. The earlier status would expire just as the first
@@ -299,11 +300,15 @@ export class WriterRole {
     );
   }
 
-  /** Records the position and the standby in the lease. */
+  /**
+   * Records the position and the standby in the lease. Its steps are slow while other members clone this one, and
+   * together they could outlast the server's status. The proxies would then cut all clients, so it is polled in between.
+   */
   async #recordProgress(
     lease: DatabaseLease,
     { session }: RunningServer,
     status: WsrepStatus,
+    pollStatus: () => Promise<unknown>,
   ): Promise<void> {
     const { keeper, self, others, fetchState, clock } = this.#deps;
     this.#followWrites(status);
@@ -318,7 +323,9 @@ export class WriterRole {
       return galera?.isSynced === true ? [{ id, life }] : [];
     });
     const standby = synced.find(({ id }) => id === lease.standby?.id) ?? synced[0] ?? null;
+    await pollStatus();
     const position = await durablePosition(session, status);
+    await pollStatus();
     const cleared = lease.blocked === null ? {} : { blocked: null, wanted: null };
     const reported = others.map(({ id }, index) => [id, states[index]?.galera?.flushed] as const);
     const next = {
