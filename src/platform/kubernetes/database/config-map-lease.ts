@@ -151,8 +151,10 @@ export class ConfigMapLease implements LeaseStore {
     const { promise, resolve } = Promise.withResolvers<void>();
     const forget = this.#deps.watched?.onChange(resolve);
     const timer = setTimeout(resolve, POLL_INTERVAL_MS);
-    signal.addEventListener('abort', () => resolve(), { once: true });
+    const onAbort = (): void => resolve();
+    signal.addEventListener('abort', onAbort);
     await promise;
+    signal.removeEventListener('abort', onAbort);
     clearTimeout(timer);
     forget?.();
   }
