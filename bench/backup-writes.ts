@@ -9,12 +9,13 @@ import { S3Server } from '../test/backup/s3-server.ts';
 import { createShop, filesBelow, inBucket, must, start } from '../test/backup/shop.ts';
 import type { AppFolder } from '../test/support/app-folder.ts';
 import { median, spread, type Measurement } from './measurement.ts';
+import { cpuSeconds } from './process-cost.ts';
 
 const CLIENTS = 8;
 const RATE = 1_000;
 const TURNS = 5;
 /** All values are in ms. */
-const TIMING = { steady: 20_000, turn: 4_000 };
+const TIMING = { idle: 10_000, steady: 20_000, turn: 4_000 };
 const GOALS = { loss: 1_000, throughput: 0.9 };
 
 interface Load {
@@ -54,8 +55,18 @@ export async function archivingCosts(progress: (text: string) => void): Promise<
     env: s3.env,
   });
   await start(app);
+  const idle = await idleCost(app);
   progress(`${RATE} writes a second`);
-  return [await lossWindow(app, join(s3.folder, 'shop/log')), await throughput(app, progress)];
+  return [idle, await lossWindow(app, join(s3.folder, 'shop/log')), await throughput(app, progress)];
+}
+
+async function idleCost(app: AppFolder): Promise<Measurement> {
+  const pid = app.pids()['backup'] ?? Number.NaN;
+  await delay(TIMING.idle);
+  const before = cpuSeconds(pid);
+  await delay(TIMING.idle);
+  const value = (100 * 1_000 * (cpuSeconds(pid) - before)) / TIMING.idle;
+  return { name: 'backup.idle', value, unit: '%', about: `of one core, over ${TIMING.idle / 1_000} s` };
 }
 
 /** A write could be lost from its acknowledgement until the store has the entry with it. */
