@@ -58,13 +58,19 @@ export function ownerOfSlot(table: OwnerTable, slot: number): string | undefined
   return table.owners[table.slots[slot] ?? NOBODY];
 }
 
+/** Every reconciliation asks for these several times, and a table that scatters its slots has thousands of ranges. */
+const countsByTable = new WeakMap<object, readonly number[]>();
+
 /** Returns the number of slots of each owner, in the order of `owners`. */
 export function slotCounts(table: Pick<OwnerTable, 'owners' | 'slots'>): number[] {
+  const known = countsByTable.get(table);
+  if (known !== undefined) return [...known];
   const counts = table.owners.map(() => 0);
   eachRange(table.slots, (place, from, to) => {
     if (place < counts.length) counts[place] = (counts[place] ?? 0) + to - from;
   });
-  return counts;
+  countsByTable.set(table, counts);
+  return [...counts];
 }
 
 /** Returns the slots whose owner differs between two tables. Without `before`, no slot had an owner. */

@@ -357,3 +357,36 @@ test('after any history the table settles, with even shares and backup owners', 
     { numRuns: inSoak(150, 5) },
   );
 });
+
+test('a settled table is planned again only when something that decides has changed', () => {
+  const three = members('a', 'b', 'c');
+  const { table: settled } = settle(undefined, three);
+  let reads = 0;
+  const table: ReplicatedTable = {
+    ...settled,
+    get slots() {
+      reads += 1;
+      return settled.slots;
+    },
+  };
+  const [a, b, c] = [participant('a'), participant('b'), participant('c')];
+  const changed = [
+    situation(table, members('a', 'b')),
+    situation(table, members('a', 'b', 'c', 'd')),
+    situation(table, states(a, b, participant('c', 'leaving'))),
+    situation(table, states(a, b, participant('c', 'silent'))),
+    situation(table, states(a, b, { ...c, node: 'other' })),
+    situation(table, states(a, b, { ...c, zone: 'other' })),
+    situation(table, three, { isFrozen: true }),
+    situation(table, three, { after: table.epoch + 1 }),
+  ];
+  for (const other of changed) {
+    assert.equal(nextChange(situation(table, three)), undefined);
+    const before = reads;
+    assert.equal(nextChange(situation(table, states(a, b, { ...c, sessions: reads }))), undefined);
+    assert.equal(reads, before);
+    assert.notEqual(nextChange(other), undefined);
+  }
+  assert.equal(nextChange(situation(table, members('a', 'b', 'c', 'd'), { isBusy: true })), undefined);
+  assert.notEqual(nextChange(situation(table, members('a', 'b', 'c', 'd'))), undefined);
+});

@@ -15,6 +15,7 @@ import { bestBackupOwners } from './backup-owners.ts';
 import { chooseMove, countsOf, evenShares } from './shares.ts';
 import { isResponding, placementsOf, viewOf, type HandoffState, type HandoffView } from './handoff-state.ts';
 import { batchSize } from './batch-size.ts';
+import type { ReplicatedTable } from './replicated-table.ts';
 
 /** Asks the owner `from` to send slots to `to`, for the epoch after the active one. */
 export interface HandoffStep {
@@ -34,8 +35,42 @@ export interface HandoffStep {
 
 export type HandoffChange = PublishChange | HandoffStep;
 
+/**
+ * The input for which each table last needed no change. Planning visits every slot several times, and nearly every
+ * reconciliation repeats the previous input.
+ */
+const settledFor = new WeakMap<ReplicatedTable, string>();
+
 /** Returns the next change, or undefined if the table is settled or nothing can be done now. */
 export function nextChange(situation: HandoffState): HandoffChange | undefined {
+  const { inForce } = situation;
+  const input = decisiveInput(situation);
+  if (inForce === undefined || input === undefined) return plannedChange(situation);
+  if (settledFor.get(inForce) === input) return undefined;
+  const change = plannedChange(situation);
+  if (change === undefined) settledFor.set(inForce, input);
+  return change;
+}
+
+/**
+ * Serializes everything besides the table that decides whether there is a change. Returns undefined if that includes
+ * sets of slots: the postponed ones, or those that the successors of an unresponsive instance lack.
+ */
+function decisiveInput(situation: HandoffState): string | undefined {
+  const { isBusy, isFrozen, after, postponed } = situation;
+  const all = [...situation.participants.values()];
+  if (postponed.size > 0 || all.some(({ state }) => state === 'silent')) return undefined;
+  const members = all.map(({ member, state, node, zone }) => [
+    member.id,
+    member.incarnation,
+    state,
+    node,
+    zone,
+  ]);
+  return JSON.stringify([isBusy, isFrozen, after, members]);
+}
+
+function plannedChange(situation: HandoffState): HandoffChange | undefined {
   const view = viewOf(situation);
   const lost = replaceLost(view);
   if (lost !== undefined || situation.isBusy) return lost;
