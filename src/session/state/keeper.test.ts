@@ -169,6 +169,41 @@ test('a copy that a lagging backup owner rejected is resent as soon as it has th
   assert.equal(a.admit(0, 2).to, 'run');
 });
 
+test('an owner asks a backup owner that got the slot by a handoff for its lease at once, and only once', () => {
+  const [[a], c] = [pair(), keeper('c')];
+  c.tell(table({ epoch: 1, seat: 'ab' }), 0);
+  a.freeze(2, [0], 1);
+  c.import(a.export(2, [0], { recipient: { to: 'c1', as: 'second' }, now: 1 }), 1);
+  const newer = table({ epoch: 2, seat: 'ac', since: [1, 2] });
+  a.tell(newer, 1);
+  const early = copyOf(a, 'c1', 1);
+  assert.equal(a.copyAnswered('c1', early.sequence, { answer: c.takeCopy(early, 1), now: 1 }), 'behind');
+  assert.equal(a.admit(0, 1).to, 'wait');
+  c.tell(newer, 2);
+  a.caughtUp('c1');
+  const again = copyOf(a, 'c1', 2);
+  a.copyAnswered('c1', again.sequence, { answer: c.takeCopy(again, 2), now: 2 });
+  assert.equal(a.admit(0, 2).to, 'run');
+  a.tell(table({ epoch: 3, term: 2, seat: 'ac', since: [1, 2] }), 3);
+  assert.equal(a.nextCopyAt('c1', 3), 2 + HEARTBEAT_MS);
+});
+
+test('a copy that a backup owner with a newer table rejected is resent as soon as the owner has that table', () => {
+  const newer = table({ epoch: 2, seat: 'ab' });
+  for (const isTableFirst of [true, false]) {
+    const [a, b] = pair();
+    write(a, 'ann', '1', 1);
+    b.tell(newer, 1);
+    const copy = copyOf(a, 'b1', 1);
+    if (isTableFirst) a.tell(newer, 1);
+    a.copyAnswered('b1', copy.sequence, { answer: b.takeCopy(copy, 1), now: 1 });
+    assert.equal(a.nextCopyAt('b1', 1) > 1, !isTableFirst);
+    a.tell(newer, 1);
+    copyAll(a, b, 1);
+    assert.deepEqual(a.takeNews().settled, [1]);
+  }
+});
+
 test('a new backup owner lacks the slot until it has a full copy, and keeps its old data until then', () => {
   const [a, b] = pair();
   write(a, 'ann', '1', 1);

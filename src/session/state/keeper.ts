@@ -88,6 +88,7 @@ export class SessionKeeper {
     };
     for (const slot of changedSlots(before?.terms ?? NO_TERMS, table.terms))
       this.#follow(slot, table, servesFrom);
+    for (const peer of this.peers()) this.#outgoing.caughtUp(peer);
     this.#handoffs.decided(table.epoch);
     this.#incoming.forgetAllBut(new Set(table.members.map(({ incarnation }) => incarnation)));
     return true;
@@ -296,8 +297,7 @@ export class SessionKeeper {
     for (const ticket of lost) this.#lost.push(ticket);
     this.#tally.count(hold, 1);
     this.#holds[slot] = hold;
-    if (hold === undefined) return;
-    if (hold.role === 'owner' && (!hold.isCopied || hold.pending !== undefined)) this.#outgoing.due(hold);
+    if (hold?.role === 'owner') this.#outgoing.follow(hold);
   }
 
   #takesOverAt({ incarnation }: Member, now: number): number {

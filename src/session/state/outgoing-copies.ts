@@ -23,11 +23,19 @@ interface Part {
   readonly keys: readonly string[];
 }
 
+interface CopyInFlight {
+  readonly sequence: number;
+  /** The owner's epoch when it sent the copy. */
+  readonly epoch: number;
+  readonly sentAt: number;
+  readonly parts: readonly Part[];
+}
+
 interface Peer {
   readonly due: SlotSet;
-  underWay:
-    | { readonly sequence: number; readonly sentAt: number; readonly parts: readonly Part[] }
-    | undefined;
+  underWay: CopyInFlight | undefined;
+  /** The highest term of the slots that it has backed up. The owner needs a lease that covers it. */
+  term: number;
   lastSentAt: number;
   /** The earliest time for a retry after a failure. */
   notBefore: number;
@@ -69,6 +77,7 @@ export class OutgoingCopies {
       this.#peers.set(second, {
         due: new SlotSet(),
         underWay: undefined,
+        term: 0,
         lastSentAt: -Infinity,
         notBefore: -Infinity,
         lease,
@@ -124,15 +133,27 @@ export class OutgoingCopies {
     }
     this.#sequence += 1;
     const sequence = this.#sequence;
-    peer.underWay = { sequence, sentAt: now, parts };
+    peer.underWay = { sequence, epoch, sentAt: now, parts };
     peer.lastSentAt = now;
     return { from: this.#self, sequence, epoch, entries: entriesOf(parts, now) };
   }
 
-  /** Allows an immediate retry, because this backup owner now has the table that it lacked. */
+  /** Records that an owned slot has a new term. */
+  follow(hold: SlotState): void {
+    const peer = hold.second && this.#peers.get(hold.second.incarnation);
+    if (peer !== undefined) peer.term = Math.max(peer.term, hold.term);
+    if (!hold.isCopied || hold.pending !== undefined) this.due(hold);
+  }
+
+  /**
+   * Allows a copy at once, because the owner or this backup owner now has a table that it lacked. An empty copy is due
+   * if the lease is older than some slot's term, since that slot's users would otherwise wait for the next heartbeat.
+   */
   caughtUp(to: string): void {
     const peer = this.#peers.get(to);
-    if (peer !== undefined) peer.notBefore = -Infinity;
+    if (peer === undefined) return;
+    peer.notBefore = -Infinity;
+    if (peer.lease.epoch < peer.term) peer.lastSentAt = -Infinity;
   }
 
   /** Handles the response to a copy, or its failure if `answer` is undefined. */
@@ -149,7 +170,8 @@ export class OutgoingCopies {
     }
     // A peer with a newer table grants no lease, because its promise may cover other slots than this owner assumes.
     if (answer.epoch <= epoch) peer.lease = { epoch: answer.epoch, until: underWay.sentAt + LEASE_MS };
-    if (answer.refused.size > 0) peer.notBefore = now + RETRY_MS;
+    // The pause delays every write to this peer, and is pointless if a newer table has arrived since the copy was made.
+    if (answer.refused.size > 0 && underWay.epoch === epoch) peer.notBefore = now + RETRY_MS;
     const settled = underWay.parts.flatMap((part) => this.#settle(part, answer));
     return { settled, gap: gapBetween(epoch, answer.epoch) };
   }
