@@ -54,10 +54,11 @@ test('slots are handed off in batches, and an instance that rejects a delta gets
   assert.equal(work.activity('login').isBusy, false);
 });
 
-test('a handoff stops early when another instance starts draining, but not when its own source does', async () => {
+test('a handoff stops early when another instance starts draining, but not for its source or one that was draining before', async () => {
   for (const [leaving, asked] of [
     ['b/1', [1]],
     ['a/1', [1, 1, 1]],
+    ['d/1', [1, 1, 1]],
   ] as const) {
     const onAsked = (): void => work.giveWay('login', new Set([leaving]));
     await using giver = await givingInstance('a', { onAsked });
@@ -65,6 +66,7 @@ test('a handoff stops early when another instance starts draining, but not when 
     const to = { ...from, id: 'c', incarnation: 'c/1' };
     const work = new HandoffCoordinator({ token: () => Promise.resolve('secret'), urls: () => [] });
     const order = { ...about, from, to, slots: [1, 2, 3], atATime: 1 };
+    work.giveWay('login', new Set(['d/1']));
     await work.handOff(order, tableOf(from, to), () => Promise.resolve());
     assert.deepEqual(giver.asked, asked);
   }

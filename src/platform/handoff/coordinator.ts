@@ -65,6 +65,8 @@ export type StoreTable = (table: PreEncodedTable) => Promise<void>;
 interface ActiveHandoff {
   /** The run id of the source instance. */
   readonly from: string;
+  /** The draining instances that the planner knew of when it chose this handoff. */
+  readonly leaving: ReadonlySet<string>;
   /** Stops the handoff after the current batch. */
   readonly end: AbortController;
 }
@@ -100,6 +102,8 @@ export class HandoffCoordinator {
   readonly #busy = new Map<string, ActiveHandoff>();
   /** The number of tables being sent, by service. */
   readonly #publishing = new Map<string, number>();
+  /** The run ids of the draining instances at the last observation, by service. */
+  readonly #leaving = new Map<string, ReadonlySet<string>>();
   readonly #postponed = new PostponedSlots();
   readonly #sendQueues = new Map<string, Promise<void>>();
   readonly #router: LatestOnly<ReplicatedTable>;
@@ -132,12 +136,15 @@ export class HandoffCoordinator {
   }
 
   /**
-   * Stops a handoff from an instance that is staying, so that draining instances go first.
+   * Stops a handoff from an instance that is staying when another one starts draining, so that the latter goes first.
+   * A handoff that was planned after that continues, because it replaces the replicas that the draining instance holds.
    * @param leaving the run ids of draining instances that are still in the table
    */
   giveWay(service: string, leaving: ReadonlySet<string>): void {
     const busy = this.#busy.get(service);
-    if (busy !== undefined && leaving.size > 0 && !leaving.has(busy.from)) busy.end.abort();
+    this.#leaving.set(service, leaving);
+    if (busy === undefined || leaving.has(busy.from)) return;
+    if ([...leaving].some((one) => !busy.leaving.has(one))) busy.end.abort();
   }
 
   /**
@@ -165,7 +172,11 @@ export class HandoffCoordinator {
     const { service, slots, atATime, from } = order;
     if (this.#busy.has(service)) throw new OperationError(`${service} already has a handoff in progress`);
     const end = new AbortController();
-    this.#busy.set(service, { from: from.incarnation, end });
+    this.#busy.set(service, {
+      from: from.incarnation,
+      leaving: this.#leaving.get(service) ?? new Set(),
+      end,
+    });
     try {
       let table = inForce;
       for (let at = 0; at < slots.length && !end.signal.aborted; at += atATime) {
