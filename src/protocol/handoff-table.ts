@@ -1,6 +1,7 @@
 /**
  * The table that instances receive: each slot's owner and backup owner, and since when. Instances are identified by run
- * id (`incarnation`), because a restarted process has lost its sessions even if it keeps its id. A table is immutable.
+ * id (`incarnation`), because a restarted process has lost its sessions even if it keeps its id. A table does not
+ * change while it is in use.
  */
 
 /** The member index that means no instance. */

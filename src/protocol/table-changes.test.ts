@@ -64,7 +64,9 @@ test('a delta turns any table since its base into the full table', () => {
         const found = applyChanges(known, changes);
         if (known.epoch < after) assert.equal(found, undefined);
         else assert.deepEqual(found, last);
+        assert.deepEqual(applyChanges(known, changes, told(made[0] ?? NO_TABLE)), found, 'in reused memory');
       }
+      assert.deepEqual(tables, made.slice(0, -1).map(told), 'the known tables are unchanged');
       assert.equal(applyChanges(undefined, changes), undefined);
       assert.equal(applyChanges(last, changes), undefined);
     }),

@@ -63,27 +63,33 @@ export function isChanges(value: unknown): value is Pick<EncodedChanges, 'change
 
 /**
  * Applies a delta. Returns undefined if `known` is not a valid base for it.
+ * @param spare a table that is no longer used, whose arrays are overwritten to hold the result
  * @throws OperationError if `value` is not an `EncodedChanges`
  */
-export function applyChanges(known: HandoffTable | undefined, value: unknown): HandoffTable | undefined {
+export function applyChanges(
+  known: HandoffTable | undefined,
+  value: unknown,
+  spare?: HandoffTable,
+): HandoffTable | undefined {
   const head = decodeMembers(value);
   const { after, changes } = value as Partial<EncodedChanges>;
   if (!Number.isSafeInteger(after) || !Array.isArray(changes))
     throw invalidTable('after and changes are needed');
   if (known === undefined || known.epoch < Number(after) || known.epoch >= head.epoch) return undefined;
-  const places = placesIn(head.members, known.members);
-  const table = {
-    ...head,
-    owners: renumbered(known.owners, places),
-    seconds: renumbered(known.seconds, places),
-    terms: known.terms.slice(),
-    ownerSince: known.ownerSince.slice(),
-    secondSince: known.secondSince.slice(),
-  };
+  const table = { ...copyOf(known, spare), ...head };
+  renumberMembers(table, placesIn(head.members, known.members));
   for (const stretch of changes) change(table, stretch);
   if (table.owners.includes(UNNAMED) || table.seconds.includes(UNNAMED))
     throw invalidTable('a slot that has not changed belongs to an instance that is not named');
   return table;
+}
+
+const ARRAYS = ['owners', 'seconds', 'terms', 'ownerSince', 'secondSince'] as const;
+
+function copyOf(known: HandoffTable, spare: HandoffTable | undefined): HandoffTable {
+  if (spare === undefined) return structuredClone(known);
+  for (const name of ARRAYS) spare[name].set(known[name]);
+  return spare;
 }
 
 /** The index for an instance that the new table no longer names. */
@@ -101,10 +107,10 @@ function placesIn(members: readonly Member[], before: readonly Member[]): Uint16
   return places;
 }
 
-function renumbered(numbers: Uint16Array, places: Uint16Array | undefined): Uint16Array {
-  const found = numbers.slice();
-  if (places !== undefined) renumber(found, places);
-  return found;
+function renumberMembers({ owners, seconds }: HandoffTable, places: Uint16Array | undefined): void {
+  if (places === undefined) return;
+  renumber(owners, places);
+  renumber(seconds, places);
 }
 
 function renumber(numbers: Uint16Array, places: Uint16Array): void {

@@ -4,6 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers';
+import { setTimeout as delay } from 'node:timers/promises';
 import { AwakeTime } from './awake-time.ts';
 import { parse } from './http/body.ts';
 import type { SessionImport } from './messages.ts';
@@ -13,6 +14,7 @@ import { OpenStreams } from './http/open-streams.ts';
 import type { PeerAddress, PeerClient } from './http/peer-client.ts';
 import { SLOTS } from '../protocol/slot.ts';
 import { Tickets } from './tickets.ts';
+import { RETRY_MS } from './timing.ts';
 import { applyChanges, isChanges } from '../protocol/table-changes.ts';
 import { decodeHandoffTable } from '../protocol/table-form.ts';
 import { NOBODY, type Member, type HandoffTable } from '../protocol/handoff-table.ts';
@@ -62,6 +64,11 @@ export class SessionInstance {
   isLeaving = false;
   /** The newest table, encoded for other instances. */
   #encodings: TableEncodings | undefined;
+  /**
+   * The previous table, whose memory the next delta reuses. A new megabyte for each table would cause a full garbage
+   * collection several times a second during a handoff. So no table may be read after an `await`, except the newest.
+   */
+  #spare: HandoffTable | undefined;
   #isDue = false;
 
   constructor({ id, idleMs, peers }: InstanceOptions) {
@@ -87,7 +94,7 @@ export class SessionInstance {
     const { table, epoch } = this.keeper;
     if (!isChanges(value)) return this.#receiveTable(decodeHandoffTable(value)) ? 'taken' : 'older';
     if (value.epoch <= epoch) return value.epoch === epoch ? 'taken' : 'older';
-    const next = applyChanges(table, value);
+    const next = applyChanges(table, value, this.#spare);
     if (next === undefined) return 'unknown';
     this.#receiveTable(next);
     return 'taken';
@@ -95,9 +102,10 @@ export class SessionInstance {
 
   /** Returns false if a newer table is known. */
   #receiveTable(table: HandoffTable): boolean {
-    const before = this.keeper.epoch;
+    const before = this.keeper.table;
     const isTaken = this.keeper.tell(table, now());
-    if (this.keeper.epoch > before) {
+    if (this.keeper.table !== before) {
+      this.#spare = before;
       this.#encodings = new TableEncodings(table);
       this.streams.closeWhere((slot) => this.keeper.admit(slot, now()).to === 'forward');
       this.look();
@@ -183,12 +191,15 @@ export class SessionInstance {
   /** Sends this instance's table to a peer that is behind, or fetches the table of one that is ahead. */
   async #closeGap({ url, incarnation }: Member, gap: 'behind' | 'ahead'): Promise<void> {
     if (gap === 'behind') {
-      if (this.#encodings === undefined || (await this.#peers?.sendTable(url, this.#encodings)) !== true)
-        return;
+      if ((await this.#peers?.sendTable(url, () => this.#encodings)) !== true) return;
       // Retry at once, because users of newly assigned slots are waiting for this peer's response.
       this.keeper.caughtUp(incarnation);
       return this.due();
     }
+    // The controller's delta is usually on its way, and a full table blocks both instances for several ms.
+    const { epoch } = this.keeper;
+    await delay(RETRY_MS, undefined, { ref: false });
+    if (this.keeper.epoch > epoch) return;
     const text = await this.#peers?.askTable(url);
     if (text !== undefined) this.take(parse(text));
   }

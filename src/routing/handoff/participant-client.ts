@@ -1,7 +1,9 @@
 /** The controller's client for the handoff protocol, which docs/session-handoff.md describes. */
+import { Agent } from 'node:http';
 import * as z from 'zod';
 import { errorCode, OperationError } from '../../base/errors.ts';
 import type { Member } from '../../protocol/handoff-table.ts';
+import { sendMessage, type ProtocolResponse } from '../../protocol/send-message.ts';
 import { isAboutEpoch, type TableEncodings } from '../../protocol/table-encodings.ts';
 
 /**
@@ -12,6 +14,12 @@ const STATE_TIMEOUT_MS = 3_000;
 const TABLE_TIMEOUT_MS = 1_000;
 /** This covers two waits of 5 s at the owner, plus the transfer. */
 const HANDOFF_TIMEOUT_MS = 15_000;
+
+/** Instances in other languages may choose their body parser by the type that every release has sent. */
+const BODY_TYPE = { 'content-type': 'text/plain;charset=UTF-8' };
+
+/** An idle connection is closed before the 5 s after which many servers close it. */
+const agent = new Agent({ keepAlive: true, timeout: 4_000 });
 
 const stateResponse = z.object({
   instance: z.string(),
@@ -106,11 +114,6 @@ interface ProtocolRequest {
   readonly timeoutMs: number;
 }
 
-interface ProtocolResponse {
-  readonly status: number;
-  readonly text: string;
-}
-
 async function requestJson(question: ProtocolRequest): Promise<unknown> {
   const { status, text } = await send(question);
   const { method, url } = question;
@@ -123,11 +126,9 @@ async function requestJson(question: ProtocolRequest): Promise<unknown> {
 }
 
 async function send({ url, token, method, body, timeoutMs }: ProtocolRequest): Promise<ProtocolResponse> {
-  const headers = { authorization: `Bearer ${token}` };
-  const signal = AbortSignal.timeout(timeoutMs);
+  const headers = { authorization: `Bearer ${token}`, ...(body === undefined ? {} : BODY_TYPE) };
   try {
-    const answer = await fetch(url, { method, headers, signal, ...(body === undefined ? {} : { body }) });
-    return { status: answer.status, text: await answer.text() };
+    return await sendMessage(agent, { url, method, headers, body, timeoutMs });
   } catch (cause) {
     throw new OperationError(`${method} ${url}: no answer`, { cause });
   }

@@ -1,7 +1,8 @@
 /** The HTTP client for other instances. Every failure counts as a missing response, which the protocol tolerates. */
-import { Agent, request } from 'node:http';
+import { Agent } from 'node:http';
 import type { ReplicationMessage, ReplicationResponse, SessionImport } from '../messages.ts';
-import { parse, readText } from './body.ts';
+import { parse } from './body.ts';
+import { sendMessage, type ProtocolResponse } from '../../protocol/send-message.ts';
 import { isAboutEpoch, type TableEncodings } from '../../protocol/table-encodings.ts';
 import { copyLines, importLines } from './wire.ts';
 
@@ -25,11 +26,6 @@ interface Message {
   readonly path: string;
   readonly body?: string;
   readonly timeoutMs: number;
-}
-
-interface PeerAnswer {
-  readonly status: number | undefined;
-  readonly text: string;
 }
 
 export class PeerClient {
@@ -59,14 +55,17 @@ export class PeerClient {
     return (await this.#send({ url: peer.url, ...message })) !== undefined;
   }
 
-  /** Returns whether the peer confirmed the table. */
-  async sendTable(url: string, table: TableEncodings): Promise<boolean> {
-    const tell = (body: string): Promise<PeerAnswer | undefined> =>
+  /** Returns whether the peer confirmed the newest table. */
+  async sendTable(url: string, newest: () => TableEncodings | undefined): Promise<boolean> {
+    const tell = (body: string): Promise<ProtocolResponse | undefined> =>
       this.#ask({ url, method: 'PUT', path: '/table', body, timeoutMs: TABLE_TIMEOUT_MS });
-    const { changes } = table;
-    const answer = await tell(changes ?? table.whole);
-    const needsWhole = changes !== undefined && answer !== undefined && !isAboutEpoch(answer.status);
-    return (needsWhole ? await tell(table.whole) : answer)?.status === 200;
+    const changes = newest()?.changes;
+    if (changes !== undefined) {
+      const answer = await tell(changes);
+      if (answer === undefined || isAboutEpoch(answer.status)) return answer?.status === 200;
+    }
+    const whole = newest()?.whole;
+    return whole !== undefined && (await tell(whole))?.status === 200;
   }
 
   /** Returns the peer's encoded table. */
@@ -80,21 +79,10 @@ export class PeerClient {
     return answer?.status === 200 ? answer.text : undefined;
   }
 
-  #ask({ url, method, path, body, timeoutMs }: Message): Promise<PeerAnswer | undefined> {
-    return new Promise((resolve) => {
-      const headers = { authorization: `Bearer ${this.#token}`, 'content-type': 'application/x-ndjson' };
-      const signal = AbortSignal.timeout(timeoutMs);
-      const sent = request(`${url}${path}`, { method, headers, agent: this.#agent, signal });
-      sent.once('error', () => resolve(undefined));
-      sent.once('response', (response) => {
-        const { statusCode: status } = response;
-        readText(response).then(
-          (text) => resolve({ status, text }),
-          () => resolve(undefined),
-        );
-      });
-      sent.end(body);
-    });
+  #ask({ url, method, path, body, timeoutMs }: Message): Promise<ProtocolResponse | undefined> {
+    const headers = { authorization: `Bearer ${this.#token}`, 'content-type': 'application/x-ndjson' };
+    const message = { url: `${url}${path}`, method, headers, body, timeoutMs };
+    return sendMessage(this.#agent, message).catch(() => undefined);
   }
 }
 

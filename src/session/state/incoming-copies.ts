@@ -70,7 +70,7 @@ export class IncomingCopies {
 /** The old sessions are kept until the full copy is complete, because they have every write acknowledged so far. */
 function complete(hold: SlotState, tally: Tally): boolean {
   if (hold.staging === undefined) return false;
-  hold.sessions = hold.staging;
+  hold.sessions = hold.staging.size === 0 ? undefined : hold.staging;
   hold.staging = undefined;
   hold.isCopied = true;
   tally.setCurrent(hold);
