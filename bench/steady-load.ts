@@ -2,7 +2,7 @@
  * An open-loop HTTP load generator. Each request is recorded with the time when it was due, so a stall shows in every
  * request that it delayed.
  */
-import { Agent, get } from 'node:http';
+import { Agent, get, type RequestOptions } from 'node:http';
 
 export interface Outcome {
   /** When the request was due and when it finished, in ms from `performance.now()`. */
@@ -18,21 +18,29 @@ export class SteadyLoad {
   readonly outcomes: Outcome[] = [];
   readonly #url: string;
   readonly #interval: number;
+  readonly #next: () => RequestOptions;
   readonly #agent = new Agent({ keepAlive: true });
   readonly #underWay = new Set<Promise<void>>();
   #nextDue = performance.now();
   #timer: NodeJS.Timeout;
 
-  constructor(url: string, perSecond: number) {
+  /** @param next returns what sets the next request apart, such as its user */
+  constructor(url: string, perSecond: number, next: () => RequestOptions = () => ({})) {
     this.#url = url;
+    this.#next = next;
     this.#interval = 1_000 / perSecond;
     this.#timer = setInterval(() => this.#catchUp(), 1);
+  }
+
+  /** Waits for the requests that are in flight now. */
+  async answered(): Promise<void> {
+    await Promise.all(this.#underWay);
   }
 
   /** Stops sending, and waits for the requests in flight. */
   async end(): Promise<void> {
     clearInterval(this.#timer);
-    await Promise.all(this.#underWay);
+    await this.answered();
     this.#agent.destroy();
   }
 
@@ -49,7 +57,8 @@ export class SteadyLoad {
         this.outcomes.push({ due, done: performance.now(), ...outcome });
         resolve();
       };
-      const request = get(this.#url, { agent: this.#agent, timeout: ANSWER_TIMEOUT_MS }, (response) => {
+      const options = { ...this.#next(), agent: this.#agent, timeout: ANSWER_TIMEOUT_MS };
+      const request = get(this.#url, options, (response) => {
         response.resume();
         response.on('end', () => note({ status: response.statusCode ?? 0 }));
         response.on('error', () => note({}));
