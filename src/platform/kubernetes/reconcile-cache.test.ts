@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { FULL, prepared, surroundings } from '../../../test/simulation/rendered.ts';
 import type { RenderContext } from './objects/application-objects.ts';
 import type { Secret } from './observe/kinds.ts';
@@ -50,4 +53,20 @@ test('only the most recently used specs are kept', () => {
   app('three');
   assert.equal(app('one'), one);
   assert.notEqual(app('two'), two);
+});
+
+test('the cache does not keep the snapshot that its objects were rendered from', async () => {
+  const cache = new ReconcileCache();
+  const app = cache.app(FULL);
+  const render = (): WeakRef<object> => {
+    const context = surroundings({ secret: stored('one') });
+    cache.rendered(app, context);
+    return new WeakRef(context);
+  };
+  const context = render();
+  await setImmediate();
+  setFlagsFromString('--expose-gc');
+  (runInNewContext('gc') as NodeJS.GCFunction)();
+  assert.equal(context.deref(), undefined);
+  assert.equal(cache.app(FULL), app);
 });

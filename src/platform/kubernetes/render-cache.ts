@@ -5,8 +5,15 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { RenderContext } from './objects/application-objects.ts';
 
-/** Returns whether a recorded read gives the same result in this context. */
+/**
+ * Returns whether a recorded read gives the same result in this context. It must not be a closure over the context that
+ * it was recorded in, which would keep that reconciliation's snapshot of the whole cluster in memory.
+ */
 type IsUnchanged = (context: RenderContext) => boolean;
+
+function isUnchanged(key: FunctionKeys, argument: unknown, answer: unknown): IsUnchanged {
+  return (now) => isDeepStrictEqual(Reflect.apply(now[key], now, [argument]), answer);
+}
 
 interface CacheEntry<Result> {
   readonly result: Result;
@@ -36,9 +43,8 @@ export class RenderCache<Result> {
     if (known !== undefined) return known.result;
     const reads: IsUnchanged[] = [];
     let isRandom = false;
-    const recorded = <Answer>(ask: (of: RenderContext) => Answer): Answer => {
-      const answer = ask(context);
-      reads.push((now) => isDeepStrictEqual(ask(now), answer));
+    const recorded = <Answer>(key: FunctionKeys, argument: unknown, answer: Answer): Answer => {
+      reads.push(isUnchanged(key, argument, answer));
       return answer;
     };
     // A result with random values is not cached, so they are generated again until they have been stored.
@@ -47,10 +53,10 @@ export class RenderCache<Result> {
       return made;
     };
     const watched: Pick<RenderContext, FunctionKeys> = {
-      count: (service) => recorded(({ count }) => count(service)),
-      secret: (name) => recorded(({ secret }) => secret(name)),
-      configMap: (name) => recorded(({ configMap }) => configMap(name)),
-      deployed: (service) => recorded(({ deployed }) => deployed(service)),
+      count: (service) => recorded('count', service, context.count(service)),
+      secret: (name) => recorded('secret', name, context.secret(name)),
+      configMap: (name) => recorded('configMap', name, context.configMap(name)),
+      deployed: (service) => recorded('deployed', service, context.deployed(service)),
       random: (bytes) => byChance(context.random(bytes)),
       certificate: () => byChance(context.certificate()),
     };
