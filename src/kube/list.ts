@@ -14,6 +14,8 @@ export interface Selector {
   readonly fieldSelector?: string | undefined;
   /** The field manager whose applied fields are kept on each object; see managed-fields.ts. */
   readonly appliedBy?: string | undefined;
+  /** Converts each object to an equal one that takes less memory, as soon as it has been read. */
+  readonly compact?: ((object: KubeObject) => KubeObject) | undefined;
 }
 
 export interface KubeList<T> {
@@ -22,8 +24,8 @@ export interface KubeList<T> {
   readonly resourceVersion: string;
 }
 
-/** The number of objects in a page. */
-const PAGE = 500;
+/** The number of objects in a page. A page is in memory three times while it is read, and an object may have 1 MB. */
+const PAGE = 50;
 
 interface Page {
   readonly metadata: { readonly resourceVersion: string; readonly continue?: string };
@@ -40,6 +42,12 @@ export function selectionPath(
   if (labelSelector !== undefined) query.set('labelSelector', labelSelector);
   if (fieldSelector !== undefined) query.set('fieldSelector', fieldSelector);
   return `${collectionPath(type, namespace)}?${query.toString()}`;
+}
+
+/** Returns an object in the form that the selector asks for. */
+export function asSelected<T extends KubeObject>(object: T, { appliedBy, compact }: Selector): T {
+  const found = withoutManagedFields(object, appliedBy);
+  return compact === undefined ? found : (compact(found) as T);
 }
 
 /**
@@ -65,7 +73,7 @@ export async function readList<T extends KubeObject>(
     // The items of built-in lists have no apiVersion or kind.
     for (const item of some ?? []) {
       const object = { ...item, apiVersion: type.apiVersion, kind: type.kind } as T;
-      items.push(withoutManagedFields(object, selector.appliedBy));
+      items.push(asSelected(object, selector));
     }
     if ((metadata.continue ?? '') === '') return { items, resourceVersion: metadata.resourceVersion };
     query = { limit: String(PAGE), continue: metadata.continue ?? '' };

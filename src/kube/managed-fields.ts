@@ -30,7 +30,24 @@ export function withoutManagedFields<T extends KubeObject>(object: T, appliedBy?
     ({ manager, operation, subresource = '' }) =>
       manager === appliedBy && operation === 'Apply' && subresource === '',
   );
-  return { ...object, metadata: own.length === 0 ? metadata : { ...metadata, managedFields: own } };
+  return {
+    ...object,
+    metadata: own.length === 0 ? metadata : { ...metadata, managedFields: own.map(shared) },
+  };
+}
+
+/** The trees of recent objects' `spec`, by their JSON. They are as large as the specs, and mostly equal among Apps. */
+const trees = new Map<string, FieldTree>();
+const MOST_TREES = 256;
+
+function shared(entry: Entry): Entry {
+  const own = entry.fieldsV1?.['f:spec'];
+  if (own === undefined) return entry;
+  const text = JSON.stringify(own);
+  if (trees.size >= MOST_TREES) trees.clear();
+  const tree = trees.get(text) ?? own;
+  trees.set(text, tree);
+  return { ...entry, fieldsV1: { ...entry.fieldsV1, 'f:spec': tree } };
 }
 
 /**

@@ -97,6 +97,11 @@ export class Informer<T extends KubeObject> {
     return this.#store.all();
   }
 
+  /** Returns the objects by key, without copying them. Later changes do not affect the result. */
+  snapshot(): ReadonlyMap<string, T> {
+    return this.#store.snapshot();
+  }
+
   /**
    * Calls `listener` for every later change, with undefined for a deleted object. Returns a function that unsubscribes.
    */
@@ -145,9 +150,9 @@ export class Informer<T extends KubeObject> {
 
   async #watch(resourceVersion: string, signal: AbortSignal): Promise<void> {
     const { watchLife, silence } = this.#timing;
-    const { type, random, namespace, labelSelector, fieldSelector, appliedBy } = this.#options;
+    const { type, random, namespace, labelSelector, fieldSelector, appliedBy, compact } = this.#options;
     const timeoutSeconds = Math.max(1, Math.round((watchLife * (1 + random())) / 2_000));
-    const selector = { namespace, labelSelector, fieldSelector, appliedBy };
+    const selector = { namespace, labelSelector, fieldSelector, appliedBy, compact };
     const end = new AbortController();
     const onAbort = (): void => end.abort(signal.reason);
     signal.addEventListener('abort', onAbort, { once: true });

@@ -71,3 +71,29 @@ test('an unsubscribed listener is not notified', () => {
   end();
   store.set(object('a', '1'));
 });
+
+test('a snapshot is not affected by later changes', () => {
+  const [a, b] = [object('a', '1'), object('b', '1')];
+  const changes: readonly ((store: ObjectStore<KubeObject>) => void)[] = [
+    (store) => store.set(object('a', '2')),
+    (store) => store.delete('shop/a'),
+    (store) => store.replaceAll([b]),
+  ];
+  for (const change of changes) {
+    const { store } = recording();
+    store.set(a);
+    const snapshot = store.snapshot();
+    change(store);
+    store.set(b);
+    assert.deepEqual([...snapshot.values()], [a]);
+    assert.notEqual(store.snapshot().get('shop/a'), a);
+  }
+});
+
+test('a full list keeps the objects that have not changed', () => {
+  const { store } = recording();
+  const known = object('a', '1');
+  store.set(known);
+  store.replaceAll([object('a', '1')]);
+  assert.equal(store.get('shop/a'), known);
+});

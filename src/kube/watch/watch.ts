@@ -7,8 +7,7 @@ import type { KubeClient } from '../kube-client.ts';
 import { KubeApiError, parseObject, type KubeStatus } from '../kube-error.ts';
 import type { KubeObject, ResourceType } from '../kube-object.ts';
 import { lines } from './lines.ts';
-import { selectionPath, type Selector } from '../list.ts';
-import { withoutManagedFields } from '../managed-fields.ts';
+import { asSelected, selectionPath, type Selector } from '../list.ts';
 
 export interface WatchEvent<T extends KubeObject> {
   /** A BOOKMARK's object only carries the resource version up to which all events have been sent. */
@@ -42,13 +41,13 @@ export async function* watch<T extends KubeObject>(
     timeoutSeconds: String(options.timeoutSeconds),
   });
   for await (const line of lines(client.stream(path, options.signal, options.onOpen)))
-    yield readEvent<T>(type, line, options.appliedBy);
+    yield readEvent<T>(type, line, options);
 }
 
 function readEvent<T extends KubeObject>(
   type: ResourceType,
   line: string,
-  appliedBy: string | undefined,
+  selector: Selector,
 ): WatchEvent<T> {
   const event = parseObject(line) as { type?: string; object?: T & KubeStatus } | undefined;
   switch (event?.type) {
@@ -57,7 +56,7 @@ function readEvent<T extends KubeObject>(
     case 'DELETED':
     case 'BOOKMARK':
       if (event.object?.metadata === undefined) break;
-      return { type: event.type, object: withoutManagedFields<T>(event.object, appliedBy) };
+      return { type: event.type, object: asSelected<T>(event.object, selector) };
     case 'ERROR':
       throw new KubeApiError(`watch ${type.plural}`, event.object?.code ?? 500, event.object ?? {});
     case undefined:

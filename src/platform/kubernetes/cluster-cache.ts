@@ -10,6 +10,7 @@ import { HttpRouteInformer } from './http-route-informer.ts';
 import { APP_LABEL } from './objects/names.ts';
 import type { AppObject } from './observe/kinds.ts';
 import { nodeSummary } from './observe/placement.ts';
+import { withPackedTable } from './packed-table.ts';
 
 const LABELLED_KINDS = [...OWNED_KINDS, 'Pod', 'PersistentVolumeClaim'] as const;
 const APPLIED_KINDS: ReadonlySet<ResourceKind> = new Set(OWNED_KINDS);
@@ -33,6 +34,7 @@ export class ClusterCache {
         ...(type.namespaced ? { namespace } : {}),
         ...(labelled ? { labelSelector: APP_LABEL } : {}),
         ...(APPLIED_KINDS.has(kind) ? { appliedBy: client.manager } : {}),
+        ...(kind === 'ConfigMap' ? { compact: withPackedTable } : {}),
       };
       return [kind, new Informer(client, { type, ...selector, random, onError })];
     };
@@ -82,7 +84,9 @@ export class ClusterCache {
 
   /** Returns a snapshot that later changes do not affect. */
   view(): ClusterView {
-    return new ClusterView(new Map([...this.#informers].map(([kind, informer]) => [kind, informer.all()])));
+    return new ClusterView(
+      new Map([...this.#informers].map(([kind, informer]) => [kind, informer.snapshot()])),
+    );
   }
 
   #of<T extends KubeObject>(kind: ResourceKind): Informer<T> {

@@ -34,13 +34,15 @@ export interface AppRef {
   readonly name: string;
 }
 
-export class ClusterView {
-  readonly #objects: ReadonlyMap<ResourceKind, ReadonlyMap<string, KubeObject>>;
+type ObjectsByKey = ReadonlyMap<string, KubeObject>;
 
-  /** @param objects the objects of each watched kind */
-  constructor(objects: ReadonlyMap<ResourceKind, readonly KubeObject[]>) {
-    const byKey = (list: readonly KubeObject[]): Map<string, KubeObject> =>
-      new Map(list.map((object) => [keyOf(object.metadata), object]));
+export class ClusterView {
+  readonly #objects: ReadonlyMap<ResourceKind, ObjectsByKey>;
+
+  /** @param objects the objects of each watched kind, as a list or by key */
+  constructor(objects: ReadonlyMap<ResourceKind, readonly KubeObject[] | ObjectsByKey>) {
+    const byKey = (some: readonly KubeObject[] | ObjectsByKey): ObjectsByKey =>
+      'get' in some ? some : new Map(some.map((object) => [keyOf(object.metadata), object]));
     this.#objects = new Map([...objects].map(([kind, list]) => [kind, byKey(list)]));
   }
 
