@@ -8,6 +8,7 @@ import { sleep } from '../../../base/sleep.ts';
 import { agentStateSchema, type AgentState } from '../../../database/agent/agent-state.ts';
 import { PORTS } from '../objects/names.ts';
 import { isConditionTrue, type Pod } from '../observe/kinds.ts';
+import { fetchPodState } from '../pod-state.ts';
 
 /** Every new stamp causes a write to the API server, so a healthy server is polled rarely. */
 const READY_INTERVAL_MS = 60_000;
@@ -20,15 +21,9 @@ export type AgentReport = Pick<AgentState, 'stamp' | 'mismatch' | 'problem'>;
 export type FetchAgentReport = (address: string) => Promise<AgentReport | undefined>;
 
 export const fetchAgentReport: FetchAgentReport = async (address) => {
-  try {
-    const signal = AbortSignal.timeout(ANSWER_TIMEOUT_MS);
-    const response = await fetch(`http://${inUrl(address)}:${PORTS.state}/state`, { signal });
-    const { stamp, mismatch, problem } = agentStateSchema.parse(await response.json());
-    return { stamp, mismatch, problem };
-  } catch {
-    // The agent is starting or stopping, and will be polled again.
-    return undefined;
-  }
+  const url = `http://${inUrl(address)}:${PORTS.state}/state`;
+  const state = await fetchPodState(url, agentStateSchema, { timeoutMs: ANSWER_TIMEOUT_MS });
+  return state && { stamp: state.stamp, mismatch: state.mismatch, problem: state.problem };
 };
 
 interface Polled {

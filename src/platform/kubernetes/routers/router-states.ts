@@ -9,6 +9,7 @@ import {
 } from '../../../routing/router/router-state.ts';
 import { namesOf, PORTS } from '../objects/names.ts';
 import { conditionOf, type Pod, type Secret } from '../observe/kinds.ts';
+import { fetchPodState } from '../pod-state.ts';
 
 /** The request timeout, in ms. */
 const TIMEOUT = 1_000;
@@ -35,7 +36,8 @@ export const routerStates: ConnectRouters = (pods, secret) => {
   const ask = async <T>(pod: Pod, path: string, schema: z.ZodType<T>): Promise<T | undefined> => {
     const address = pod.status?.podIP;
     if (address === undefined) return undefined;
-    return fetchJson(`http://${inUrl(address)}:${PORTS.state}${path}`, token, schema);
+    const request = { headers: { [TOKEN_HEADER]: token }, timeoutMs: TIMEOUT };
+    return fetchPodState(`http://${inUrl(address)}:${PORTS.state}${path}`, schema, request);
   };
   const routers = pods.filter(isRouter);
   return {
@@ -58,17 +60,4 @@ function isRouter(pod: Pod): boolean {
     pod.metadata.labels?.['app.kubernetes.io/name'] === 'router' &&
     conditionOf(pod, 'Ready')?.status === 'True'
   );
-}
-
-async function fetchJson<T>(url: string, token: string, schema: z.ZodType<T>): Promise<T | undefined> {
-  try {
-    const response = await fetch(url, {
-      headers: { [TOKEN_HEADER]: token },
-      signal: AbortSignal.timeout(TIMEOUT),
-    });
-    return response.ok ? schema.parse(await response.json()) : undefined;
-  } catch {
-    // This router is starting, stopping, unreachable or of another version. The others have the same information.
-    return undefined;
-  }
 }
