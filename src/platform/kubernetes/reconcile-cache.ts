@@ -52,7 +52,8 @@ export class ReconcileCache {
   /** Parsed specs by their JSON, least recently used first. */
   readonly #apps = new Map<string, App>();
   readonly #layers = new WeakMap<App, ReturnType<typeof layersOf>>();
-  #tables: readonly { readonly text: string; readonly table: OwnerTable }[] = [];
+  /** These are held weakly, because former tables would take most of the memory of a controller with many Apps. */
+  #tables: readonly WeakRef<{ readonly text: string; readonly table: OwnerTable }>[] = [];
   readonly #compared = new WeakMap<DesiredObject, Compared>();
   readonly #histories = new Map<string, { text: string | undefined; changes: readonly TableChange[] }>();
 
@@ -108,10 +109,10 @@ export class ReconcileCache {
    * @throws OperationError
    */
   readonly table = (text: string): OwnerTable => {
-    const known = this.#tables.find((one) => one.text === text);
+    const known = this.#tables.map((one) => one.deref()).find((one) => one?.text === text);
     if (known !== undefined) return known.table;
     const table = decodeStoredText(text);
-    this.#tables = [{ text, table }, ...this.#tables.slice(0, TABLES - 1)];
+    this.#tables = [new WeakRef({ text, table }), ...this.#tables.slice(0, TABLES - 1)];
     return table;
   };
 

@@ -64,23 +64,49 @@ export function decodeCompact(value: unknown): ReplicatedTable {
   if (!Array.isArray(copies.gone)) throw damaged('the list of exited instances is missing');
   const table = decodeTable(plain);
   const members = table.owners.map((id) => ({ id, ...memberIn(copies, id) }));
-  const planes = inflated(copies.planes);
-  const numbers = {
-    seconds: new Uint16Array(SLOTS),
-    terms: words(),
-    ownerSince: words(),
-    secondSince: words(),
-  };
-  let plane = 0;
-  for (const { of, bytes } of NUMBERS)
-    for (let byte = 0; byte < bytes; byte += 1)
-      readPlane(numbers[of], planes.subarray(SLOTS * plane++), 8 * byte);
-  const stray = numbers.seconds.find((second) => second !== NOBODY && second >= members.length);
+  const { planes } = copies;
+  const seconds = numbersIn(inflated(planes), 'seconds', new Uint16Array(SLOTS));
+  const stray = seconds.find((second) => second !== NOBODY && second >= members.length);
   if (stray !== undefined) throw damaged(`there is no instance ${stray}`);
-  return { ...table, members, gone: [...copies.gone], ...numbers };
+  // The epochs are three quarters of a table's memory, and a controller only reads them when the table must change.
+  let epochs: Epochs | undefined;
+  return {
+    ...table,
+    members,
+    gone: [...copies.gone],
+    seconds,
+    get terms() {
+      return (epochs ??= epochsIn(planes)).terms;
+    },
+    get ownerSince() {
+      return (epochs ??= epochsIn(planes)).ownerSince;
+    },
+    get secondSince() {
+      return (epochs ??= epochsIn(planes)).secondSince;
+    },
+  };
 }
 
-const words = (): Uint32Array => new Uint32Array(SLOTS);
+type Epochs = Pick<ReplicatedTable, 'terms' | 'ownerSince' | 'secondSince'>;
+
+function epochsIn(text: string): Epochs {
+  const planes = inflated(text);
+  const words = (name: keyof Epochs): Uint32Array => numbersIn(planes, name, new Uint32Array(SLOTS));
+  return { terms: words('terms'), ownerSince: words('ownerSince'), secondSince: words('secondSince') };
+}
+
+/** Fills `numbers` from the planes of the array with this name. */
+function numbersIn<Numbers extends Uint16Array | Uint32Array>(
+  planes: Buffer,
+  name: (typeof NUMBERS)[number]['of'],
+  numbers: Numbers,
+): Numbers {
+  let plane = 0;
+  for (const { of, bytes } of NUMBERS)
+    for (let byte = 0; byte < bytes; byte += 1, plane += 1)
+      if (of === name) readPlane(numbers, planes.subarray(SLOTS * plane), 8 * byte);
+  return numbers;
+}
 
 function memberIn({ instances }: CompactTable['copies'], id: string): Omit<Member, 'id'> {
   const member = instances[id];
@@ -91,7 +117,11 @@ function memberIn({ instances }: CompactTable['copies'], id: string): Omit<Membe
 function inflated(planes: string): Buffer {
   const length = PLANES * SLOTS;
   try {
-    const bytes = inflateSync(Buffer.from(planes, 'base64'), { maxOutputLength: length });
+    // With one chunk, the result is not allocated twice.
+    const bytes = inflateSync(Buffer.from(planes, 'base64'), {
+      maxOutputLength: length,
+      chunkSize: length + 1,
+    });
     if (bytes.length === length) return bytes;
   } catch (cause) {
     throw damaged('its backup owners cannot be decompressed', cause);

@@ -6,7 +6,6 @@
  * that never accepts a table.
  */
 import { OperationError } from '../../base/errors.ts';
-import { sleep } from '../../base/sleep.ts';
 import {
   fetchParticipantState,
   fetchTableEpoch,
@@ -86,7 +85,10 @@ export class SessionWatch {
   }
 
   /** Polls all instances and returns the result for each, by id. */
-  async listen(instances: readonly PollTarget[]): Promise<ReadonlyMap<string, PollResult>> {
+  async listen(
+    instances: readonly PollTarget[],
+    waitMs = RESPONSE_WAIT_MS,
+  ): Promise<ReadonlyMap<string, PollResult>> {
     this.#forgetOthers(instances);
     const passed = this.#advanceClock();
     if (instances.length === 0) return new Map();
@@ -95,10 +97,14 @@ export class SessionWatch {
       excuse(state, instance.starved ?? 0, passed);
       return (state.asking ??= this.#pollOne(state, instance));
     });
-    const enough = new AbortController();
-    const patience = sleep(RESPONSE_WAIT_MS, enough.signal);
-    await Promise.race([Promise.all(asked), patience]);
-    enough.abort();
+    // Aborting a sleep would create two errors with their stack traces in every poll.
+    await new Promise<void>((resolve) => {
+      const timer = setTimeout(resolve, waitMs);
+      void Promise.all(asked).then(() => {
+        clearTimeout(timer);
+        resolve();
+      });
+    });
     return new Map(instances.map(({ id }) => [id, this.#resultOf(id)]));
   }
 

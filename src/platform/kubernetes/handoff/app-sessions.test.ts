@@ -125,3 +125,15 @@ test('a reconciliation that sees a table being sent is followed by another', asy
   assert.deepEqual([isBusy, isPublishing, missing], [false, true, []]);
   assert.ok(app.pause !== undefined);
 });
+
+test('a table that was built here is replaced by the stored one, which is then decoded only once', async () => {
+  const app = sessions();
+  app.tables([stored(table(4), '17')]);
+  const built = table(5);
+  await app.apply(publish(built), () => Promise.resolve('18'));
+  const maps = [stored(built, '18')];
+  const decoded = app.tables(maps)['web'];
+  assert.notEqual(decoded, built);
+  assert.deepEqual(decoded, built);
+  assert.equal(app.tables(maps)['web'], decoded);
+});

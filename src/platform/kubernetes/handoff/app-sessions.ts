@@ -36,6 +36,11 @@ const CACHE_LAG_MS = 5_000;
 const TERMINATION_WAIT_MS = 60_000;
 /** The delay before a failed step is planned again or a missing instance is checked again, in ms. */
 const RETRY_DELAY_MS = 500;
+/**
+ * How long a new leader waits for the instances' first responses, in ms. It is busy with every App at once, and a
+ * response that it missed would change the App's status for a moment.
+ */
+const FIRST_POLL_MS = 1_000;
 
 /** A table and the resource version of its ConfigMap. */
 interface VersionedTable {
@@ -125,11 +130,12 @@ export class AppSessions {
     { data, metadata: { resourceVersion } }: ConfigMap,
     decode: typeof decodeStoredText,
   ): VersionedTable[] {
-    const text = data?.[TABLE_KEY];
-    if (text === undefined) return [];
     // Decoding a table is slow, and most reconciliations see the same table as the previous one.
     for (const known of this.#stored.values())
-      if (known.version !== undefined && known.version === resourceVersion) return [known];
+      if (known.version !== undefined && known.version === resourceVersion && this.#isWorthKeeping(known))
+        return [known];
+    const text = data?.[TABLE_KEY];
+    if (text === undefined) return [];
     try {
       return [{ table: decode(text), version: resourceVersion }];
     } catch (error) {
@@ -138,12 +144,17 @@ export class AppSessions {
     }
   }
 
+  /** A table that was built here takes four times the memory of a decoded one, so it is dropped after its handoff. */
+  #isWorthKeeping({ table, writtenAt }: VersionedTable): boolean {
+    return writtenAt === undefined || this.#coordinator.activity(table.service).isBusy;
+  }
+
   /** Adds each instance's reported session state to its observation, and reports the handoffs in progress. */
   async observe({ instances, pods, tokens }: SessionInput): Promise<ObservedSessions> {
     this.#tokens = tokens;
     this.#polled = instances.flatMap((instance) => pollTargetOf(instance, tokens[instance.service]));
     this.#watchConnections();
-    const heard = await this.#poll();
+    const heard = await this.#poll(this.#lastDigest === '' ? FIRST_POLL_MS : undefined);
     this.#lastDigest = digestOf(heard);
     const members = [...this.#stored.values()].flatMap((stored) => membersOf(stored));
     this.#members.note(heard, pods, members);
@@ -285,9 +296,12 @@ export class AppSessions {
     if (digestOf(await this.#poll()) !== this.#lastDigest) this.#deps.wake();
   }
 
-  #poll(): Promise<ReadonlyMap<string, PollResult>> {
+  #poll(waitMs?: number): Promise<ReadonlyMap<string, PollResult>> {
     const newest = (service: string): number => this.#stored.get(service)?.table.epoch ?? 0;
-    return this.#watch.listen(this.#polled.map((one) => ({ ...one, newest: () => newest(one.service) })));
+    return this.#watch.listen(
+      this.#polled.map((one) => ({ ...one, newest: () => newest(one.service) })),
+      waitMs,
+    );
   }
 
   /** The delay after which a reconciliation is due even without an event, in ms. */
