@@ -49,6 +49,11 @@ spec:
               value: {{ .Values.image.pullPolicy }}
             - name: HOLDFAST_NAMESPACE
               value: {{ .Values.namespace | quote }}
+            # With these, glibc returns the buffers of lists and owner tables to the system instead of keeping them.
+            - name: MALLOC_ARENA_MAX
+              value: '1'
+            - name: MALLOC_MMAP_THRESHOLD_
+              value: '131072'
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: POD_NAMESPACE
