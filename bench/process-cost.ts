@@ -69,3 +69,9 @@ export function commandLine(pid: number): string[] {
     return [];
   }
 }
+
+/** Returns the most resident memory that a process has ever had, in MB. */
+export function peakMegabytes(pid: number): number {
+  const kibibytes = /^VmHWM:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1];
+  return (Number(kibibytes) * 1024) / 1e6;
+}

@@ -19,10 +19,10 @@ export {
 } from '../../cluster/images.ts';
 
 export interface ClusterOptions {
-  /** 1 to 9, named `node1` and so on. */
+  /** 0 to 9, named `node1` and so on. */
   readonly nodes: number;
   /** What every node has when the cluster is up. */
-  readonly images: ImageArchives;
+  readonly images?: ImageArchives;
   /** HOLDFAST_CLUSTER_… settings, see test/cluster/README.md. */
   readonly env?: Settings;
 }
@@ -74,7 +74,7 @@ const takeWithinMs = 1_800_000;
 export async function startCluster(options: ClusterOptions): Promise<TestCluster> {
   const context = process.env['HOLDFAST_CONTEXT'];
   if (context !== undefined) return foreignCluster(context);
-  const { bases, ...images } = options.images;
+  const { bases = '', ...images } = options.images ?? {};
   const { settings, keeper } = await place(options.env ?? {});
   const env = { ...process.env, HOLDFAST_CLUSTER_IMAGES: bases, ...options.env, ...settings };
   const cluster = ownCluster(env, keeper);
