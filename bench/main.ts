@@ -3,6 +3,7 @@
  * exits with 0. An unknown name exits with 2.
  */
 import { parseArgs } from 'node:util';
+import { apps } from './apps.ts';
 import { backfill } from './backfill.ts';
 import { backup } from './backup.ts';
 import type { Bench } from './bench.ts';
@@ -12,6 +13,7 @@ import { databaseRest } from './database-rest.ts';
 import { database, galera } from './database.ts';
 import { deploy } from './deploy.ts';
 import { down } from './down.ts';
+import { handoff } from './handoff.ts';
 import { idle } from './idle.ts';
 import { importBench } from './import.ts';
 import { kill } from './kill.ts';
@@ -29,6 +31,7 @@ import { router } from './router.ts';
 import { routing } from './routing.ts';
 import { session } from './session.ts';
 import { settings } from './settings.ts';
+import { size } from './size.ts';
 import { up } from './up.ts';
 import { writers } from './writers.ts';
 
@@ -41,6 +44,8 @@ const benches: Readonly<Record<string, Bench>> = {
   router,
   routing,
   session,
+  handoff,
+  size,
   ledger,
   'ledger-servers': ledgerServers,
   'ledger-size': ledgerSize,
@@ -58,6 +63,7 @@ const benches: Readonly<Record<string, Bench>> = {
   'database-cluster': databaseCluster,
   kubernetes,
   deploy,
+  apps,
 };
 
 async function main(args: string[]): Promise<number> {
