@@ -77,9 +77,10 @@ function lostSlots(before: OwnerTable, after: OwnerTable): number[] {
   const places = new Map(after.members.map(({ incarnation }, place) => [incarnation, place]));
   const placeAfter = before.members.map(({ incarnation }) => places.get(incarnation));
   const lost: number[] = [];
+  const { seconds } = before;
   for (let slot = 0; slot < SLOTS; slot += 1) {
     const owner = before.slots[slot] ?? NOBODY;
-    const second = before.seconds[slot] ?? NOBODY;
+    const second = seconds[slot] ?? NOBODY;
     if (hasEnded[owner] !== true || hasEnded[second] === false) continue;
     if (placeAfter[owner] !== after.slots[slot]) lost.push(slot);
   }

@@ -62,8 +62,8 @@ function editedTable(
     secondSince: inForce.secondSince.slice(),
   };
   const before = new Set<number>();
+  const { slots: owners, seconds, ownerSince, secondSince } = inForce;
   for (const slot of slots) {
-    const { slots: owners, seconds, ownerSince, secondSince } = inForce;
     const [owner = NOBODY, second = NOBODY] = [owners[slot], seconds[slot]];
     const since = (place: number): number => {
       if (place === NOBODY) return 0;

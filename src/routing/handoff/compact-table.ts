@@ -4,6 +4,7 @@
  * are mostly equal and compress well. 100 instances after 100,000 random changes take 0.85 MB.
  */
 import { deflateSync, inflateSync } from 'node:zlib';
+import { noteStreamed } from '../../base/buffer-garbage.ts';
 import { OperationError } from '../../base/errors.ts';
 import type { Member } from '../../protocol/handoff-table.ts';
 import { decodeTable, encodeTable, NOBODY, type EncodedTable } from '../owner-table.ts';
@@ -65,26 +66,48 @@ export function decodeCompact(value: unknown): ReplicatedTable {
   const table = decodeTable(plain);
   const members = table.owners.map((id) => ({ id, ...memberIn(copies, id) }));
   const { planes } = copies;
-  const seconds = numbersIn(inflated(planes), 'seconds', new Uint16Array(SLOTS));
-  const stray = seconds.find((second) => second !== NOBODY && second >= members.length);
+  const seconds = onDemand(secondsIn, planes);
+  const epochs = onDemand(epochsIn, planes);
+  const stray = strayIn(seconds(), members.length);
   if (stray !== undefined) throw damaged(`there is no instance ${stray}`);
-  // The epochs are three quarters of a table's memory, and a controller only reads them when the table must change.
-  let epochs: Epochs | undefined;
+  // These are seven eighths of a table's memory, and a controller does not read them while the table is settled.
   return {
     ...table,
     members,
     gone: [...copies.gone],
-    seconds,
+    get seconds() {
+      return seconds();
+    },
     get terms() {
-      return (epochs ??= epochsIn(planes)).terms;
+      return epochs().terms;
     },
     get ownerSince() {
-      return (epochs ??= epochsIn(planes)).ownerSince;
+      return epochs().ownerSince;
     },
     get secondSince() {
-      return (epochs ??= epochsIn(planes)).secondSince;
+      return epochs().secondSince;
     },
   };
+}
+
+/** Decodes on first use, and again after the garbage collector has taken the result. */
+function onDemand<Value extends object>(decode: (planes: string) => Value, planes: string): () => Value {
+  let held: WeakRef<Value> | undefined;
+  return () => {
+    const known = held?.deref();
+    if (known !== undefined) return known;
+    const value = decode(planes);
+    held = new WeakRef(value);
+    return value;
+  };
+}
+
+function strayIn(seconds: Uint16Array, members: number): number | undefined {
+  return seconds.find((second) => second !== NOBODY && second >= members);
+}
+
+function secondsIn(text: string): Uint16Array {
+  return numbersIn(inflated(text), 'seconds', new Uint16Array(SLOTS));
 }
 
 type Epochs = Pick<ReplicatedTable, 'terms' | 'ownerSince' | 'secondSince'>;
@@ -122,6 +145,8 @@ function inflated(planes: string): Buffer {
       maxOutputLength: length,
       chunkSize: length + 1,
     });
+    // A new controller decodes the tables of all Apps in a row.
+    noteStreamed(bytes);
     if (bytes.length === length) return bytes;
   } catch (cause) {
     throw damaged('its backup owners cannot be decompressed', cause);
