@@ -201,8 +201,17 @@ function copiesOf(
   };
 }
 
+/** The count for each table, so that a reconciliation does not visit the slots of a settled one. */
+const aloneByTable = new WeakMap<ReplicatedTable, number>();
+
 /** Counts from the table, because an instance may not have reported since it received that table. */
-function slotsAlone({ slots, seconds }: ReplicatedTable): number {
+function slotsAlone(table: ReplicatedTable): number {
+  const count = aloneByTable.get(table) ?? countAlone(table);
+  aloneByTable.set(table, count);
+  return count;
+}
+
+function countAlone({ slots, seconds }: ReplicatedTable): number {
   const nobody = NOBODY;
   let count = 0;
   for (let slot = 0; slot < seconds.length; slot += 1)
