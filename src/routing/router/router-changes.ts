@@ -6,7 +6,6 @@ import { sleepOrThrow } from '../../base/sleep.ts';
 import { OperationError } from '../../base/errors.ts';
 import type { OwnerTable } from '../owner-table.ts';
 import { checkConfig } from './check-config.ts';
-import { haproxyConfig } from './config/haproxy-config.ts';
 import type { BackendSpec, RouterSpec } from './config/router-spec.ts';
 import { renewCertificate, type RenewedCertificate } from './renew-certificate.ts';
 import type { RouterFiles } from './router-files.ts';
@@ -84,12 +83,12 @@ export class RouterChanges {
       if (freedOf !== undefined) await files.writeFreed(service, freedOf(backend));
     }
     const [binary, self] = [program(), spec.fleet?.self.name];
-    await files.writeConfig(haproxyConfig(spec), (file) => checkConfig(file, binary, undefined, self));
+    await files.writeConfig(spec, (file) => checkConfig(file, binary, undefined, self));
   }
 
   /** Rewrites the configuration with new servers but the same structure. */
   async writeServers(spec: RouterSpec): Promise<void> {
-    await this.#deps.files.writeConfig(haproxyConfig(spec));
+    await this.#deps.files.writeConfig(spec);
   }
 
   async apply(change: RouterChange, signal?: AbortSignal): Promise<void> {

@@ -1,12 +1,17 @@
-/** The files that HAProxy starts from: its configuration, its scripts, and the maps of each stateful service. */
-import { readFile, rename, writeFile } from 'node:fs/promises';
+/** The files that HAProxy starts from: its configuration, its scripts, its routes, and the maps of each stateful service. */
+import { readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorCode } from '../../base/errors.ts';
 import type { OwnerTable } from '../owner-table.ts';
+import { haproxyConfig } from './config/haproxy-config.ts';
+import { isRouteMapFile, routeMap, type RouteMap } from './config/route-map.ts';
+import type { RouterSpec } from './config/router-spec.ts';
 import { changesFile, EPOCH_ENTRY, freedFile, freedList, mapFile, ownerMap } from './config/router-maps.ts';
 import { CERTIFICATE_LIST_FILE, certificateFile, certificateList } from './config/router-tls.ts';
 import { INSTANCE_SCRIPT, INSTANCE_SCRIPT_FILE } from './config/wait-for-instance.ts';
 import { SYNC_SCRIPT, SYNC_SCRIPT_FILE } from './config/wait-for-sync.ts';
+
+type Validate = (file: string) => Promise<void>;
 
 export class RouterFiles {
   readonly #folder: string;
@@ -24,12 +29,16 @@ export class RouterFiles {
   }
 
   /**
-   * Without `validate`, writing the same text twice in a row is skipped.
+   * Writes the configuration and its map of routes. Without `validate`, writing the same text twice in a row is skipped.
    * @param validate checks the new file before it replaces the old one, and throws to reject it
    */
-  async writeConfig(text: string, validate?: (file: string) => Promise<void>): Promise<void> {
+  async writeConfig(spec: RouterSpec, validate?: Validate): Promise<void> {
+    const text = haproxyConfig(spec);
     if (validate !== undefined || this.#config?.text !== text)
-      this.#config = { text, written: this.#write(this.config, text, validate) };
+      this.#config = {
+        text,
+        written: this.#inTurn(() => this.#replaceConfig(text, routeMap(spec), validate)),
+      };
     await this.#config.written.catch((error: unknown) => {
       this.#config = undefined;
       throw error;
@@ -74,14 +83,28 @@ export class RouterFiles {
     await this.#write(join(this.#folder, freedFile(service)), freedList(ids));
   }
 
-  async #write(path: string, text: string, validate?: (file: string) => Promise<void>): Promise<void> {
-    const write = this.#writing.then(async () => {
-      const next = `${path}.next`;
-      await writeFile(next, text, { mode: 0o600, flush: true });
-      await validate?.(next);
-      await rename(next, path);
-    });
-    this.#writing = write.catch(() => undefined);
-    await write;
+  /** The earlier map stays until no configuration names it, so that HAProxy can start from the files at any moment. */
+  async #replaceConfig(text: string, map: RouteMap | undefined, validate?: Validate): Promise<void> {
+    const maps = (await readdir(this.#folder)).filter(isRouteMapFile);
+    if (map !== undefined && !maps.includes(map.file)) await replace(join(this.#folder, map.file), map.text);
+    await replace(this.config, text, validate);
+    for (const file of maps) if (file !== map?.file) await rm(join(this.#folder, file), { force: true });
   }
+
+  async #write(path: string, text: string): Promise<void> {
+    await this.#inTurn(() => replace(path, text));
+  }
+
+  async #inTurn(write: () => Promise<void>): Promise<void> {
+    const written = this.#writing.then(write);
+    this.#writing = written.catch(() => undefined);
+    await written;
+  }
+}
+
+async function replace(path: string, text: string, validate?: Validate): Promise<void> {
+  const next = `${path}.next`;
+  await writeFile(next, text, { mode: 0o600, flush: true });
+  await validate?.(next);
+  await rename(next, path);
 }

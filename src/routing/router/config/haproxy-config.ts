@@ -14,7 +14,7 @@ import { address, quoted, token } from '../../../base/haproxy/syntax.ts';
 import { CROWDED_LINE, idleLines, READY_LINES } from './load-balancer.ts';
 import { rateLimitLines, rateLimitSections } from './rate-limits.ts';
 import { hostLines } from './request-conditions.ts';
-import { noRouteSection, routeLines } from './route-lines.ts';
+import { responseSections, routeLines } from './route-lines.ts';
 import { shutdownSection, CLOSE_ON_SHUTDOWN_LINE } from './router-shutdown.ts';
 import { releasedSection } from './released-instances.ts';
 import { hasStickySessions } from './router-spec.ts';
@@ -48,7 +48,7 @@ export function haproxyConfig(spec: RouterSpec): string {
     ...exporterSection(spec.sockets.runtime),
     ...shutdownSection(spec.ends === true),
     ...rateLimitSections(spec),
-    ...noRouteSection(spec),
+    ...responseSections(spec),
   ].join('\n');
 }
 

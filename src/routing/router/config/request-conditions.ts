@@ -5,7 +5,8 @@ import { quoted, token } from '../../../base/haproxy/syntax.ts';
 import { plain } from '../../../protocol/assigned-cookie.ts';
 import type { RouterSpec } from './router-spec.ts';
 
-const HOST = 'var(txn.host)';
+/** The expression for the request's host, as `hostLines` finds it. */
+export const HOST = 'var(txn.host)';
 
 /** The condition that a request names no site, but the router itself, as a call through ROUTER_URL does. */
 export const IS_OWN_HOST = 'own_host';
@@ -50,7 +51,7 @@ export function isHost(host: string): string {
  * Defines the ACL `name`, which matches a path and everything below it, by whole segments.
  * @param sample the expression for the request's path
  */
-export function pathLines(name: string, { path }: RequestMatch, sample = 'path'): string[] {
+export function pathLines(name: string, { path }: RequestMatch, sample: string): string[] {
   const whole = path.replace(/\/+$/, '');
   if (whole === '') return [`  acl ${name} always_true`];
   return [

@@ -1,45 +1,88 @@
-/** The part of HAProxy's configuration that chooses a request's service, redirects it, or strips its prefix. */
-import type { Redirect, Route } from '../../../app/model.ts';
-import { UserError } from '../../../base/errors.ts';
-import { listed } from '../../../base/format.ts';
+/**
+ * The part of HAProxy's configuration that chooses a request's service, redirects it, or strips its prefix. What differs
+ * between routes is in the map (`route-map.ts`), so the number of these lines does not depend on the number of routes.
+ */
+import { isWildcard } from '../../../app/request-match.ts';
 import { quoted, token } from '../../../base/haproxy/syntax.ts';
-import {
-  configuredHosts,
-  IS_OWN_HOST,
-  isHost,
-  NAMED_HOST_VARIABLE,
-  pathLines,
-  SLASHES,
-} from './request-conditions.ts';
-import { routeRules, type RouteRule } from './route-rules.ts';
+import { configuredHosts, HOST, IS_OWN_HOST, NAMED_HOST_VARIABLE, SLASHES } from './request-conditions.ts';
+import { isByPathAlone, NO_ROUTE_BACKEND, REDIRECT_BACKEND, routeMap, SCOPES } from './route-map.ts';
 import { HAS_SUCCESSOR } from './router-shutdown.ts';
 import type { RouterSpec } from './router-spec.ts';
 
-/** The backend that responds with 404. No service can have this name. */
-export const NO_ROUTE_BACKEND = 'holdfast_no_route';
+/** The variable with the map's value for the request. */
+const ROUTE = 'txn.route';
+const IS_ROUTED = `{ var(${ROUTE}) -m found }`;
+/** The variable with the request's path. `OPTIONS *` has none, and gets the route for `/`. */
+const PATH = 'txn.path';
 
-/** The variable with the index of the rule that applies. */
-const RULE = 'txn.route';
-
-/** Returns the frontend's last lines. */
+/** Returns the frontend's last lines. The most common application, with one service, evaluates nothing. */
 export function routeLines(spec: RouterSpec): string[] {
-  const { routes, redirects = [] } = spec;
-  const isPlain = ({ host, stripPrefix }: Route): boolean => host === undefined && stripPrefix === undefined;
-  if (redirects.length === 0 && routes.every(isPlain)) return pathRouteLines(routes);
-  const rules = routeRules(spec);
+  const file = routeMap(spec)?.file;
+  if (file !== undefined && !isByPathAlone(spec))
+    return [
+      `  http-request set-var(${PATH}) path`,
+      ...lookupLines(spec, file),
+      `  use_backend %[${field(1)}]`,
+      `  default_backend ${NO_ROUTE_BACKEND}`,
+    ];
+  const fallback = spec.routes.find(({ path }) => path === '/')?.service;
   return [
-    ...rules.flatMap(choiceLines),
-    ...rules.flatMap(responseLines),
-    ...rules.flatMap((rule, index) =>
-      'service' in rule ? [`  use_backend ${token(rule.service, 'service')} if ${isRule(index)}`] : [],
-    ),
-    `  default_backend ${NO_ROUTE_BACKEND}`,
+    ...(file === undefined ? [] : [`  use_backend %[path,concat(/),map_beg(${file})]`]),
+    `  default_backend ${fallback === undefined ? NO_ROUTE_BACKEND : token(fallback, 'service')}`,
   ];
 }
 
-export function noRouteSection({ routes }: RouterSpec): string[] {
-  const what = routes.some(({ host }) => host !== undefined) ? 'host and path' : 'path';
-  return [`backend ${NO_ROUTE_BACKEND}`, `  ${notFound(`No service has this ${what}.`)}`, ''];
+/** Looks the path up in each scope that the file uses, in the order of precedence, until one has it. */
+function lookupLines({ routes, redirects = [] }: RouterSpec, file: string): string[] {
+  const hosts = [...routes, ...redirects].map(({ host }) => host);
+  const wildcards = hosts.flatMap((host) => (host === undefined ? [] : isWildcard(host)));
+  const lookup = (scope: string, word: string, conditions: readonly string[]): string =>
+    `  http-request set-var(${ROUTE}) '${scope},concat(${word},${PATH},/),map_beg(${file})'` +
+    (conditions.length === 0 ? '' : ` if ${conditions.join(' ')}`);
+  const scopes = [
+    { isUsed: wildcards.includes(false), scope: HOST, word: SCOPES.host },
+    { isUsed: wildcards.includes(true), scope: `${HOST},regsub("^[^.]+",*)`, word: SCOPES.host },
+    { isUsed: hosts.includes(undefined), scope: `str(${SCOPES.any})`, word: '' },
+  ].filter(({ isUsed }) => isUsed);
+  return [
+    ...scopes.map(({ scope, word }, index) => lookup(scope, word, index === 0 ? [] : [`!${IS_ROUTED}`])),
+    ...(hasHostRoutes({ routes }) ? [lookup(`str(${SCOPES.own})`, '', [`!${IS_ROUTED}`, IS_OWN_HOST])] : []),
+  ];
+}
+
+/** Returns the backends that respond by themselves, so that other requests do not evaluate their rules. */
+export function responseSections(spec: RouterSpec): string[] {
+  const notFound = '  http-request return status 404 content-type text/plain';
+  const ambiguous = `This path has different routes for %[${field(2)}]. Name the host in X-Forwarded-Host.\n`;
+  const hasHosts = hasHostRoutes(spec);
+  return [
+    `backend ${NO_ROUTE_BACKEND}`,
+    ...(hasHosts ? [`${notFound} lf-string ${quoted(ambiguous)} if ${IS_ROUTED}`] : []),
+    `${notFound} string ${quoted(`No service has this ${hasHosts ? 'host and path' : 'path'}.\n`)}`,
+    '',
+    ...redirectSection(spec),
+  ];
+}
+
+/** The rest of the path loses its leading slashes, because `//host` and `/\host` would lead to another site. */
+function redirectSection({ redirects = [] }: RouterSpec): string[] {
+  if (redirects.length === 0) return [];
+  const rest = 'var(txn.rest)';
+  return [
+    `backend ${REDIRECT_BACKEND}`,
+    '  http-request set-var(txn.rest) pathq',
+    `  http-request set-var(txn.rest) '${withoutPrefix('txn.rest')}' if { ${rest} -m found }`,
+    `  acl has_no_more_path ${rest} -m reg '^([?]|$)'`,
+    ...[...new Set(redirects.map(({ status }) => status))].flatMap((status) => {
+      const redirect = `  http-request redirect code ${status} location`;
+      const applies = `if { ${field(3)} -m str ${status} }`;
+      return [
+        `${redirect} %[${field(4)}]%[${rest}] ${applies} has_no_more_path`,
+        `${redirect} '%[${field(5)}]%[${rest},regsub("^${SLASHES}","")]' ${applies}`,
+      ];
+    }),
+    '',
+  ];
 }
 
 /**
@@ -47,17 +90,16 @@ export function noRouteSection({ routes }: RouterSpec): string[] {
  * worker stays as it is, because that worker routes it again.
  */
 export function rewriteLines(service: string, spec: RouterSpec): string[] {
-  const strips = routeRules(spec).flatMap((rule, index) =>
-    'service' in rule && rule.service === service && rule.stripPrefix === true
-      ? [
-          `  http-request set-header X-Forwarded-Prefix ${formatText(rule.path)} if ${isRule(index)}`,
-          `  http-request replace-path '^.{${rule.path.length}}/?(.*)$' '/\\1' if ${isRule(index)}`,
-        ]
-      : [],
-  );
+  const strips = `if { var(${ROUTE}) -m sub / }`;
   const host = `var(${NAMED_HOST_VARIABLE})`;
   return [
-    ...(strips.length === 0 ? [] : [`  http-request unset-var(${RULE}) if ${HAS_SUCCESSOR}`, ...strips]),
+    ...(spec.routes.some((route) => route.service === service && route.stripPrefix === true)
+      ? [
+          `  http-request unset-var(${ROUTE}) if ${HAS_SUCCESSOR}`,
+          `  http-request set-header X-Forwarded-Prefix %[${field(2)}] ${strips}`,
+          `  http-request set-path '/%[${withoutPrefix(PATH, '/?')}]' ${strips}`,
+        ]
+      : []),
     ...(configuredHosts(spec).length === 0
       ? []
       : [
@@ -67,60 +109,20 @@ export function rewriteLines(service: string, spec: RouterSpec): string[] {
   ];
 }
 
-/** Paths alone need no variables, and the most common application evaluates no condition at all. */
-function pathRouteLines(routes: readonly Route[]): string[] {
-  const fallback = routes.find(({ path }) => path === '/')?.service;
-  return [
-    ...routes
-      .filter(({ path }) => path !== '/')
-      .flatMap((route, index) => [
-        ...pathLines(`route_${index}`, route),
-        `  use_backend ${token(route.service, 'service')} if route_${index}`,
-      ]),
-    `  default_backend ${fallback === undefined ? NO_ROUTE_BACKEND : token(fallback, 'service')}`,
-  ];
+function hasHostRoutes({ routes }: Pick<RouterSpec, 'routes'>): boolean {
+  return routes.some(({ host }) => host !== undefined);
 }
 
-function choiceLines(rule: RouteRule, index: number): string[] {
-  const conditions = [
-    `!{ var(${RULE}) -m found }`,
-    ...(rule.host === undefined ? [] : [isHost(rule.host)]),
-    ...(rule.isForOwnHost === true ? [IS_OWN_HOST] : []),
-    `route_${index}`,
-  ];
-  return [
-    ...pathLines(`route_${index}`, rule),
-    `  http-request set-var(${RULE}) int(${index}) if ${conditions.join(' ')}`,
-  ];
+/** Returns the expression for a field of the map's value, counted from 1. */
+function field(index: number): string {
+  return `var(${ROUTE}),field(${index},|)`;
 }
 
-function responseLines(rule: RouteRule, index: number): string[] {
-  if ('to' in rule) return redirectLines(rule, isRule(index));
-  if (!('hosts' in rule)) return [];
-  const text = `This path has different routes for ${listed(rule.hosts)}. Name the host in X-Forwarded-Host.`;
-  return [`  ${notFound(text)} if ${isRule(index)}`];
-}
-
-/** The rest of the path loses its leading slashes, because `//host` and `/\host` would lead to another site. */
-function redirectLines({ path, to, status }: Redirect, condition: string): string[] {
-  const redirect = `  http-request redirect code ${status} location`;
-  const rest = `'%[pathq,bytes(${path.length}),regsub("^${SLASHES}","")]'`;
-  return [
-    `${redirect} ${formatText(to)}%[pathq,bytes(${path.length})] if ${condition} { path -m len ${path.length} }`,
-    `${redirect} ${formatText(`${to.replace(/\/$/, '')}/`)}${rest} if ${condition}`,
-  ];
-}
-
-function isRule(index: number): string {
-  return `{ var(${RULE}) -m int ${index} }`;
-}
-
-function notFound(text: string): string {
-  return `http-request return status 404 content-type text/plain string ${quoted(`${text}\n`)}`;
-}
-
-/** Returns a URL or a path as literal text in one of HAProxy's format strings. */
-function formatText(text: string): string {
-  if (/^[\w.~:/%-]+$/.test(text)) return text.replaceAll('%', '%%');
-  throw new UserError(`The router cannot use the path or URL ${JSON.stringify(text)}`);
+/**
+ * Returns the expression for a variable's text without the route's path at its start. HAProxy 2.6 cannot cut at a
+ * variable position, so this joins the two, and removes the path together with its repetition.
+ * @param more a regular expression for what else to remove after it
+ */
+function withoutPrefix(variable: string, more = ''): string {
+  return String.raw`${field(2)},concat(|,${variable}),regsub("^([^|]*)[|]\1${more}","")`;
 }

@@ -1,4 +1,4 @@
-/** Decides in which order routes and redirects are tried, and what a request for the router itself gets. Pure. */
+/** Lists the routes and redirects, and decides what a request for the router itself gets. Pure. */
 import type { Redirect, RequestMatch, Route } from '../../../app/model.ts';
 import { byPath, byPrecedence, hostsOf } from '../../../app/request-match.ts';
 import type { RouterSpec } from './router-spec.ts';

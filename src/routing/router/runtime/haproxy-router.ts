@@ -4,7 +4,7 @@
  */
 import { OperationError } from '../../../base/errors.ts';
 import { stickTableKey, serverParameters } from '../config/haproxy-backend.ts';
-import { NO_ROUTE_BACKEND } from '../config/route-lines.ts';
+import { isRouteMapFile, NO_ROUTE_BACKEND, REDIRECT_BACKEND } from '../config/route-map.ts';
 import { stickTableWarning } from './stick-table-warning.ts';
 import { address, token } from '../../../base/haproxy/syntax.ts';
 import type { OwnerTable } from '../../owner-table.ts';
@@ -51,7 +51,12 @@ export interface NewServer extends Omit<ServerSpec, 'state'> {
 }
 
 /** The backends that are not services. */
-const OWN_BACKENDS: ReadonlySet<string> = new Set([NO_ROUTE_BACKEND, SYNC_BACKEND, SHUTDOWN_BACKEND]);
+const OWN_BACKENDS: ReadonlySet<string> = new Set([
+  NO_ROUTE_BACKEND,
+  REDIRECT_BACKEND,
+  SYNC_BACKEND,
+  SHUTDOWN_BACKEND,
+]);
 
 /** Requests the statistics of the frontends, for all protocols. */
 const FRONTENDS = 'show stat -1 1 -1';
@@ -71,7 +76,7 @@ export class HaproxyRouter {
    */
   async observe(signal?: AbortSignal): Promise<ObservedRouter> {
     const [info = '', mapList = ''] = await this.#socket.askAll(['show info', 'show map'], signal);
-    const maps = mapNames(mapList);
+    const maps = mapNames(mapList).filter((map) => !isRouteMapFile(map));
     const questions = [...maps.map((map) => `get map ${map} ${EPOCH_ENTRY}`), ...SERVER_COMMANDS];
     const replies = await this.#socket.askAll(questions, signal);
     const entries = new Map(maps.map((map, index) => [map, mapValue(replies[index] ?? '')]));
