@@ -15,6 +15,7 @@ import type { Duplex } from 'node:stream';
 import { haproxyArguments, haproxyConfig } from '../../src/routing/router/config/haproxy-config.ts';
 import { HaproxyRouter } from '../../src/routing/router/runtime/haproxy-router.ts';
 import type { OwnerTable } from '../../src/routing/owner-table.ts';
+import { routeMap } from '../../src/routing/router/config/route-map.ts';
 import { changesFile, mapFile, ownerMap } from '../../src/routing/router/config/router-maps.ts';
 import type { RouterSpec } from '../../src/routing/router/config/router-spec.ts';
 import { RuntimeSocket } from '../../src/base/haproxy/runtime-socket.ts';
@@ -161,6 +162,8 @@ export class TestRouter {
   }
 
   async writeFiles(layout: Layout, generation: string, tables: readonly OwnerTable[]): Promise<void> {
+    const map = routeMap(layout);
+    if (map !== undefined) await writeFile(join(this.folder, map.file), map.text);
     const config = haproxyConfig({
       ...layout,
       generation,
