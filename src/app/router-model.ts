@@ -91,6 +91,10 @@ export interface Router {
   readonly trustedProxies?: readonly string[];
   /** Whether each request gets an id and a line in the router's log. */
   readonly accessLog?: true;
+  /** The size of the URL and headers that always passes, in bytes. Unset is 32 KiB. */
+  readonly maxHeaderSize?: number;
+  /** Set if a GET or HEAD that got no response is not sent again. */
+  readonly retryReads?: false;
   readonly redirects?: readonly Redirect[];
   readonly rateLimits?: readonly RateLimit[];
   readonly tls?: RouterTls;

@@ -20,7 +20,7 @@ export function toRoutes(file: AppFile): Route[] {
 
 export function toRouter(file: AppFile): Router {
   const { tls, ingress, resources, redirects, rateLimits, stripPrefix: _, ...router } = file.router;
-  const { host, port, instances, service, accessLog, ...optional } = router;
+  const { host, port, instances, service, accessLog, retryReads, ...optional } = router;
   const hosts = hostsOf(Object.keys({ ...file.routes, ...redirects }).map(parseMatch));
   return {
     host,
@@ -30,6 +30,7 @@ export function toRouter(file: AppFile): Router {
     ...defined({
       ...optional,
       accessLog: accessLog === true ? accessLog : undefined,
+      retryReads: retryReads === false ? retryReads : undefined,
       resources: toResources(resources),
       redirects: redirects && toMatches(redirects),
       rateLimits: rateLimits && toMatches(rateLimits),

@@ -10,7 +10,9 @@ import {
   mapOf,
   MAX_MAP_ENTRIES,
   objectName,
+  sizeWithin,
   text,
+  trueOrFalse,
   wholeNumber,
 } from './schema-terms.ts';
 
@@ -177,6 +179,12 @@ export const router = group('host, port and more', {
     .boolean({ error: 'true or false' })
     .optional()
     .describe('Logs each request as JSON, with an id that the service gets in X-Request-Id.'),
+  maxHeaderSize: sizeWithin('8Ki', '128Ki', '16Ki')
+    .optional()
+    .describe('The size of the URL and headers that a request or a response may have, by default 32Ki.'),
+  retryReads: trueOrFalse
+    .optional()
+    .describe('Whether a GET or HEAD that got no response is sent again, which it is by default.'),
   stripPrefix: listOf(routeKey.describe('A key of `routes`.'), '[/api]', MAX_MAP_ENTRIES)
     .optional()
     .describe('The routes whose service gets the path without their prefix.'),

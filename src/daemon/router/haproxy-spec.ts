@@ -47,6 +47,7 @@ function routerSpec(
     ...defined({ trustedProxies: structure.trustedProxies, isProxied: structure.isProxied }),
     ...defined({ redirects: structure.redirects, rateLimits: structure.rateLimits }),
     ...defined({ accessLog: structure.accessLog }),
+    ...defined({ maxHeaderSize: structure.maxHeaderSize, retryReads: structure.retryReads }),
     ownNames: routerNames(settings.app, settings.namespace),
     sockets: {
       runtime: runtimeSocket(settings),

@@ -42,6 +42,10 @@ const publishedStructure = z.object({
   isProxied: z.boolean().optional(),
   /** Whether each request gets an id and a line in the log. The default is false. */
   accessLog: z.boolean().optional(),
+  /** The size of the URL and headers that always passes, in bytes. The default is 32 KiB. */
+  maxHeaderSize: z.int().min(1).optional(),
+  /** Whether a GET or HEAD that got no response is sent again. The default is true. */
+  retryReads: z.boolean().optional(),
   /** In the order in which they are tried. */
   routes: z.array(match.extend({ service: name, stripPrefix: z.literal(true).optional() })).readonly(),
   redirects: z

@@ -19,7 +19,13 @@ import {
 } from './ended-sessions.ts';
 import { address, quoted, token } from '../../../base/haproxy/syntax.ts';
 import { changesFile, freedFile, mapFile, ownerExpression } from './router-maps.ts';
-import type { BackendSpec, RouterSpec, ServerSpec, StatefulSpec } from './router-spec.ts';
+import {
+  isSticky,
+  type BackendSpec,
+  type RouterSpec,
+  type ServerSpec,
+  type StatefulSpec,
+} from './router-spec.ts';
 import { xxh64 } from '../../tables/xxh64.ts';
 import { reserveLines } from '../../../protocol/assigned-cookie.ts';
 import { keyLines, keyNeeded, keysSetBy } from '../../../protocol/user-key.ts';
@@ -71,8 +77,9 @@ export function backendSection(backend: BackendSpec, spec: RouterSpec): string[]
     ...(backend.hasTcpCheck === true ? [] : httpCheckLines(service, backend.readyPath)),
     ...checkTimeout(backend),
     ...reserveLines(cookiesOfOthers(backend, spec)).map((line) => `  ${line}`),
+    ...retryLines(backend, spec),
     ...(stateful === undefined
-      ? [...STATELESS_LINES, ...lastLines(service, spec)]
+      ? [WAIT_FOR_INSTANCE_LINE, ...lastLines(service, spec)]
       : statefulLines(service, stateful, spec)),
     ...backend.servers.map((server) => serverLine(server, stateful)),
     `  server ${NEXT_WORKER} ${quoted(`unix@${spec.sockets.next}`)} id ${NEXT_ID} weight 0`,
@@ -113,15 +120,23 @@ export function serverParameters(id: number, isBalanced: boolean): string {
 
 /**
  * A connection that failed has carried nothing, so another instance may take the request. One that closed without a
- * response may have carried it, so only read-only requests are retried.
+ * response may have carried it, so only read-only requests are retried. For that HAProxy copies its whole buffer twice
+ * for each of them, which `retryReads: false` avoids.
+ *
+ * A sticky session's request is retried only on its own instance, which may close an idle connection just as the router
+ * reuses it. Its failed connection is not retried: HAProxy 2.6 loses count of a request that waits for the retry, and
+ * crashes when its server is deleted.
  */
-const STATELESS_LINES = [
-  '  retries 3',
-  '  retry-on conn-failure empty-response',
-  '  option redispatch 1',
-  '  http-request disable-l7-retry unless METH_GET',
-  WAIT_FOR_INSTANCE_LINE,
-];
+function retryLines(backend: BackendSpec, { retryReads = true }: RouterSpec): string[] {
+  const mayMove = !isSticky(backend);
+  const causes = [...(mayMove ? ['conn-failure'] : []), ...(retryReads ? ['empty-response'] : [])];
+  return [
+    '  retries 3',
+    `  retry-on ${causes.join(' ') || 'none'}`,
+    ...(mayMove ? ['  option redispatch 1'] : []),
+    ...(retryReads ? ['  http-request disable-l7-retry unless METH_GET'] : []),
+  ];
+}
 
 /**
  * A stateful service gets a long check timeout. Its users have nowhere else to go, so they wait for an instance that is
@@ -159,19 +174,8 @@ function statefulLines(service: string, stateful: StatefulSpec, spec: RouterSpec
         ...lastLines(service, spec),
         ...ownerLines(service, key),
       ]
-    : [...STICKY_LINES, ...named, ...stickTableLines(service, stateful, key, spec)];
+    : [...named, ...stickTableLines(service, stateful, key, spec)];
 }
-
-/**
- * An instance may close an idle connection just as the router reuses it, so read-only requests are retried on the same
- * instance. A failed connection is not retried: HAProxy 2.6 loses count of a request that waits for the retry, and
- * crashes when its server is deleted.
- */
-const STICKY_LINES = [
-  '  retries 3',
-  '  retry-on empty-response',
-  '  http-request disable-l7-retry unless METH_GET',
-];
 
 /**
  * Instances with handoff forward requests to each other and trust only each other, so clients must not set those
@@ -179,10 +183,6 @@ const STICKY_LINES = [
  * holds it for the next owner.
  */
 const HANDOFF_LINES = [
-  '  retries 3',
-  '  retry-on conn-failure empty-response',
-  '  option redispatch 1',
-  '  http-request disable-l7-retry unless METH_GET',
   '  http-request del-header Holdfast-Forwarded',
   '  http-request del-header Authorization-Holdfast',
 ];

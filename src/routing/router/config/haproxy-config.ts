@@ -53,26 +53,26 @@ export function haproxyConfig(spec: RouterSpec): string {
 }
 
 /**
- * The size limit for request and response headers, the same as in nginx. Single sign-on services set several 4 KB
- * cookies. HAProxy itself answers a larger request with 400.
+ * The default size limit for request and response headers, the same as in nginx. Single sign-on services set several
+ * 4 KB cookies. HAProxy itself answers a larger request with 400.
  */
-const MAX_HEADER_SIZE = '32 KB';
+const MAX_HEADER_SIZE = 32 * 1024;
 /**
- * The headers must fit into one buffer, with 1 KB for those that the router adds and a few bytes for each header.
- * HAProxy copies the whole buffer twice for each retryable request, so a GET costs 3 to 5 µs more than with the default
- * 16 KB.
+ * The headers must fit into one buffer, with 1 KB for those that the router adds and a few bytes for each header. With
+ * the smallest limit this makes 16 KiB, the least that HTTP/2 and the updates of owner tables need.
  */
-const HEADER_LIMIT_LINES = ['  tune.bufsize 40960', '  tune.http.maxhdr 500'];
+const BUFFER_RESERVE = 8 * 1024;
 
 function globalSection(spec: RouterSpec): string[] {
-  const { generation, sockets } = spec;
+  const { generation, sockets, maxHeaderSize = MAX_HEADER_SIZE } = spec;
   return [
     'global',
     '  nbthread 1',
     '  fd-hard-limit 50000',
     '  hard-stop-after 1h',
     '  unix-bind mode 600',
-    ...HEADER_LIMIT_LINES,
+    `  tune.bufsize ${maxHeaderSize + BUFFER_RESERVE}`,
+    '  tune.http.maxhdr 500',
     `  description ${quoted(generation)}`,
     `  stats socket ${quoted(sockets.runtime)} mode 600 level admin expose-fd listeners`,
     ...tlsGlobalLines(spec.tls),
@@ -98,9 +98,13 @@ function peersSection(spec: RouterSpec): string[] {
   return [`peers ${PEERS}`, ...peers, ''];
 }
 
-function defaultsSection({ fleet, isProxied = false }: RouterSpec): string[] {
+function defaultsSection({
+  fleet,
+  isProxied = false,
+  maxHeaderSize = MAX_HEADER_SIZE,
+}: RouterSpec): string[] {
   const unavailable = 'No instance can take this request now. Try again in a second.\n';
-  const broken = `The instance broke off its answer, or the answer's headers have more than ${MAX_HEADER_SIZE}.\n`;
+  const broken = `The instance broke off its answer, or the answer's headers have more than ${Math.round(maxHeaderSize / 1024)} KB.\n`;
   return [
     'defaults',
     '  mode http',

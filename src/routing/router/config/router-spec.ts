@@ -14,6 +14,10 @@ export interface RouterSpec {
   readonly isProxied?: boolean;
   /** Whether each request gets an id and a line on standard output. */
   readonly accessLog?: boolean;
+  /** The size of the URL and headers that always passes, in bytes. The default is 32 KiB. */
+  readonly maxHeaderSize?: number;
+  /** Whether a GET or HEAD that got no response is sent again. The default is true. */
+  readonly retryReads?: boolean;
   /** The paths of the Unix sockets, each at most 100 bytes long. */
   readonly sockets: RouterSockets;
   /**
