@@ -117,7 +117,16 @@ export class TestInstance {
 
 export type Layout = Pick<
   RouterSpec,
-  'routes' | 'backends' | 'tls' | 'trustedProxies' | 'redirects' | 'rateLimits' | 'ownNames' | 'accessLog'
+  | 'routes'
+  | 'backends'
+  | 'tls'
+  | 'trustedProxies'
+  | 'redirects'
+  | 'rateLimits'
+  | 'ownNames'
+  | 'accessLog'
+  | 'maxHeaderSize'
+  | 'retryReads'
 >;
 /** What a test changes in the configuration. */
 export type ConfigChange = (config: string) => string;

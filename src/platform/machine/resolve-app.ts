@@ -210,7 +210,11 @@ async function routerPort(
 }
 
 function structureOf(
-  { router: { host, tls, trustedProxies, redirects, rateLimits, accessLog }, routes, services: all }: App,
+  {
+    router: { host, tls, trustedProxies, redirects, rateLimits, accessLog, maxHeaderSize, retryReads },
+    routes,
+    services: all,
+  }: App,
   {
     routerPort: port,
     tlsPort,
@@ -232,7 +236,7 @@ function structureOf(
     host,
     port,
     ...secure,
-    ...defined({ trustedProxies, redirects, rateLimits, accessLog }),
+    ...defined({ trustedProxies, redirects, rateLimits, accessLog, maxHeaderSize, retryReads }),
     routes,
     services,
     code,

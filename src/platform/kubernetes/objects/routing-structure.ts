@@ -13,8 +13,8 @@ import { namesOf } from './names.ts';
 export function routingStructure(app: App, namespace: string): PublishedStructure {
   const { routes } = app;
   const services = listeningServices(app);
-  const { trustedProxies, redirects, rateLimits, accessLog } = app.router;
-  const rules = defined({ redirects, rateLimits, accessLog });
+  const { trustedProxies, redirects, rateLimits, accessLog, maxHeaderSize, retryReads } = app.router;
+  const rules = defined({ redirects, rateLimits, accessLog, maxHeaderSize, retryReads });
   const tls = publishedTls(app, namespace);
   const proxied = isProxied(app.router) ? { isProxied: true } : {};
   const content = {

@@ -22,14 +22,14 @@ export function routerSpec(
   instances: readonly InstanceObservation[],
   sockets: RouterSpec['sockets'],
 ): RouterSpec {
-  const { host, trustedProxies, redirects, rateLimits, accessLog } = app.router;
+  const { host, trustedProxies, redirects, rateLimits, accessLog, maxHeaderSize, retryReads } = app.router;
   return {
     generation: structure,
     host,
     port: routerPort,
     sockets,
     ...tlsSpec(app.router, tlsPort, acmeThumbprint),
-    ...defined({ trustedProxies, redirects, rateLimits, accessLog }),
+    ...defined({ trustedProxies, redirects, rateLimits, accessLog, maxHeaderSize, retryReads }),
     ownNames: isIP(host) === 0 ? [host.toLowerCase()] : [],
     isProxied: isProxied(app.router),
     routes: app.routes,
