@@ -14,12 +14,13 @@ import { cpuSeconds } from './process-cost.ts';
 export class Haproxy implements AsyncDisposable {
   readonly runtime: RuntimeSocket;
   readonly #master: ChildProcess;
-  readonly #worker: number;
+  /** The worker's pid. */
+  readonly worker: number;
 
   private constructor(runtime: RuntimeSocket, master: ChildProcess, worker: number) {
     this.runtime = runtime;
     this.#master = master;
-    this.#worker = worker;
+    this.worker = worker;
   }
 
   /** Starts HAProxy with a configuration, which must have its runtime socket at `runtimeSocket(folder)`. */
@@ -43,7 +44,7 @@ export class Haproxy implements AsyncDisposable {
 
   /** The worker's CPU time so far, in seconds. */
   get cpu(): number {
-    return cpuSeconds(this.#worker);
+    return cpuSeconds(this.worker);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

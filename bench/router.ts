@@ -1,207 +1,120 @@
 /**
- * Compares HAProxy's CPU time per request under Holdfast's configuration and under a minimal hand-written one. CPU time
- * varies less than throughput, and alternating cancels out the machine's drift.
+ * Compares the CPU time per request of Holdfast's router with a bare HAProxy round robin, and with nginx doing the same
+ * job. The proxies take short turns in random order, which cancels out the machine's drift. Two processes with the same
+ * configuration can differ by several percent, so all of them are started again for each round.
  */
-import { mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { HaproxyRouter } from '../src/routing/router/runtime/haproxy-router.ts';
-import { RouterFiles } from '../src/routing/router/router-files.ts';
-import { equallyWeighted } from '../src/routing/tables/member.ts';
-import { steadyTable } from '../src/routing/tables/steady.ts';
-import type { Bench } from './bench.ts';
-import { closedLoad } from './closed-load.ts';
-import { eventually } from './condition.ts';
 import { freePort } from '../test/support/free-port.ts';
-import { Haproxy, routerSockets, runtimeSocket } from './haproxy.ts';
-import { median, spread, type Measurement } from './measurement.ts';
-import {
-  answeringConfig,
-  BODY,
-  HOST,
-  holdfastConfig,
-  STATEFUL,
-  STATELESS,
-  roundRobinConfig,
-  USER_HEADER,
-  type Pair,
-} from './router-layout.ts';
+import type { Bench } from './bench.ts';
+import { Haproxy, runtimeSocket } from './haproxy.ts';
+import { format, median, spread, type Measurement } from './measurement.ts';
+import { answeringConfig, KINDS, type Kind } from './router-layout.ts';
+import { RouterLoad, USERS } from './router-load.ts';
+import { holdfast, nginx, roundRobin, type StartProxy } from './router-proxies.ts';
 
-const ROUNDS = 12;
-/** A round must be long compared with the kernel's 10 ms accounting steps. */
-const REQUESTS = 40_000;
-const CONNECTIONS = 32;
-const USERS = 1_000;
-/** The goal, as a multiple of the baseline. */
-const GOAL_RATIO = 1.1;
+const ROUNDS = 9;
+const TURNS = 25;
+const REQUESTS_A_TURN = 256;
+/** The goals, as multiples of the round robin's time. */
+const GOALS = { defaults: 1.25, tuned: 1.1 } as const;
+const SMALL = 8 * 1024;
+
+interface Setup {
+  readonly name: string;
+  readonly start: StartProxy;
+  readonly kinds?: readonly Kind[];
+  readonly goal?: number;
+}
+
+const BARE = 'bare.stateless';
+const SETUPS: readonly Setup[] = [
+  { name: 'bare', start: roundRobin, kinds: ['stateless'] },
+  { name: 'routes-3', start: holdfast({ routes: 3 }), goal: GOALS.defaults },
+  { name: 'routes-100', start: holdfast({ routes: 100 }), goal: GOALS.defaults },
+  { name: 'hosts-3', start: holdfast({ routes: 3, byHost: true }), kinds: ['stateless'] },
+  { name: 'hosts-100', start: holdfast({ routes: 100, byHost: true }), kinds: ['stateless'] },
+  { name: 'small-headers', start: holdfast({ routes: 3, maxHeaderSize: SMALL }) },
+  { name: 'no-retries', start: holdfast({ routes: 3, retryReads: false }) },
+  {
+    name: 'both-keys',
+    start: holdfast({ routes: 3, maxHeaderSize: SMALL, retryReads: false }),
+    goal: GOALS.tuned,
+  },
+  { name: 'nginx-3', start: nginx({ routes: 3 }), kinds: ['stateless', 'table'] },
+  { name: 'nginx-100', start: nginx({ routes: 100 }), kinds: ['stateless', 'table'] },
+];
 
 export const router: Bench = {
-  title: "HAProxy's CPU time a request, with Holdfast's configuration and with a hand-written one",
+  title: "the router's CPU time a request, beside a bare HAProxy round robin and nginx",
   async run(progress) {
-    await using testbed = await Testbed.create();
     const rounds: Round[] = [];
     while (rounds.length < ROUNDS) {
-      const round = await testbed.round();
-      const [holdfast, peer, stateful] = [round.holdfast, round.peer, round.stateful].map((us) =>
-        us.toFixed(1),
-      );
-      progress(`stateless ${holdfast} µs, hand-written ${peer} µs, stateful ${stateful} µs`);
+      const round = await measureRound();
       rounds.push(round);
+      progress(`round ${rounds.length} of ${ROUNDS}: the round robin takes ${format(bareTime(round))} µs`);
     }
-    return figures(rounds);
+    return SETUPS.slice(1).flatMap((setup) =>
+      (setup.kinds ?? KINDS).map((kind) => figure(setup, kind, rounds)),
+    );
   },
 };
 
-/** HAProxy's CPU time per request, in µs. */
-interface Round {
-  readonly holdfast: number;
-  readonly peer: number;
-  readonly stateful: number;
+/** The CPU time per request in each turn, in µs, by `SETUP.KIND`. */
+type Round = ReadonlyMap<string, readonly number[]>;
+
+function bareTime(round: Round): number {
+  return median(round.get(BARE) ?? []);
 }
 
-function figures(rounds: readonly Round[]): Measurement[] {
-  const of = (kind: keyof Round): number[] => rounds.map((round) => round[kind]);
-  const [holdfast, peer, stateful] = [of('holdfast'), of('peer'), of('stateful')];
-  const about = (values: readonly number[]): string =>
-    `${spread(values)} rounds of ${REQUESTS} requests; peer: hand-written round robin, ${spread(peer)}`;
-  return [
-    {
-      name: 'router.stateless',
-      value: median(holdfast),
-      unit: 'µs',
-      peer: median(peer),
-      goal: median(peer) * GOAL_RATIO,
-      about: `median, ${about(holdfast)}`,
-    },
-    {
-      name: 'router.stateless.least',
-      value: Math.min(...holdfast),
-      unit: 'µs',
-      peer: Math.min(...peer),
-      about: 'the best round of each, which had the least noise',
-    },
-    {
-      name: 'router.stateful',
-      value: median(stateful),
-      unit: 'µs',
-      peer: median(peer),
-      about: `owner table and stick table of ${USERS} users, median, ${about(stateful)}`,
-    },
-  ];
+function figure({ name, goal }: Setup, kind: Kind, rounds: readonly Round[]): Measurement {
+  const ratios = rounds.map((round) => {
+    const [own = [], bare = []] = [round.get(`${name}.${kind}`), round.get(BARE)];
+    return median(own.map((time, turn) => time / (bare[turn] ?? NaN)));
+  });
+  return {
+    name: `router.${name}.${kind}`,
+    value: median(ratios),
+    unit: 'times',
+    ...(goal === undefined ? {} : { goal }),
+    about: `of the round robin's ${format(median(rounds.map(bareTime)))} µs, median, ${spread(ratios)} rounds`,
+  };
 }
 
-/** Both routers and the instances behind them. */
-class Testbed implements AsyncDisposable {
-  readonly #resources: AsyncDisposableStack;
-  readonly #peer: Routing;
-  readonly #holdfast: Routing;
-
-  private constructor(resources: AsyncDisposableStack, peer: Routing, holdfast: Routing) {
-    this.#resources = resources;
-    this.#peer = peer;
-    this.#holdfast = holdfast;
+async function measureRound(): Promise<Round> {
+  await using resources = new AsyncDisposableStack();
+  const loads = await startAll(resources);
+  // This opens the connections and gives every user a sticky session.
+  for (const { load } of loads) await load.cost(USERS);
+  for (let turn = 0; turn < TURNS; turn += 1) {
+    const order = loads.map((one) => ({ ...one, at: Math.random() })).toSorted((a, b) => a.at - b.at);
+    for (const { load, times } of order) times.push(await load.cost(REQUESTS_A_TURN));
   }
+  return new Map(loads.map(({ name, times }) => [name, times]));
+}
 
-  static async create(): Promise<Testbed> {
-    const resources = new AsyncDisposableStack();
-    try {
-      const folder = await mkdtemp(join(tmpdir(), 'holdfast-bench-'));
-      resources.defer(() => rm(folder, { recursive: true, force: true }));
-      const started = new Starter(folder, resources);
-      const [stateless, stateful]: [Pair, Pair] = [await freePair(), await freePair()];
-      await started.haproxy('instances', (socket) => answeringConfig([...stateless, ...stateful], socket));
-      const peer = await started.peer(stateless);
-      const holdfast = await started.holdfast({ [STATELESS]: stateless, [STATEFUL]: stateful });
-      return new Testbed(resources, peer, holdfast);
-    } catch (error) {
-      await resources.disposeAsync();
-      throw error;
+interface NamedLoad {
+  readonly name: string;
+  readonly load: RouterLoad;
+  readonly times: number[];
+}
+
+async function startAll(resources: AsyncDisposableStack): Promise<NamedLoad[]> {
+  const newFolder = async (): Promise<string> =>
+    resources.adopt(await mkdtemp(join(tmpdir(), 'holdfast-bench-')), (made) =>
+      rm(made, { recursive: true, force: true }),
+    );
+  const [instances, behind] = [[await freePort(), await freePort()], await newFolder()];
+  resources.use(await Haproxy.start(behind, answeringConfig(instances, runtimeSocket(behind))));
+  const loads: NamedLoad[] = [];
+  for (const { name, start, kinds = KINDS } of SETUPS) {
+    const port = await freePort();
+    const worker = await start({ port, instances }, await newFolder(), resources);
+    for (const kind of kinds) {
+      const load = resources.use(new RouterLoad({ port, worker }, `/${kind}`));
+      loads.push({ name: `${name}.${kind}`, load, times: [] });
     }
   }
-
-  async round(): Promise<Round> {
-    return {
-      holdfast: await cost(this.#holdfast, [request('/', 'somebody')]),
-      peer: await cost(this.#peer, [request('/', 'somebody')]),
-      stateful: await cost(this.#holdfast, users),
-    };
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#resources.disposeAsync();
-  }
-}
-
-interface Routing {
-  readonly haproxy: Haproxy;
-  readonly port: number;
-}
-
-class Starter {
-  readonly #folder: string;
-  readonly #resources: AsyncDisposableStack;
-
-  constructor(folder: string, resources: AsyncDisposableStack) {
-    this.#folder = folder;
-    this.#resources = resources;
-  }
-
-  async haproxy(name: string, config: (runtimeSocket: string) => string): Promise<Haproxy> {
-    const folder = await this.#subfolder(name);
-    return this.#resources.use(await Haproxy.start(folder, config(runtimeSocket(folder))));
-  }
-
-  async peer(instances: Pair): Promise<Routing> {
-    const port = await freePort();
-    const haproxy = await this.haproxy('peer', (socket) => roundRobinConfig({ port, instances }, socket));
-    return { haproxy, port };
-  }
-
-  /** Starts HAProxy as the controller would, with instances and the owner table added over the socket. */
-  async holdfast(instances: Readonly<Record<string, Pair>>): Promise<Routing> {
-    const port = await freePort();
-    const folder = await this.#subfolder('holdfast');
-    const files = new RouterFiles(folder);
-    await files.writeScripts();
-    await files.writeMap(STATEFUL, undefined);
-    const haproxy = await this.haproxy('holdfast', () => holdfastConfig(port, routerSockets(folder)));
-    const router = new HaproxyRouter(haproxy.runtime);
-    for (const [service, ports] of Object.entries(instances))
-      for (const [index, port] of ports.entries()) {
-        const server = { name: `${service}-${index + 1}`, id: index + 1, host: HOST, port };
-        await router.addServer(service, { ...server, stateful: service === STATEFUL });
-      }
-    await router.publishTable(
-      steadyTable(undefined, STATEFUL, equallyWeighted([`${STATEFUL}-1`, `${STATEFUL}-2`])),
-    );
-    await eventually('all instances are up', () => allUp(router));
-    return { haproxy, port };
-  }
-
-  async #subfolder(name: string): Promise<string> {
-    const folder = join(this.#folder, name);
-    await mkdir(folder, { recursive: true });
-    return folder;
-  }
-}
-
-async function allUp(router: HaproxyRouter): Promise<true | undefined> {
-  const { backends } = await router.observe();
-  return Object.values(backends).every(({ servers }) => servers.every(({ up }) => up)) || undefined;
-}
-
-async function cost({ haproxy, port }: Routing, requests: readonly string[]): Promise<number> {
-  const before = haproxy.cpu;
-  await closedLoad({ host: HOST, port, requests, body: BODY, connections: CONNECTIONS, count: REQUESTS });
-  return ((haproxy.cpu - before) / REQUESTS) * 1e6;
-}
-
-function request(path: string, user: string): string {
-  return `GET ${path} HTTP/1.1\r\nHost: bench\r\n${USER_HEADER}: ${user}\r\n\r\n`;
-}
-
-const users = Array.from({ length: USERS }, (_, n) => request(`/${STATEFUL}`, `user-${n}@example.org`));
-
-async function freePair(): Promise<Pair> {
-  return [await freePort(), await freePort()];
+  return loads;
 }
