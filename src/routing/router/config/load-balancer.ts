@@ -9,10 +9,10 @@ const IS_READY_PATH = `{ path ${ROUTER_READY_PATH} }`;
 
 /**
  * A terminating router responds with 503, because some load balancers know its address but not that its pod is
- * terminating.
+ * terminating. That condition comes first, because it is cheaper than comparing the path.
  */
 export const READY_LINES = [
-  `  http-request return status 503 content-type text/plain string "ending\\n" if ${IS_READY_PATH} !${NOT_SHUTTING_DOWN}`,
+  `  http-request return status 503 content-type text/plain string "ending\\n" if !${NOT_SHUTTING_DOWN} ${IS_READY_PATH}`,
   `  http-request return status 200 content-type text/plain string "ready\\n" if ${IS_READY_PATH}`,
 ];
 
