@@ -70,7 +70,18 @@ DROP TABLE IF EXISTS nothing;`,
 CREATE TABLE größe (id INT, FOREIGN KEY (id) REFERENCES \`odd name\` (id));
 ALTER TABLE \`odd name\` CHANGE id nummer INT;
 RENAME TABLE größe TO plain;
-DROP TABLE plain;`,
+DROP TABLE plain;
+CREATE TABLE a$b (id INT PRIMARY KEY) COMMENT 'a \` and an emoji: 🙂';
+CREATE TABLE \`it's\` (id INT, FOREIGN KEY (id) REFERENCES a$b (id));
+CREATE TABLE \`a\`\`b\` (id INT);
+CREATE TRIGGER \`Odd trigger\` BEFORE INSERT ON a$b FOR EACH ROW SET NEW.id = 1;
+RENAME TABLE app.a$b TO aux, \`odd name\` TO a$b;
+DROP TRIGGER IF EXISTS \`Odd trigger\`;
+SET sql_mode = 'ANSI_QUOTES';
+RENAME TABLE "it's" TO "ansi name", aux TO Aux;
+DROP TABLE "a\`b", "ansi name";
+SET NAMES latin1;
+CREATE TABLE \`süd\` (id INT);`,
 };
 
 async function rehearsal(

@@ -72,23 +72,21 @@ export async function readSchema(
     connection,
     schema,
     objectQueries.map((sql) => ({ sql, values: [database] })),
-    { ...place, found: await tables(connection, database) },
+    { ...place, found: (await tables(connection, database)).found },
   );
   return schema;
 }
 
 /** The schema objects that may have changed. */
-export interface TouchedObjects {
-  /** The names of tables, sequences and views, including dropped ones. */
-  readonly names: readonly string[];
-  /** The names that are now tables or sequences. */
-  readonly tables: readonly string[];
-  /** The names that are now views. */
-  readonly views: readonly string[];
-  /** The names that have triggers. */
-  readonly triggered: readonly string[];
-  readonly routines: boolean;
-}
+export type TouchedObjects =
+  /** MariaDB 10.11 loads every routine to describe one, so they are all read again. */
+  | { readonly kind: 'routines' }
+  | {
+      readonly kind: 'tables';
+      /** The names of tables, sequences, views and triggers, including dropped ones, among others that name nothing. */
+      readonly names: ReadonlySet<string>;
+      readonly addsTrigger: boolean;
+    };
 
 /**
  * Returns the same as `readSchema`, provided that only `touched` has changed since `known` was read. The connection
@@ -99,64 +97,53 @@ export async function readTouched(
   database: string,
   { known, touched, migrators }: { known: Schema; touched: TouchedObjects; migrators: readonly string[] },
 ): Promise<Schema> {
-  const schema = new Map([...known].filter(([object, text]) => !isTouched(object, text, touched)));
-  const names = new Set([...touched.tables, ...referrers(schema, touched.names)]);
-  const found = [...names].map((name): Table => ({ name, kind: 'TABLE' })).filter(isApplications);
-  await readObjects(
-    connection,
-    schema,
-    [
-      ...touched.views.map((name) => ({ sql: `${viewQuery} AND TABLE_NAME = ?`, values: [database, name] })),
-      ...touched.triggered.map((name) => ({
-        sql: `${triggerQuery} AND EVENT_OBJECT_TABLE = ?`,
-        values: [database, name],
-      })),
-      ...(touched.routines ? routineQueries.map((sql) => ({ sql, values: [database] })) : []),
-    ],
-    { database, migrators, found },
-  );
-  const sequences = found.filter(({ name }) => isSequence(schema.get(`table ${name}`) ?? ''));
-  for (const { name } of sequences) schema.delete(`table ${name}`);
-  const shown = sequences.map(({ name }): Table => ({ name, kind: 'SEQUENCE' }));
-  await readObjects(connection, schema, [], { database, migrators, found: shown });
+  const schema = new Map(known);
+  if (touched.kind === 'routines') {
+    for (const object of known.keys())
+      if (/^(?:procedure|function|parameter) /.test(object)) schema.delete(object);
+    const queries = routineQueries.map((sql) => ({ sql, values: [database] }));
+    await readObjects(connection, schema, queries, { database, migrators, found: [] });
+    return schema;
+  }
+  const names = withDependents(known, touched.names);
+  const triggers = triggersOf(known).filter(({ table }) => names.has(table));
+  for (const { object } of triggers) schema.delete(object);
+  for (const name of names)
+    for (const kind of ['table', 'sequence', 'view']) schema.delete(`${kind} ${name}`);
+  const { found, views } = await tables(connection, database, [...names]);
+  const triggered = touched.addsTrigger || triggers.length > 0 ? found : [];
+  const queries = [
+    ...views.map((name) => ({ sql: `${viewQuery} AND TABLE_NAME = ?`, values: [database, name] })),
+    ...triggered.map(({ name }) => ({
+      sql: `${triggerQuery} AND EVENT_OBJECT_TABLE = ?`,
+      values: [database, name],
+    })),
+  ];
+  await readObjects(connection, schema, queries, { database, migrators, found });
   return schema;
 }
 
-function isApplications({ name }: Table): boolean {
-  return !ownTables.includes(name);
+/** Adds the tables of the named triggers, and those with foreign keys to a named table, which a rename changes too. */
+function withDependents(known: Schema, names: ReadonlySet<string>): Set<string> {
+  const all = new Set(names);
+  for (const { object, table } of triggersOf(known))
+    if (names.has(object.slice('trigger '.length).toLowerCase())) all.add(table);
+  const references = [...names]
+    .filter((name) => known.has(`table ${name}`))
+    .map((name) => `REFERENCES ${quoted(name)}`);
+  for (const [object, text] of known)
+    if (object.startsWith('table ') && references.some((reference) => text.includes(reference)))
+      all.add(object.slice('table '.length));
+  return all;
 }
 
-/** Recognizes a sequence in the output of SHOW CREATE TABLE. */
-function isSequence(definition: string): boolean {
-  return /\n\).* SEQUENCE=1\b/.test(definition);
-}
-
-/** Returns the tables with foreign keys to one of `tables`, since a rename changes their definitions too. */
-function referrers(known: Schema, tables: readonly string[]): string[] {
-  const references = tables.map((name) => `REFERENCES ${quoted(name)}`);
-  return [...known].flatMap(([object, text]) =>
-    object.startsWith('table ') && references.some((reference) => text.includes(reference))
-      ? [object.slice('table '.length)]
-      : [],
-  );
-}
-
-function isTouched(object: string, text: string, { names, routines }: TouchedObjects): boolean {
-  const kind = object.slice(0, object.indexOf(' '));
-  switch (kind) {
-    case 'table':
-    case 'sequence':
-    case 'view':
-      return names.includes(object.slice(kind.length + 1));
-    case 'trigger':
-      return names.some((name) => text.split('\n').includes(`EVENT_OBJECT_TABLE: ${name}`));
-    case 'procedure':
-    case 'function':
-    case 'parameter':
-      return routines;
-    default:
-      return false;
-  }
+function triggersOf(schema: Schema): { readonly object: string; readonly table: string }[] {
+  return [...schema.keys()]
+    .filter((object) => object.startsWith('trigger '))
+    .map((object) => ({
+      object,
+      table: /^EVENT_OBJECT_TABLE: (.*)$/m.exec(schema.get(object) ?? '')?.[1] ?? '',
+    }));
 }
 
 /** Adds the queries' results, and the tables and sequences in `found`, to `schema`. */
@@ -211,16 +198,25 @@ interface Table {
   readonly kind: 'TABLE' | 'SEQUENCE';
 }
 
-async function tables(connection: Connection, database: string): Promise<Table[]> {
+/** Lists the application's tables and sequences, and its views. With `names`, it lists only those. */
+async function tables(
+  connection: Connection,
+  database: string,
+  names?: readonly string[],
+): Promise<{ found: Table[]; views: string[] }> {
+  // The names are sent as bytes, so they need no escaping, which would depend on sql_mode.
   const [rows] = await connection.query<RowDataPacket[]>(
     `SELECT TABLE_NAME AS name, TABLE_TYPE AS type FROM information_schema.TABLES
-     WHERE TABLE_SCHEMA = ? AND TABLE_TYPE NOT LIKE '%VIEW' AND TABLE_NAME NOT IN (?) ORDER BY TABLE_NAME`,
-    [database, ownTables],
+     WHERE TABLE_SCHEMA = ? AND TABLE_NAME NOT IN (?) ${names ? 'AND TABLE_NAME IN (?)' : ''} ORDER BY TABLE_NAME`,
+    [database, ownTables, names?.map((name) => Buffer.from(name))],
   );
-  return rows.map((row) => ({
-    name: String(row['name']),
-    kind: row['type'] === 'SEQUENCE' ? 'SEQUENCE' : 'TABLE',
-  }));
+  const all = rows.map((row) => ({ name: String(row['name']), type: String(row['type']) }));
+  return {
+    found: all
+      .filter(({ type }) => !type.endsWith('VIEW'))
+      .map(({ name, type }) => ({ name, kind: type === 'SEQUENCE' ? 'SEQUENCE' : 'TABLE' })),
+    views: all.filter(({ type }) => type.endsWith('VIEW')).map(({ name }) => name),
+  };
 }
 
 function definitionOf(columns: Readonly<Record<string, unknown>>, own: ReadonlySet<string>): string {

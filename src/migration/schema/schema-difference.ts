@@ -19,10 +19,10 @@ export type SchemaChange = readonly ObjectDifference[];
 
 /** Returns every object that differs, sorted by name. */
 export function schemaDifference(expected: Schema, found: Schema): ObjectDifference[] {
-  const names = [...new Set([...expected.keys(), ...found.keys()])].toSorted();
-  return names
-    .map((object) => difference(object, expected.get(object), found.get(object)))
-    .filter(({ expected, found }) => expected !== found);
+  const names: string[] = [];
+  for (const [object, text] of expected) if (found.get(object) !== text) names.push(object);
+  for (const object of found.keys()) if (!expected.has(object)) names.push(object);
+  return names.toSorted().map((object) => difference(object, expected.get(object), found.get(object)));
 }
 
 /** Formats differences for the user, with `-` for expected lines and `+` for actual ones. */

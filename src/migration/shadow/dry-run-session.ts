@@ -9,7 +9,7 @@ import { restoreSession, type SqlSessionSettings } from '../connection/connect.t
 import type { MigrationFile, Statement } from '../files/migration-set.ts';
 import { chooseWholeTable } from './whole-table.ts';
 
-/** How many times each command was executed in a session, by its name without `Com_`. */
+/** How many times each command was executed in a session, by its name without `Com_`, unless that is 0. */
 export type CommandCounts = ReadonlyMap<string, number>;
 
 export class DryRunSession {
@@ -71,7 +71,9 @@ export class DryRunSession {
 }
 
 export async function commandCounts(connection: Connection): Promise<CommandCounts> {
-  const [rows] = await connection.query<RowDataPacket[]>("SHOW SESSION STATUS LIKE 'Com\\_%'");
+  const [rows] = await connection.query<RowDataPacket[]>(
+    "SHOW SESSION STATUS WHERE Variable_name LIKE 'Com\\_%' AND Value <> '0'",
+  );
   return new Map(
     rows.map((row) => [String(row['Variable_name']).slice('Com_'.length), Number(row['Value'])] as const),
   );

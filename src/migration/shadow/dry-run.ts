@@ -5,14 +5,14 @@
 
 import type { Connection } from 'mysql2/promise';
 import { isFatal } from '../../database/server-error.ts';
-import { isPlainSetting } from '../sql/allowed-statement.ts';
+import { isPlainSetting, leadingWords } from '../sql/allowed-statement.ts';
 import { altersTable, chosenAlgorithm } from '../sql/altered-table.ts';
 import type { ClockTimes } from './clock-times.ts';
 import { reasonOf, type SqlSessionSettings } from '../connection/connect.ts';
-import { fingerprintOf, type Schema } from '../schema/fingerprint.ts';
+import type { Schema } from '../schema/fingerprint.ts';
 import { isSyntaxError, withoutIgnoredSpace } from '../sql/ignore-space.ts';
 import type { MigrationFile, Statement } from '../files/migration-set.ts';
-import { schemaDifference, type SchemaChange } from '../schema/schema-difference.ts';
+import type { SchemaChange } from '../schema/schema-difference.ts';
 import { sendSetting } from '../session-state/send-setting.ts';
 import { mayLeaveTraces } from '../session-state/session-traces.ts';
 import { commandCounts, DryRunSession, type CommandCounts } from './dry-run-session.ts';
@@ -104,6 +104,9 @@ const frames = new Set([
 /** Commands that the dry run itself sends. An admin command is a keepalive ping. */
 const ownCommands = new Set(['admin_commands', 'begin', 'commit', 'rollback', 'show_status']);
 
+/** Statements with these first words do the same with autocommit as in the transaction that the migrator opens. */
+const selfContained = new Set(['ALTER', 'CREATE', 'DELETE', 'DROP', 'INSERT', 'RENAME', 'REPLACE', 'UPDATE']);
+
 export interface DryRunOptions {
   readonly settings?: readonly Statement[];
   readonly thorough?: boolean;
@@ -132,23 +135,17 @@ export async function dryRun(
     wait_timeout: idleTimeoutSeconds,
   };
   const files = new DryRunSession(connection, { ...context, session }, settings);
-  let before = fingerprintOf(reader.known);
   const results: DryRunStep[] = [];
   for (const step of steps) {
     context.signal.throwIfAborted();
     const counts = await files.enter(step.file);
     const executed = await executeStep({ stage: context, connection, counts }, step.statement.sql);
     if (executed.error !== undefined) await context.shadow.requireRoom();
-    const outcome = judge(executed, {
-      schema: reader.known,
-      before,
-      now: await schemaAfter(reader, executed),
-    });
+    const outcome = await judge(reader, step.statement.sql, executed);
     results.push(outcome);
     onStep(outcome);
     if (outcome.after === undefined) break;
     files.ran(mayLeaveTraces(step.statement.sql, outcome), executed.counts);
-    before = outcome.after;
   }
   return (await reader.isRight()) ? { steps: results, end: reader.known } : undefined;
 }
@@ -158,31 +155,20 @@ async function beginReading(
   thorough: boolean,
 ): Promise<SchemaReader> {
   const connection = await shadow.connect({ multipleStatements: true });
-  const folder = thorough ? undefined : await shadow.databaseFolder();
-  return SchemaReader.begin({ connection, database, migrators, ...(folder === undefined ? {} : { folder }) });
+  return SchemaReader.begin({ connection, database, migrators, thorough });
 }
 
-async function schemaAfter(reader: SchemaReader, executed: Executed): Promise<Schema> {
-  return changesNoSchema(executed) ? reader.known : reader.after(executed.commands.map(([name]) => name));
-}
-
-interface Seen {
-  readonly schema: Schema;
-  readonly before: string;
-  readonly now: Schema;
-}
-
-function judge(executed: Executed, { schema, before, now }: Seen): DryRunStep {
+async function judge(reader: SchemaReader, sql: string, executed: Executed): Promise<DryRunStep> {
   const { commands, error, isInstant } = executed;
+  const [before, names] = [reader.fingerprint, commands.map(([name]) => name)];
+  const changes = changesNoSchema(executed) ? [] : await reader.after(sql, names);
   // It is unknown what a routine or a schema change would have done if it had not failed.
-  const isOpen = error !== undefined && !commands.every(([name]) => dataCommands.has(name));
+  const isOpen = error !== undefined && !names.every((name) => dataCommands.has(name));
   if (isOpen) return { before, isSingle: false, changes: [], error };
-  const changes = schemaDifference(now, schema);
   const isSingle = !changesNoSchema(executed) && commands.length === 1 && commands[0]?.[1] === 1;
-  const after = changes.length === 0 ? before : fingerprintOf(now);
   return {
     before,
-    after,
+    after: reader.fingerprint,
     isSingle,
     changes,
     ...(isInstant === undefined ? {} : { isInstant }),
@@ -236,10 +222,11 @@ async function executeEitherWay(
 /** @param counted the counters before the statement */
 async function execute(connection: Connection, sql: string, counted: CommandCounts): Promise<Executed> {
   let error: string | undefined;
+  const needsTransaction = !selfContained.has(leadingWords(sql, 1)[0] ?? '');
   try {
-    await connection.query('START TRANSACTION');
+    if (needsTransaction) await connection.query('START TRANSACTION');
     await (isPlainSetting(sql) ? sendSetting(connection, sql) : connection.query(sql));
-    await connection.query('COMMIT');
+    if (needsTransaction) await connection.query('COMMIT');
   } catch (cause) {
     if (isFatal(cause)) throw cause;
     error = reasonOf(cause);

@@ -6,7 +6,7 @@
  */
 
 import type { ChildProcess } from 'node:child_process';
-import { mkdir, mkdtemp, open, readdir, rm, statfs } from 'node:fs/promises';
+import { mkdir, mkdtemp, open, rm, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { createConnection, type Connection } from 'mysql2/promise';
 import { OperationError, errorCode } from '../../base/errors.ts';
@@ -46,8 +46,6 @@ export interface ShadowServer extends AsyncDisposable {
   requireRoom(): Promise<void>;
   /** Kills the server, so that running queries reject. */
   kill(): void;
-  /** Returns the folder with the database's files, or undefined if there are several databases. */
-  databaseFolder(): Promise<string | undefined>;
 }
 
 /**
@@ -98,9 +96,6 @@ export async function startShadow(options: ShadowOptions): Promise<ShadowServer>
     throw new OperationError(`the shadow server did not start${log}`, { cause: error });
   }
 }
-
-/** The system databases, and the private folders of engines, such as #rocksdb. */
-const systemFolder = /^(?:#.*|mysql|performance_schema|sys|test)$/;
 
 class ShadowProcess implements ShadowServer {
   readonly #folder: string;
@@ -176,21 +171,13 @@ class ShadowProcess implements ShadowServer {
     );
   }
 
-  async databaseFolder(): Promise<string | undefined> {
-    const data = join(this.#folder, 'data');
-    const entries = await readdir(data, { withFileTypes: true });
-    const [folder, ...others] = entries.filter(
-      (entry) => entry.isDirectory() && !systemFolder.test(entry.name),
-    );
-    return folder && others.length === 0 ? join(data, folder.name) : undefined;
-  }
-
   async #open(options: { database?: string; multipleStatements?: boolean }): Promise<Connection> {
     const { user } = this.#live;
     const connection = await createConnection({
       socketPath: socketOf(this.#folder),
       user,
       charset: 'utf8mb4',
+      trace: false,
       ...options,
     });
     // A lost connection also fails the running or the next query, which handles it.

@@ -1,26 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { touchedBy, type Stamps } from './touched-objects.ts';
+import { touchedBy } from './touched-objects.ts';
 
-const FOLDER = '/nowhere';
-const NOW = 1_000_000;
-
-function stamps(files: Readonly<Record<string, string>>): Stamps {
-  return {
-    takenAt: NOW,
-    files: new Map(Object.entries(files).map(([name, stamp]) => [name, { stamp, changedAt: NOW - 5 }])),
-  };
-}
-
-test('a table without a .frm file forces a full read, even just after another one was created', () => {
-  const same = { before: stamps({ 'price.frm': 'a' }), after: stamps({ 'price.frm': 'a' }) };
-  assert.equal(touchedBy(FOLDER, ['create_table'], same), undefined);
+test('every name of a statement is touched, however it is quoted and whatever its comments contain', () => {
+  const sql = 'DROP TABLE /* a ` and a " */ app.Plain, a$b, größe, `odd name`, "ansi name", [bracket name]';
+  const touched = touchedBy(sql, ['drop_table']);
+  assert.equal(touched?.kind, 'tables');
+  for (const name of ['Plain', 'plain', 'a$b', 'größe', 'odd name', 'ansi name', 'bracket name'])
+    assert.ok(touched.names.has(name), name);
 });
 
-test('a newly created table is touched, and so is one that was created a moment before', () => {
-  const made = {
-    before: stamps({ 'price.frm': 'a' }),
-    after: stamps({ 'price.frm': 'a', 'visit.frm': 'b' }),
-  };
-  assert.deepEqual(touchedBy(FOLDER, ['create_table'], made)?.tables, ['price', 'visit']);
+test('a statement that runs others, or has a quote inside a name, forces a full read', () => {
+  assert.equal(touchedBy('CALL p()', ['call_procedure', 'create_table']), undefined);
+  assert.equal(touchedBy('EXECUTE IMMEDIATE @sql', ['execute_immediate', 'drop_procedure']), undefined);
+  assert.equal(touchedBy('DROP TABLE `a``b`', ['drop_table']), undefined);
 });

@@ -1,15 +1,12 @@
 /**
- * Finds what a statement may have changed in the shadow's schema, from the server's command counters and the database's
- * files. Every table, sequence and view is defined in `name.frm`, a table's triggers in `name.TRG`, and any change
- * rewrites the file. If that is inconclusive, the whole schema must be read.
+ * Finds what a statement may have changed in the shadow's schema, from the server's command counters and the statement's
+ * text. A statement that runs no others can only change the objects that it names, and those that belong or refer to
+ * them. Anything else requires a read of the whole schema. Pure.
  */
 
-import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
-import { join } from 'node:path';
-import { errorCode } from '../../base/errors.ts';
 import type { TouchedObjects } from '../schema/fingerprint.ts';
 
-/** Commands that change only file-based definitions. */
+/** Commands that change only the tables, sequences, views and triggers that they name. */
 const tableCommands = new Set([
   'alter_table',
   'create_index',
@@ -34,81 +31,28 @@ const routineCommands = new Set([
   'drop_procedure',
 ]);
 
-/** File timestamps have a resolution of up to 10 ms, so a file this new may change without appearing to. */
-const youngMs = 25;
+/** A name has at most 64 characters, all from the Basic Multilingual Plane. */
+const possibleName = /^[^\uD800-\uDFFF]{1,64}$/;
+/** With more candidates than this, a read of the whole schema is cheaper. */
+const mostNames = 2_000;
 
-/** A snapshot of the metadata of a database's files. */
-export interface Stamps {
-  readonly takenAt: number;
-  /** The metadata by file name. */
-  readonly files: ReadonlyMap<string, { readonly stamp: string; readonly changedAt: number }>;
+/** Returns what `sql` may have changed when it executed `commands`, or undefined if that cannot be determined. */
+export function touchedBy(sql: string, commands: readonly string[]): TouchedObjects | undefined {
+  if (commands.every((name) => routineCommands.has(name))) return { kind: 'routines' };
+  // A doubled quote is part of a name, which `namesIn` would split.
+  if (!commands.every((name) => tableCommands.has(name)) || /``|""/.test(sql)) return undefined;
+  const names = namesIn(sql);
+  if (names.size > mostNames) return undefined;
+  return { kind: 'tables', names, addsTrigger: commands.includes('create_trigger') };
 }
 
-/** Reads the metadata of the files in a database's folder. It is synchronous because it takes only microseconds. */
-export function readStamps(folder: string): Stamps {
-  const takenAt = Date.now();
-  const files = new Map<string, { stamp: string; changedAt: number }>();
-  for (const name of readdirSync(folder)) {
-    if (!/^[^#].*\.(?:frm|TRG)$/.test(name)) continue;
-    const { ino, size, mtimeMs } = statSync(join(folder, name));
-    files.set(name, { stamp: `${ino} ${size} ${mtimeMs}`, changedAt: mtimeMs });
-  }
-  return { takenAt, files };
-}
-
-/** Returns what `commands` changed between two snapshots, or undefined if that cannot be determined. */
-export function touchedBy(
-  folder: string,
-  commands: readonly string[],
-  { before, after }: { before: Stamps; after: Stamps },
-): TouchedObjects | undefined {
-  if (!commands.every((name) => tableCommands.has(name) || routineCommands.has(name))) return undefined;
-  const files = changedFiles(before, after);
-  // The server encodes special characters in file names with @, and some engines keep the definition in their own
-  // files.
-  const isElsewhere =
-    !files.some((name) => looksOther(name, before, after)) &&
-    commands.some((name) => tableCommands.has(name));
-  if (isElsewhere || files.some((name) => name.includes('@'))) return undefined;
-  const names = [...new Set(files.map((name) => name.slice(0, name.lastIndexOf('.'))))];
-  const views = names.filter((name) => isView(folder, name));
-  return {
-    names,
-    views,
-    tables: names.filter((name) => after.files.has(`${name}.frm`) && !views.includes(name)),
-    triggered: names.filter((name) => after.files.has(`${name}.TRG`)),
-    routines: commands.some((name) => routineCommands.has(name)),
-  };
-}
-
-function changedFiles(before: Stamps, after: Stamps): string[] {
-  const names = new Set([...before.files.keys(), ...after.files.keys()]);
-  return [...names].filter((name) => {
-    const now = after.files.get(name);
-    const isYoung = now !== undefined && now.changedAt > before.takenAt - youngMs;
-    return isYoung || looksOther(name, before, after);
-  });
-}
-
-function looksOther(name: string, before: Stamps, after: Stamps): boolean {
-  return after.files.get(name)?.stamp !== before.files.get(name)?.stamp;
-}
-
-const viewMark = 'TYPE=VIEW';
-
-/** A view's definition file is text, and a table's is binary. */
-function isView(folder: string, name: string): boolean {
-  try {
-    const file = openSync(join(folder, `${name}.frm`), 'r');
-    try {
-      const begin = Buffer.alloc(viewMark.length);
-      readSync(file, begin);
-      return begin.toString('latin1') === viewMark;
-    } finally {
-      closeSync(file);
-    }
-  } catch (error) {
-    if (errorCode(error) === 'ENOENT') return false;
-    throw error;
-  }
+/**
+ * Returns every word, and whatever is between two quotes, also in lower case for `lower_case_table_names`. Too many
+ * names do no harm, so it need not know where strings and comments are, which depends on `sql_mode`.
+ */
+function namesIn(sql: string): Set<string> {
+  const words = sql.match(/[\w$\u0080-\uFFFF]+/g) ?? [];
+  const quoted = ['`', '"', /[[\]]/].flatMap((quote) => sql.split(quote).slice(1, -1));
+  const names = [...words, ...quoted].filter((name) => possibleName.test(name));
+  return new Set([...names, ...names.map((name) => name.toLowerCase())]);
 }
