@@ -92,11 +92,13 @@ export function planMigrations(
     .map(({ problem }) => problem ?? '');
   const planned: PlannedFile[] = [];
   const pending: MigrationFile[] = [];
+  const files = new Map(set.files.map((file) => [file.version, file]));
+  const journal = Map.groupBy(rows, ({ version }) => version);
   for (const { version, state, applied } of statuses) {
-    const file = set.files.find((file) => file.version === version);
+    const file = files.get(version);
     if (!file || state === 'applied') continue;
     pending.push(file);
-    const step = planFile(file, applied, { rows, live });
+    const step = planFile(file, applied, { rows: journal.get(version) ?? [], live });
     if (typeof step === 'string') problems.push(step);
     else planned.push(step);
   }
@@ -110,6 +112,7 @@ export function runningRow(rows: readonly JournalRow[]): JournalRow | undefined 
 }
 
 interface Observed {
+  /** The file's own rows. */
   readonly rows: readonly JournalRow[];
   readonly live: LiveSchema;
 }
@@ -117,14 +120,13 @@ interface Observed {
 /** Returns the plan for one file, or the reason why it cannot resume. */
 function planFile(file: MigrationFile, applied: number, { rows, live }: Observed): PlannedFile | string {
   if (file.kind === 'repeatable') return { file, from: 1, session: [], again: true };
-  const own = rows.filter(({ version }) => version === file.version);
-  const running = runningRow(own);
+  const running = runningRow(rows);
   const recovery = running && interruptedStatement(file, running, live);
   if (recovery?.kind === 'unclear') return recovery.reason;
-  const edited = editedBackfill(file, own);
+  const edited = editedBackfill(file, rows);
   if (edited !== undefined) return edited;
   const planned = resumeAt(file, applied + 1, recovery);
-  return typeof planned === 'string' || own.length === 0 ? planned : { ...planned, journaled: true };
+  return typeof planned === 'string' || rows.length === 0 ? planned : { ...planned, journaled: true };
 }
 
 /** Returns why a backfill cannot resume: its earlier chunks used a different statement or key. */

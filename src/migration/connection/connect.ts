@@ -50,7 +50,8 @@ export async function connect(url: string, signal?: AbortSignal): Promise<Databa
   const cut = (): void => void socket?.destroy();
   signal?.addEventListener('abort', cut, { once: true });
   try {
-    const connection = await createConnection({ ...connectionOptions(url), stream });
+    // By default the driver captures a stack trace for every query, which no message shows.
+    const connection = await createConnection({ ...connectionOptions(url), stream, trace: false });
     // A lost connection also fails the running or the next query, which handles it.
     connection.on('error', () => undefined);
     keepAlive(connection);

@@ -148,7 +148,7 @@ async function applyPending(site: JournaledDatabase, run: Run): Promise<AppliedF
   const expected = new Predictions(pendingSteps(due), steps);
   try {
     const work = await runContext(site, run, live);
-    const applied = await runFiles(work, due, { session, expected });
+    const applied = await runFiles(work, due, run, expected);
     await reportSchemaMismatch(work, due, expected);
     await finishDryRun(work, steps);
     return applied;
@@ -199,13 +199,14 @@ async function runContext(
 async function runFiles(
   work: MigrationContext,
   planned: readonly PlannedFile[],
-  { session, expected }: { readonly session: CleanSession; readonly expected: Predictions },
+  { session, isCluster }: Run,
+  expected: Predictions,
 ): Promise<AppliedFile[]> {
   const applied: AppliedFile[] = [];
   try {
     let isClean = true;
     for (const file of planned) {
-      if (!isClean) await session.renew();
+      if (!isClean) await session.renew(isCluster);
       applied.push(await runFile(work, file, expected));
       isClean = !leavesTraces(file, expected);
     }

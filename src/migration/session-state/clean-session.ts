@@ -44,13 +44,14 @@ export class CleanSession {
   /**
    * Resets the session to that state. The caller must hold the migration lock, and no other migrator can take it
    * meanwhile.
+   * @param isCluster whether the server is a Galera node
    */
-  async renew(): Promise<void> {
+  async renew(isCluster: boolean): Promise<void> {
     const { connection } = this.#target;
     await lendLock({ ...this.#target, other: await this.#beside.connection() }, () => connection.reset());
     await connection.query(`SET ROLE ${this.#role}`);
     await restoreSession(connection, this.settings);
-    await readOwnWrites(this.#target);
+    if (isCluster) await readOwnWrites(this.#target);
   }
 }
 

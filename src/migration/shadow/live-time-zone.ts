@@ -36,9 +36,12 @@ export async function namesTimeZones(connection: Connection): Promise<boolean> {
 
 /** Returns the first time zone in which the sample times equal these Unix timestamps, or UTC if there is none. */
 export function zoneOf(seconds: readonly number[]): string {
+  // Most servers use UTC, and loading the time zones takes 15 ms.
+  if (sampleTimes.every((time, index) => Date.parse(`${time}Z`) === 1_000 * (seconds[index] ?? 0)))
+    return 'UTC';
   const isRight = (timeZone: string): boolean => {
     const format = new Intl.DateTimeFormat('sv-SE', { timeZone, dateStyle: 'short', timeStyle: 'medium' });
     return sampleTimes.every((time, index) => format.format(1_000 * (seconds[index] ?? 0)) === time);
   };
-  return ['UTC', ...Intl.supportedValuesOf('timeZone')].find(isRight) ?? 'UTC';
+  return Intl.supportedValuesOf('timeZone').find(isRight) ?? 'UTC';
 }

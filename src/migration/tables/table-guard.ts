@@ -52,9 +52,8 @@ export async function predictGuarded(
   await prediction.steps.finish();
   const rewrite = rewriting(new Set(early.map(({ step }) => step.statement)));
   const rewritten = planned.map((one) => ({ ...one, file: rewrite(one.file) }));
-  const files = set.files.map(
-    (file) => rewritten.find((one) => one.file.version === file.version)?.file ?? file,
-  );
+  const byVersion = new Map(rewritten.map(({ file }) => [file.version, file]));
+  const files = set.files.map((file) => byVersion.get(file.version) ?? file);
   return {
     planned: rewritten,
     prediction: await predictPlan({ ...request, set: { ...set, files }, planned: rewritten }),
