@@ -116,3 +116,18 @@ test('each mistake in the router is named', () => {
   ];
   for (const [message, ...file] of cases) assert.throws(() => appWith(...file), message, String(message));
 });
+
+test('the header size has bounds, and retries are stored only when they are off', () => {
+  const { router } = appWith({ maxHeaderSize: '8Ki', retryReads: false });
+  assert.deepEqual([router.maxHeaderSize, router.retryReads], [8_192, false]);
+  assert.deepEqual(appWith({ retryReads: true }).router, appWith({}).router);
+  for (const maxHeaderSize of ['7Ki', '129Ki', '16KB', 16_384])
+    assert.throws(() => appWith({ maxHeaderSize }), /router\.maxHeaderSize: .*a size from 8Ki to 128Ki/);
+});
+
+test('more than 200 routes are refused', () => {
+  const routes = (length: number): object =>
+    Object.fromEntries(Array.from({ length }, (_, n) => [`/${n}`, 'web']));
+  assert.equal(appWith({}, routes(200)).routes.length, 200);
+  assert.throws(() => appWith({}, routes(201)), /routes: expected at most 200 entries/);
+});

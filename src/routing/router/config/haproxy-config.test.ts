@@ -225,9 +225,32 @@ test('names and texts that HAProxy would misread are rejected', () => {
     { ...spec, backends: [{ ...login, stateful: { key: { kind: 'header', name: 'x),y' }, idleMs: 1 } }] },
     { ...spec, backends: [{ ...web, servers: [{ name: '', id: 1, host: 'h', port: 1, state: 'ready' }] }] },
     { ...spec, routes: [{ path: '/x', service: 'a b' }] },
-    { ...spec, routes: [{ path: '/x\r', service: 'login' }] },
+    ...['/x\r', '/x\n/y web', '/x web', '/x|y'].map((path) => ({
+      ...spec,
+      routes: [{ path, service: 'login' }],
+    })),
+    { ...spec, routes: [{ host: 'a.example\nb', path: '/', service: 'login' }] },
+    { ...spec, redirects: [{ path: '/', to: '/a|b', status: 301 }] },
   ];
   for (const each of bad) assert.throws(() => haproxyConfig(each), UserError, JSON.stringify(each));
+});
+
+test('more routes, hosts and redirects change only the map, and a single route needs none', () => {
+  const configOf = (count: number): string => {
+    const hosts = Array.from({ length: count }, (_, n) => `site-${n}.example`);
+    const routes = hosts.flatMap((host) => [
+      { host, path: '/login', service: 'login', stripPrefix: true } as const,
+      { host: `*.${host}`, path: '/', service: 'web' },
+    ]);
+    const redirects = hosts.map((host) => ({ path: `/${host}`, to: `https://${host}`, status: 301 }));
+    return haproxyConfig({ ...spec, routes, redirects });
+  };
+  const [few, many] = [configOf(1), configOf(100)];
+  const mapName = /\w+\.routes/g;
+  assert.notEqual(many, few);
+  assert.equal(many.replaceAll(mapName, ''), few.replaceAll(mapName, ''));
+  assert.doesNotMatch(haproxyConfig({ ...spec, routes: [{ path: '/', service: 'web' }] }), /use_backend/);
+  assert.doesNotMatch(haproxyConfig(spec), /txn\.(host|route|path|rate|log)|holdfast_redirect/);
 });
 
 test('idle connections are kept longer behind load balancers, and no other timeout closes them earlier', () => {
