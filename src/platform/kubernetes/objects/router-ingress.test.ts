@@ -56,6 +56,8 @@ test('every routing key reaches the routers and makes them reload, but ACME does
     { redirects },
     { stripPrefix: ['blog.example/api'] },
     { rateLimits: { '/': { requests: 1, except: ['10.0.0.0/8'] } } },
+    { maxHeaderSize: '8Ki' },
+    { retryReads: false },
     { gateway: { name: 'public' } },
     { tls: { secret: 'a' } },
     { tls: { secret: 'a', extraSecrets: ['b'] } },
