@@ -29,10 +29,13 @@ export const LOCAL_PEER = 'local';
 /**
  * Returns the arguments that start HAProxy as a master with one worker. SIGUSR2 triggers a reload. A master that is
  * still busy starting or reloading loses that signal, so the sender checks the active generation and resends it.
+ *
+ * HAProxy keeps only about a dozen free buffers of our size, and gives the others back to the C library, which returns
+ * them to the kernel. Under load they then fault in again and again. `-dMglobal` keeps as many as were recently needed.
  * @param self the router's peer name
  */
 export function haproxyArguments(configFile: string, self: string = LOCAL_PEER): string[] {
-  return ['-W', '-f', configFile, '-L', self];
+  return ['-W', '-dMglobal', '-f', configFile, '-L', self];
 }
 
 /** @throws UserError when a name or path cannot be written into HAProxy's configuration */
