@@ -22,7 +22,7 @@ import { ledgerMany } from './ledger-many.ts';
 import { ledgerServers } from './ledger-servers.ts';
 import { ledgerSize } from './ledger-size.ts';
 import { ledger } from './ledger.ts';
-import { migration } from './migration.ts';
+import { migration, migrationSize } from './migration.ts';
 import { overload } from './overload.ts';
 import { reported, type Measurement } from './measurement.ts';
 import { describeMachine, measureNoise } from './noise.ts';
@@ -51,6 +51,7 @@ const benches: Readonly<Record<string, Bench>> = {
   'ledger-size': ledgerSize,
   'ledger-many': ledgerMany,
   migration,
+  'migration-size': migrationSize,
   backfill,
   database,
   'database-rest': databaseRest,
