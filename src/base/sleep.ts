@@ -18,3 +18,14 @@ export async function sleep(
 export function sleepOrThrow(ms: number, signal: AbortSignal | undefined): Promise<void> {
   return setTimeout(Math.max(0, ms), undefined, { signal });
 }
+
+/** A timer may fire this many ms early, which must not make it wait for the same tick again. */
+const TIMER_SLACK = 5;
+
+/**
+ * Returns the ms until the next multiple of `interval`. Periodic work that waits for it shares one wake-up, and finds
+ * the CPU's caches warm.
+ */
+export function untilTick(interval: number, now: number = performance.now()): number {
+  return interval + TIMER_SLACK - ((now + TIMER_SLACK) % interval);
+}

@@ -6,6 +6,7 @@
 import { isJobId } from '../../app/jobs/job-id.ts';
 import type { App } from '../../app/model.ts';
 import { messageOf, UserError } from '../../base/errors.ts';
+import { untilTick } from '../../base/sleep.ts';
 import type { Observation } from '../../platform/observation.ts';
 import {
   ResolvedAppOutdated,
@@ -138,7 +139,7 @@ export class Controller<P extends ResolvedApp> {
     try {
       while (!signal.aborted) {
         await this.#round();
-        await this.#pause.take(this.#isBusy() ? BUSY_INTERVAL : IDLE_INTERVAL);
+        await this.#pause.take(this.#isBusy() ? BUSY_INTERVAL : untilTick(IDLE_INTERVAL));
       }
       await this.#atWork.rest();
     } finally {

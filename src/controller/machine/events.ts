@@ -43,7 +43,19 @@ export function changesBetween(before: Observation | undefined, after: Observati
   const jobs = newResults((before ?? after).jobs, after.jobs).map(({ name, last }) =>
     state(jobId(name), last.succeeded ? 'state' : 'problem', describeResult(last)),
   );
-  return [...parts, ...instances, ...jobs];
+  const primary = primaryIn(after);
+  const isNew =
+    primary !== undefined && primary !== primaryIn(before) && (after.database.members?.length ?? 0) > 1;
+  return [
+    ...parts,
+    ...(isNew ? [state('database', 'state', `the primary is ${primary}`)] : []),
+    ...instances,
+    ...jobs,
+  ];
+}
+
+function primaryIn(observed: Observation | undefined): string | undefined {
+  return observed?.database.members?.find(({ role }) => role === 'primary')?.id;
 }
 
 function instanceText(instance: InstanceObservation): string {

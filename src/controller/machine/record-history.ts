@@ -8,8 +8,8 @@ import { readCounters, type TrafficCounters } from '../../routing/router/runtime
 import type { Controller } from './controller.ts';
 import { Timeline } from './timeline.ts';
 
-/** How often to look for changes that the controller has no event for, such as a switchover, in ms. */
-const POLL_INTERVAL = 2_000;
+/** How often to look for changes that the controller has no event for, in ms. */
+const POLL_INTERVAL = 10_000;
 
 /**
  * Records until `signal` is aborted.

@@ -3,6 +3,7 @@
  * the foreground and the `controller` daemon use it.
  */
 import { loadApp } from '../../app/load.ts';
+import { abortable } from '../../base/abortable.ts';
 import { OperationError } from '../../base/errors.ts';
 import { RuntimeSocket } from '../../base/haproxy/runtime-socket.ts';
 import type { ControllerExit, LocalSetup } from '../../client/machine/local-setup.ts';
@@ -86,8 +87,10 @@ async function start({ controller, machine, setup }: ControllerSetup): Promise<R
   };
   const end: RunningApplication['end'] = (progress, hurry) =>
     stop({ kind: 'ended' }, () => machine.platform.end(progress, hurry));
-  const metrics: MachineControl['metrics'] = async () =>
-    (await import('./machine-metrics.ts')).machineMetrics(controller, setup.state);
+  const metrics: MachineControl['metrics'] = async () => {
+    await catchUp({ controller, machine }, stopping.signal);
+    return (await import('./machine-metrics.ts')).machineMetrics(controller, setup.state);
+  };
   const scrapes = new MetricsListener(setup.state, metrics);
   const control = {
     ...controlOf({ controller, machine, setup }, end, stopping.signal),
@@ -109,6 +112,16 @@ async function start({ controller, machine, setup }: ControllerSetup): Promise<R
   };
 }
 
+/** A controller at rest polls less, so it observes again before it answers a client. */
+async function catchUp(
+  { controller, machine }: Omit<ControllerSetup, 'setup'>,
+  stopping: AbortSignal,
+): Promise<void> {
+  // A controller that is stopping has no next reconciliation.
+  if (await machine.platform.rest.wake())
+    await abortable(controller.nextRound(), stopping).catch(() => undefined);
+}
+
 function controlOf(
   { controller, machine, setup }: ControllerSetup,
   end: RunningApplication['end'],
@@ -123,13 +136,17 @@ function controlOf(
   };
   const wantFile = async (shell?: Readonly<Record<string, string>>): Promise<void> => {
     const { app } = await loadApp(setup.file, setup.folder);
+    await platform.rest.wake();
     await platform.tryAgain();
     if (shell !== undefined) platform.useShell(shell);
     await controller.want(app);
   };
   return {
     pace: PACE,
-    status: async (detail) => (detail === 'full' ? controller.fullStatus() : controller.status()),
+    async status(detail) {
+      await catchUp({ controller, machine }, stopping);
+      return detail === 'full' ? controller.fullStatus() : controller.status();
+    },
     explain: (question) => controller.explain(question),
     scale: (counts) => statusAfter(controller.store.scale(counts)),
     restart: (service) => statusAfter(controller.store.restart(service)),

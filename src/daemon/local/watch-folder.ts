@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { sleep } from '../../base/sleep.ts';
+import { sleep, untilTick } from '../../base/sleep.ts';
 import type { ControllerExit, LocalSetup } from '../../client/machine/local-setup.ts';
 import type { ControllerLock } from '../../platform/machine/state/lock.ts';
 
@@ -24,7 +24,7 @@ export async function watchFolder(
       // If only the lock file was removed, a new controller starts in the same folder and takes a new lock.
       return existsSync(state.processes) ? { kind: 'moved', folder } : { kind: 'removed' };
     if (now !== taken) return { kind: 'moved', folder: dirname(dirname(now)) };
-    await sleep(INTERVAL, signal, { ref: false });
+    await sleep(untilTick(INTERVAL), signal, { ref: false });
   }
   return undefined;
 }

@@ -1,29 +1,41 @@
 /** Probes a server: frequently until it first responds, and then every second. */
 import { isDeepStrictEqual } from 'node:util';
-import { sleep } from '../../base/sleep.ts';
+import { sleep, untilTick } from '../../base/sleep.ts';
 import type { ServerState } from './server-state.ts';
 
 /** The intervals between probes, in ms. The last is the longest delay that a timer supports. */
 const STARTING_INTERVAL = 30;
 const INTERVAL = 1_000;
 const FOREVER = 2 ** 31 - 1;
+/** While its owner is at rest, a ready server is probed only once in this many intervals. */
+const REST_INTERVALS = 6;
 
 /** Probes once. Undefined means that no server is running, and pauses probing until the watch is reset. */
 export type ServerProbe = (signal: AbortSignal) => Promise<ServerState | undefined>;
 
 export class ServerWatch {
   readonly #probe: ServerProbe;
+  readonly #signal: AbortSignal;
   readonly #onChange: () => void;
+  readonly #isResting: () => boolean;
   #state: ServerState = { state: 'starting' };
   #hasResponded = false;
+  #probed: PromiseWithResolvers<void> | undefined;
   #currentProbe = new AbortController();
 
   /** @param signal stops the probing */
-  constructor(probe: ServerProbe, onChange: () => void, signal: AbortSignal) {
+  constructor(
+    probe: ServerProbe,
+    onChange: () => void,
+    signal: AbortSignal,
+    isResting = (): boolean => false,
+  ) {
+    this.#isResting = isResting;
     this.#probe = probe;
     this.#onChange = onChange;
     signal.addEventListener('abort', () => this.#currentProbe.abort(), { once: true });
-    void this.#keepProbing(signal);
+    this.#signal = signal;
+    void this.#keepProbing(signal).then(() => this.#probed?.resolve());
   }
 
   /** The state according to the last probe. */
@@ -38,6 +50,14 @@ export class ServerWatch {
     this.#currentProbe.abort();
   }
 
+  /** Resolves when `state` is up to date. Only a ready server's may not be. */
+  probeNow(): Promise<void> {
+    if (this.#state.state !== 'ready' || this.#signal.aborted) return Promise.resolve();
+    const probed = (this.#probed ??= Promise.withResolvers());
+    this.#currentProbe.abort();
+    return probed.promise;
+  }
+
   async #keepProbing(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const attempt = new AbortController();
@@ -45,9 +65,16 @@ export class ServerWatch {
       const answer = await this.#probe(attempt.signal);
       if (attempt.signal.aborted) continue;
       if (answer !== undefined) this.#note(answer);
-      const pause = this.#hasResponded ? INTERVAL : STARTING_INTERVAL;
-      await sleep(answer === undefined ? FOREVER : pause, attempt.signal, { ref: false });
+      this.#probed?.resolve();
+      this.#probed = undefined;
+      if (answer !== undefined && this.#hasResponded) await this.#pause(attempt.signal);
+      else await sleep(answer === undefined ? FOREVER : STARTING_INTERVAL, attempt.signal, { ref: false });
     }
+  }
+
+  async #pause(signal: AbortSignal): Promise<void> {
+    const mayRest = this.#state.state === 'ready' && this.#isResting();
+    await sleep(untilTick(mayRest ? REST_INTERVALS * INTERVAL : INTERVAL), signal, { ref: false });
   }
 
   #note(answer: ServerState): void {

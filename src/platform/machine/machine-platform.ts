@@ -26,6 +26,7 @@ import { MIGRATIONS } from './database/migration-command.ts';
 import { MachineRouter } from './routing/machine-router.ts';
 import { resolveMachineApp, type MachineResolvedApp } from './resolve-app.ts';
 import { removeAccount } from './database/resolve-database.ts';
+import { Rest } from './rest.ts';
 import { ProcessTable } from './processes/process-table.ts';
 import { scopeOf, type StateFolder } from './state/state-folder.ts';
 import { TableFiles } from './routing/table-files.ts';
@@ -44,6 +45,7 @@ const DEFAULT_STOP = 10_000;
 
 export class MachinePlatform implements Platform<MachineResolvedApp> {
   readonly jobs: MachineJobs;
+  readonly rest = new Rest(() => Promise.all([this.#database.probeNow(), this.#ledger.probeNow()]));
   readonly #context: MachinePlatformOptions;
   readonly #table: ProcessTable;
   readonly #tables: TableFiles;
@@ -77,10 +79,9 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
     this.#instances = new MachineInstances(this.#table, options, changed);
     this.jobs = new MachineJobs(this.#table, options);
     this.#serviceProxy = new ServiceProxy({ table: this.#table, state, searchPath });
-    this.#database = new MachineDatabase({ table: this.#table, state, searchPath }, changed, () =>
-      this.#migrations.retry(),
-    );
-    this.#ledger = new MachineLedger({ table: this.#table, state, searchPath }, changed);
+    const polled = { table: this.#table, state, searchPath, isResting: (): boolean => this.rest.isResting };
+    this.#database = new MachineDatabase(polled, changed, () => this.#migrations.retry());
+    this.#ledger = new MachineLedger(polled, changed);
     this.#backup = new MachineBackup({ table: this.#table, state, searchPath });
     const shadow = { temporary: tmpdir(), searchPath, cache: state.rehearsals };
     const commandPlace = { table: this.#table, logs: state.logs };
@@ -173,6 +174,7 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
     wanted: MachineResolvedApp,
     inForce: MachineResolvedApp | undefined,
   ): Promise<void> {
+    void this.rest.wake();
     const current = inForce ?? wanted;
     const seen = this.#observed?.instances ?? [];
     if (isJobStep(step)) return this.jobs.apply(step, current);
@@ -327,6 +329,7 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
   }
 
   #changed(): void {
+    void this.rest.wake();
     for (const listener of this.#listeners) listener();
   }
 }

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { defined } from '../../../base/defined.ts';
 import { OperationError } from '../../../base/errors.ts';
-import { sleep } from '../../../base/sleep.ts';
+import { sleep, untilTick } from '../../../base/sleep.ts';
 import { readAccountFiles, withCurrentPasswords } from '../../../database/agent/account-files.ts';
 import { swapInRestore } from '../../../database/backup/restored-data.ts';
 import { probeDatabase } from '../../../database/probe.ts';
@@ -33,7 +33,7 @@ import { databaseOf, type DatabaseMember, type DatabaseObservation } from '../..
 import { ResolvedAppOutdated } from '../../platform.ts';
 import { logFile } from '../instances/machine-instances.ts';
 import { MachineMembers } from './machine-members.ts';
-import { MachineDataRecord } from './data-record.ts';
+import { leaseIn, MachineDataRecord } from './data-record.ts';
 import type { ResolvedMembers } from './member-processes.ts';
 import { keepLayout, migrateLayout, removeLease } from './database-layout.ts';
 import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';
@@ -55,6 +55,8 @@ const HOST = '127.0.0.1';
 const PROBE_TIMEOUT = 2_000;
 /** How long a shutdown may take before the server is killed, in ms. The redo log then recovers the data. */
 const SHUTDOWN_TIMEOUT = 60_000;
+/** At rest, only one in this many polls of the members does more than read their lease. */
+const FULL_UPKEEP_EVERY = 6;
 
 export class MachineDatabase {
   readonly #table: ProcessTable;
@@ -66,6 +68,9 @@ export class MachineDatabase {
   readonly #guard: DataGuard;
   #prepared: ResolvedDatabase = { topology: 'none' };
   #external: ServerWatch | undefined;
+  readonly #isResting: () => boolean;
+  #roles = '';
+  #restingPolls = 0;
   /** The servers have yet to confirm the published settings. */
   #isApplying = false;
   readonly #members: MachineMembers;
@@ -76,6 +81,7 @@ export class MachineDatabase {
    */
   constructor(parts: SupervisorDependencies, onChange: () => void, onAccepted: () => void) {
     this.#table = parts.table;
+    this.#isResting = parts.isResting ?? (() => false);
     this.#state = parts.state;
     this.#onChange = onChange;
     const process = recordedServer(DATABASE, parts);
@@ -104,12 +110,18 @@ export class MachineDatabase {
     while (!signal.aborted) {
       // A failure here is retried, and the next server start reports it.
       await this.#upkeep().catch(() => undefined);
-      await sleep(GUARD_INTERVAL_MS, signal, { ref: false });
+      await sleep(untilTick(GUARD_INTERVAL_MS), signal, { ref: false });
     }
   }
 
   async #upkeep(): Promise<void> {
     if (!this.#members.isRunning) return this.#guard.poll();
+    // A change of roles ends the rest, so that the record follows a failover as promptly as at other times.
+    const { epoch, history, primary, state, standby, blocked, members } = await leaseIn(this.#state);
+    const roles = JSON.stringify([epoch, history, primary, state, standby, blocked, members]);
+    if (roles !== this.#roles) this.#onChange();
+    this.#roles = roles;
+    if (this.#isResting() && ++this.#restingPolls % FULL_UPKEEP_EVERY !== 0) return;
     keepLayout(this.#state);
     await this.#followLease();
     await this.#members.publishMembers();
@@ -215,6 +227,10 @@ export class MachineDatabase {
     const wasRunning = this.#table.isRunning(DATABASE);
     await this.#server.stop(SHUTDOWN_TIMEOUT, hurry);
     if (wasRunning) await this.#guard.afterStop().catch(() => undefined);
+  }
+
+  probeNow(): Promise<void> {
+    return this.#members.probeNow();
   }
 
   close(): void {

@@ -179,6 +179,10 @@ export class MachineMembers {
     if (change !== undefined) await store.change(lease, change);
   }
 
+  async probeNow(): Promise<void> {
+    await Promise.all([...this.#watches.values()].map((watch) => watch.probeNow()));
+  }
+
   /** The member that last reported being the primary with a responding server. */
   get readyPrimary(): string | undefined {
     return [...this.#states].find(([, { role, life }]) => role === 'primary' && life !== undefined)?.[0];
@@ -276,7 +280,7 @@ export class MachineMembers {
   }
 
   #watch(id: string): ServerWatch {
-    const watch = new ServerWatch(() => this.#probe(id), this.#onChange, this.#signal);
+    const watch = new ServerWatch(() => this.#probe(id), this.#onChange, this.#signal, this.#deps.isResting);
     this.#watches.set(id, watch);
     return watch;
   }

@@ -3,7 +3,7 @@
  * changes nothing; only consecutive failures do.
  */
 import type { Health } from '../../../app/model.ts';
-import { sleep } from '../../../base/sleep.ts';
+import { sleep, untilTick } from '../../../base/sleep.ts';
 import { commandProbe, connectProbe, probe, type ProcessSetting } from './probe.ts';
 
 export interface HealthReport {
@@ -86,7 +86,9 @@ export class HealthWatch {
     const { signal } = this.#end;
     while (!signal.aborted) {
       await this.#probe();
-      const pause = this.#wasReady ? this.#intervals.ready : this.#intervals.starting;
+      const interval = this.#wasReady ? this.#intervals.ready : this.#intervals.starting;
+      // Failures count only a whole interval apart.
+      const pause = this.#report.problem === undefined ? untilTick(interval) : interval;
       await sleep(
         this.#health.check?.kind === 'command' ? Math.max(pause, COMMAND_INTERVAL) : pause,
         signal,

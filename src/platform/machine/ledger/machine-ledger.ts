@@ -1,5 +1,7 @@
 /** The ledger on a machine. It is a single process that outlives the controller, like the router and the database. */
 import { existsSync } from 'node:fs';
+import { globalAgent } from 'node:http';
+import { sendMessage } from '../../../protocol/send-message.ts';
 import { defined } from '../../../base/defined.ts';
 import { shortDigest } from '../../../base/digest.ts';
 import { serverState, type ServerState } from '../../../database/server/server-state.ts';
@@ -92,6 +94,10 @@ export class MachineLedger {
     await this.#deps.table.forget(LEDGER);
   }
 
+  async probeNow(): Promise<void> {
+    await this.#watch?.probeNow();
+  }
+
   close(): void {
     this.#end.abort();
   }
@@ -108,18 +114,28 @@ export class MachineLedger {
       this.#isHalted = false;
       this.#watch?.reset();
     }
-    this.#watch ??= new ServerWatch((signal) => this.#probe(signal), this.#onChange, this.#end.signal);
+    this.#watch ??= new ServerWatch(
+      () => this.#probe(),
+      this.#onChange,
+      this.#end.signal,
+      this.#deps.isResting,
+    );
     return this.#watch.state;
   }
 
-  async #probe(signal: AbortSignal): Promise<ServerState> {
+  async #probe(): Promise<ServerState> {
     const record = this.#deps.table.get(LEDGER);
     try {
-      const limit = AbortSignal.any([signal, AbortSignal.timeout(PROBE_TIMEOUT)]);
-      const response = await fetch(`http://${LEDGER_HOST}:${record?.port}/state`, { signal: limit });
-      const { state, problem } = (await response.json()) as { state: string; problem?: string };
+      const url = `http://${LEDGER_HOST}:${record?.port}/state`;
+      const response = await sendMessage(globalAgent, {
+        url,
+        method: 'GET',
+        headers: {},
+        timeoutMs: PROBE_TIMEOUT,
+      });
+      const { state, problem } = JSON.parse(response.text) as { state: string; problem?: string };
       this.#isHalted = state === 'halted';
-      if (!response.ok) return { state: 'unready', ...defined({ problem }) };
+      if (response.status !== 200) return { state: 'unready', ...defined({ problem }) };
       if (record?.readyAt === undefined) await this.#deps.table.update(LEDGER, { readyAt: Date.now() });
       return { state: 'ready' };
     } catch {

@@ -5,6 +5,7 @@
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { defined } from '../../../base/defined.ts';
 import { failuresAfter } from '../../../base/backoff.ts';
 import { errorCode } from '../../../base/errors.ts';
@@ -53,6 +54,8 @@ export type ProcessView = Pick<ProcessTable, 'all' | 'get' | 'isRunning'>;
 
 /** The polling interval for adopted processes, in ms. They are not our children, so their exit raises no event. */
 const ADOPTED_POLL = 200;
+/** One in this many polls verifies the identities of the adopted processes. */
+const THOROUGH_EVERY = 25;
 const END_POLL = 20;
 
 export class ProcessTable {
@@ -61,6 +64,7 @@ export class ProcessTable {
   readonly #now: () => number;
   readonly #records = new Map<string, ProcessRecord>();
   readonly #adopted = new Set<string>();
+  #polls = 0;
   readonly #listeners = new Set<() => void>();
   /** The pending write of each record, which keeps its writes in order. */
   readonly #writes = new Map<string, Promise<void>>();
@@ -84,7 +88,8 @@ export class ProcessTable {
     // A record is written before its process starts, so these processes are left over from deleted records.
     for (const { pid, mark } of findMarked(this.#markPrefix))
       if (!known.has(mark) && isOwn(pid)) kill(pid, 'SIGKILL');
-    this.#poll = setInterval(() => void this.#pollAdopted(), ADOPTED_POLL).unref();
+    if (this.#adopted.size > 0)
+      this.#poll = setInterval(() => void this.#pollAdopted(), ADOPTED_POLL).unref();
   }
 
   all(): ProcessRecord[] {
@@ -203,8 +208,11 @@ export class ProcessTable {
   }
 
   async #pollAdopted(): Promise<void> {
+    const isThorough = ++this.#polls % THOROUGH_EVERY === 0;
     for (const id of this.#adopted) {
       const identity = this.#records.get(id)?.identity;
+      // This link is gone even for a zombie, and costs a tenth of the full check. Only that notices a reused pid.
+      if (!isThorough && existsSync(`/proc/${identity?.pid}/root`)) continue;
       if (identity === undefined || !isAlive(identity)) await this.#recordExit(id, 'ended');
     }
   }

@@ -7,4 +7,6 @@ export interface SupervisorDependencies {
   readonly state: StateFolder;
   /** The search path for programs, in the format of PATH. */
   readonly searchPath: string;
+  /** Returns whether polls that only feed the status may slow down. */
+  readonly isResting?: () => boolean;
 }

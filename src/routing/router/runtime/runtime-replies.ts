@@ -46,7 +46,7 @@ export function infoField(reply: string, field: string): string | undefined {
 export function observedServers(states: string, statistics: string): ReadonlyMap<string, ObservedServer[]> {
   const servers = new Map<string, ObservedServer[]>();
   const sessions = new Map<string, Row>();
-  for (const row of table(statistics, ',')) {
+  for (const row of table(statistics, ',', ['pxname', 'svname', 'scur', 'stot'])) {
     if (column(row, 'svname') === 'BACKEND') servers.set(column(row, 'pxname'), []);
     else sessions.set(`${column(row, 'pxname')}/${column(row, 'svname')}`, row);
   }
@@ -78,17 +78,21 @@ function column(row: Row, name: string): string {
   return row[name] ?? '';
 }
 
-/** Parses the rows after the header line, which starts with `# `. */
-export function table(reply: string, separator: string): Row[] {
+/**
+ * Parses the rows after the header line, which starts with `# `.
+ * @param wanted the columns to keep, which saves time where there are 200
+ */
+export function table(reply: string, separator: string, wanted?: readonly string[]): Row[] {
   const lines = reply.split('\n');
   const header = lines.findIndex((line) => line.startsWith('# '));
-  const columns = lines[header]?.slice(2).split(separator) ?? [];
+  const all = lines[header]?.slice(2).split(separator) ?? [];
+  const columns = (wanted ?? all).map((name) => [name, all.indexOf(name)] as const);
   return lines
     .slice(header + 1)
     .filter((line) => line !== '')
     .map((line) => {
       const fields = line.split(separator);
-      return Object.fromEntries(columns.map((name, at) => [name, fields[at] ?? '']));
+      return Object.fromEntries(columns.map(([name, at]) => [name, fields[at] ?? '']));
     });
 }
 
