@@ -13,7 +13,7 @@ import type { Measurement } from './measurement.ts';
 import { commandLine, cpuSeconds, findProcesses, proportionalMegabytes } from './process-cost.ts';
 
 /** The wait before measuring excludes the startup work. */
-const SETTLE_SECONDS = Number(process.env['IDLE_SETTLE'] ?? 30);
+const SETTLE_SECONDS = Number(process.env['IDLE_SETTLE'] ?? 60);
 const WINDOW_SECONDS = 30;
 const TOPOLOGY = process.env['IDLE_TOPOLOGY'] ?? 'replication';
 

@@ -1,4 +1,4 @@
-# Written by scripts/controller-manifests.ts from the chart 9cbdd7a4e2b97197.
+# Written by scripts/controller-manifests.ts from the chart c1483065580e4721.
 ---
 # Source: holdfast/templates/poddisruptionbudget.yaml
 apiVersion: policy/v1
@@ -285,6 +285,11 @@ spec:
               value: IfNotPresent
             - name: HOLDFAST_NAMESPACE
               value: ''
+            # With these, glibc returns the buffers of lists and owner tables to the system instead of keeping them.
+            - name: MALLOC_ARENA_MAX
+              value: '1'
+            - name: MALLOC_MMAP_THRESHOLD_
+              value: '131072'
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: POD_NAMESPACE

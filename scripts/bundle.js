@@ -71,7 +71,7 @@ function licenses(inputs) {
   const folders = inputs.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []);
   const ofPage = ['node_modules/preact', 'node_modules/uplot'];
   return [...new Set([...folders, ...ofPage])]
-    .toSorted()
+    .toSorted((a, b) => a.localeCompare(b))
     .map((folder) => {
       const read = (name) => readFileSync(join(root, folder, name), 'utf8');
       const { name, version, license } = JSON.parse(read('package.json'));

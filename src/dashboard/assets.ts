@@ -9,5 +9,5 @@ export async function loadAssets(): Promise<Assets> {
   if (!existsSync(sources))
     return JSON.parse(await readFile(new URL('assets.json', import.meta.url), 'utf8')) as Assets;
   const { build, stop } = await import('esbuild');
-  return buildAssets(sources, build).finally(stop);
+  return buildAssets(sources, build).finally(() => void stop());
 }

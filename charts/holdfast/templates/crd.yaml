@@ -737,6 +737,13 @@ spec:
                     accessLog:
                       type: boolean
                       description: Logs each request as JSON, with an id that the service gets in X-Request-Id.
+                    maxHeaderSize:
+                      type: string
+                      pattern: ^[0-9]{1,12}(Ki|Mi|Gi|k|M|G)$
+                      description: The size of the URL and headers that a request or a response may have, by default 32Ki.
+                    retryReads:
+                      type: boolean
+                      description: Whether a GET or HEAD that got no response is sent again, which it is by default.
                     stripPrefix:
                       type: array
                       maxItems: 200
