@@ -25,3 +25,9 @@ test('the hash of the code changes with code and dependencies, and not with its 
   assert.notEqual(hashOf({ ...files, 'ledger/serve.js': 'c' }), hash);
   assert.notEqual(hashOf(files, '{"dependencies":{}}'), hash);
 });
+
+test("a bundle's hash is that of its entry point, which names every other file by its content", () => {
+  const files = { 'program/main.js': 'import "./chunk-A.js"', 'program/chunk-A.js': 'a' };
+  assert.equal(hashOf({ ...files, 'program/chunk-OLD.js': 'x' }), hashOf(files));
+  assert.notEqual(hashOf({ ...files, 'program/main.js': 'import "./chunk-B.js"' }), hashOf(files));
+});

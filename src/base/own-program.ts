@@ -1,7 +1,6 @@
-/** Locates Holdfast's own files. Other modules ask here, because the bundle does not keep their depth. */
 /**
- * Locates Holdfast's own executable, for the processes that it starts. Compiled files must keep this depth of two
- * folders.
+ * Locates Holdfast's own files. The bundle is two folders below the package's root, as this file is, so other modules
+ * must ask here.
  */
 // A namespace import is needed because Node 20 does not export `getCompileCacheDir`.
 import * as modules from 'node:module';
