@@ -24,6 +24,7 @@ import { ledgerSize } from './ledger-size.ts';
 import { ledger } from './ledger.ts';
 import { migration, migrationSize } from './migration.ts';
 import { overload } from './overload.ts';
+import { pods } from './pods.ts';
 import { reported, type Measurement } from './measurement.ts';
 import { describeMachine, measureNoise } from './noise.ts';
 import { renderTable } from './report.ts';
@@ -63,6 +64,7 @@ const benches: Readonly<Record<string, Bench>> = {
   overload,
   'database-cluster': databaseCluster,
   kubernetes,
+  pods,
   deploy,
   apps,
 };

@@ -32,6 +32,11 @@ export function proportionalMegabytes(pid: number): number {
   return megabytes(pid, 'Pss');
 }
 
+/** Returns the resident memory in MB that is not backed by a file. */
+export function anonymousMegabytes(pid: number): number {
+  return megabytes(pid, 'Anonymous');
+}
+
 function megabytes(pid: number, field: string): number {
   const line = new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm');
   return (Number(line.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'latin1'))?.[1]) * 1024) / 1e6;
