@@ -24,3 +24,11 @@ export function noteStreamed({ length }: Uint8Array): void {
   [bytes, collections] = [0, collections + 1];
   collect({ type: collections % FULL_EVERY === 0 ? 'major' : 'minor' });
 }
+
+/** Passes a long stream on, and notes each chunk. */
+export async function* withoutGarbage(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  for await (const chunk of source) {
+    noteStreamed(chunk);
+    yield chunk;
+  }
+}

@@ -12,7 +12,8 @@ test("a session's CPU time includes a child, also if the session was first seen 
     await once(leader.stdout, 'data');
     const reader = new CpuReader();
     assert.deepEqual(reader.read([]), new Map());
-    assert.ok(reader.read([leader.pid]).get(leader.pid) >= 0.08);
+    const { pid = 0 } = leader;
+    assert.ok((reader.read([pid]).get(pid) ?? 0) >= 0.08);
   } finally {
     leader.stdin.end();
     await once(leader, 'exit');

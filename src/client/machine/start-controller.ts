@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { open } from 'node:fs/promises';
 import { EXIT_USER, OperationError, UserError } from '../../base/errors.ts';
 import { ownProgram } from '../../base/own-program.ts';
+import { SMALL_MALLOC } from '../../base/small-heap.ts';
 import { ControllerLost } from './control-client.ts';
 import { EXIT_TAKEN, type LocalSetup } from './local-setup.ts';
 
@@ -28,7 +29,7 @@ export async function startController(setup: LocalSetup): Promise<StartedControl
     cwd: setup.folder,
     detached: true,
     stdio: ['ignore', log.fd, log.fd],
-    env: setup.shell,
+    env: { ...SMALL_MALLOC, ...setup.shell },
   });
   const spawned = once(child, 'spawn');
   const gone = new AbortController();

@@ -4,8 +4,9 @@
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Readable } from 'node:stream';
+import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { withoutGarbage } from '../../base/buffer-garbage.ts';
 import { OperationError } from '../../base/errors.ts';
 import { requireProgram } from '../../base/programs.ts';
 import type { Account } from '../accounts.ts';
@@ -49,7 +50,7 @@ export async function sendClone(
       ];
       const { child, done } = startTool(args, place, signal);
       if (child.stdout === null) throw new OperationError('mariadb-backup has no output');
-      await Promise.all([send(child.stdout), done]);
+      await Promise.all([send(Readable.from(withoutGarbage(child.stdout), { objectMode: false })), done]);
     } finally {
       await rm(target, { recursive: true, force: true });
     }
@@ -78,7 +79,7 @@ export async function receiveClone<T>(
     const stream = await openCloneStream(member, signal);
     const { child, done } = startTool(['mbstream', '-x', '-C', unfinished], target, signal);
     if (child.stdin === null) throw new OperationError('mbstream has no input');
-    await Promise.all([pipeline(stream, child.stdin), done]).catch(async (error: unknown) => {
+    await Promise.all([pipeline(stream, withoutGarbage, child.stdin), done]).catch(async (error: unknown) => {
       // Otherwise mbstream would still be writing to the folder while it is removed.
       child.kill('SIGKILL');
       await done.catch(() => undefined);

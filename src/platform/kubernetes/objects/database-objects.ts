@@ -1,6 +1,7 @@
 /** The objects of a managed MariaDB: a StatefulSet with a pod and a volume for each server. Pure. */
 import type { EnvVar, PersistentVolumeClaim, PodSpec, Volume } from 'kubernetes-types/core/v1.js';
 import type { App, ManagedDatabase } from '../../../app/model.ts';
+import { SMALL_MALLOC } from '../../../base/small-heap.ts';
 import type { DatabaseLease } from '../../../database/cluster/lease.ts';
 import { restartSettings } from '../../../database/settings/restart-settings.ts';
 import { settingsText } from '../../../database/settings/settings-file.ts';
@@ -153,6 +154,7 @@ function databasePod(
           { name: 'HOLDFAST_DATA', value: `${DATA_FOLDER}/database` },
           { name: 'HOLDFAST_ACCOUNTS_FOLDER', value: ACCOUNTS_FOLDER },
           { name: 'HOLDFAST_DATABASE_RECORD', value: `${RECORD_FOLDER}/${RECORD_KEY}` },
+          ...Object.entries(SMALL_MALLOC).map(([name, value]) => ({ name, value })),
           ...(members?.env ?? []),
           ...settingsVariable(database),
           ...(app.backup === undefined ? [] : [{ name: 'HOLDFAST_BACKUP', value: 'on' }]),

@@ -8,6 +8,7 @@ import type { SeveralServers } from '../../../app/several-servers.ts';
 import { defined } from '../../../base/defined.ts';
 import { shortDigest } from '../../../base/digest.ts';
 import { ownBuild } from '../../../base/own-build.ts';
+import { SMALL_MALLOC } from '../../../base/small-heap.ts';
 import { ownCompiledCode, ownProgram } from '../../../base/own-program.ts';
 import { requireProgram } from '../../../base/programs.ts';
 import type { DatabaseAccounts } from '../../../database/accounts.ts';
@@ -82,6 +83,7 @@ export async function startAgent(
       output: logFile(state.logs, id),
       env: {
         PATH: searchPath,
+        ...SMALL_MALLOC,
         NODE_COMPILE_CACHE: ownCompiledCode(state.compiled),
         HOLDFAST_DATABASE_NAME: accounts.database,
         HOLDFAST_DATABASE_MEMORY: String(memory),

@@ -2,6 +2,7 @@
 import { dirname } from 'node:path';
 import { UserError } from '../../../base/errors.ts';
 import { printable } from '../../../base/format.ts';
+import { SMALL_MALLOC } from '../../../base/small-heap.ts';
 
 /** Set in a controller that a unit of `install-service` has started. Its value is the unit's name. */
 export const UNIT_VARIABLE = 'HOLDFAST_UNIT';
@@ -46,7 +47,11 @@ export function unitFile({ app, file, command, user, shell, takenCode }: UnitInp
     throw new UserError(
       `systemd cannot start ${program}, because of its quotes or backslashes; install Node elsewhere`,
     );
-  const variables = [...PUBLIC_VARIABLES.map((name) => [name, shell[name]]), [UNIT_VARIABLE, unitName(app)]];
+  const variables = [
+    ...PUBLIC_VARIABLES.map((name) => [name, shell[name]]),
+    ...Object.entries(SMALL_MALLOC),
+    [UNIT_VARIABLE, unitName(app)],
+  ];
   const ofSystem = (...lines: readonly string[]): readonly string[] => (user === undefined ? [] : lines);
   return [
     unitHeader(file),
