@@ -106,4 +106,5 @@ function printJson(measurement: Measurement): void {
   process.stdout.write(`${JSON.stringify(reported(measurement))}\n`);
 }
 
-process.exitCode = await main(process.argv.slice(2));
+// A connection into a network namespace that is gone would keep the process alive for minutes.
+process.exit(await main(process.argv.slice(2)));
