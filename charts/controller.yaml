@@ -1,4 +1,4 @@
-# Written by scripts/controller-manifests.ts from the chart c1483065580e4721.
+# Written by scripts/controller-manifests.ts from the chart 000302e4e59380d4.
 ---
 # Source: holdfast/templates/poddisruptionbudget.yaml
 apiVersion: policy/v1
@@ -313,7 +313,7 @@ spec:
               memory: 512Mi
             requests:
               cpu: 50m
-              memory: 128Mi
+              memory: 96Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

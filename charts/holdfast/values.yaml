@@ -32,7 +32,7 @@ rbac:
   aggregate: true
 
 resources:
-  requests: { cpu: 50m, memory: 128Mi }
+  requests: { cpu: 50m, memory: 96Mi }
   limits: { memory: 512Mi }
 
 podAnnotations: {}

@@ -47,7 +47,7 @@ const RECOVERY_SECONDS = 600;
 const DEAD_NODE_SECONDS = 30;
 const MEBIBYTE = 1024 ** 2;
 /** The memory that mariadbd and the agent need in addition to the buffer pool, in bytes. */
-const OVERHEAD_BYTES = 256 * MEBIBYTE;
+const OVERHEAD_BYTES = 192 * MEBIBYTE;
 /** The folder in which the agent finds one password file for each account. */
 const ACCOUNTS_FOLDER = '/var/run/holdfast-accounts';
 /** The conventional annotations for Prometheus scraping. */

@@ -112,7 +112,7 @@ function pod(app: App, images: Images, host: string, lacksZones: boolean | undef
           { name: 'HOLDFAST_LEDGER_CONFIG_MAP', value: name },
         ],
         ports: [{ name: 'http', containerPort: PORTS.ledger, protocol: 'TCP' }],
-        resources: ownResources(50, 96 * MEBIBYTE, 512 * MEBIBYTE),
+        resources: ownResources(50, 64 * MEBIBYTE, 512 * MEBIBYTE),
         readinessProbe: {
           ...httpProbe('/state', 'http'),
           periodSeconds: 2,

@@ -132,8 +132,8 @@ function routerPod({ app, images, lacksZones }: RouterObjectsInput): PodSpec {
         ],
         resources:
           app.router.resources === undefined
-            ? ownResources(100, 96 * MEBIBYTE, 512 * MEBIBYTE)
-            : resources(app.router.resources, { cpu: 100, memory: 96 * MEBIBYTE }),
+            ? ownResources(100, 64 * MEBIBYTE, 512 * MEBIBYTE)
+            : resources(app.router.resources, { cpu: 100, memory: 64 * MEBIBYTE }),
         startupProbe: {
           ...httpProbe('/ready', 'state'),
           periodSeconds: 1,
