@@ -65,3 +65,14 @@ test('probing pauses while no server runs, until the watch is reset', async () =
   assert.deepEqual(asked.watch.state, { state: 'ready' });
   asked.end();
 });
+
+test('probeNow waits for a probe that starts after it, also when the server was unready', async () => {
+  const asked = new Asked();
+  await asked.answer({ state: 'ready' });
+  for (const state of ['unready', 'ready'] as const) {
+    const seen = asked.watch.probeNow().then(() => asked.watch.state);
+    await asked.answer({ state });
+    assert.deepEqual(await seen, { state });
+  }
+  asked.end();
+});

@@ -50,9 +50,9 @@ export class ServerWatch {
     this.#currentProbe.abort();
   }
 
-  /** Resolves when `state` is up to date. Only a ready server's may not be. */
+  /** Resolves when `state` is up to date. That of a starting server always is. */
   probeNow(): Promise<void> {
-    if (this.#state.state !== 'ready' || this.#signal.aborted) return Promise.resolve();
+    if (this.#state.state === 'starting' || this.#signal.aborted) return Promise.resolve();
     const probed = (this.#probed ??= Promise.withResolvers());
     this.#currentProbe.abort();
     return probed.promise;

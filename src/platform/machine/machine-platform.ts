@@ -124,6 +124,8 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
     this.#migrations.retry();
     this.#router.retry();
     await this.#table.forgive();
+    // A restore or `ledger new-origin` may have ended a halt since the last probe.
+    await this.#ledger.probeNow();
   }
 
   async prepare(
