@@ -8,9 +8,11 @@ import { pathToFileURL } from 'node:url';
 enableCompileCache(join(process.env.XDG_CACHE_HOME, 'holdfast'));
 const program = process.argv[2];
 for (const file of readdirSync(program).sort()) {
-  // main.js would run a command. No other module has side effects.
   if (!file.endsWith('.js') || file === 'main.js') continue;
   // A module that fails to load is only missing from the cache.
   await import(pathToFileURL(join(program, file)).href).catch((error) => console.error(file, error));
 }
+// Only main.js has a side effect: it runs a command.
+process.argv.splice(2, Infinity, '--version');
+await import(pathToFileURL(join(program, 'main.js')).href);
 flushCompileCache();

@@ -38,10 +38,12 @@ export function kernelSettings(): Record<string, string> | undefined {
   return Object.fromEntries(names.map((name) => [name, readFileSync(`/proc/sys/${name}`, 'utf8').trim()]));
 }
 
+/** A zombie has ended, and only waits for process 1 to reap it. */
 function processesOf(name: string): string[] {
   const pids = readdirSync('/proc').filter((entry) => /^\d+$/.test(entry));
   return pids
     .filter((pid) => linesWith(`/proc/${pid}/cgroup`, `:/${name}/`).length > 0)
+    .filter((pid) => linesWith(`/proc/${pid}/status`, '(zombie)').length === 0)
     .map((pid) => `process ${pid}`);
 }
 
