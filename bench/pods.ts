@@ -43,7 +43,11 @@ export const pods: Bench = {
     const atRest = await measure('rest', containers);
     progress('under load');
     const load = await startLoad(await app.url(), crew(0));
-    return [...atRest, ...(await measure('load', containers).finally(() => load.end()))];
+    try {
+      return [...atRest, ...(await measure('load', containers))];
+    } finally {
+      await load.end();
+    }
   },
 };
 
