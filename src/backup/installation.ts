@@ -2,7 +2,7 @@
 import type { Environment } from '../base/environment.ts';
 import type { BackupServer } from '../database/backup/backup-server.ts';
 import { Archive } from './archive/archive.ts';
-import type { ApplicationState } from './archive/format.ts';
+import type { ApplicationState } from './archive/application-state.ts';
 import { identityOf } from './archive/keys.ts';
 import { requireZstd } from './archive/sealing.ts';
 import type { BackupSettings } from './settings.ts';

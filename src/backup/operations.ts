@@ -5,16 +5,17 @@
 import { messageOf, OperationError, UserError } from '../base/errors.ts';
 import { sleep } from '../base/sleep.ts';
 import { move } from '../database/backup/local-server.ts';
-import type { ApplicationState, Base, Verification } from './archive/format.ts';
+import type { Base, Verification } from './archive/format.ts';
 import { History, type RestorableWindow } from './archive/history.ts';
-import { identityOf } from './archive/keys.ts';
 import { holdArchive } from './archive/retention.ts';
 import { WrongKey } from './archive/sealing.ts';
 import { takeOver, unlessForeign } from './archive/take-over.ts';
-import { askBackupProcess, NoBackupProcess } from './archiver/control.ts';
+import { askBackupProcess } from './archiver/control.ts';
 import type { SnapshotSummary } from './archiver/volume-keeper.ts';
+import { currentHistory, flushOwn, type FromArchive } from './current-history.ts';
 import { DRILL_TABLE } from './drill-table.ts';
-import { openArchive, type ArchiveSource } from './installation.ts';
+import { INSTALLATION_OPERATIONS } from './installation-operations.ts';
+import { openArchive } from './installation.ts';
 import type { BackupStatus } from './report.ts';
 import { afterSwap } from './restore/after-swap.ts';
 import { planRestore, type RestorePlan } from './restore/plan-restore.ts';
@@ -28,11 +29,6 @@ import type { Work } from './restore/work.ts';
 import { planVolumes, snapshotPresent, type VolumesPlan } from './volumes/plan-volumes.ts';
 import { VolumeRestore, type VolumesRequest } from './volumes/restore-volumes.ts';
 import { summarizeSnapshots, type VolumeSummary } from './volumes/snapshots/snapshots.ts';
-
-interface FromArchive {
-  /** Without it, this is the installation's own archive. */
-  readonly source?: ArchiveSource | undefined;
-}
 
 export interface RestoreRequest extends FromArchive {
   readonly plan: RestorePlan;
@@ -57,19 +53,14 @@ export interface ArchiveListing {
 const PROGRESS_POLL_MS = 1_000;
 
 export const OPERATIONS = {
+  ...INSTALLATION_OPERATIONS,
+
   status: (_: object, { installation, signal }: Work): Promise<BackupStatus> =>
     askBackupProcess(installation.socket, 'status', signal),
 
   /** @returns the time up to which the archive is complete, by the clock of the backup process */
   flush: (_: object, { installation, signal }: Work): Promise<number> =>
     askBackupProcess(installation.socket, 'flush', signal),
-
-  async key(_: object, { installation }: Work): Promise<string> {
-    const seed = await installation.seed();
-    if (seed === undefined)
-      throw new UserError('this installation has no backup key yet; start it: holdfast up');
-    return identityOf(seed);
-  },
 
   async list(request: FromArchive, work: Work): Promise<ArchiveListing> {
     const history = await currentHistory(request, work);
@@ -96,16 +87,6 @@ export const OPERATIONS = {
     // A backup process that is not running reads the result when it starts.
     await askBackupProcess(work.installation.socket, 'refresh', work.signal).catch(() => undefined);
     return verification;
-  },
-
-  /** Returns the latest secrets and spec, or null if no key opens them. */
-  async state(request: FromArchive, work: Work): Promise<ApplicationState | null> {
-    const { archive, head } = await currentHistory(request, work);
-    if (head.state === undefined) return null;
-    return archive.readState(head.state).catch((error: unknown) => {
-      if (error instanceof WrongKey) return null;
-      throw error;
-    });
   },
 
   async plan(request: FromArchive & { readonly target: RestoreTarget }, work: Work): Promise<RestorePlan> {
@@ -202,20 +183,4 @@ async function undoTime({ plan, into, source }: RestoreRequest, number: number, 
     work.warn(`the data is restored, but the writes during the restore are not known: ${messageOf(error)}`);
     return plan.archivedUntil;
   }
-}
-
-async function currentHistory(request: FromArchive, work: Work): Promise<History> {
-  await flushOwn(request, work);
-  return History.read(await openArchive(work.installation, request.source), ({ message }) =>
-    work.warn(`${message}, and is left out`),
-  );
-}
-
-/** An idle application's archive is up to a minute old, and a busy one's half a second. */
-async function flushOwn({ source }: FromArchive, work: Work): Promise<void> {
-  if (source?.from !== undefined) return;
-  await OPERATIONS.flush({}, work).catch((error: unknown) => {
-    if (!(error instanceof NoBackupProcess))
-      work.warn(`the latest writes are not in the archive: ${messageOf(error)}`);
-  });
 }

@@ -8,6 +8,7 @@ import { noteStreamed } from '../../base/buffer-garbage.ts';
 import { ByteReader } from '../../base/byte-reader.ts';
 import { messageOf, OperationError, UserError } from '../../base/errors.ts';
 import type { ObjectStore } from '../store/object-store.ts';
+import { stateSchema, type ApplicationState } from './application-state.ts';
 import {
   baseSchema,
   decodeNote,
@@ -18,8 +19,6 @@ import {
   MANIFEST,
   manifestSchema,
   numberIn,
-  stateSchema,
-  type ApplicationState,
   type Base,
   type EntryHeader,
 } from './format.ts';

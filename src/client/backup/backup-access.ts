@@ -1,6 +1,6 @@
 /** How commands reach an application's backups, wherever it runs. */
 import type { App } from '../../app/model.ts';
-import type { ApplicationState } from '../../backup/archive/format.ts';
+import type { ApplicationState } from '../../backup/archive/application-state.ts';
 import type { ArchiveSource } from '../../backup/installation.ts';
 import type {
   OperationName,

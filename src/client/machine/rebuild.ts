@@ -5,7 +5,8 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { loadApp } from '../../app/load.ts';
 import { locateApp } from '../../app/locate.ts';
 import type { App } from '../../app/model.ts';
-import { compactTime, type ApplicationState } from '../../backup/archive/format.ts';
+import type { ApplicationState } from '../../backup/archive/application-state.ts';
+import { compactTime } from '../../backup/archive/format.ts';
 import { identityOf } from '../../backup/archive/keys.ts';
 import {
   CLOUD_VARIABLES,

@@ -1,10 +1,9 @@
 /** An application on this machine as backups see it. It needs only the state folder, and no controller. */
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { mkdir, readFile, stat, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { isBucket } from '../../../app/backup-location.ts';
-import { locateApp } from '../../../app/locate.ts';
 import type { Installation } from '../../../backup/installation.ts';
 import type { BackupSettings } from '../../../backup/settings.ts';
 import { disappeared } from '../../../backup/store/folder-store.ts';
@@ -18,9 +17,7 @@ import type { BackupServer } from '../../../database/backup/backup-server.ts';
 import { LocalServer, SINGLE_SERVER } from '../../../database/backup/local-server.ts';
 import { remoteServer } from '../../../database/backup/remote-server.ts';
 import { connectionUrl } from '../../../database/connection-url.ts';
-import { checkpointFolder } from '../../../ledger/checkpoint-folder.ts';
 import { isAgentRecord } from '../database/member-processes.ts';
-import { ledgerFiles } from '../ledger/resolve-ledger.ts';
 import { ownRunningProcesses } from '../processes/own-processes.ts';
 import {
   DATABASE,
@@ -30,10 +27,8 @@ import {
 } from '../processes/process-record.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 import { backupFiles, KEY_SEED } from './backup-files.ts';
+import { readState } from './machine-state.ts';
 import { machineVolumes } from './machine-volumes.ts';
-
-/** The generated secrets that a restored installation generates again, or that have their own field. */
-const NOT_OF_SERVICES = /^(database\/.*|ledger\/(key|token)|backup\/key|.*\/session-token|.*\.next)$/;
 
 /** @param env has PATH and the store's credentials */
 export function machineInstallation(
@@ -111,32 +106,4 @@ async function writerOf(state: StateFolder): Promise<string> {
     if (errorCode(error) !== 'EEXIST') throw error;
   });
   return shortDigest(`${await readFile(writer, 'utf8')} ${(await stat(state.root, { bigint: true })).ino}`);
-}
-
-async function readState(state: StateFolder): ReturnType<Installation['readState']> {
-  const { seed, checkpoints } = ledgerFiles(state);
-  const names = (await readdir(state.generated, { recursive: true })).filter(
-    (name) => name.includes('/') && !NOT_OF_SERVICES.test(name),
-  );
-  const values = names
-    .toSorted()
-    .map(
-      async (name) => [name.replace('/', '.'), await readFile(join(state.generated, name), 'utf8')] as const,
-    );
-  // The ledger's folder shows that it has its tables, so it must not be created here.
-  const hasLogs = (await stat(checkpoints).catch(() => undefined)) !== undefined;
-  const { file } = (await locateApp(dirname(state.root), '/').catch(() => undefined)) ?? {};
-  return {
-    generated: Object.fromEntries(await Promise.all(values)),
-    ledgerKey: await readIfThere(seed),
-    checkpoints: hasLogs ? Object.fromEntries(await checkpointFolder(checkpoints).load()) : {},
-    file: file && (await readIfThere(file)),
-    settings: await activeSpec(state),
-  };
-}
-
-/** Instance counts change with the load, and are not worth a backup. */
-async function activeSpec({ settings }: StateFolder): Promise<string | undefined> {
-  const text = await readIfThere(settings);
-  return text && JSON.stringify({ ...(JSON.parse(text) as object), scale: {} });
 }
