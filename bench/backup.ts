@@ -6,7 +6,8 @@ import { promisify } from 'node:util';
 import { adminUser } from '../src/database/accounts.ts';
 import { SEQUENCES_PER_RESTORE } from '../src/database/backup/restored-data.ts';
 import { sequenceOf } from '../src/database/replication/gtid.ts';
-import { createShop, json, must, start } from '../test/backup/shop.ts';
+import { BUCKET, S3Server } from '../test/backup/s3-server.ts';
+import { ageKey, createShop, inBucket, json, loseMachine, must, start } from '../test/backup/shop.ts';
 import { until } from '../test/database/command.ts';
 import type { AppFolder } from '../test/support/app-folder.ts';
 import { write } from '../test/support/database-sql.ts';
@@ -19,6 +20,7 @@ const TURNS = Number(process.env['BACKUP_TURNS'] ?? 3);
 /** The size of one row on disk, in bytes. */
 const ROW_BYTES = 450;
 const TRANSACTIONS = 100_000;
+const BLOBS = { count: 20, bytes: 100e6 };
 const GOALS = { ratio: 1.5, memory: 150, replay: 1 / 5 };
 const COMMAND_TIMEOUT = 1_800_000;
 
@@ -36,7 +38,7 @@ type Progress = (text: string) => void;
 export const backup: Bench = {
   title: 'backups and restores, against mariadb-backup and mariadb-binlog',
   async run(progress) {
-    const figures = { writes: archivingCosts, replay, base: baseAndRestore };
+    const figures = { writes: archivingCosts, replay, base: baseAndRestore, blobs };
     const found: Measurement[] = [];
     for (const [name, measure] of Object.entries(figures))
       if ((process.env['BACKUP_FIGURES'] ?? name).includes(name)) found.push(...(await measure(progress)));
@@ -110,12 +112,7 @@ async function baseAndRestore(progress: Progress): Promise<Measurement[]> {
     progress,
   );
   const peaks = [await peakOf(app.pids()['backup'])];
-  const restore = async (): Promise<void> => {
-    const running = app.start(['restore', '--to', 'latest', '--yes'], COMMAND_TIMEOUT);
-    const timer = setInterval(() => void peakOf(running.pid).then((peak) => peaks.push(peak)), 200);
-    const { code, stderr } = await running.result.finally(() => clearInterval(timer));
-    if (code !== 0) throw new Error(stderr);
-  };
+  const restore = async (): Promise<number> => peaks.push(await restorePeak(app, '--to', 'latest'));
   // A restore is followed by a base backup.
   const isIdle = async (): Promise<boolean> => {
     const { bases } = await json<{ bases: { gtid: string }[] }>(app, 'backup', 'list');
@@ -153,6 +150,52 @@ async function baseAndRestore(progress: Progress): Promise<Measurement[]> {
       about: "the command's peak resident memory, without MariaDB's programs",
     },
   ];
+}
+
+/** Half of the blobs are in the base backup, and half in the binary log. Encryption and S3 add their buffers. */
+async function blobs(progress: Progress): Promise<Measurement[]> {
+  await using s3 = await S3Server.start();
+  const { identity, recipient } = ageKey();
+  await using app = await createShop({
+    database: 'topology: single, settings: { max_allowed_packet: 256M }',
+    backup: `${inBucket(s3)}, encrypt: [${recipient}]`,
+    env: s3.env,
+    files: { 'key.txt': identity },
+  });
+  await app.edit('32Mi', '256Mi');
+  await start(app);
+  await write(app, 'CREATE TABLE scan (id INT PRIMARY KEY, content LONGBLOB)');
+  for (let id = 1; id <= BLOBS.count; id += 1) {
+    progress(`storing blob ${id} of ${BLOBS.count}`);
+    // ENCODE makes the content incompressible.
+    await write(app, `INSERT INTO scan VALUES (${id}, ENCODE(REPEAT('x', ${BLOBS.bytes}), '${id}'))`);
+    await must(app, 'backup', id === BLOBS.count / 2 ? 'now' : 'list');
+  }
+  const checksum = (): Promise<string> => write(app, 'SELECT COUNT(*), SUM(CRC32(content)) FROM scan');
+  const [expected, archiver] = [await checksum(), await peakOf(app.pids()['backup'])];
+  await loseMachine(app);
+  progress('restoring the blobs');
+  const restore = await restorePeak(app, '--from', `s3://${BUCKET}/shop`, '--key', 'key.txt');
+  if ((await checksum()) !== expected) throw new Error('the restored blobs differ');
+  const memory = {
+    unit: 'MB',
+    goal: GOALS.memory,
+    about: `${BLOBS.count} blobs of ${BLOBS.bytes / 1e6} MB, encrypted in S3`,
+  };
+  return [
+    { name: 'backup.memory.blobs', value: archiver, ...memory },
+    { name: 'restore.memory.blobs', value: restore, ...memory },
+  ];
+}
+
+/** Returns the command's peak memory, in MB. */
+async function restorePeak(app: AppFolder, ...args: string[]): Promise<number> {
+  const running = app.start(['restore', ...args, '--yes'], COMMAND_TIMEOUT);
+  const peaks: number[] = [];
+  const timer = setInterval(() => void peakOf(running.pid).then((peak) => peaks.push(peak)), 200);
+  const { code, stderr } = await running.result.finally(() => clearInterval(timer));
+  if (code !== 0) throw new Error(stderr);
+  return Math.max(...peaks);
 }
 
 /** In MB. */

@@ -35,7 +35,7 @@ export const PARTS = {
     'test/migration/galera': { GALERA_ROUNDS: 200, GALERA_KILLS: 200 },
   },
   ledger: { 'src/ledger/': {}, 'test/ledger/': {} },
-  backup: { 'src/backup/': {}, 'test/backup/': {} },
+  backup: { 'src/backup/': {}, 'test/backup/': { ARCHIVE_STORIES: 150 } },
   machine: {
     'test/machine/': { CONTROLLER_KILLS: 60 },
     'test/machine-services/': {},

@@ -1,9 +1,11 @@
 /** What the backup process and the backup commands know about an installation, on either platform. */
 import type { Environment } from '../base/environment.ts';
 import type { BackupServer } from '../database/backup/backup-server.ts';
+import type { ArchiveClock } from './archive/archive-clock.ts';
 import { Archive } from './archive/archive.ts';
 import type { ApplicationState } from './archive/application-state.ts';
 import { identityOf } from './archive/keys.ts';
+import type { ClaimStore } from './archive/writer-claim.ts';
 import { requireZstd } from './archive/sealing.ts';
 import type { BackupSettings } from './settings.ts';
 import { readOnly } from './store/object-store.ts';
@@ -20,8 +22,9 @@ export interface Installation {
   readonly socket: string;
   /** The servers run on this machine, so restored data can be moved to them. */
   readonly isLocal: boolean;
-  /** Returns an id that differs in every copy of the installation. */
+  /** Returns an id that differs in a copy of the installation, but not in a clone of its disk. */
   writer(): Promise<string>;
+  readonly claim: ClaimStore;
   /** Returns the secret from which its age key is derived. A new machine has none yet. */
   seed(): Promise<string | undefined>;
   /** Runs `open`, unless that would silently begin a new archive in place of a folder that has disappeared. */
@@ -40,7 +43,11 @@ export interface ArchiveSource {
   readonly isReadOnly?: boolean | undefined;
 }
 
-export async function openArchive(installation: Installation, source: ArchiveSource = {}): Promise<Archive> {
+export async function openArchive(
+  installation: Installation,
+  source: ArchiveSource = {},
+  clock?: ArchiveClock,
+): Promise<Archive> {
   const { settings, env } = installation;
   const { from: to = settings.to, identities = [], isReadOnly = false } = source;
   requireZstd();
@@ -49,5 +56,5 @@ export async function openArchive(installation: Installation, source: ArchiveSou
     identities: [...(seed === undefined ? [] : [identityOf(seed)]), ...identities],
     recipients: settings.encrypt,
   };
-  return new Archive(isReadOnly ? readOnly(store) : store, keys);
+  return new Archive(isReadOnly ? readOnly(store) : store, keys, clock);
 }

@@ -3,14 +3,14 @@ import { duration, timeText } from '../base/format.ts';
 import type { BackupStatus } from './report.ts';
 
 /** Says in one sentence what can be restored. */
-export function restorableSentence({ from, until, progress }: BackupStatus, now?: number): string {
+export function restorableSentence({ from, until, gap, progress }: BackupStatus, now?: number): string {
   if (from === undefined || until === undefined)
     return `Nothing can be restored yet${progress === undefined ? '' : `: ${progress}`}.`;
   const age = now === undefined ? '' : ` (${duration(Math.max(0, now - until))} ago)`;
   // Both times are rounded inwards, so that they can be given to `restore`.
   const [first, last] = [Math.ceil(from / 1_000) * 1_000, Math.floor(until / 1_000) * 1_000];
   const [start, end] = first <= last ? [first, last] : [from, until];
-  return `You can restore to any time from ${timeText(start)} to ${timeText(end)}${age}.`;
+  return `You can restore to any time from ${timeText(start)} to ${timeText(end)}${age}.${gap === undefined ? '' : ` The archive has a gap ${gap}.`}`;
 }
 
 export const NO_BACKUP =

@@ -3,60 +3,47 @@
  * which has the store's credentials and reaches the database.
  */
 import { messageOf, OperationError, UserError } from '../base/errors.ts';
-import { sleep } from '../base/sleep.ts';
-import { move } from '../database/backup/local-server.ts';
 import type { Base, Verification } from './archive/format.ts';
-import { History, type RestorableWindow } from './archive/history.ts';
+import { History } from './archive/history.ts';
+import { describeHole } from './archive/hole-names.ts';
 import { holdArchive } from './archive/retention.ts';
 import { WrongKey } from './archive/sealing.ts';
 import { takeOver, unlessForeign } from './archive/take-over.ts';
+import { shownBase, shownWindows, type RestorableWindow } from './archive/windows.ts';
 import { askBackupProcess } from './archiver/control.ts';
+import { withProgress } from './archiver/show-progress.ts';
 import type { SnapshotSummary } from './archiver/volume-keeper.ts';
-import { currentHistory, flushOwn, type FromArchive } from './current-history.ts';
+import { currentHistory, type FromArchive } from './current-history.ts';
 import { DRILL_TABLE } from './drill-table.ts';
 import { INSTALLATION_OPERATIONS } from './installation-operations.ts';
 import { openArchive } from './installation.ts';
 import type { BackupStatus } from './report.ts';
-import { afterSwap } from './restore/after-swap.ts';
-import { planRestore, type RestorePlan } from './restore/plan-restore.ts';
+import { explainingDamage } from './restore/explain-damage.ts';
+import { planRestore, type PlanRequest, type RestorePlan } from './restore/plan-restore.ts';
 import { openScratch, restoreAside } from './restore/restore-aside.ts';
-import { restoreData, type RestoredData } from './restore/restore-data.ts';
 import { restoreTable, type TableRequest } from './restore/restore-table.ts';
-import type { RestoreTarget } from './restore/restore-target.ts';
-import { requirePrimary, swapIn } from './restore/swap.ts';
+import { runRestore } from './restore/run-restore.ts';
 import { verifyArchive } from './restore/verify.ts';
 import type { Work } from './restore/work.ts';
 import { planVolumes, snapshotPresent, type VolumesPlan } from './volumes/plan-volumes.ts';
-import { VolumeRestore, type VolumesRequest } from './volumes/restore-volumes.ts';
+import type { VolumesRequest } from './volumes/restore-volumes.ts';
 import { summarizeSnapshots, type VolumeSummary } from './volumes/snapshots/snapshots.ts';
 
-export interface RestoreRequest extends FromArchive {
-  readonly plan: RestorePlan;
-  /** Without it, only the database is restored. */
-  readonly volumes?: VolumesRequest | undefined;
-  readonly holdsMigrations: boolean;
-  /** The data directory of a database that has never run. Without it, the running database is replaced. */
-  readonly into?: string | undefined;
-}
-
-export interface RestoreResult extends RestoredData {
-  /** Restoring to this time undoes the restore. */
-  readonly undo: number;
-}
+export type { RestoreRequest, RestoreResult } from './restore/run-restore.ts';
 
 export interface ArchiveListing {
   readonly bases: readonly Base[];
   readonly windows: readonly RestorableWindow[];
+  /** The objects that are known to be missing or damaged, one sentence each. */
+  readonly holes: readonly string[];
   readonly volumes: readonly VolumeSummary[];
 }
-
-const PROGRESS_POLL_MS = 1_000;
 
 export const OPERATIONS = {
   ...INSTALLATION_OPERATIONS,
 
   status: (_: object, { installation, signal }: Work): Promise<BackupStatus> =>
-    askBackupProcess(installation.socket, 'status', signal),
+    askBackupProcess(installation.socket, 'checkedStatus', signal),
 
   /** @returns the time up to which the archive is complete, by the clock of the backup process */
   flush: (_: object, { installation, signal }: Work): Promise<number> =>
@@ -64,8 +51,15 @@ export const OPERATIONS = {
 
   async list(request: FromArchive, work: Work): Promise<ArchiveListing> {
     const history = await currentHistory(request, work);
-    const volumes = await summarizeSnapshots(history.archive);
-    return { bases: history.bases, windows: await history.windows(), volumes };
+    const { archive, bases, holes } = history;
+    const shown = (time: number): number => archive.clock.shown(time);
+    const volumes = await summarizeSnapshots(archive);
+    return {
+      bases: bases.map((base) => shownBase(base, archive.clock)),
+      windows: await shownWindows(history),
+      holes: holes.map(describeHole),
+      volumes: volumes.map((one) => ({ ...one, from: shown(one.from), until: shown(one.until) })),
+    };
   },
 
   async base({ takesOver }: { readonly takesOver: boolean }, work: Work): Promise<Base> {
@@ -73,7 +67,7 @@ export const OPERATIONS = {
     if (takesOver) {
       const archive = await openArchive(installation);
       await archive.prepare(installation.settings.app);
-      await takeOver(archive, await installation.writer()).catch(unlessForeign(archive));
+      await takeOver(archive, installation, true).catch(unlessForeign(archive));
       await askBackupProcess(installation.socket, 'reopen', signal);
     }
     return withProgress(askBackupProcess(installation.socket, 'takeBase', signal), work);
@@ -89,8 +83,9 @@ export const OPERATIONS = {
     return verification;
   },
 
-  async plan(request: FromArchive & { readonly target: RestoreTarget }, work: Work): Promise<RestorePlan> {
-    return planRestore(await currentHistory(request, work), request.target, work);
+  async plan(request: FromArchive & PlanRequest, work: Work): Promise<RestorePlan> {
+    const history = await currentHistory(request, work);
+    return explainingDamage(planRestore(history, request, work), history.archive, work);
   },
 
   async planVolumes(
@@ -98,36 +93,19 @@ export const OPERATIONS = {
     work: Work,
   ): Promise<VolumesPlan> {
     const archive = await openArchive(work.installation, source);
+    // This gives the snapshots the archive's clock.
+    await archive.head(() => undefined);
     if (isUndoable) await snapshotPresent(archive, work);
     return planVolumes(archive, time, work);
   },
 
-  async restore(restore: RestoreRequest, work: Work): Promise<RestoreResult> {
-    const { plan, holdsMigrations, into, source } = restore;
-    const { installation } = work;
-    const archive = await openArchive(installation, source);
-    const isCopy = source?.isReadOnly === true;
-    const { sequence } = into === undefined ? await requirePrimary(work) : { sequence: 0 };
-    await using _ = await holdArchive(archive);
-    await using scratch = await openScratch(work);
-    await using volumes = new VolumeRestore(archive, restore.volumes, work);
-    await volumes.stage();
-    const flush = (): Promise<void> => flushOwn({ source }, work);
-    const request = { plan, scratch, sequence, holdsMigrations, isCopy, flush };
-    const restored = await restoreData(await History.read(archive, () => undefined), request, work);
-    await volumes.prepareSwap();
-    await (into === undefined ? swapIn(scratch, restored.number, work) : move(scratch.data, into));
-    await volumes.swap();
-    if (source?.from !== undefined && !isCopy) await takeOver(archive, await installation.writer());
-    const undo = await undoTime(restore, restored.number, work);
-    await volumes.finish({ undo, continues: !isCopy });
-    return { ...restored, undo };
-  },
+  restore: runRestore,
 
   async table(request: FromArchive & TableRequest, work: Work): Promise<number> {
     const archive = await openArchive(work.installation, request.source);
     await using _ = await holdArchive(archive);
-    return await restoreTable(await History.read(archive, () => undefined), request, work);
+    const history = await History.read(archive, () => undefined);
+    return await explainingDamage(restoreTable(history, request, work), archive, work);
   },
 
   /** Returns the ids that the drill's table had at a point. */
@@ -161,26 +139,5 @@ export async function runOperation<Name extends OperationName>(
       throw new UserError(`${error.message}. Name the file with its private key: --key FILE`);
     if (error instanceof UserError || (error instanceof OperationError && !work.signal.aborted)) throw error;
     throw new OperationError(work.signal.aborted ? 'it was interrupted' : messageOf(error));
-  }
-}
-
-/** Shows the backup process's progress until it has responded. */
-function withProgress<Result>(response: Promise<Result>, work: Work): Promise<Result> {
-  const over = new AbortController();
-  const showProgress = async (): Promise<void> => {
-    for (; !over.signal.aborted; await sleep(PROGRESS_POLL_MS, over.signal))
-      work.progress((await OPERATIONS.status({}, work)).progress ?? 'waiting for the archive');
-  };
-  showProgress().catch(() => undefined);
-  return response.finally(() => over.abort());
-}
-
-async function undoTime({ plan, into, source }: RestoreRequest, number: number, work: Work): Promise<number> {
-  if (into !== undefined || source?.from !== undefined) return plan.archivedUntil;
-  try {
-    return await afterSwap(await currentHistory({ source }, work), plan, number, work);
-  } catch (error) {
-    work.warn(`the data is restored, but the writes during the restore are not known: ${messageOf(error)}`);
-    return plan.archivedUntil;
   }
 }

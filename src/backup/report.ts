@@ -12,6 +12,10 @@ export const backupStatusSchema = z.object({
   lastBase: time('When the last base backup was finished'),
   lastSnapshot: time('When the last snapshots of the volumes were begun'),
   verified: time('When a restore was last verified'),
+  gap: z
+    .string()
+    .describe('The most recent period within the archive that cannot be restored, and why.')
+    .exactOptional(),
   progress: z.string().describe('Long work that is in progress.').exactOptional(),
   pid: z.int().describe('The process id, on a machine.').exactOptional(),
   problem: z.string().describe('What is wrong.').exactOptional(),
@@ -41,14 +45,15 @@ export function observedBackup(text: string | undefined, process: ProcessFacts, 
   const { at = 0, ...reported } = parseReport(text) ?? {};
   const known = { state: 'starting', ...reported, to };
   if (problem !== undefined) return { ...known, state: 'failed', problem };
-  const silence = now - Math.max(at, startedAt);
-  if (silence > 3 * REPORT_INTERVAL)
+  // A time in the future was taken before a clock jumped back, and must not pass for recent until that clock has caught up.
+  const isRecent = (time: number): boolean => Math.abs(now - time) <= 3 * REPORT_INTERVAL;
+  if (!isRecent(at) && !isRecent(startedAt))
     return {
       ...known,
       state: 'failed',
-      problem: 'the backup process has stopped reporting. See: holdfast logs backup',
+      problem: `the backup process has stopped reporting, or its clock differs from the controller's. See: holdfast logs backup`,
     };
-  return at >= startedAt ? known : { state: 'starting', to };
+  return isRecent(at) && (at >= startedAt || !isRecent(startedAt)) ? known : { state: 'starting', to };
 }
 
 function parseReport(

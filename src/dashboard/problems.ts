@@ -15,6 +15,12 @@ export function problemsOf(status: AppStatus, flags: string, now: number): Probl
     ...componentsOf(status).flatMap(ofComponent),
     ...status.services.flatMap((service) => ofService(service, now)),
     ...(status.jobs ?? []).flatMap(ofJob),
+    ...problem(
+      'warning',
+      'backup',
+      status.backup?.gap && `the archive has a gap ${status.backup.gap}`,
+      'backup list',
+    ),
     ...(status.redundancy ?? []).flatMap((text) => problem('warning', status.name, text, 'status')),
   ];
   const waits = status.waiting

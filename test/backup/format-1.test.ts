@@ -7,6 +7,7 @@ import { test } from 'node:test';
 import { Archive } from '../../src/backup/archive/archive.ts';
 import { endOf, History } from '../../src/backup/archive/history.ts';
 import { identityOf } from '../../src/backup/archive/keys.ts';
+import { restorableWindows } from '../../src/backup/archive/windows.ts';
 import { lastVerification } from '../../src/backup/restore/verify.ts';
 import stored from './format-1.json' with { type: 'json' };
 import { MemoryStore, replayed } from './made-up-log.ts';
@@ -26,7 +27,7 @@ test('its log leads from the first base backup through a restore to the end', as
     'INSERT INTO orders VALUES (1)',
     'INSERT INTO orders VALUES (2)',
   ]);
-  assert.equal((await history.windows()).length, 1);
+  assert.equal((await restorableWindows(history)).length, 1);
   assert.equal((await lastVerification(archive))?.tables, 1);
 });
 

@@ -33,8 +33,8 @@ export class S3Server implements AsyncDisposable {
   };
   /** The method and the path of each request so far. */
   readonly requests: string[] = [];
-  /** `away` cuts every connection, and `careless` ignores conditions. */
-  behaviour: 'correct' | 'away' | 'careless' = 'correct';
+  /** `away` cuts every connection, `frozen` refuses writes, and `careless` ignores conditions. */
+  behaviour: 'correct' | 'away' | 'frozen' | 'careless' = 'correct';
   /** Runs before a request is passed on, and may delay it. */
   onRequest: (line: string) => Promise<void> | void = () => undefined;
   endpoint = '';
@@ -75,6 +75,8 @@ export class S3Server implements AsyncDisposable {
     this.requests.push(`${method} ${path}`);
     await this.onRequest(`${method} ${path}`);
     if (this.behaviour === 'away') return void response.destroy();
+    if (this.behaviour === 'frozen' && method !== 'GET' && method !== 'HEAD')
+      return void response.writeHead(403).end('<Error><Code>AccessDenied</Code></Error>');
     const headers = this.behaviour === 'careless' ? await this.#withoutCondition(incoming) : incoming.headers;
     const passed = request(this.directEndpoint, { method, path, headers, agent: false }, (reply) =>
       reply.pipe(response.writeHead(reply.statusCode ?? 502, reply.headers)),

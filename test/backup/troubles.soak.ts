@@ -122,6 +122,7 @@ test('a missing, truncated or altered object is named, and fails the verificatio
     await order(app, id, 'x'.repeat(500));
     await mark(app);
   }
+  const time = await mark(app);
   const objects = filesBelow(archiveOf(app));
   const entry =
     objects.findLast((path) => path.includes('/log/') && readFileSync(path, 'latin1').includes('"marks"')) ??
@@ -140,25 +141,44 @@ test('a missing, truncated or altered object is named, and fails the verificatio
     for (const [kind, damage] of Object.entries(damages)) {
       const intact = readFileSync(path);
       damage(path);
-      assertRefused(
-        await app.run(['restore', '--to', 'latest', '--yes']),
-        1,
-        new RegExp(`${path} is .*${kind}`),
-      );
+      assertRefused(await app.run(['restore', '--to', time, '--yes']), 1, new RegExp(`${path} is .*${kind}`));
       assert.equal(await idsIn(app), '1,2,3');
       writeFileSync(path, intact);
     }
+  // The objects are back, which a verification notices.
+  assert.match(await must(app, 'backup', 'list'), /Damage:/);
+  await untilBackup(app);
   await must(app, 'backup', 'verify');
-  rmSync(entry);
+  assert.doesNotMatch(await must(app, 'backup', 'list'), /Damage:|gap/);
+  await order(app, 4);
+  const inHole = await mark(app);
+  await order(app, 5);
+  await mark(app);
+  const { bases } = await listing(app);
+  rmSync(
+    filesBelow(archiveOf(app))
+      .filter((path) => readFileSync(path, 'latin1').includes('"marks"'))
+      .at(-2) ?? '',
+  );
   assertRefused(await app.run(['backup', 'verify']), 1, /could not be restored: .* is missing/);
   assertRefused(await app.run(['backup', 'status']), 1, /the last verification failed/);
   // A new base backup makes the present independent of the damage.
   await until(
-    () => 'there is a second base backup',
-    async () => (await listing(app)).bases.length > 1,
+    () => 'there is a new base backup',
+    async () => (await listing(app)).bases.length > bases.length,
   );
   await must(app, 'backup', 'verify');
-  await must(app, 'backup', 'status');
+  const gap = /The archive has a gap from \S+ to \S+ log\/\S+ is missing/;
+  assert.match(await must(app, 'backup', 'status'), gap);
+  await until(
+    () => 'status shows the gap',
+    async () => gap.test((await app.run(['status'])).stdout),
+  );
+  assert.ok(
+    (await listing(app)).windows.every(
+      ({ from, until: to }) => Date.parse(inHole) < from || Date.parse(inHole) > to,
+    ),
+  );
 });
 
 test('a second installation cannot write to the archive, unless it takes it over', async () => {

@@ -29,6 +29,7 @@ interface Event {
 interface Timer {
   stop(): void;
   refresh(): void;
+  unref(): Timer;
 }
 
 /** The time of day at the beginning. */
@@ -66,7 +67,8 @@ export class VirtualTime implements Disposable {
         stop();
         event = this.after(ms, act);
       };
-      return { stop, refresh };
+      const timer = { stop, refresh, unref: (): Timer => timer };
+      return timer;
     };
     const clear = (timer: Timer | undefined): void => timer?.stop();
     const repeat = (act: () => void, ms = 1): Timer => {

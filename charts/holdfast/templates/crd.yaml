@@ -2006,6 +2006,9 @@ spec:
                       type: integer
                       format: int64
                       description: When a restore was last verified, in ms since the epoch.
+                    gap:
+                      type: string
+                      description: The most recent period within the archive that cannot be restored, and why.
                     progress:
                       type: string
                       description: Long work that is in progress.

@@ -9,6 +9,7 @@ import { ByteReader } from '../../base/byte-reader.ts';
 import { messageOf, OperationError, UserError } from '../../base/errors.ts';
 import type { ObjectStore } from '../store/object-store.ts';
 import { stateSchema, type ApplicationState } from './application-state.ts';
+import { ArchiveClock } from './archive-clock.ts';
 import {
   baseSchema,
   decodeNote,
@@ -30,7 +31,15 @@ export type Entry = EntryHeader & { readonly digest: string };
 type Bytes = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
 
 /** An object is missing, or is not what was written. */
-export class DamagedArchive extends OperationError {}
+export class DamagedArchive extends OperationError {
+  /** Its name in the archive, if it is known. */
+  readonly object: string;
+
+  constructor(message: string, object = '') {
+    super(message);
+    this.object = object;
+  }
+}
 
 /** The header is in a frame that zstd skips (RFC 8878, 3.1.2), so that an entry decompresses to a plain binary log. */
 const SKIPPABLE_FRAME = 0x184d2a50;
@@ -40,20 +49,28 @@ const MAX_HEADER_BYTES = 16 * 1024 ** 2;
 export class Archive {
   readonly store: ObjectStore;
   readonly keys: ArchiveKeys;
+  /** It has the archive's time once `head` has been called. */
+  readonly clock: ArchiveClock;
+  /** The names of holes that could not be recorded in the store. */
+  readonly foundHoles: Set<string> = new Set();
+  /** When each hold was first seen. */
+  readonly seenHolds: Map<string, number> = new Map();
   /** Notes never change, so each is read once. */
   readonly #bases = new Map<string, Base | void>();
 
-  constructor(store: ObjectStore, keys: ArchiveKeys) {
-    this.store = store;
-    this.keys = keys;
+  constructor(store: ObjectStore, keys: ArchiveKeys, clock: ArchiveClock = new ArchiveClock()) {
+    [this.store, this.keys, this.clock] = [store, keys, clock];
   }
 
   /**
-   * Returns the name of the application whose archive this is, or undefined if there is no archive.
+   * Returns the name of the application whose archive this is, or undefined if its manifest is missing or damaged.
    * @throws UserError for a format that this version does not know
    */
   async app(): Promise<string | undefined> {
-    const manifest = await this.note(MANIFEST, manifestSchema);
+    const manifest = await this.note(MANIFEST, manifestSchema).catch((error: unknown) => {
+      if (error instanceof DamagedArchive) return undefined;
+      throw error;
+    });
     if (manifest === undefined || manifest.format === FORMAT_VERSION) return manifest?.app;
     throw new UserError(
       `${this.store.location} has format version ${manifest.format}, and this Holdfast knows ${FORMAT_VERSION}. Upgrade Holdfast`,
@@ -72,7 +89,10 @@ export class Archive {
         `${location} has the backups of the application "${found}". Give this one its own path in backup.to`,
       );
     const manifest = { format: FORMAT_VERSION, app };
-    if (found === undefined) await this.createNote(MANIFEST, manifest);
+    if (found === undefined && !(await this.createNote(MANIFEST, manifest))) {
+      await this.store.remove(MANIFEST);
+      await this.createNote(MANIFEST, manifest);
+    }
     if (await this.createNote(MANIFEST, manifest))
       throw new UserError(
         `${location} ignores conditional writes (If-None-Match), so two installations could overwrite each other's backups. Use a store that supports them`,
@@ -127,7 +147,9 @@ export class Archive {
     const [first = Infinity, last] = await Promise.all([this.firstNumber(), this.lastNumber()]);
     for (let number = last; number >= first; number -= 1)
       try {
-        return await this.header(number);
+        const head = await this.header(number);
+        this.clock.continueAfter(head);
+        return head;
       } catch (error) {
         if (!(error instanceof DamagedArchive) || onDamage === undefined) throw error;
         onDamage(error);
@@ -250,6 +272,6 @@ export class Archive {
   }
 
   damaged(name: string, what: string): DamagedArchive {
-    return new DamagedArchive(`${this.store.location}/${name} ${what}`);
+    return new DamagedArchive(`${this.store.location}/${name} ${what}`, name);
   }
 }

@@ -21,16 +21,35 @@ export const headerSchema = z.object({
   previous: z.string(),
   /** The installation that wrote it. */
   writer: z.string(),
+  /** It tells that installation from its clones. */
+  token: z.string().optional(),
+  /** The user has taken the archive over, so it may go on with a database that has another history. */
+  forced: z.boolean().optional(),
   /** The number of the entry that began its segment, which is a run of transactions without a gap. */
   segment: z.int(),
-  /** The archive has every write of the application up to this time, in ms since the epoch. */
+  /** The archive has every write of the application up to this archive time. */
   time: z.number(),
+  /** The writer's boot, the archive time at which it began, and the jumps of its clock. */
+  clock: z
+    .object({
+      boot: z.string(),
+      origin: z.number(),
+      jumps: z.array(z.tuple([z.number(), z.number()]).readonly()).readonly(),
+    })
+    .optional(),
+  /**
+   * Of all entries so far: the application's transactions, the ms in which nothing was archived, and the last entry that may have
+   * a ledger erasure. They spare a restore the later entries.
+   */
+  totals: z.object({ writes: z.int(), downtime: z.number(), erased: z.int() }).optional(),
   /** The last transaction so far. */
   position,
   /** The object with the application's secrets and spec. */
   state: z.string().optional(),
   /** The size of its binary log, and the last sequence number that was committed by each time. */
   log: z.object({ bytes: z.int(), marks: z.array(z.tuple([z.number(), z.int()])) }).optional(),
+  /** A period in which it is not known when transactions of this entry committed. */
+  untimed: z.tuple([z.number(), z.number()]).optional(),
   /** Only in a segment's first entry: the point that a restore went back to, or why transactions are missing before it. */
   from: pointSchema.optional(),
   gap: z.string().optional(),
@@ -45,6 +64,8 @@ export const baseSchema = z.object({
   segment: z.int(),
   /** The archive's last entry when it began. Later transactions are in the entries after that one. */
   entry: z.int(),
+  /** The archive's total downtime by then. */
+  downtime: z.number().optional(),
   gtid: z.string(),
   /** The size and the digest of the stored object. */
   bytes: z.int(),

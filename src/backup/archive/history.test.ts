@@ -11,6 +11,7 @@ import { baseNames, entryName } from './format.ts';
 import { History } from './history.ts';
 import { identityOf } from './keys.ts';
 import { applyRetention, holdArchive } from './retention.ts';
+import { restorableWindows } from './windows.ts';
 
 /** A database whose state is the list of its transactions, and the archive that follows it. One step takes 10 ms. */
 class Story {
@@ -136,7 +137,7 @@ test('every route to a time leads to the state of that time, through restores an
   await fc.assert(
     fc.asyncProperty(steps, async (given) => {
       const story = await Story.of(given);
-      const windows = await (await History.read(story.archive)).windows();
+      const windows = await restorableWindows(await History.read(story.archive));
       for (const { time, rows, isRestorable } of story.moments) {
         assert.equal(
           windows.some(({ from, until }) => from <= time && time <= until),

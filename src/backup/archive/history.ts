@@ -7,6 +7,7 @@ import { timeText } from '../../base/format.ts';
 import { sequenceOf } from '../../database/replication/gtid.ts';
 import { DamagedArchive, type Archive, type Entry } from './archive.ts';
 import type { Base, Point } from './format.ts';
+import { knownHoles, type Hole } from './hole-names.ts';
 
 /** The transactions after one sequence number up to a point, which are in the entries after `afterEntry`. */
 export interface Leg {
@@ -20,15 +21,7 @@ export interface Route {
   readonly legs: readonly Leg[];
 }
 
-/** A period in which any time can be restored, in ms since the epoch. */
-export interface RestorableWindow {
-  readonly from: number;
-  readonly until: number;
-  /** Why the archive has a gap before it. */
-  readonly gap?: string | undefined;
-}
-
-interface Segment {
+export interface Segment {
   readonly last: Entry;
   /** Undefined if retention has deleted it. */
   readonly begin: Entry | undefined;
@@ -44,9 +37,12 @@ export class History {
   readonly first: number;
   /** Oldest first. */
   readonly bases: readonly Base[];
+  /** The objects that are known to be missing or damaged. */
+  readonly holes: readonly Hole[];
 
-  private constructor(archive: Archive, head: Entry, first: number, bases: readonly Base[]) {
-    [this.archive, this.head, this.first, this.bases] = [archive, head, first, bases];
+  private constructor(archive: Archive, head: Entry, found: Pick<History, 'first' | 'bases' | 'holes'>) {
+    [this.archive, this.head] = [archive, head];
+    [this.first, this.bases, this.holes] = [found.first, found.bases, found.holes];
   }
 
   /**
@@ -54,14 +50,16 @@ export class History {
    * @throws UserError if there is no archive
    */
   static async read(archive: Archive, onDamage?: (error: DamagedArchive) => void): Promise<History> {
-    const head = (await archive.app()) === undefined ? undefined : await archive.head(onDamage);
+    // Only the format version matters, so the manifest may be lost.
+    await archive.app();
+    const head = await archive.head(onDamage);
     if (head === undefined) throw new UserError(`there is no backup in ${archive.store.location}`);
-    return new History(
-      archive,
-      head,
-      (await archive.firstNumber()) ?? head.number,
-      await archive.bases(onDamage),
-    );
+    const [first = head.number, bases, holes] = await Promise.all([
+      archive.firstNumber(),
+      archive.bases(onDamage),
+      knownHoles(archive),
+    ]);
+    return new History(archive, head, { first, bases, holes });
   }
 
   /** Returns the ways to a point, the shortest first. */
@@ -72,7 +70,7 @@ export class History {
         base,
         legs: [{ afterEntry: base.entry, afterSequence: sequenceOf(base.gtid), to }],
       }));
-    const begin = await this.#intact(to.segment);
+    const begin = await this.intact(to.segment);
     if (begin?.from === undefined) return own.toReversed();
     const leg = { afterEntry: begin.number, afterSequence: endOf(begin).sequence, to };
     const inherited = (await this.routes(begin.from)).map(({ base, legs }) => ({
@@ -88,51 +86,35 @@ export class History {
     for (
       let last: Entry | undefined = this.head;
       last !== undefined;
-      last = await this.#atOrBefore(last.segment - 1)
+      last = await this.atOrBefore(last.segment - 1)
     )
-      segments.push({ last, begin: await this.#intact(last.segment) });
+      segments.push({ last, begin: await this.intact(last.segment) });
     return segments;
   }
 
-  /** Returns the restorable periods, oldest first. */
-  async windows(): Promise<RestorableWindow[]> {
-    const windows: RestorableWindow[] = [];
-    let gap: string | undefined;
-    for (const { last, begin } of (await this.segments()).toReversed()) {
-      gap = begin?.gap ?? gap;
-      const inherited = await this.#inheritedSince(begin);
-      const from = inherited ?? this.bases.find(({ segment }) => segment === last.segment)?.time;
-      if (from === undefined) continue;
-      const joined = inherited !== undefined && gap === undefined ? windows.pop() : undefined;
-      windows.push({ from, gap, ...joined, until: Math.max(from, last.time) });
-      gap = undefined;
-    }
-    return windows;
-  }
-
-  /** A segment that a restore began is restorable at once, by way of the point that it continues. */
-  async #inheritedSince(begin: Entry | undefined): Promise<number | undefined> {
-    return begin?.from !== undefined && (await this.routes(begin.from)).length > 0 ? begin.time : undefined;
-  }
-
   /**
-   * Returns the state at a time. It has no transaction that committed later.
+   * Returns the state at an archive time. It has no transaction that committed later.
    * @throws UserError if the archive does not cover that time
    */
   async at(time: number): Promise<Point> {
-    const next = await this.#search(this.first, this.head.number, (entry) => entry.time >= time);
+    const shown = (at: number): string => timeText(this.archive.clock.shown(at));
+    const next = await this.firstAt(time);
     if (next === undefined)
       throw new UserError(
-        `${timeText(time)} is after the end of the archive, which is ${timeText(this.head.time)}`,
+        `${shown(time)} is after the end of the archive, which is ${shown(this.head.time)}`,
       );
+    requireTimed(next, time, shown);
     const sequence = next.log?.marks.findLast(([committed]) => committed <= time)?.[1];
     if (sequence !== undefined || next.time === time)
       return { ...endOf(next), sequence: sequence ?? endOf(next).sequence };
-    if (next.number <= this.first)
-      throw new UserError(`${timeText(time)} is before the start of the archive`);
-    if (next.gap !== undefined)
-      throw new UserError(`${timeText(time)} is in a gap of the archive: ${next.gap}`);
+    if (next.number <= this.first) throw new UserError(`${shown(time)} is before the start of the archive`);
+    if (next.gap !== undefined) throw new UserError(`${shown(time)} is in a gap of the archive: ${next.gap}`);
     return endOf(await this.archive.header(next.number - 1));
+  }
+
+  /** Returns the first intact entry that has reached an archive time. */
+  firstAt(time: number): Promise<Entry | undefined> {
+    return this.#search(this.first, this.head.number, (entry) => entry.time >= time);
   }
 
   /** Returns the entry of each segment that would have this sequence number, newest first. */
@@ -159,26 +141,36 @@ export class History {
     let found: Entry | undefined;
     while (low <= high) {
       const middle = Math.floor((low + high) / 2);
-      const entry = await this.#atOrBefore(middle, low);
+      const entry = await this.atOrBefore(middle, low);
       if (entry !== undefined && hasReached(entry)) [found, high] = [entry, entry.number - 1];
       else low = middle + 1;
     }
     return found;
   }
 
-  async #atOrBefore(number: number, low = this.first): Promise<Entry | undefined> {
+  /** Returns the last intact entry up to a number. */
+  async atOrBefore(number: number, low: number = this.first): Promise<Entry | undefined> {
     for (; number >= low; number -= 1) {
-      const entry = await this.#intact(number);
+      const entry = await this.intact(number);
       if (entry !== undefined) return entry;
     }
     return undefined;
   }
 
-  async #intact(number: number): Promise<Entry | undefined> {
+  /** Returns undefined for an entry that is missing, or whose header is damaged. */
+  async intact(number: number): Promise<Entry | undefined> {
     if (number < this.first) return undefined;
     return this.archive.header(number).catch((error: unknown) => {
       if (error instanceof DamagedArchive) return undefined;
       throw error;
     });
   }
+}
+
+function requireTimed({ untimed }: Entry, time: number, shown: (time: number) => string): void {
+  const [since = 0, until = 0] = untimed ?? [];
+  if (since < time && time < until)
+    throw new UserError(
+      `the writes between ${shown(since)} and ${shown(until)} were archived late, and their own times are not reliable. Give one of those two times, a GTID or --before`,
+    );
 }

@@ -1,8 +1,13 @@
-/** Deletes what no time in the retention period needs. A restore in progress suspends that. */
+/**
+ * Deletes what no time in the retention period needs. A restore in progress suspends that. The period counts only time in which
+ * the archive was written, so neither a wrong clock nor a long downtime makes history expire.
+ */
 import { randomUUID } from 'node:crypto';
 import type { Archive } from './archive.ts';
 import { baseNames, compactTime, numberIn, type Base } from './format.ts';
 import type { History } from './history.ts';
+import { holeName } from './hole-names.ts';
+import { isIntact } from './holes.ts';
 
 /** A hold expires, because its process may be killed. All values are in ms. */
 const HOLD = { life: 3_600_000, renewal: 600_000 } as const;
@@ -29,27 +34,44 @@ export async function holdArchive(
   };
 }
 
-/** Returns the oldest base backup that a time since `start` needs, or undefined if that is the first one. */
-export async function oldestNeeded(history: History, start: number): Promise<Base | undefined> {
-  const anchor = history.bases.findLast(({ time }) => time <= start);
+/** Returns the oldest base backup that a time in the last `keep` ms needs, or undefined if that is the first one. */
+async function oldestNeeded(history: History, keep: number): Promise<Base | undefined> {
+  const anchor = await newestBefore(history, keep);
   if (anchor === undefined) return undefined;
   const needed = [anchor];
   // Until its own first base backup, a restored database depends on the one that it was restored from.
   for (const { begin } of await history.segments())
-    if (begin?.from !== undefined && begin.segment > anchor.segment)
-      needed.push(...(await history.routes(begin.from)).slice(0, 1).map(({ base }) => base));
+    if (begin?.from !== undefined && begin.segment > anchor.segment) {
+      const routes = await history.routes(begin.from);
+      const route = routes.find((one) => isIntact(one, history.holes)) ?? routes[0];
+      if (route !== undefined) needed.push(route.base);
+    }
   return history.bases.find((base) => needed.includes(base));
+}
+
+/** Returns the newest base backup that is older than `keep` ms. One that is lost cannot stand in for those before it. */
+async function newestBefore(
+  { archive, head, bases, holes }: History,
+  keep: number,
+): Promise<Base | undefined> {
+  const start = head.time - (head.totals?.downtime ?? 0) - keep;
+  const old = bases.filter(({ time, downtime = 0 }) => time - downtime <= start);
+  for (const base of old.toReversed())
+    if (isIntact({ base, legs: [] }, holes) && (await archive.store.has(baseNames(base.id).data)))
+      return base;
+  return undefined;
 }
 
 /**
  * The caller must not be writing a base backup.
  * @param keep the retention period, in ms
+ * @param now only tells how old a hold is
  * @returns how many objects were deleted
  */
 export async function applyRetention(history: History, keep: number, now: number): Promise<number> {
   const { store } = history.archive;
   let deleted = 0;
-  for await (const names of inGroups(expired(history, now - keep))) {
+  for await (const names of inGroups(expired(history, keep))) {
     if (await isHeld(history.archive, now)) break;
     // A base backup stops counting before anything that it needs is gone.
     for (const name of names) await store.remove(name);
@@ -58,15 +80,28 @@ export async function applyRetention(history: History, keep: number, now: number
   return deleted;
 }
 
-async function* expired(history: History, start: number): AsyncGenerator<string, void> {
-  const { archive, bases, head } = history;
-  const oldest = await oldestNeeded(history, start);
-  yield* expiredBases(archive, bases.slice(0, oldest === undefined ? 0 : bases.indexOf(oldest)));
-  for (const folder of ['log', 'state'])
-    for await (const name of numberedBelow(archive, folder, oldest?.entry ?? 0))
-      if (name !== head.state) yield name;
+async function* expired(history: History, keep: number): AsyncGenerator<string, void> {
+  const { archive, bases, holes } = history;
+  const oldest = await oldestNeeded(history, keep);
+  const kept = bases.slice(oldest === undefined ? 0 : bases.indexOf(oldest));
+  yield* expiredBases(archive, bases.slice(0, bases.length - kept.length));
+  if (oldest === undefined) return;
+  yield* numberedBelow(archive, 'log', oldest.entry);
+  yield* await expiredStates(history, oldest);
   for await (const name of archive.store.list('verified'))
-    if (name < `verified/${compactTime(start)}`) yield name;
+    if (name < `verified/${compactTime(oldest.startedAt)}`) yield name;
+  for (const hole of holes)
+    if (hole.kind === 'log' ? hole.last < oldest.entry : kept.every(({ id }) => id !== hole.id))
+      yield holeName(hole);
+}
+
+async function expiredStates(history: History, oldest: Base): Promise<string[]> {
+  const { archive, head } = history;
+  const states: string[] = [];
+  for await (const name of numberedBelow(archive, 'state', oldest.entry)) states.push(name);
+  // A state stays in use long after the entry that its name has.
+  const named = [head.state, (await history.intact(oldest.entry))?.state ?? states.at(-1)];
+  return states.filter((name) => !named.includes(name));
 }
 
 /** The notes come first. Data without a note is that of a base backup which failed. */
@@ -90,12 +125,16 @@ async function* numberedBelow(
   }
 }
 
-export async function isHeld({ store }: Archive, now: number): Promise<boolean> {
+/** The time in a hold's name comes from another clock, so its age counts from when this process first saw it. */
+export async function isHeld({ store, seenHolds }: Archive, now: number): Promise<boolean> {
+  let isAnyValid = false;
   for await (const name of store.list('hold')) {
-    if (numberIn(name) > now) return true;
-    await store.remove(name);
+    const seenAt = seenHolds.get(name) ?? now;
+    seenHolds.set(name, seenAt);
+    if (now - seenAt < HOLD.life) isAnyValid = true;
+    else await store.remove(name);
   }
-  return false;
+  return isAnyValid;
 }
 
 export async function* inGroups(names: AsyncIterable<string>): AsyncGenerator<string[], void> {

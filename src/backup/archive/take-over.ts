@@ -2,20 +2,39 @@ import { UserError } from '../../base/errors.ts';
 import type { Archive } from './archive.ts';
 import { endOf } from './history.ts';
 import { WrongKey } from './sealing.ts';
+import { authorOf, changeClaim, newToken, readClaim, type ClaimStore } from './writer-claim.ts';
 
-/** Makes this installation the archive's writer. The former one finds its next number taken, and stops. */
-export async function takeOver(archive: Archive, writer: string): Promise<void> {
+export interface Writer {
+  writer(): Promise<string>;
+  readonly claim: ClaimStore;
+}
+
+/**
+ * Makes this installation the archive's writer. The former one finds its next number taken, and stops.
+ * @param isForced lets the archive go on with a database that has another history
+ */
+export async function takeOver(archive: Archive, own: Writer, isForced: boolean): Promise<void> {
+  const writer = await own.writer();
   for (;;) {
     const last = await archive.lastNumber();
     const head = await archive.head(() => undefined);
-    if (head === undefined || head.writer === writer) return;
-    const { time, position, state, digest: previous } = head;
+    if (head === undefined) return;
+    const isOwn = authorOf(head, writer, await readClaim(own.claim)) === 'this';
+    if (isOwn && !isForced) return;
+    const { time, position, state, clock, totals, digest: previous } = head;
     const number = Math.max(last, head.number) + 1;
     // A new segment leads around damaged entries at the end.
     const place = last > head.number ? { segment: number, from: endOf(head) } : { segment: head.segment };
-    if ((await archive.append({ number, previous, writer, time, position, state, ...place })) !== undefined)
-      return;
+    const token = await newToken(own.claim, isOwn ? head : undefined);
+    const header = { number, previous, writer, token, time, position, state, clock, totals, ...place };
+    if (await archive.append({ ...header, ...(isForced ? { forced: true } : {}) })) return;
   }
+}
+
+/** Lets the backup process continue an archive once its store accepts writes, unless another one has written to it by then. */
+export async function takeOverLater(archive: Archive, { claim }: Writer): Promise<void> {
+  const adopted = (await archive.head(() => undefined))?.digest;
+  await changeClaim(claim, () => ({ adopted }));
 }
 
 /** Explains an archive that the installation's own key does not open. It could not maintain what is there. */

@@ -28,6 +28,8 @@ export interface VolumeFacts {
 export interface HealthFacts {
   readonly now: number;
   readonly startedAt: number;
+  /** All times are archive times, and the machine's clock is this many ms ahead of them. */
+  readonly skew?: number;
   /** Why the archive cannot be opened. */
   readonly refusal?: string | undefined;
   /** Why transactions are not being archived right now. */
@@ -50,10 +52,10 @@ export function backupHealth(facts: HealthFacts): Pick<BackupStatus, 'state' | '
   return { state: facts.hasBase && hasFiles ? 'ready' : 'preparing' };
 }
 
-function volumeStall({ now, volumes }: HealthFacts): string | undefined {
+function volumeStall({ now, volumes, skew = 0 }: HealthFacts): string | undefined {
   if (volumes === undefined) return undefined;
   const { lastRound, failure, activeAt = now } = volumes;
-  const files = lastRound === undefined ? 'the volumes' : `files written since ${timeText(lastRound)}`;
+  const files = lastRound === undefined ? 'the volumes' : `files written since ${timeText(lastRound + skew)}`;
   if (now - activeAt > LIMITS.hang) return `${files} are not backed up: a snapshot hangs`;
   return failure !== undefined && now - failure.since > LIMITS.snapshot
     ? `${files} are not backed up: ${failure.problem}`
@@ -64,12 +66,13 @@ function stall({
   now,
   startedAt,
   archivedUntil,
+  skew = 0,
   obstacle = 'it is catching up',
 }: HealthFacts): string | undefined {
   const isEmpty = archivedUntil === 0;
   if (now - Math.max(archivedUntil, startedAt) <= (isEmpty ? LIMITS.firstStart : LIMITS.stall))
     return undefined;
-  return `${isEmpty ? 'nothing is archived' : `writes since ${timeText(archivedUntil)} are not archived`}: ${obstacle}`;
+  return `${isEmpty ? 'nothing is archived' : `writes since ${timeText(archivedUntil + skew)} are not archived`}: ${obstacle}`;
 }
 
 function otherProblem({ now, baseFailure, stateProblem, verification }: HealthFacts): string | undefined {

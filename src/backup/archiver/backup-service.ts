@@ -1,12 +1,15 @@
 /** The work of the backup process. It can be killed at any moment, because the archive has all of its state. */
 import { defined } from '../../base/defined.ts';
-import { messageOf, OperationError, UserError } from '../../base/errors.ts';
+import { messageOf, OperationError } from '../../base/errors.ts';
 import type { Log } from '../../base/log.ts';
 import { pollUntil } from '../../base/poll.ts';
 import { sleep } from '../../base/sleep.ts';
-import type { Archive, Entry } from '../archive/archive.ts';
+import { ArchiveClock } from '../archive/archive-clock.ts';
+import type { Archive } from '../archive/archive.ts';
 import type { Base } from '../archive/format.ts';
-import { unlessForeign } from '../archive/take-over.ts';
+import { clockPeriods } from '../archive/clock-jumps.ts';
+import { shownBase, type RestorableWindow } from '../archive/windows.ts';
+import { authorOf, changeClaim, readClaim } from '../archive/writer-claim.ts';
 import { openArchive, type Installation } from '../installation.ts';
 import type { BackupStatus } from '../report.ts';
 import { backupHealth } from './backup-health.ts';
@@ -14,11 +17,17 @@ import { LogArchiver, Superseded } from './log-archiver.ts';
 import { Maintenance } from './maintenance.ts';
 import { StateKeeper } from './state-keeper.ts';
 import { VolumeKeeper, type SnapshotSummary } from './volume-keeper.ts';
+import { admitWriter } from './writer-admission.ts';
 
 /** All values are in ms. */
-const TIMING = { reopen: 5_000, flush: 20_000, lastFlush: 5_000, poll: 20 } as const;
+const TIMING = { reopen: 5_000, flush: 20_000, lastFlush: 5_000, check: 2_000, poll: 20 } as const;
+/** A restore flushes several times, and must not wait long for a store that refuses writes. */
+const FLUSH_ATTEMPTS = 3;
+
+const WATCHING = 'waiting about a minute for another writer, in case this machine is a clone';
 
 interface Session {
+  readonly archive: Archive;
   readonly archiver: LogArchiver;
   readonly maintenance: Maintenance;
   readonly state: StateKeeper;
@@ -29,22 +38,31 @@ interface Session {
 export class BackupService {
   readonly #installation: Installation;
   readonly #log: Log;
-  readonly #now: () => number;
+  readonly #openArchive: () => Promise<Archive>;
+  readonly #clock: ArchiveClock;
+  /** It is steady time, because archive time is not known before the archive has been opened. */
   readonly #startedAt: number;
   #session: Session | undefined;
   #last: Session | undefined;
   #refusal: string | undefined;
+  #isWatching = false;
   #retry = new AbortController();
 
-  constructor(installation: Installation, log: Log, now: () => number = Date.now) {
-    [this.#installation, this.#log, this.#now, this.#startedAt] = [installation, log, now, now()];
+  constructor(
+    installation: Installation,
+    log: Log,
+    clock: ArchiveClock = new ArchiveClock(),
+    open: () => Promise<Archive> = () => openArchive(installation, {}, clock),
+  ) {
+    [this.#installation, this.#log, this.#clock, this.#openArchive] = [installation, log, clock, open];
+    this.#startedAt = clock.uptime;
   }
 
   /** Runs until the signal is aborted, and then archives what is left. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted)
       try {
-        await this.#runSession(await openArchive(this.#installation), signal);
+        await this.#runSession(await this.#openArchive(), signal);
       } catch (error) {
         const problem = messageOf(error);
         if (problem !== this.#refusal) this.#log(problem, 'warn');
@@ -58,11 +76,14 @@ export class BackupService {
   }
 
   async #runSession(archive: Archive, signal: AbortSignal): Promise<void> {
-    const [installation, log, now] = [this.#installation, this.#log, this.#now];
-    const writer = await installation.writer();
-    const { head, gap } = await this.#open(archive, writer);
+    const [installation, log, now] = [this.#installation, this.#log, (): number => this.#clock.now()];
+    const [writer, { claim }] = [await installation.writer(), installation];
+    const onWatch = (): void => void ([this.#isWatching, this.#refusal] = [true, undefined]);
+    const { head, ...admission } = await admitWriter(archive, installation, { signal, onWatch }).finally(
+      () => (this.#isWatching = false),
+    );
     const servers = (): ReturnType<Installation['servers']> => installation.servers();
-    const archiver = new LogArchiver({ archive, servers, writer, log, now, gap }, head);
+    const archiver = new LogArchiver({ archive, servers, writer, claim, log, ...admission }, head);
     const state = new StateKeeper(installation, archive, archiver);
     const maintenance = new Maintenance({
       installation,
@@ -75,13 +96,13 @@ export class BackupService {
     const volumes = new VolumeKeeper({ installation, archive, archiver, log, now }, maintenance);
     const over = new AbortController();
     await state.store();
-    this.#last = this.#session = { archiver, maintenance, state, volumes, over };
+    this.#last = this.#session = { archive, archiver, maintenance, state, volumes, over };
     this.#refusal = undefined;
     const either = AbortSignal.any([signal, over.signal]);
     // A snapshot that hangs on its file system must not keep the last writes from being archived.
     void volumes.run(either);
     const finishing = Promise.all([maintenance.run(either), state.run(either)])
-      .then(() => (over.signal.aborted ? undefined : this.flush(TIMING.lastFlush)))
+      .then(() => (over.signal.aborted ? undefined : this.#close(archiver)))
       .catch((error: unknown) => log(`stops before everything is archived: ${messageOf(error)}`, 'warn'))
       .finally(() => over.abort());
     try {
@@ -93,38 +114,27 @@ export class BackupService {
     }
   }
 
-  /** A damaged last entry cannot be continued, so a new segment begins after it. */
-  async #open(
-    archive: Archive,
-    writer: string,
-  ): Promise<{ readonly head: Entry | undefined; readonly gap?: string }> {
-    const { app, pause } = this.#installation.settings;
-    if (pause !== undefined) throw new UserError(pause);
-    await this.#installation.withLocation(() => archive.prepare(app));
-    const damage: string[] = [];
-    const head = await archive.head(({ message }) => damage.push(message)).catch(unlessForeign(archive));
-    if (head !== undefined && head.writer !== writer)
-      throw new UserError(
-        `another installation writes to ${archive.store.location}, so this one is not backed up. Give it its own path in backup.to. ` +
-          'If the other one is gone for good: holdfast backup now --take-over',
-      );
-    const [gap] = damage;
-    if (gap === undefined) return { head };
-    if (head === undefined)
-      throw new UserError(`${gap}, as is every other entry. Choose another path in backup.to`);
-    return { head: { ...head, number: await archive.lastNumber() }, gap };
+  async #close(archiver: LogArchiver): Promise<void> {
+    await this.flush(TIMING.lastFlush);
+    await changeClaim(this.#installation.claim, () => ({ closed: archiver.head?.digest }));
   }
 
   status(): BackupStatus {
-    const own = { now: this.#now(), startedAt: this.#startedAt, refusal: this.#refusal };
+    const clock = this.#clock;
+    const now = clock.now();
+    const startedAt = now - (clock.uptime - this.#startedAt);
+    const own = { now, startedAt, skew: clock.skew, refusal: this.#refusal };
     const { to } = this.#installation.settings;
+    // A release must not wait for this, as it does for a process that is starting.
+    if (this.#isWatching) return { state: 'preparing', to, progress: WATCHING };
     if (this.#last === undefined)
       return { ...backupHealth({ ...own, archivedUntil: 0, hasBase: false }), to };
     const { archiver, maintenance, state, volumes } = this.#last;
     const { known, baseFailure, progress = volumes.progress } = maintenance;
     const { archivedUntil, problem: obstacle } = archiver;
-    const hasBase = known?.isCurrent === true && known.segment === archiver.head?.segment;
+    const { hasBase } = maintenance;
     const problems = {
+      refusal: own.refusal ?? archiver.refusal,
       obstacle,
       baseFailure,
       volumes: volumes.facts,
@@ -134,29 +144,52 @@ export class BackupService {
     return {
       ...backupHealth({ ...own, archivedUntil, hasBase, ...problems }),
       to,
-      ...defined({ ...timesOf(known), lastSnapshot: volumes.facts?.lastRound, progress }),
-      ...(hasBase ? { until: archivedUntil } : {}),
+      ...defined({ ...timesOf(this.#last), progress }),
     };
+  }
+
+  /** Like `status`, but it first looks for another writer, which an idle application notices only with its next entry. */
+  async checkedStatus(): Promise<BackupStatus> {
+    const { archive, archiver } = this.#session ?? {};
+    const isReplaced = async (): Promise<boolean> => {
+      const next = await archive?.header((archiver?.head?.number ?? 0) + 1);
+      const { claim } = this.#installation;
+      return (
+        next !== undefined &&
+        authorOf(next, await this.#installation.writer(), await readClaim(claim)) !== 'this'
+      );
+    };
+    if (
+      await Promise.race([isReplaced().catch(() => false), sleep(TIMING.check, undefined, { ref: false })])
+    ) {
+      this.reopen();
+      await this.#current(TIMING.flush).catch((error: unknown) => (this.#refusal ??= messageOf(error)));
+    }
+    return this.status();
   }
 
   /**
    * Waits until the archive has everything that has committed so far.
-   * @returns the time up to which it is complete
+   * @returns the time up to which it is complete, as the machine's clock shows it
    */
   async flush(timeout: number = TIMING.flush): Promise<number> {
-    const time = this.#now();
     const { archiver, state } = await this.#current(timeout);
+    const [time, failedBefore] = [this.#clock.now(), archiver.failedWrites];
     await state.store(true);
     archiver.flush(time);
     const isDone = (): boolean =>
       (archiver.head?.time ?? 0) >= time && archiver.head?.state === archiver.state;
-    if (await pollUntil(isDone, { interval: TIMING.poll, timeout })) return time;
+    const isHopeless = (): boolean =>
+      archiver.refusal !== undefined || archiver.failedWrites >= failedBefore + FLUSH_ATTEMPTS;
+    await pollUntil(() => isDone() || isHopeless(), { interval: TIMING.poll, timeout });
+    if (isDone()) return time + this.#clock.skew;
     throw new OperationError(archiver.problem ?? 'the archive has not caught up with the database');
   }
 
   async takeBase(): Promise<Base> {
     await this.flush();
-    return (await this.#current(TIMING.flush)).maintenance.requestBase();
+    const { archive, maintenance } = await this.#current(TIMING.flush);
+    return shownBase(await maintenance.requestBase(), archive.clock);
   }
 
   async takeSnapshots(): Promise<SnapshotSummary[]> {
@@ -182,14 +215,35 @@ export class BackupService {
     }
     await pollUntil(() => this.#session ?? this.#refusal, { interval: TIMING.poll, timeout });
     if (this.#session !== undefined) return this.#session;
-    throw new OperationError(this.#refusal ?? 'the archive is still being opened');
+    throw new OperationError(
+      this.#refusal ?? (this.#isWatching ? WATCHING : 'the archive is still being opened'),
+    );
   }
 }
 
-function timesOf(
-  known: Maintenance['known'],
-): Record<'from' | 'until' | 'lastBase' | 'verified', number | undefined> {
-  const { window, lastBase, verification } = known ?? {};
-  const verified = verification?.problem === undefined ? verification?.time : undefined;
-  return { from: window?.from, until: window?.until, lastBase: lastBase?.time, verified };
+function timesOf({ archive: { clock }, archiver, maintenance: { known, hasBase }, volumes }: Session): {
+  readonly [Name in 'from' | 'until' | 'lastBase' | 'lastSnapshot' | 'verified' | 'gap']: BackupStatus[Name];
+} {
+  const { window, lastBase, verification, gap } = known ?? {};
+  const { time: verified, problem } = verification ?? {};
+  const until = hasBase ? archiver.archivedUntil : window?.until;
+  // Readers subtract these times from their present, so they are given by the present setting of the clock.
+  const recent = (time: number | undefined): number | undefined => time && time + clock.skew;
+  return {
+    from: startOf(window, until, clock),
+    until: recent(until),
+    lastBase: recent(lastBase?.time),
+    lastSnapshot: recent(volumes.facts?.lastRound),
+    verified: problem === undefined ? recent(verified) : undefined,
+    gap,
+  };
+}
+
+/** Not every time before a lasting jump of the clock can be named. */
+function startOf(
+  window: RestorableWindow | undefined,
+  until: number | undefined,
+  { jumps }: ArchiveClock,
+): number | undefined {
+  return window && clockPeriods(jumps, { ...window, until: Math.max(window.until, until ?? 0) }).at(-1)?.from;
 }

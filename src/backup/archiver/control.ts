@@ -6,7 +6,15 @@ import { text } from 'node:stream/consumers';
 import { errorCode, messageOf, OperationError } from '../../base/errors.ts';
 import type { BackupService } from './backup-service.ts';
 
-const METHODS = ['status', 'flush', 'takeBase', 'takeSnapshots', 'refresh', 'reopen'] as const;
+const METHODS = [
+  'status',
+  'checkedStatus',
+  'flush',
+  'takeBase',
+  'takeSnapshots',
+  'refresh',
+  'reopen',
+] as const;
 type Method = (typeof METHODS)[number];
 
 /** The backup process is not running. */

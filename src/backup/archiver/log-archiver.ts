@@ -5,20 +5,28 @@ import type { Log } from '../../base/log.ts';
 import { sleep } from '../../base/sleep.ts';
 import { EventSplitter, TransactionTracker } from '../../database/backup/binlog-events.ts';
 import type { LogOffset } from '../../database/backup/binlog-scan.ts';
-import type { Archive, Entry } from '../archive/archive.ts';
+import { DamagedArchive, type Archive, type Entry } from '../archive/archive.ts';
 import { pointSchema, restoreName } from '../archive/format.ts';
-import { LogFollower, type Followed, type FollowedBatch, type FollowerDependencies } from './log-follower.ts';
+import { changeClaim, newToken, TOKEN_LIFE, type ClaimStore } from '../archive/writer-claim.ts';
+import {
+  LogFollower,
+  OtherHistory,
+  type Followed,
+  type FollowedBatch,
+  type FollowerDependencies,
+} from './log-follower.ts';
 import { BUSY_INTERVAL, IDLE_INTERVAL, isIdle, logStart, nextEntry } from './next-entry.ts';
 
-export interface ArchiverDependencies extends Pick<FollowerDependencies, 'servers' | 'now' | 'gap'> {
+export interface ArchiverDependencies extends Pick<FollowerDependencies, 'servers' | 'gap' | 'verdict'> {
   readonly archive: Archive;
   /** The id of this installation. */
   readonly writer: string;
+  readonly claim: ClaimStore;
   readonly log: Log;
 }
 
 /** All values are in ms. */
-const TIMING = { busyPoll: 100, idlePoll: 250, send: 50, retry: 1_000 } as const;
+const TIMING = { busyPoll: 100, idlePoll: 250, send: 50, retry: 1_000, token: 2_000 } as const;
 /** While the store is away, this much waits in memory, and the rest in the server's binary log. */
 const MAX_PENDING_BYTES = 8 * 1024 ** 2;
 
@@ -34,6 +42,12 @@ export class LogArchiver {
   #sentAt = 0;
   #wantedUntil = 0;
   #onPolled: (() => void) | undefined;
+  #token: string | undefined;
+  #tokenAt = -Infinity;
+  /** How often in a row an entry could not be written. */
+  failedWrites = 0;
+  /** Why this database is not archived until the user acts. */
+  refusal: string | undefined;
   readonly follower: LogFollower;
   head: Entry | undefined;
   /** The object that the next entry names as the application's state. */
@@ -43,8 +57,11 @@ export class LogArchiver {
     this.#deps = deps;
     this.head = head;
     const restoredPoint: FollowerDependencies['restoredPoint'] = (restore) =>
-      deps.archive.note(restoreName(restore), pointSchema);
-    this.follower = new LogFollower({ ...deps, restoredPoint }, head);
+      deps.archive.note(restoreName(restore), pointSchema).catch((error: unknown) => {
+        if (error instanceof DamagedArchive) return undefined;
+        throw error;
+      });
+    this.follower = new LogFollower({ ...deps, clock: deps.archive.clock, restoredPoint }, head);
   }
 
   get problem(): string | undefined {
@@ -84,14 +101,18 @@ export class LogArchiver {
     try {
       const { found, isAtEnd } = await this.follower.poll();
       this.#pending.push(...found);
-      this.#problems.read = undefined;
+      [this.#problems.read, this.refusal] = [undefined, undefined];
       if (!isAtEnd) return 0;
-      return isIdle(found) && this.#deps.now() - this.#sentAt > TIMING.retry
+      return isIdle(found) && this.#deps.archive.clock.now() - this.#sentAt > TIMING.retry
         ? TIMING.idlePoll
         : TIMING.busyPoll;
     } catch (error) {
       this.#problems.read = messageOf(error);
-      return TIMING.idlePoll;
+      if (!(error instanceof OtherHistory)) return TIMING.idlePoll;
+      if (this.refusal === undefined)
+        await changeClaim(this.#deps.claim, () => ({ diverged: this.head?.digest })).catch(() => undefined);
+      this.refusal = error.message;
+      return TIMING.retry;
     } finally {
       this.#onPolled?.();
     }
@@ -105,6 +126,7 @@ export class LogArchiver {
       } catch (error) {
         if (error instanceof Superseded) throw error;
         this.#problems.write = messageOf(error);
+        this.failedWrites += 1;
         await sleep(TIMING.retry, signal);
       }
   }
@@ -122,7 +144,7 @@ export class LogArchiver {
 
   #isDue(): boolean {
     const { head, follower } = this;
-    const waited = Math.abs(this.#deps.now() - this.#sentAt);
+    const waited = this.#deps.archive.clock.now() - this.#sentAt;
     if (this.#unsent !== undefined) return true;
     if (!isIdle(this.#pending)) return waited >= BUSY_INTERVAL;
     if (head === undefined || follower.completeUntil <= head.time) return false;
@@ -130,25 +152,47 @@ export class LogArchiver {
     return isWanted || waited >= IDLE_INTERVAL || (this.state ?? head.state) !== head.state;
   }
 
-  async #write(): Promise<void> {
-    const { archive, writer, now, log } = this.#deps;
+  /** A full disk or a silent API server must not stop the archive, so the last token then stays in use. */
+  async #renewToken(): Promise<void> {
+    const { archive, claim } = this.#deps;
+    if (archive.clock.now() - this.#tokenAt < TOKEN_LIFE) return;
+    this.#tokenAt = archive.clock.now();
+    const stored = new AbortController();
+    void newToken(claim, this.head)
+      .then((token) => (this.#token = token))
+      .catch(() => undefined)
+      .finally(() => stored.abort());
+    await sleep(TIMING.token, stored.signal);
+  }
+
+  async #nextEntry(): Promise<NonNullable<ReturnType<typeof nextEntry>>> {
+    const { archive, writer } = this.#deps;
+    await this.#renewToken();
     const { head, state, follower } = this;
-    this.#unsent ??= nextEntry({
+    const next = nextEntry({
       head,
       pending: this.#pending,
       completeUntil: follower.completeUntil,
       writer,
+      token: this.#token ?? (head?.writer === writer ? head.token : undefined),
+      clock: archive.clock.record(),
       state,
     });
-    if (this.#unsent === undefined) throw new OperationError('the archive has not begun');
-    const { header, items } = this.#unsent;
-    const startedAt = now();
+    if (next === undefined) throw new OperationError('the archive has not begun');
+    return next;
+  }
+
+  async #write(): Promise<void> {
+    const { archive, log } = this.#deps;
+    const { header, items } = (this.#unsent ??= await this.#nextEntry());
+    const startedAt = archive.clock.now();
     const entry = await archive.append(header, logOf(items));
     if (entry === undefined) throw new Superseded('another process has written to the archive');
     if (entry.from !== undefined) log('follows the restored database');
     else if (entry.gap !== undefined)
       log(`the archive has a gap, which a new base backup ends: ${entry.gap}`, 'warn');
     this.#pending.splice(0, items.length);
+    this.failedWrites = 0;
     // A backlog is written without pauses.
     const hasBacklog = (this.#pending[0]?.time ?? Infinity) < startedAt;
     [this.head, this.#unsent, this.#sentAt, this.#problems.write] = [

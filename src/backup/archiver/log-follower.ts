@@ -1,6 +1,6 @@
 /**
  * Follows the database's history from one primary to the next. It takes only what continues its position, so the archive is one
- * history. Where no server can prove that, it begins a new segment.
+ * history. Where the binary log has a gap, it begins a new segment. A database with another history is not followed.
  */
 import { messageOf, OperationError } from '../../base/errors.ts';
 import type {
@@ -12,12 +12,12 @@ import type {
 import type { LogBatch, LogPosition, LogRead } from '../../database/backup/binlog-scan.ts';
 import { restoredPosition, SEQUENCES_PER_RESTORE } from '../../database/backup/restored-data.ts';
 import { sequenceOf } from '../../database/replication/gtid.ts';
+import type { ArchiveClock } from '../archive/archive-clock.ts';
 import type { Point } from '../archive/format.ts';
+import { CommitTimes, type CommitTime } from './commit-times.ts';
 
-export interface FollowedBatch extends LogBatch {
+export interface FollowedBatch extends LogBatch, CommitTime {
   readonly kind: 'batch';
-  /** It committed at this time at the latest, in ms since the epoch. */
-  readonly time: number;
   readonly server: BackupServer;
   readonly beforeRestore: number | undefined;
 }
@@ -26,7 +26,7 @@ export interface NewSegment {
   readonly kind: 'segment';
   readonly time: number;
   readonly position: LogPosition;
-  readonly from?: Point;
+  readonly from?: Point | undefined;
   readonly gap?: string | undefined;
 }
 
@@ -36,15 +36,20 @@ export interface FollowerDependencies {
   readonly servers: () => Promise<readonly BackupServer[]>;
   /** Returns the point that a restore went back to, if the archive knows that restore. */
   readonly restoredPoint: (restore: number) => Promise<Point | undefined>;
-  readonly now: () => number;
+  readonly clock: ArchiveClock;
   /** Why the archive cannot be continued where it ends. */
   readonly gap?: string | undefined;
+  /** The user has asked to follow this database whatever its history is, or an earlier process has seen that it has another. */
+  readonly verdict?: 'forced' | 'diverged' | undefined;
 }
 
-/** A commit that is seen within this many ms of the previous poll gets the time of the poll. */
-const PROMPT_MS = 1_500;
+/** The database is older than the archive's end, or has other transactions. */
+export class OtherHistory extends OperationError {}
+
 /** How long the former primary gets to come back with transactions that only its log has, in ms. */
 const PATIENCE_MS = 15_000;
+
+export const UNRECORDED_RESTORE = 'the database was restored, and the archive has no record of the point';
 
 interface Progress {
   readonly found: readonly Followed[];
@@ -59,12 +64,11 @@ export class LogFollower {
   readonly #deps: FollowerDependencies;
   #cursor: FollowRequest['cursor'];
   #run: string | undefined;
-  #clock: number;
+  readonly #times: CommitTimes;
+  #verdict: FollowerDependencies['verdict'];
   #brokenSince: number | undefined;
   position: LogPosition | undefined;
   primary: BackupServer | undefined;
-  /** Everything that committed before this time has been returned. */
-  completeUntil = 0;
   /** It changes whenever transactions may come from another server's log, or from another run of it. */
   source = 0;
 
@@ -75,7 +79,13 @@ export class LogFollower {
   ) {
     this.#deps = deps;
     this.position = deps.gap === undefined ? last?.position : undefined;
-    this.#clock = last?.time ?? 0;
+    this.#times = new CommitTimes(deps.clock, last?.time ?? 0);
+    this.#verdict = deps.verdict;
+  }
+
+  /** Everything that committed before this time has been returned. */
+  get completeUntil(): number {
+    return this.#times.completeUntil;
   }
 
   /**
@@ -83,7 +93,7 @@ export class LogFollower {
    * @throws OperationError while nothing can be read
    */
   async poll(): Promise<Progress> {
-    const startedAt = this.#deps.now();
+    const startedAt = this.#deps.clock.now();
     const [primary, result] = await this.#askPrimary();
     if (result.kind === 'broken') return this.#repair(primary, result, startedAt);
     if (`${primary.id} ${result.run}` !== this.#run) this.source += 1;
@@ -118,23 +128,21 @@ export class LogFollower {
 
   /** @param startedAt is missing if the end of this log need not be the end of the history */
   #take(
-    { batches, isAtEnd }: LogRead,
+    { batches, isAtEnd, clock }: LogRead,
     { server, beforeRestore }: { readonly server: BackupServer; readonly beforeRestore?: number | undefined },
     startedAt?: number,
   ): Progress {
-    const now = this.#deps.now();
-    const isPrompt = now - this.completeUntil < PROMPT_MS;
-    const found = batches.map((batch): FollowedBatch => {
-      // The log's own times have whole seconds and can be set by clients, so they only stand in after an outage.
-      const estimate = Math.min(batch.stamp + 1_000, now);
-      this.#clock = Math.max(this.#clock + 1, isPrompt ? now : estimate);
-      return { ...batch, kind: 'batch', time: this.#clock, server, beforeRestore };
-    });
+    const found = batches.map((batch): FollowedBatch => ({
+      ...batch,
+      ...this.#times.of(batch, clock),
+      kind: 'batch',
+      server,
+      beforeRestore,
+    }));
     this.position = found.at(-1)?.position ?? this.position;
-    this.#brokenSince = undefined;
+    [this.#brokenSince, this.#verdict] = [undefined, undefined];
     if (!isAtEnd || startedAt === undefined) return { found, isAtEnd: false };
-    this.completeUntil = startedAt;
-    this.#clock = Math.max(this.#clock, startedAt);
+    this.#times.complete(startedAt, clock);
     return { found, isAtEnd };
   }
 
@@ -148,9 +156,23 @@ export class LogFollower {
     // A clone has no log of the time before it was made.
     const bridged = await this.#bridge({ after, until: first });
     if (bridged !== undefined) return this.#take(bridged.read, bridged);
+    if (this.#verdict === 'forced')
+      return this.#begin({ position: last, gap: 'another database has taken the archive over' });
     const gap = `the binary log of ${primary.id} does not continue after ${after.gtid || 'the start'}. It was purged or turned off, or the data was replaced`;
     if (startedAt - (this.#brokenSince ??= startedAt) < PATIENCE_MS) throw new OperationError(gap);
+    this.#requireSameHistory(after, first, last);
     return this.#begin({ position: last, gap });
+  }
+
+  #requireSameHistory(after: LogPosition, first: LogPosition | undefined, last: LogPosition): void {
+    // A log that reaches back to the archive's end, or ends before it, would have had that very transaction.
+    const logStart = first === undefined ? sequenceOf(last.gtid) : sequenceOf(first.gtid) - 1;
+    if (logStart >= sequenceOf(after.gtid) && this.#verdict !== 'diverged') return;
+    this.#verdict = 'diverged';
+    throw new OtherHistory(
+      `the database lacks the archive's last transaction, ${after.gtid}, so its data is older or another's. ` +
+        "To go back to the archive's data: holdfast restore --to latest. To keep this data, set another path in backup.to",
+    );
   }
 
   /** The replaced data is archived to its end first, so that the restore can be undone. */
@@ -158,16 +180,20 @@ export class LogFollower {
     const [before = 0, restore = 0] = [after, last].map(({ gtid }) =>
       Math.floor(sequenceOf(gtid) / SEQUENCES_PER_RESTORE),
     );
-    const from = restore > before ? await this.#deps.restoredPoint(restore) : undefined;
-    if (from === undefined) return undefined;
+    // Another installation's restore may have had the same number.
+    if (restore <= before || this.#verdict === 'forced') return undefined;
+    const from = await this.#deps.restoredPoint(restore);
     const rest = await this.#bridge({ after, beforeRestore: restore });
     if (rest !== undefined && rest.read.batches.length > 0)
       return this.#take(rest.read, { server: rest.server, beforeRestore: restore });
-    const gap =
-      rest === undefined
-        ? 'the database was restored, and its last writes before that are not known'
-        : undefined;
-    return this.#begin({ position: restoredPosition(restore), from, gap });
+    const position = restoredPosition(restore);
+    if (rest === undefined)
+      return this.#begin({
+        position,
+        from,
+        gap: 'the database was restored, and its last writes before that are not known',
+      });
+    return this.#begin(from === undefined ? { position, gap: UNRECORDED_RESTORE } : { position, from });
   }
 
   async #bridge(
@@ -184,8 +210,7 @@ export class LogFollower {
   }
 
   #begin(segment: Omit<NewSegment, 'kind' | 'time'>): Progress {
-    [this.position, this.#brokenSince] = [segment.position, undefined];
-    this.#clock = Math.max(this.#clock + 1, this.#deps.now());
-    return { found: [{ kind: 'segment', time: this.#clock, ...segment }], isAtEnd: false };
+    [this.position, this.#brokenSince, this.#verdict] = [segment.position, undefined, undefined];
+    return { found: [{ kind: 'segment', time: this.#times.next(), ...segment }], isAtEnd: false };
   }
 }

@@ -6,9 +6,12 @@ import { counted, megabytes } from '../../base/format.ts';
 import type { Log } from '../../base/log.ts';
 import { sleep } from '../../base/sleep.ts';
 import type { Archive } from '../archive/archive.ts';
-import { baseNames, baseSchema, type Base, type Verification } from '../archive/format.ts';
-import { History, type RestorableWindow } from '../archive/history.ts';
+import { baseNames, type Base, type Verification } from '../archive/format.ts';
+import { History } from '../archive/history.ts';
+import { findMissing } from '../archive/holes.ts';
 import { applyRetention } from '../archive/retention.ts';
+import { describeLastGap, restorableWindows, type RestorableWindow } from '../archive/windows.ts';
+import { authorOf, readClaim } from '../archive/writer-claim.ts';
 import type { Installation } from '../installation.ts';
 import { lastVerification, verifyArchive } from '../restore/verify.ts';
 import type { HealthFacts } from './backup-health.ts';
@@ -28,6 +31,7 @@ export interface MaintenanceDependencies {
 interface Known {
   readonly segment: number;
   readonly window: RestorableWindow | undefined;
+  readonly gap: string | undefined;
   /** The present can be restored. */
   readonly isCurrent: boolean;
   readonly firstBase: Base | undefined;
@@ -49,6 +53,8 @@ export class Maintenance {
   #retryAt = 0;
   #retainedAt = 0;
   #verifiedAt = 0;
+  /** The base backup's two objects take turns. */
+  #checksData = true;
   #checked = { entry: 0, at: 0 };
   known: Known | undefined;
   baseFailure: HealthFacts['baseFailure'];
@@ -56,6 +62,11 @@ export class Maintenance {
 
   constructor(deps: MaintenanceDependencies) {
     this.#deps = deps;
+  }
+
+  /** The present can be restored. */
+  get hasBase(): boolean {
+    return this.known?.isCurrent === true && this.known.segment === this.#deps.archiver.head?.segment;
   }
 
   /** Resolves with a base backup that began after this call. */
@@ -89,11 +100,10 @@ export class Maintenance {
   }
 
   async #step(signal: AbortSignal): Promise<void> {
-    const { archiver, installation, now } = this.#deps;
+    const { archiver, now } = this.#deps;
     const known = this.known?.segment === archiver.head?.segment ? this.known : undefined;
     if (known === undefined) await this.refresh();
-    else if (this.#requests.length > 0 || isBaseDue(known, installation.settings.schedule, now()))
-      await this.#base(signal);
+    else if (this.#requests.length > 0 || this.#isBaseDue(known)) await this.#base(signal);
     else if (now() - this.#retainedAt > TIMING.retention) await this.#retain();
     else if (this.#isVerificationDue(known)) await this.#verify(signal);
     else await this.#checkBase(known);
@@ -107,10 +117,12 @@ export class Maintenance {
     if (entry - this.#checked.entry < CHECK_AFTER.entries || now() - this.#checked.at < CHECK_AFTER.time)
       return;
     this.#checked = { entry, at: now() };
-    const { note } = baseNames(lastBase?.id ?? '');
+    const { note, data } = baseNames(lastBase?.id ?? '');
+    this.#checksData = !this.#checksData;
+    const name = this.#checksData ? data : note;
     // The archiver reports a store that is away.
-    if ((await archive.note(note, baseSchema).catch(() => null)) !== undefined) return;
-    log(`${archive.damaged(note, 'has disappeared').message}, so a new base backup is taken`, 'error');
+    if (await archive.store.has(name).catch(() => true)) return;
+    log(`${archive.damaged(name, 'has disappeared').message}, so a new base backup is taken`, 'error');
     reopen();
   }
 
@@ -118,10 +130,12 @@ export class Maintenance {
     const { archive } = this.#deps;
     const history = await History.read(archive, () => undefined);
     const { head, bases } = history;
-    const window = (await history.windows()).at(-1);
+    const windows = await restorableWindows(history);
+    const window = windows.at(-1);
     this.known = {
       segment: head.segment,
       window,
+      gap: describeLastGap(windows, archive.clock),
       isCurrent: (window?.until ?? 0) >= head.time,
       firstBase: bases[0],
       lastBase: bases.at(-1),
@@ -145,10 +159,17 @@ export class Maintenance {
 
   /** A failure here endangers no backup, so it is only logged. */
   async #retain(): Promise<void> {
-    const { installation, now, log } = this.#deps;
+    const { installation, now, log, reopen } = this.#deps;
     this.#retainedAt = now();
     try {
-      const deleted = await applyRetention(await this.refresh(), installation.settings.keep, now());
+      let history = await this.refresh();
+      const { head, bases } = history;
+      if (authorOf(head, await installation.writer(), await readClaim(installation.claim)) !== 'this')
+        return reopen();
+      // Listing a month of entries several times a day would cost more than it tells, so that is left to a verification.
+      if ((await findMissing(history, bases.at(-2) ?? bases.at(-1))).length > 0)
+        history = await this.refresh();
+      const deleted = await applyRetention(history, installation.settings.keep, now());
       if (deleted === 0) return;
       log(`retention has deleted ${counted(deleted, 'object')}`);
       await this.refresh();
@@ -157,11 +178,24 @@ export class Maintenance {
     }
   }
 
+  /** A new base backup also makes the present independent of whatever has been found damaged. */
+  #isBaseDue({ lastBase, segment, isCurrent, verification }: Known): boolean {
+    if (lastBase?.segment !== segment || !isCurrent) return true;
+    const isInDoubt = verification?.problem !== undefined && verification.time > lastBase.startedAt;
+    return isInDoubt || this.#hasTicked(this.#deps.installation.settings.schedule, lastBase.startedAt);
+  }
+
+  /** A schedule is in the time of the machine's clock. */
+  #hasTicked(schedule: string, since: number): boolean {
+    const { archive, now } = this.#deps;
+    return hasTicked(schedule, since + archive.clock.skew, now() + archive.clock.skew);
+  }
+
   #isVerificationDue({ verification, firstBase }: Known): boolean {
     const { installation, now } = this.#deps;
     const { verify } = installation.settings;
     const last = Math.max(verification?.time ?? firstBase?.time ?? now(), this.#verifiedAt);
-    return verify !== undefined && hasTicked(verify, last, now());
+    return verify !== undefined && this.#hasTicked(verify, last);
   }
 
   async #verify(signal: AbortSignal): Promise<void> {
@@ -178,13 +212,6 @@ export class Maintenance {
     else log(`the verification failed: ${problem}`, 'error');
     await this.refresh();
   }
-}
-
-/** A new base backup also makes the present independent of whatever a verification found damaged. */
-function isBaseDue({ lastBase, segment, verification }: Known, schedule: string, now: number): boolean {
-  if (lastBase?.segment !== segment) return true;
-  const isInDoubt = verification?.problem !== undefined && verification.time > lastBase.startedAt;
-  return isInDoubt || hasTicked(schedule, lastBase.startedAt, now);
 }
 
 export function hasTicked(schedule: string, since: number, now: number): boolean {

@@ -8,9 +8,11 @@ import type { Followed, FollowedBatch } from './log-follower.ts';
 /** The time between two entries while the application writes, and while it is idle, in ms. */
 export const BUSY_INTERVAL = 400;
 export const IDLE_INTERVAL = 55_000;
+/** A longer time between two entries is downtime, in ms. */
+const MAX_INTERVAL = 2 * IDLE_INTERVAL;
 const MAX_ENTRY_BYTES = 4 * 1024 ** 2;
 
-export interface EntryInput {
+export interface EntryInput extends Pick<EntryHeader, 'token' | 'clock'> {
   /** Undefined for an empty archive. */
   readonly head: Entry | undefined;
   /** What has been read and is not archived yet. */
@@ -32,30 +34,56 @@ export function nextEntry({
   completeUntil,
   writer,
   state,
+  token,
+  clock,
 }: EntryInput): { readonly header: EntryHeader; readonly items: readonly Followed[] } | undefined {
   const [first] = pending;
   const number = (head?.number ?? 0) + 1;
-  const common = { number, previous: head?.digest ?? '', writer, state: state ?? head?.state };
+  const common = { number, previous: head?.digest ?? '', writer, token, clock, state: state ?? head?.state };
   if (first?.kind === 'segment') {
     const { kind: _, ...begin } = first;
-    return { header: { ...common, segment: number, ...begin }, items: [first] };
+    const totals = totalsOf(head, number, begin.time, []);
+    return { header: { ...common, segment: number, ...begin, totals }, items: [first] };
   }
   return head && continuing(head, common, { pending, completeUntil });
 }
 
 function continuing(
   head: Entry,
-  common: Pick<EntryHeader, 'number' | 'previous' | 'writer' | 'state'>,
+  common: Pick<EntryHeader, 'number' | 'previous' | 'writer' | 'token' | 'clock' | 'state'>,
   { pending, completeUntil }: Pick<EntryInput, 'pending' | 'completeUntil'>,
 ): NonNullable<ReturnType<typeof nextEntry>> {
   const items = leadingBatches(pending);
   const { position, time } = items.at(-1) ?? head;
   const until = Math.max(time, head.time, items.length === pending.length ? completeUntil : 0);
-  const header = { ...common, segment: head.segment, position, time: until };
+  const totals = totalsOf(head, common.number, until, items);
+  const header = { ...common, segment: head.segment, position, time: until, totals };
   if (items[0] === undefined) return { header, items };
   const bytes = items.reduce((sum, { size }) => sum + size, logStart(items[0]).length);
   const marks = items.map((item): [number, number] => [item.time, sequenceOf(item.position.gtid)]);
-  return { header: { ...header, log: { bytes, marks } }, items };
+  return { header: { ...header, log: { bytes, marks }, untimed: untimedPeriod(items) }, items };
+}
+
+function untimedPeriod(items: readonly FollowedBatch[]): EntryHeader['untimed'] {
+  const untimed = items.filter(({ earliest }) => earliest !== undefined);
+  const [since, until] = [untimed[0]?.earliest, untimed.at(-1)?.time];
+  return since === undefined || until === undefined ? undefined : [since, until];
+}
+
+/** Holdfast 0.3 counts neither in entries nor in batches, so any of those may have an erasure. */
+function totalsOf(
+  head: Entry | undefined,
+  number: number,
+  time: number,
+  items: readonly FollowedBatch[],
+): EntryHeader['totals'] {
+  const { writes, downtime, erased } = head?.totals ?? { writes: 0, downtime: 0, erased: number - 1 };
+  const pause = time - (head?.time ?? time);
+  return {
+    writes: items.reduce((sum, item) => sum + (item.writes ?? Number(!item.isIdle)), writes),
+    downtime: downtime + (pause > MAX_INTERVAL ? pause : 0),
+    erased: items.some((item) => !item.isIdle && item.erasures !== 0) ? number : erased,
+  };
 }
 
 /** An entry is one valid binary log, so its batches have the same format. */

@@ -46,7 +46,17 @@ export async function takeBase(request: BaseRequest): Promise<Base> {
     );
     if (follower.source !== source)
       throw new OperationError('the primary has changed or restarted meanwhile');
-    const base = { id, startedAt, time, segment: head.segment, entry: head.number, gtid, ...stored };
+    const downtime = archiver.head?.totals?.downtime;
+    const base = {
+      id,
+      startedAt,
+      time,
+      segment: head.segment,
+      entry: head.number,
+      downtime,
+      gtid,
+      ...stored,
+    };
     await archive.createNote(baseNames(id).note, base);
     return base;
   } catch (error) {

@@ -1,67 +1,74 @@
-/** Reads what happened after a point: the writes that a restore undoes, and the erasures that it must repeat. */
+/**
+ * Finds what happened after a point: the writes that a restore undoes, and the erasures that it must repeat. The totals in the
+ * entries' headers spare it most of the later entries, and none of them has to be intact.
+ */
 import { timeText } from '../../base/format.ts';
-import { isHousekeeping, type Transaction } from '../../database/backup/binlog-events.ts';
-import { erasureIn, type Erasure } from '../../database/erasure.ts';
+import { erasuresOf, isHousekeeping, type Transaction } from '../../database/backup/binlog-events.ts';
+import type { Erasure } from '../../database/erasure.ts';
 import { DamagedArchive } from '../archive/archive.ts';
 import type { Point } from '../archive/format.ts';
-import { endOf, type History, type Route } from '../archive/history.ts';
-import { entriesOf, transactionsOf } from '../archive/read-log.ts';
+import { endOf, type History } from '../archive/history.ts';
+import { recordDamage } from '../archive/holes.ts';
+import { entriesOf, onlyDamage, transactionsOf, type OpenEntry } from '../archive/read-log.ts';
 import type { Work } from './work.ts';
 
-export interface LaterWrites {
+export interface UndoneWrites {
   /** How many of the present database's transactions the restored one lacks. */
   readonly transactions: number;
-  /** How many of those change each table's rows. */
+  /** How many of those were read. The tables and the schema changes are only theirs. */
+  readonly inspected: number;
+  /** Every later entry of the present database was read. */
+  readonly isAllRead: boolean;
+  /** How many change each table's rows. */
   readonly tables: Readonly<Record<string, number>>;
   /** The first few that change the schema. */
   readonly schemaChanges: readonly string[];
-  readonly erasures: readonly Erasure[];
-  /** The last entry that was read. */
-  readonly readUntil: number;
 }
 
 const SCHEMA_CHANGES_SHOWN = 10;
+/** The user is shown what this many entries have. */
+const PREVIEW_ENTRIES = 24;
 
-/** How far a state reaches into each segment. */
-type Lineage = ReadonlyMap<number, Point>;
-
-export async function laterWrites(
-  history: History,
-  point: Point,
-  route: Route,
-  work: Work,
-): Promise<LaterWrites> {
-  const present = await lineageOf(history, endOf(history.head));
-  const restored = await lineageOf(history, point);
-  // An erasure counts even if a restore has abandoned the history in which it was made.
-  const start = Math.min(
-    ...[...forkOf(present, restored), ...route.legs.map(({ to }) => to)].map(({ entry }) => entry),
-  );
-  const undone = new UndoneWrites(work.installation.settings.database);
-  const erasures: Erasure[] = [];
-  for await (const [segment, transaction] of readFrom(history, start, work)) {
-    const erased = erasuresOf(transaction);
-    erasures.push(...erased);
-    const isIn = (lineage: Lineage): boolean => transaction.sequence <= (lineage.get(segment)?.sequence ?? 0);
-    if (erased.length === 0 && isIn(present) && !isIn(restored)) undone.add(transaction);
+export async function undoneWrites(history: History, point: Point, work: Work): Promise<UndoneWrites> {
+  const [present, restored] = [
+    await lineageOf(history, endOf(history.head)),
+    await lineageOf(history, point),
+  ];
+  const undone = new Tally(work.installation.settings.database);
+  let [budget, skipped, isAllRead] = [PREVIEW_ENTRIES, 0, true];
+  for (const to of [...present.values()].toReversed()) {
+    const from = restored.get(to.segment) ?? { entry: Math.max(to.segment, history.first), sequence: 0 };
+    if (from.entry >= to.entry && from.sequence >= to.sequence) continue;
+    const add = (transaction: Transaction): void => {
+      if (from.sequence < transaction.sequence && transaction.sequence <= to.sequence)
+        undone.add(transaction);
+    };
+    const previewed = Math.min(to.entry, from.entry + Math.max(0, budget));
+    budget -= previewed - from.entry;
+    await readEntries(history, [from.entry, previewed], add, work);
+    if (previewed === to.entry) continue;
+    // The point can be in the middle of its entry, which is therefore read.
+    const between = await writesBetween(history, previewed, to.entry - 1);
+    skipped += between ?? 0;
+    isAllRead &&= between === undefined;
+    await readEntries(history, [between === undefined ? previewed + 1 : to.entry, to.entry], add, work);
   }
-  const { transactions, tables, schemaChanges } = undone;
+  const { transactions: inspected, tables, schemaChanges } = undone;
   return {
-    transactions,
+    transactions: inspected + skipped,
+    inspected,
+    isAllRead,
     tables: Object.fromEntries(tables),
     schemaChanges,
-    erasures,
-    readUntil: history.head.number,
   };
 }
 
-/** Returns where each of two states leaves the last segment that they share. */
-function forkOf(present: Lineage, restored: Lineage): Point[] {
-  const shared = [...restored.values()].find(({ segment }) => present.has(segment));
-  return shared === undefined ? [] : [shared, present.get(shared.segment) ?? shared];
+async function writesBetween(history: History, after: number, last: number): Promise<number | undefined> {
+  const [before, total] = await Promise.all([history.intact(after), history.intact(last)]);
+  return before?.totals && total?.totals && total.totals.writes - before.totals.writes;
 }
 
-class UndoneWrites {
+class Tally {
   transactions = 0;
   readonly tables = new Map<string, number>();
   readonly schemaChanges: string[] = [];
@@ -72,7 +79,7 @@ class UndoneWrites {
   }
 
   add(transaction: Transaction): void {
-    if (isHousekeeping(transaction)) return;
+    if (isHousekeeping(transaction) || erasuresOf(transaction).length > 0) return;
     this.transactions += 1;
     for (const table of transaction.tables) {
       const name = table.startsWith(this.#prefix) ? table.slice(this.#prefix.length) : table;
@@ -83,39 +90,58 @@ class UndoneWrites {
   }
 }
 
+/** Returns the erasures in the entries after one. They count even if a restore has abandoned the history in which they were made. */
 export async function erasuresAfter(history: History, entry: number, work: Work): Promise<Erasure[]> {
   const erasures: Erasure[] = [];
-  for await (const [, transaction] of readFrom(history, entry + 1, work))
-    erasures.push(...erasuresOf(transaction));
+  const add = (transaction: Transaction): void => void erasures.push(...erasuresOf(transaction));
+  const first = Math.max(entry + 1, history.first);
+  for (let number = history.head.number; number >= first;) {
+    const { from, erased } = await searchStep(history, number, first);
+    if (erased === number) await readEntries(history, [from, number], add, work);
+    number = Math.min(erased, from - 1);
+  }
+  for (const { begin } of await history.segments())
+    if (begin?.gap !== undefined && begin.number > first) work.warn(unknown(begin.gap));
   return erasures;
 }
 
-function erasuresOf({ statements }: Transaction): Erasure[] {
-  return statements.flatMap((statement) => erasureIn(statement) ?? []);
+/** Returns the last entry up to a number that may have an erasure. Entries of Holdfast 0.3 do not say, so all `from` the first may. */
+async function searchStep(
+  history: History,
+  number: number,
+  first: number,
+): Promise<Record<'from' | 'erased', number>> {
+  const header = await history.intact(number);
+  if (header === undefined) return { from: number, erased: number };
+  return header.totals === undefined
+    ? { from: first, erased: number }
+    : { from: number, erased: header.totals.erased };
 }
 
-async function* readFrom(
-  history: History,
-  entry: number,
+function unknown(reason: string): string {
+  return `some later writes and ledger erasures are not known: ${reason}`;
+}
+
+async function readEntries(
+  { archive }: History,
+  range: readonly [number, number],
+  see: (transaction: Transaction) => void,
   { progress, warn, signal }: Work,
-): AsyncGenerator<[number, Transaction], void> {
-  if (entry > history.head.number) return;
-  for await (const open of entriesOf(
-    history.archive,
-    [Math.max(entry, history.first), history.head.number],
-    signal,
-  )) {
-    const unknown =
-      open instanceof DamagedArchive ? open.message : open.entry.number > entry ? open.entry.gap : undefined;
-    if (unknown !== undefined) warn(`some later writes and ledger erasures are not known: ${unknown}`);
-    if (open instanceof DamagedArchive) continue;
-    progress(`reading later writes, at ${timeText(open.entry.time)}`);
-    for await (const transaction of transactionsOf(open)) yield [open.entry.segment, transaction];
+): Promise<void> {
+  const read = async (open: OpenEntry): Promise<undefined> => {
+    progress(`reading later writes, at ${timeText(archive.clock.shown(open.entry.time))}`);
+    for await (const transaction of transactionsOf(open)) see(transaction);
+  };
+  for await (const open of entriesOf(archive, range, signal)) {
+    const damage = open instanceof DamagedArchive ? open : await read(open).catch(onlyDamage);
+    if (damage === undefined) continue;
+    warn(unknown(damage.message));
+    await recordDamage(archive, damage);
   }
 }
 
-/** Returns the newest segment first. A gap hides writes, but the database goes on from the segment before it. */
-async function lineageOf(history: History, point: Point): Promise<Lineage> {
+/** Returns how far a state reaches into each segment, the newest first. The database goes on from the segment before a gap. */
+async function lineageOf(history: History, point: Point): Promise<ReadonlyMap<number, Point>> {
   const lineage = new Map<number, Point>();
   let next: Point | 'its end' = point;
   for (const { last, begin } of await history.segments()) {

@@ -1,16 +1,25 @@
 /** Finds the state that a restore goes back to, and what that undoes. It changes nothing. */
 import { UserError } from '../../base/errors.ts';
 import { listed, timeText } from '../../base/format.ts';
+import type { Erasure } from '../../database/erasure.ts';
 import { sequenceOf } from '../../database/replication/gtid.ts';
 import { DamagedArchive } from '../archive/archive.ts';
 import type { Point } from '../archive/format.ts';
 import { endOf, type History } from '../archive/history.ts';
-import { commitTime, entriesOf, transactionsOf, type OpenEntry } from '../archive/read-log.ts';
-import { laterWrites, type LaterWrites } from './later-writes.ts';
+import { commitTime, entriesOf, onlyDamage, transactionsOf, type OpenEntry } from '../archive/read-log.ts';
+import { shownWindows } from '../archive/windows.ts';
+import { authorOf, readClaim } from '../archive/writer-claim.ts';
+import { archiveTimeOf } from './find-time.ts';
+import { erasuresAfter, undoneWrites, type UndoneWrites } from './later-writes.ts';
 import { matcherOf, type RestoreTarget } from './restore-target.ts';
 import type { Work } from './work.ts';
 
-export interface RestorePlan extends FoundPoint, LaterWrites {
+export interface RestorePlan extends FoundPoint, UndoneWrites {
+  /** The time as people know it, which is not the archive time if a clock has jumped. */
+  readonly time: number;
+  readonly erasures: readonly Erasure[];
+  /** The last entry that was searched for erasures. */
+  readonly readUntil: number;
   /** The time up to which the archive is complete. */
   readonly archivedUntil: number;
   /** The installation that wrote its last entry. */
@@ -19,22 +28,44 @@ export interface RestorePlan extends FoundPoint, LaterWrites {
 
 interface FoundPoint {
   readonly point: Point;
-  readonly time: number;
+  readonly archiveTime: number;
   /** The statement that the restore stops before. */
   readonly before?: string;
 }
 
+export interface PlanRequest {
+  readonly target: RestoreTarget;
+  /** The live data stays, so nothing is undone. */
+  readonly isCopy?: boolean;
+}
+
+const NOTHING_UNDONE: UndoneWrites = {
+  transactions: 0,
+  inspected: 0,
+  isAllRead: false,
+  tables: {},
+  schemaChanges: [],
+};
+
 /** @throws UserError if the archive does not lead to the target */
-export async function planRestore(history: History, target: RestoreTarget, work: Work): Promise<RestorePlan> {
+export async function planRestore(history: History, request: PlanRequest, work: Work): Promise<RestorePlan> {
+  const { archive, head } = history;
+  const { installation } = work;
   try {
-    const found = await findPoint(history, target, work);
-    const [route] = await history.routes(found.point);
-    if (route === undefined) throw new UserError(`no base backup leads to ${timeText(found.time)}`);
+    const found = await findPoint(history, request.target, work);
+    const [time, routes] = [archive.clock.shown(found.archiveTime), await history.routes(found.point)];
+    if (routes.length === 0) throw new UserError(`no base backup leads to ${timeText(time)}`);
+    // A route through an earlier restore lacks the erasures that that restore has repeated.
+    const start = Math.min(...routes.flatMap(({ legs }) => legs.map(({ to }) => to.entry)));
+    const author = authorOf(head, await installation.writer(), await readClaim(installation.claim));
     return {
       ...found,
-      ...(await laterWrites(history, found.point, route, work)),
-      archivedUntil: history.head.time,
-      writer: history.head.writer === (await work.installation.writer()) ? 'this' : 'another',
+      time,
+      ...(request.isCopy === true ? NOTHING_UNDONE : await undoneWrites(history, found.point, work)),
+      erasures: await erasuresAfter(history, start - 1, work),
+      readUntil: head.number,
+      archivedUntil: archive.clock.shown(head.time),
+      writer: author === 'this' ? 'this' : 'another',
     };
   } catch (error) {
     if (error instanceof UserError && error.constructor === UserError)
@@ -43,13 +74,13 @@ export async function planRestore(history: History, target: RestoreTarget, work:
   }
 }
 
-async function restorable(history: History): Promise<string> {
-  const windows = (await history.windows()).map(
+/** Says what an archive can restore. */
+export async function restorable(history: History): Promise<string> {
+  const windows = (await shownWindows(history)).map(
     ({ from, until }) => `from ${timeText(from)} to ${timeText(until)}`,
   );
-  return windows.length === 0
-    ? 'No base backup has been completed yet'
-    : `You can restore ${listed(windows.toReversed())}`;
+  if (windows.length > 0) return `You can restore ${listed(windows.toReversed())}`;
+  return history.bases.length === 0 ? 'No base backup has been completed yet' : 'No base backup is intact';
 }
 
 async function findPoint(history: History, target: RestoreTarget, work: Work): Promise<FoundPoint> {
@@ -57,7 +88,10 @@ async function findPoint(history: History, target: RestoreTarget, work: Work): P
     case 'latest':
       return latest(history, work);
     case 'time':
-      return { point: await history.at(target.time), time: target.time };
+    case 'archive-time': {
+      const archiveTime = target.kind === 'time' ? await archiveTimeOf(history, target) : target.time;
+      return { point: await history.at(archiveTime), archiveTime };
+    }
     case 'gtid':
       return atGtid(history, target.gtid, work.signal);
     case 'migration':
@@ -72,11 +106,11 @@ async function latest(history: History, { warn }: Work): Promise<FoundPoint> {
     if ((await history.routes(endOf(last))).length === 0) continue;
     if (last !== history.head)
       warn(
-        `writes after ${timeText(last.time)} cannot be restored: they follow a gap, and have no base backup`,
+        `writes after ${timeText(history.archive.clock.shown(last.time))} cannot be restored: they follow a gap, and have no base backup`,
       );
-    return { point: endOf(last), time: last.time };
+    return { point: endOf(last), archiveTime: last.time };
   }
-  return { point: endOf(history.head), time: history.head.time };
+  return { point: endOf(history.head), archiveTime: history.head.time };
 }
 
 async function atGtid(history: History, gtid: string, signal: AbortSignal): Promise<FoundPoint> {
@@ -86,11 +120,14 @@ async function atGtid(history: History, gtid: string, signal: AbortSignal): Prom
     for await (const open of entriesOf(history.archive, [number, number], signal)) {
       if (open instanceof DamagedArchive) throw open;
       if (await has(open, gtid))
-        found.push({ point: { ...endOf(open.entry), sequence }, time: commitTime(open.entry, sequence) });
+        found.push({
+          point: { ...endOf(open.entry), sequence },
+          archiveTime: commitTime(open.entry, sequence),
+        });
     }
   if (found.length > 1)
     throw new UserError(
-      `${gtid} was used at ${listed(found.map(({ time }) => timeText(time)))}, so give a time`,
+      `${gtid} was used at ${listed(found.map(({ archiveTime }) => timeText(history.archive.clock.shown(archiveTime))))}, so give a time`,
     );
   if (found[0] === undefined) throw new UserError(`the archive has no transaction ${gtid}`);
   return found[0];
@@ -108,14 +145,21 @@ async function beforeMatch(
   { installation, progress, warn, signal }: Work,
 ): Promise<FoundPoint> {
   const matches = matcherOf(target, installation.settings.database);
+  const search = async (open: OpenEntry): Promise<FoundPoint | DamagedArchive | undefined> => {
+    progress(`searching the archive, at ${timeText(history.archive.clock.shown(open.entry.time))}`);
+    const match = await lastMatch(open, matches).catch(onlyDamage);
+    if (match === undefined || match instanceof DamagedArchive) return match;
+    const [{ entry }, { previous: sequence, ...about }] = [open, match];
+    const point =
+      sequence === undefined
+        ? endOf(await history.archive.header(entry.number - 1))
+        : { ...endOf(entry), sequence };
+    return { ...about, point };
+  };
   for await (const open of entriesOf(history.archive, [history.head.number, history.first], signal)) {
-    if (open instanceof DamagedArchive) {
-      warn(`${open.message}, so it was not searched`);
-      continue;
-    }
-    progress(`searching the archive, at ${timeText(open.entry.time)}`);
-    const found = await lastMatch(history, open, matches);
-    if (found !== undefined)
+    const found = open instanceof DamagedArchive ? open : await search(open);
+    if (found instanceof DamagedArchive) warn(`${found.message}, so it was not searched`);
+    else if (found !== undefined)
       return target.kind === 'migration' ? { ...found, before: `the migration V${target.version}` } : found;
   }
   throw new UserError(
@@ -123,26 +167,21 @@ async function beforeMatch(
   );
 }
 
+interface Match extends Required<Omit<FoundPoint, 'point'>> {
+  /** The transaction before it, if that is in the same entry. */
+  readonly previous: number | undefined;
+}
+
 async function lastMatch(
-  history: History,
   open: OpenEntry,
   matches: (statement: string) => boolean,
-): Promise<FoundPoint | undefined> {
-  const { entry } = open;
-  let [previous, found]: [
-    number | undefined,
-    { previous: number | undefined; time: number; before: string } | undefined,
-  ] = [undefined, undefined];
+): Promise<Match | undefined> {
+  let previous: number | undefined;
+  let found: Match | undefined;
   for await (const { statements, sequence } of transactionsOf(open)) {
     const before = statements.find(matches);
-    if (before !== undefined) found = { previous, time: commitTime(entry, sequence), before };
+    if (before !== undefined) found = { previous, archiveTime: commitTime(open.entry, sequence), before };
     previous = sequence;
   }
-  if (found === undefined) return undefined;
-  const { previous: sequence, ...about } = found;
-  const point =
-    sequence === undefined
-      ? endOf(await history.archive.header(entry.number - 1))
-      : { ...endOf(entry), sequence };
-  return { ...about, point };
+  return found;
 }

@@ -35,7 +35,7 @@ export async function writeRelayLog(
     yield MAGIC;
     for (const leg of legs.filter(({ afterEntry, to }) => afterEntry < to.entry))
       for await (const open of chainOf(archive, [leg.afterEntry + 1, leg.to.entry], work.signal)) {
-        work.progress(`reading the binary log, at ${timeText(open.entry.time)}`);
+        work.progress(`reading the binary log, at ${timeText(archive.clock.shown(open.entry.time))}`);
         for await (const events of eventsOf(open))
           yield Buffer.concat(events.flatMap((event) => filter.pass(event, leg)));
       }

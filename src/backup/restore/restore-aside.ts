@@ -12,6 +12,7 @@ import { dataVersion } from '../../database/server/server-version.ts';
 import { TOLERATE_MEMORY_TABLES } from '../../database/tables/memory-tables.ts';
 import { DamagedArchive, type Archive } from '../archive/archive.ts';
 import type { Route } from '../archive/history.ts';
+import { recordDamage } from '../archive/holes.ts';
 import { eventStatuses } from './event-status.ts';
 import { RELAY_LOG, writeRelayLog, type RelayLog } from './relay-log.ts';
 import { unpackBase } from './unpack-base.ts';
@@ -60,12 +61,13 @@ export async function restoreAside<Result>(
 ): Promise<Result> {
   const { routes, scratch, isKept = false, use } = request;
   const { data } = scratch;
-  // A route through an earlier restore would lack the erasures that that restore has repeated.
-  const alike = routes.filter((route) => route.legs.length === routes[0]?.legs.length);
-  const { legs } = await unpackFirstIntact(archive, alike, scratch, work);
+  const { legs } = await unpackFirstIntact(archive, routes, scratch, work);
   // The data has to reach the disk before the swap, and can do so during the replay.
   if (isKept) startTool(['sync', '--file-system', data], scratch, work.signal);
-  const relay = await writeRelayLog(archive, legs, data, work);
+  const relay = await writeRelayLog(archive, legs, data, work).catch(async (error: unknown) => {
+    await recordDamage(archive, error);
+    throw error;
+  });
   const [accounts, options] = [
     join(scratch.scratch, 'accounts.sql'),
     collationLine(data, dataVersion(data) ?? '0.0'),
@@ -121,6 +123,7 @@ async function unpackFirstIntact(
     await unpackBase(archive, route.base, scratch, work);
     return route;
   } catch (error) {
+    await recordDamage(archive, error);
     if (!(error instanceof DamagedArchive) || older.length === 0) throw error;
     work.warn(`${error.message}, so an older base backup is used`);
     return unpackFirstIntact(archive, older, scratch, work);

@@ -1,5 +1,5 @@
 /** Produces the data directory with which a database continues after a restore. */
-import { OperationError } from '../../base/errors.ts';
+import { messageOf, OperationError } from '../../base/errors.ts';
 import { timeText } from '../../base/format.ts';
 import { quotedName } from '../../database/accounts.ts';
 import { restoredPosition, SEQUENCES_PER_RESTORE } from '../../database/backup/restored-data.ts';
@@ -46,10 +46,11 @@ export async function restoreData(history: History, request: DataRequest, work: 
     const erasures = [...plan.erasures, ...(await erasuresAfter(latest, plan.readUntil, work))];
     const ledger = await repeatErasures(session, { ...plan, erasures }, work);
     if (holdsMigrations) await session.run(...holdMigrationsSql(timeText(plan.time)));
-    const number = await nextNumber(
+    const number = await nextRestoreNumber(
       archive,
       Math.max(request.sequence, endOf(latest.head).sequence),
       request,
+      work,
     );
     const { gtid } = restoredPosition(number);
     // With every server id in the state, no former member takes its own old writes for errant transactions.
@@ -93,15 +94,24 @@ export async function repeatErasures(
   return Object.fromEntries(heads.map((row) => [String(row['log']), Number(row['size'])]));
 }
 
-/** The note tells the backup process where the restored data comes from, once it meets that data. */
-async function nextNumber(
+/**
+ * Records the point for the backup process, which meets the restored data later. Without that note the archive gets a gap, so a
+ * store that refuses it does not stop the restore.
+ * @param sequence the highest sequence number that has been used
+ */
+export async function nextRestoreNumber(
   archive: Archive,
   sequence: number,
-  { plan, isCopy }: DataRequest,
+  { plan, isCopy }: Pick<DataRequest, 'plan' | 'isCopy'>,
+  { warn }: Work,
 ): Promise<number> {
   let number = Math.floor(sequence / SEQUENCES_PER_RESTORE) + 1;
   if (isCopy) return number;
   for await (const name of archive.store.list('restore')) number = Math.max(number, numberIn(name) + 1 || 0);
-  while (!(await archive.createNote(restoreName(number), plan.point))) number += 1;
+  try {
+    while (!(await archive.createNote(restoreName(number), plan.point))) number += 1;
+  } catch (error) {
+    warn(`the restored database is not backed up until the store accepts writes: ${messageOf(error)}`);
+  }
   return number;
 }

@@ -10,16 +10,11 @@ const matches = (before: string, statement: string): boolean =>
   matcherOf(parseTarget({ before }, NOW) as Parameters<typeof matcherOf>[0], 'shop')(statement);
 
 test('times are read as people write them', () => {
-  for (const text of [
-    '10 minutes ago',
-    '10m ago',
-    '600 Seconds ago',
-    '2026-03-14 11:50 UTC',
-    '2026-03-14T12:50:00+01:00',
-    '2026-03-14t06:20:00.000-0530',
-  ])
+  for (const text of ['2026-03-14 11:50 UTC', '2026-03-14T12:50:00+01:00', '2026-03-14t06:20:00.000-0530'])
     assert.deepEqual(to(text), { kind: 'time', time: NOW - 600_000 }, text);
-  assert.deepEqual(to('an hour ago'), { kind: 'time', time: NOW - 3_600_000 });
+  for (const text of ['an hour ago', '60 minutes ago', '60m ago', '3600 Seconds ago'])
+    assert.deepEqual(to(text), { kind: 'time', time: NOW - 3_600_000, now: NOW }, text);
+  assert.deepEqual(to('@1773489000000'), { kind: 'archive-time', time: 1773489000000 });
   assert.deepEqual(to('0-2-4711'), { kind: 'gtid', gtid: '0-2-4711' });
 });
 

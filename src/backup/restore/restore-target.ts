@@ -3,7 +3,9 @@ import { UserError } from '../../base/errors.ts';
 
 export type RestoreTarget =
   | { readonly kind: 'latest' }
-  | { readonly kind: 'time'; readonly time: number }
+  /** `now` is set for a time such as "10 minutes ago", and is the present by the same clock. */
+  | { readonly kind: 'time'; readonly time: number; readonly now?: number }
+  | { readonly kind: 'archive-time'; readonly time: number }
   | { readonly kind: 'gtid'; readonly gtid: string }
   | { readonly kind: 'migration'; readonly version: string }
   | { readonly kind: 'statement'; readonly text: string };
@@ -27,11 +29,24 @@ export function parseTarget(
   const text = to?.trim().toLowerCase() ?? 'latest';
   if (text === 'latest') return { kind: 'latest' };
   if (/^0-\d{1,10}-\d{1,16}$/.test(text)) return { kind: 'gtid', gtid: text };
-  const time = relativeTime(text, now) ?? absoluteTime(text);
-  if (time !== undefined) return { kind: 'time', time };
+  const time = timeTarget(text, now);
+  if (time !== undefined) return time;
   throw new UserError(
     `--to is a time such as 2026-03-01T14:05:00Z or "10 minutes ago", or a GTID such as 0-1-4711, not ${JSON.stringify(to)}`,
   );
+}
+
+/** Returns a target as it is sent to the archive, perhaps minutes after it was parsed. */
+export function sentAt(target: RestoreTarget, now: number): RestoreTarget {
+  return target.kind === 'time' && target.now !== undefined ? { ...target, now } : target;
+}
+
+function timeTarget(text: string, now: number): RestoreTarget | undefined {
+  if (/^@\d{1,15}$/.test(text)) return { kind: 'archive-time', time: Number(text.slice(1)) };
+  const past = relativeTime(text, now);
+  if (past !== undefined) return { kind: 'time', time: past, now };
+  const time = absoluteTime(text);
+  return time === undefined ? undefined : { kind: 'time', time };
 }
 
 function relativeTime(text: string, now: number): number | undefined {

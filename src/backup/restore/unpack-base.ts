@@ -1,5 +1,4 @@
 /** Turns a base backup into a data directory that this MariaDB can start on. */
-import { createHash } from 'node:crypto';
 import { mkdir, rm } from 'node:fs/promises';
 import type { Writable } from 'node:stream';
 import { OperationError } from '../../base/errors.ts';
@@ -9,7 +8,8 @@ import { dataVersion, programVersion, refuseDowngrade } from '../../database/ser
 import { DIES_WITH_PARENT, startTool, type ToolEnvironment } from '../../database/server/tools.ts';
 import { needsUpgrade, upgradeData } from '../../database/server/upgrade-data.ts';
 import type { Archive } from '../archive/archive.ts';
-import { baseNames, type Base } from '../archive/format.ts';
+import type { Base } from '../archive/format.ts';
+import { baseContent } from '../archive/holes.ts';
 import type { Work } from './work.ts';
 
 export interface UnpackTarget extends ToolEnvironment {
@@ -46,15 +46,9 @@ async function extract(
   target: UnpackTarget,
   { progress, signal }: Work,
 ): Promise<void> {
-  const name = baseNames(base.id).data;
-  const hash = createHash('sha256');
-  let bytes = 0;
-  const stored = archive.opened(name, (chunk) => {
-    hash.update(chunk);
-    progress(
-      `reading the base backup ${base.id}: ${megabytes((bytes += chunk.length))} of ${megabytes(base.bytes)}`,
-    );
-  });
+  const stored = baseContent(archive, base, (bytes) =>
+    progress(`reading the base backup ${base.id}: ${megabytes(bytes)} of ${megabytes(base.bytes)}`),
+  );
   const mbstream = startTool([...DIES_WITH_PARENT, 'mbstream', '-x', '-C', target.data], target, signal);
   const zstd = startTool([...DIES_WITH_PARENT, 'zstd', '-d'], target, signal, mbstream);
   const { stdin } = zstd.child;
@@ -62,8 +56,6 @@ async function extract(
   const [read, ...tools] = await Promise.allSettled([feed(stored, stdin), mbstream.done, zstd.done]);
   signal.throwIfAborted();
   if (read.status === 'rejected') throw read.reason;
-  if (hash.digest('hex') !== base.sha256)
-    throw archive.damaged(name, bytes < base.bytes ? 'is truncated' : 'is altered');
   for (const result of tools) if (result.status === 'rejected') throw result.reason;
 }
 

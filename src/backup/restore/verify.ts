@@ -3,15 +3,10 @@ import { messageOf, OperationError } from '../../base/errors.ts';
 import { quotedName } from '../../database/accounts.ts';
 import type { ServerSession } from '../../database/server/server-session.ts';
 import type { Archive } from '../archive/archive.ts';
-import {
-  baseNames,
-  compactTime,
-  entryName,
-  numberIn,
-  verificationSchema,
-  type Verification,
-} from '../archive/format.ts';
+import { compactTime, verificationSchema, type Verification } from '../archive/format.ts';
 import { endOf, History } from '../archive/history.ts';
+import { describeHole } from '../archive/hole-names.ts';
+import { findMissing, recheckHoles } from '../archive/holes.ts';
 import { holdArchive } from '../archive/retention.ts';
 import { verifySnapshots } from '../volumes/snapshots/verify-snapshots.ts';
 import { openScratch, restoreAside } from './restore-aside.ts';
@@ -23,7 +18,7 @@ export async function verifyArchive(archive: Archive, work: Work): Promise<Verif
     work.signal.throwIfAborted();
     return { tables: 0, problem: messageOf(error) };
   });
-  const verification = { time: Date.now(), ...result };
+  const verification = { time: archive.clock.now(), ...result };
   await archive
     .createNote(`verified/${compactTime(verification.time)}.json`, verification)
     .catch((error: unknown) => work.warn(`the result could not be recorded: ${messageOf(error)}`));
@@ -41,7 +36,10 @@ async function check(archive: Archive, work: Work): Promise<Pick<Verification, '
   const history = await History.read(archive, (error) => work.warn(error.message));
   const { state } = history.head;
   if (state !== undefined) await archive.readState(state);
-  await warnOfMissing(history, work);
+  await recheckHoles(history, work.signal);
+  // An older object that is missing cannot be brought back, so it is a warning and not a lasting failure.
+  for (const hole of await findMissing(history, history.bases[0]))
+    work.warn(`in ${archive.store.location}, ${describeHole(hole)}`);
   await using scratch = await openScratch(work);
   // Falling back to an older base backup would hide a damaged one.
   const routes = (await history.routes(endOf(history.head))).slice(0, 1);
@@ -51,19 +49,6 @@ async function check(archive: Archive, work: Work): Promise<Pick<Verification, '
     work,
   );
   return { tables, files: await verifySnapshots(archive, work) };
-}
-
-/** The older objects are not read. One that is missing cannot be brought back, so it is a warning and not a lasting failure. */
-async function warnOfMissing({ archive, bases, first }: History, { warn }: Work): Promise<void> {
-  const names = new Set<string>();
-  for await (const name of archive.store.list('base')) names.add(name);
-  for (const { data } of bases.map(({ id }) => baseNames(id)))
-    if (!names.has(data)) warn(archive.damaged(data, 'is missing').message);
-  let expected = first;
-  for await (const name of archive.store.list('log')) {
-    if (numberIn(name) > expected) warn(archive.damaged(entryName(expected), 'is missing').message);
-    expected = numberIn(name) + 1 || expected;
-  }
 }
 
 async function checkTables(session: ServerSession, { installation, progress }: Work): Promise<number> {

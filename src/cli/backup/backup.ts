@@ -85,12 +85,13 @@ function describeStatus(status: BackupStatus, app: App): string[] {
 
 export async function backupList(options: KeyOptions, context: CommandContext): Promise<number> {
   const source = { identities: await readIdentities(options, context) };
-  const { bases, windows, volumes } = await withAccess(options, context, (access) =>
+  const { bases, windows, holes, volumes } = await withAccess(options, context, (access) =>
     access.run('list', { source }),
   );
   if (options.json === true) {
     printJson(context, {
       windows,
+      holes,
       bases: bases.map(({ id, time, gtid, bytes }) => ({ id, time, gtid, bytes })),
       volumes,
     });
@@ -102,6 +103,7 @@ export async function backupList(options: KeyOptions, context: CommandContext): 
       context,
       `${gap === undefined ? '' : `  gap: ${gap}\n`}  from ${timeText(from)} to ${timeText(until)}`,
     );
+  if (holes.length > 0) print(context, ['Damage:', ...holes].join('\n  '));
   if (bases.length > 0) print(context, 'Base backups:');
   for (const { time, bytes, gtid } of bases)
     print(context, `  ${timeText(time).padEnd(24)} ${megabytes(bytes).padStart(12)}  ${gtid}`);

@@ -4,7 +4,7 @@ import { LOCATION_PATTERN } from '../../app/backup-location.ts';
 import { parseTarget, type RestoreTarget } from '../../backup/restore/restore-target.ts';
 import type { VolumeChoice } from '../../backup/volumes/plan-volumes.ts';
 import { UserError } from '../../base/errors.ts';
-import { counted, timeText } from '../../base/format.ts';
+import { counted } from '../../base/format.ts';
 import { planRestore, type FinishedRestore, type PlannedRestore } from '../../client/backup/restore.ts';
 import { connect, onPlatform } from '../../client/connect.ts';
 import { targetFlags } from '../../client/problems.ts';
@@ -12,7 +12,7 @@ import type { CommandContext } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { StepProgress } from '../display/step-progress.ts';
 import { readIdentities, type KeyOptions } from './backup.ts';
-import { describePlan, describePoint, describeVolumes } from './describe-restore.ts';
+import { describePlan, describePoint, describeUndo, describeVolumes } from './describe-restore.ts';
 
 export interface RestoreOptions extends KeyOptions {
   readonly to?: string;
@@ -38,7 +38,7 @@ export async function restore(options: RestoreOptions, context: CommandContext):
   const { plan, volumes, notes, isRebuild } = planned;
   progress.pause();
   const isCopy = options.into !== undefined;
-  for (const line of [...describePlan(plan, isCopy), ...describeVolumes(volumes), ...notes]) say(line);
+  for (const line of [...describePlan(plan, isCopy), ...describeVolumes(volumes, plan), ...notes]) say(line);
   if (options.yes !== true && losesSomething(planned, isCopy)) await requireConsent(context);
 
   const finished = await planned.apply(progress.show);
@@ -90,7 +90,7 @@ async function requireConsent({ stderr: output, interrupted: signal }: CommandCo
 }
 
 function describeResult(
-  { undo, ledger }: FinishedRestore,
+  finished: FinishedRestore,
   planned: PlannedRestore,
   options: RestoreOptions,
 ): string[] {
@@ -104,8 +104,8 @@ function describeResult(
   }
   const flags = `${options.skipVolumes === true ? ' --skip-volumes' : ''}${targetFlags(options)}`;
   return [
-    `The database ${restoredVolumes(planned).length > 0 ? 'and the volumes are' : 'is'} restored.${from === undefined ? ` To undo this: holdfast restore --to ${timeText(undo)}${flags}` : ''}`,
-    ...ledger.map(
+    `The database ${restoredVolumes(planned).length > 0 ? 'and the volumes are' : 'is'} restored.${from === undefined ? ` ${describeUndo(finished, flags)}` : ''}`,
+    ...finished.ledger.map(
       ({ log, lost, checkpoint }) =>
         `The log ${log} continues under a new origin, and ${lost}.${checkpoint === undefined ? '' : ` Its last checkpoint was:\n\n${checkpoint}`}`,
     ),
@@ -135,7 +135,7 @@ async function restoreTable(
   using progress = new StepProgress(context);
   const access = await (await connect(progress.targetOf(options))).backup();
   const source = { identities: await readIdentities(options, context) };
-  const plan = await access.run('plan', { source, target }, progress.show);
+  const plan = await access.run('plan', { source, target, isCopy: true }, progress.show);
   const rows = await access.run('table', { source, plan, table, as }, progress.show);
   progress.pause();
   if (options.json === true) printJson(context, { time: plan.time, table: as, rows });

@@ -1,7 +1,7 @@
 /** Restores an application. Each kind of restore is planned first, so that the caller can show what is lost and ask. */
-import type { RequestOf } from '../../backup/operations.ts';
+import type { RequestOf, RestoreResult } from '../../backup/operations.ts';
 import type { RestorePlan } from '../../backup/restore/plan-restore.ts';
-import type { RestoreTarget } from '../../backup/restore/restore-target.ts';
+import { sentAt, type RestoreTarget } from '../../backup/restore/restore-target.ts';
 import type { VolumesRequest } from '../../backup/volumes/restore-volumes.ts';
 import { messageOf, UserError } from '../../base/errors.ts';
 import { listed, timeText } from '../../base/format.ts';
@@ -22,9 +22,7 @@ export interface PlannedRestore {
   apply(progress: ShowProgress): Promise<FinishedRestore>;
 }
 
-export interface FinishedRestore {
-  /** Restoring to this time undoes the restore. */
-  readonly undo: number;
+export interface FinishedRestore extends Pick<RestoreResult, 'undo' | 'undoTarget' | 'replaced'> {
   /** The logs of the ledger that continue under a new origin. */
   readonly ledger: readonly LostReceipts[];
 }
@@ -45,11 +43,20 @@ export async function planRestore(
   if (rebuild === undefined) return planInPlace(target, to, request, progress);
   const { source, effect } = rebuild;
   const state = await rebuild.run('state', { source }, progress);
-  const plan = await rebuild.run('plan', { source, target: to }, progress);
+  const plan = await rebuild.run(
+    'plan',
+    { source, target: sentAt(to, Date.now()), isCopy: request.into !== undefined },
+    progress,
+  );
   const isOwn = (request.from ?? request.into) === undefined;
   if (isOwn) requireOwn(plan);
   const isUndoable = isOwn && source.isReadOnly !== true;
-  const volumes = await planVolumes(rebuild, request, { source, time: plan.time, isUndoable }, progress);
+  const volumes = await planVolumes(
+    rebuild,
+    request,
+    { source, time: plan.archiveTime, isUndoable },
+    progress,
+  );
   const notes = [
     effect,
     state === null ? NEW_SECRETS : undefined,
@@ -61,8 +68,8 @@ export async function planRestore(
     notes: notes.filter((note) => note !== undefined),
     isRebuild: true,
     async apply(show) {
-      const { undo, ledger } = await rebuild.restore({ plan, volumes }, state, show);
-      return { undo, ledger: lostSinceCheckpoints(state?.checkpoints ?? {}, ledger, plan.time) };
+      const { undo, undoTarget, ledger } = await rebuild.restore({ plan, volumes }, state, show);
+      return { undo, undoTarget, ledger: lostSinceCheckpoints(state?.checkpoints ?? {}, ledger, plan.time) };
     },
   };
 }
@@ -101,9 +108,14 @@ async function planInPlace(
   const client = await connect(target);
   const access = await client.backup();
   const source = { identities: request.identities };
-  const plan = await access.run('plan', { source, target: to }, progress);
+  const plan = await access.run('plan', { source, target: sentAt(to, Date.now()) }, progress);
   requireOwn(plan);
-  const volumes = await planVolumes(access, request, { source, time: plan.time, isUndoable: true }, progress);
+  const volumes = await planVolumes(
+    access,
+    request,
+    { source, time: plan.archiveTime, isUndoable: true },
+    progress,
+  );
   const { migrations, ledger } = access.app;
   const { stops = [] } = volumes ?? {};
   const running =
@@ -116,7 +128,7 @@ async function planInPlace(
     ],
     isRebuild: false,
     async apply(show) {
-      const { undo } = await access.run(
+      const { undo, undoTarget, replaced } = await access.run(
         'restore',
         { source, plan, volumes, holdsMigrations: migrations !== undefined },
         show,
@@ -129,11 +141,13 @@ async function planInPlace(
         };
       if (migrations !== undefined)
         await holdMigrations(client, plan).catch(afterwards('the migrations were not compared with it'));
-      if (ledger === undefined) return { undo, ledger: [] };
+      if (ledger === undefined) return { undo, undoTarget, replaced, ledger: [] };
       show('continuing the ledger');
       const continued = continueLedger(await client.ledger(), target.interrupted);
       return {
         undo,
+        undoTarget,
+        replaced,
         ledger: await continued.catch(afterwards('the ledger still needs holdfast ledger new-origin')),
       };
     },

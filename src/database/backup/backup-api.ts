@@ -14,7 +14,7 @@ type Api = { Bindings: HttpBindings };
 export function backupApi(server: BackupServer): Hono<Api> {
   const api = new Hono<Api>();
   api.onError((error, c) => c.text(messageOf(error), 503));
-  for (const method of ['follow', 'bridge', 'baseResult', 'commit', 'describe'] as const)
+  for (const method of ['follow', 'bridge', 'baseResult', 'commit', 'discard', 'describe'] as const)
     api.post(`/${method}`, async (c) => c.body(JSON.stringify((await server[method](requestOf(c))) ?? null)));
   for (const method of ['readEvents', 'base'] as const)
     api.post(`/${method}`, async (c) => send(c, await server[method](requestOf(c), closed(c)), server.id));

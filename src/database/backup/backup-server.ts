@@ -17,6 +17,8 @@ export interface BackupServer {
   stage(data: Readable | { readonly folder: string }, signal: AbortSignal): Promise<void>;
   /** Has the database continue with the staged data. */
   commit(request: { readonly restore: number }): Promise<void>;
+  /** Deletes the data that a restore has replaced. */
+  discard(request: { readonly restore: number }): Promise<void>;
   describe(): Promise<ServerDescription>;
 }
 
@@ -55,4 +57,6 @@ export interface ServerDescription {
   readonly sequence?: number | undefined;
   /** The number of a restore that it is about to swap in, or else of the last one that it has swapped in. */
   readonly restore?: number | undefined;
+  /** The restores whose replaced data it still has, and the folder with that data. */
+  readonly replaced?: readonly { readonly restore: number; readonly folder: string }[];
 }

@@ -4,6 +4,8 @@
  */
 import { createHash, type Hash } from 'node:crypto';
 import { OperationError } from '../../base/errors.ts';
+import { erasureIn, type Erasure } from '../erasure.ts';
+import { entryTable } from '../ledger-tables.ts';
 
 export const MAGIC = Buffer.from([0xfe, 0x62, 0x69, 0x6e]);
 const HEADER_BYTES = 19;
@@ -27,6 +29,8 @@ const IN_USE = 1;
 const MAX_STATEMENT_BYTES = 1_024;
 const MAX_STATEMENTS = 5_000;
 const MAX_DEFERRED_BYTES = 64 * 1024;
+/** An event has a whole row, so a larger one is passed on in fragments. The first has all that is parsed. */
+const MAX_HELD_BYTES = 4 * MAX_DEFERRED_BYTES;
 
 export interface Transaction {
   readonly gtid: string;
@@ -45,28 +49,33 @@ export interface Transaction {
   fingerprint(): string;
 }
 
-/** Splits a stream that begins at an event. Bytes of an incomplete last event stay in it. */
+/**
+ * Splits a stream that begins at an event. A large event comes in fragments, which `TransactionTracker` follows. Other bytes of an
+ * incomplete last event stay in it.
+ */
 export class EventSplitter {
   #held: Buffer[] = [];
   #size = 0;
   #needed = HEADER_BYTES;
-
-  get heldBytes(): number {
-    return this.#size;
-  }
+  /** The bytes of a large event that are still to come. */
+  #left = 0;
 
   /** @throws OperationError for bytes that are not an event */
   push(chunk: Buffer): Buffer[] {
-    this.#held.push(chunk);
-    this.#size += chunk.length;
-    if (this.#size < this.#needed) return [];
-    let rest = this.#held.length === 1 ? chunk : Buffer.concat(this.#held);
-    const events: Buffer[] = [];
-    for (this.#needed = sizeOf(rest); rest.length >= this.#needed; this.#needed = sizeOf(rest)) {
-      events.push(rest.subarray(0, this.#needed));
-      rest = rest.subarray(this.#needed);
+    const fragment = chunk.subarray(0, this.#left);
+    this.#left -= fragment.length;
+    const events = fragment.length === 0 ? [] : [fragment];
+    const fresh = chunk.subarray(fragment.length);
+    if (fresh.length > 0) this.#held.push(fresh);
+    this.#size += fresh.length;
+    if (this.#size < Math.min(this.#needed, MAX_HELD_BYTES)) return events;
+    let rest = this.#held.length === 1 ? fresh : Buffer.concat(this.#held);
+    for (let size = sizeOf(rest); rest.length >= Math.min(size, MAX_HELD_BYTES); size = sizeOf(rest)) {
+      events.push(rest.subarray(0, size));
+      this.#left = Math.max(0, size - rest.length);
+      rest = rest.subarray(size);
     }
-    [this.#held, this.#size] = [rest.length === 0 ? [] : [rest], rest.length];
+    [this.#held, this.#size, this.#needed] = [rest.length === 0 ? [] : [rest], rest.length, sizeOf(rest)];
     return events;
   }
 }
@@ -125,6 +134,12 @@ class OpenTransaction implements Transaction {
     return this.#isStandalone;
   }
 
+  /** @param left the bytes of the event from this fragment on */
+  addFragment(type: number, fragment: Buffer, left: number): void {
+    if (type === QUERY || ROWS.has(type))
+      this.#readDeferred().update(fragment.subarray(0, Math.max(0, left - CHECKSUM_BYTES)));
+  }
+
   #readDeferred(): Hash {
     const hash = (this.#hash ??= createHash('sha256'));
     for (const event of this.#deferred.splice(0)) {
@@ -147,7 +162,7 @@ function queryIn(event: Buffer): Buffer {
 }
 
 function bodyOf(event: Buffer): Buffer {
-  return event.subarray(HEADER_BYTES, -CHECKSUM_BYTES);
+  return event.subarray(HEADER_BYTES, sizeOf(event) - CHECKSUM_BYTES);
 }
 
 function tableIn(tableMap: Buffer): string {
@@ -159,17 +174,23 @@ function tableIn(tableMap: Buffer): string {
 /** Says for each event of a log which transaction it belongs to. */
 export class TransactionTracker {
   #open: OpenTransaction | undefined;
+  /** The last event: its type, its bytes that are still to come, and whether it ends the transaction. */
+  readonly #event = { type: 0, left: 0, isLast: false };
 
   /** @returns undefined for an event between transactions */
-  add(event: Buffer): { readonly transaction: Transaction; readonly isLast: boolean } | undefined {
-    // A transaction that a crash left incomplete is followed by the next GTID.
-    if (event.readUInt8(4) === GTID)
-      return { transaction: (this.#open = new OpenTransaction(event)), isLast: false };
-    const transaction = this.#open;
-    if (transaction === undefined) return undefined;
-    const isLast = transaction.add(event);
+  add(bytes: Buffer): { readonly transaction: Transaction; readonly isLast: boolean } | undefined {
+    const event = this.#event;
+    if (event.left > 0) this.#open?.addFragment(event.type, bytes, event.left);
+    else {
+      [event.type, event.left] = [bytes.readUInt8(4), sizeOf(bytes)];
+      // A transaction that a crash left incomplete is followed by the next GTID.
+      if (event.type === GTID) this.#open = new OpenTransaction(bytes);
+      event.isLast = event.type !== GTID && this.#open?.add(bytes) === true;
+    }
+    event.left -= bytes.length;
+    const [transaction, isLast] = [this.#open, event.isLast && event.left === 0];
     if (isLast) this.#open = undefined;
-    return { transaction, isLast };
+    return transaction && { transaction, isLast };
   }
 }
 
@@ -197,6 +218,13 @@ export function logHeader(start: Buffer): LogHeader | undefined {
 
 export function isHeartbeat({ tables, hasQuery }: Transaction): boolean {
   return !hasQuery && tables.size === 1 && tables.has('holdfast_heartbeat.beat');
+}
+
+export function erasuresOf(transaction: Transaction): Erasure[] {
+  const { hasQuery, tables } = transaction;
+  // Decoding the statements of every transaction would slow the archiver down.
+  if (!hasQuery && ![...tables].some((table) => table.endsWith(`.${entryTable}`))) return [];
+  return transaction.statements.flatMap((statement) => erasureIn(statement) ?? []);
 }
 
 /** Returns whether it is one of the writes that Holdfast makes even while the application is idle. */

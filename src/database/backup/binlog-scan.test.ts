@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import * as fc from 'fast-check';
 import { logFileStart, transaction } from '../../../test/backup/made-up-log.ts';
-import { EventSplitter } from './binlog-events.ts';
+import { EventSplitter, TransactionTracker } from './binlog-events.ts';
 import { noteUnloggedStart } from './binlog-files.ts';
 import { lastPosition, locate, scan } from './binlog-scan.ts';
 
@@ -39,6 +40,28 @@ test('events are the same however their stream is cut', () => {
       assert.deepEqual(events, new EventSplitter().push(bytes));
       assert.equal(events.length, 10);
     }),
+  );
+});
+
+test('a large row is passed on in fragments, and has the fingerprint that it would have in one piece', () => {
+  const row = 'large'.repeat(200_000);
+  const bytes = Buffer.concat([transaction(1, row), transaction(2, 'b')]);
+  const prints = [row, 'b'].map((one) => createHash('sha256').update(one).digest('hex').slice(0, 16));
+  const nearEnd = fc.nat(250).map((distance) => bytes.length - distance);
+  fc.assert(
+    fc.property(fc.array(fc.oneof(fc.nat(bytes.length), nearEnd)), (places) => {
+      const regular = Array.from({ length: 20 }, (_, index) => index * 100_000);
+      const cuts = [...regular, ...places].toSorted((a, b) => a - b);
+      const [splitter, tracker] = [new EventSplitter(), new TransactionTracker()];
+      const events = cuts.flatMap((at, index) => splitter.push(bytes.subarray(at, cuts[index + 1])));
+      assert.ok(Buffer.concat(events).equals(bytes) && events.every(({ length }) => length < 400_000));
+      const ended = events.map((event) => tracker.add(event)).filter((found) => found?.isLast);
+      assert.deepEqual(
+        ended.map((found) => found?.transaction.fingerprint()),
+        prints,
+      );
+    }),
+    { numRuns: 30 },
   );
 });
 

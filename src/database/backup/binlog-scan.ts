@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { sequenceOf } from '../replication/gtid.ts';
-import { isHousekeeping, MAGIC, type Transaction } from './binlog-events.ts';
+import { erasuresOf, isHousekeeping, MAGIC, type Transaction } from './binlog-events.ts';
 import {
   continuousLogs,
   fileNumber,
@@ -31,6 +31,9 @@ export interface LogBatch {
   readonly stamp: number;
   /** It has nothing that the application wrote. */
   readonly isIdle: boolean;
+  /** How many transactions the application wrote, and how many more are ledger erasures. An agent of Holdfast 0.3 omits both. */
+  readonly writes?: number;
+  readonly erasures?: number;
   /** The file's format event, in base64. */
   readonly format: string;
   readonly size: number;
@@ -51,6 +54,8 @@ export interface LogRead {
   /** Where the next scan continues, as long as the same server runs. */
   readonly cursor: LogOffset;
   readonly isAtEnd: boolean;
+  /** The time on the server's machine, by which the batches are stamped. An agent of Holdfast 0.3 omits it. */
+  readonly clock?: number;
 }
 
 /** One scan returns about this many bytes at most. */
@@ -186,7 +191,7 @@ class Batches {
   }
 
   result(isAtEnd: boolean): LogRead {
-    return { batches: this.#groups.map(batchOf), cursor: this.cursor, isAtEnd };
+    return { batches: this.#groups.map(batchOf), cursor: this.cursor, isAtEnd, clock: Date.now() };
   }
 }
 
@@ -201,10 +206,14 @@ function belongTogether(first: StoredTransaction, next: StoredTransaction): bool
 function batchOf({ file, format, transactions }: Group): LogBatch {
   const [first] = transactions;
   const events = transactions.flatMap((stored) => stored.events ?? []);
+  const written = transactions.filter(({ transaction }) => !isHousekeeping(transaction));
+  const erasures = written.filter(({ transaction }) => erasuresOf(transaction).length > 0).length;
   return {
     position: positionOf((transactions.at(-1) ?? first).transaction),
     stamp: first.transaction.stamp,
-    isIdle: transactions.every(({ transaction }) => isHousekeeping(transaction)),
+    isIdle: written.length === 0,
+    writes: written.length - erasures,
+    erasures,
     format: format.toString('base64'),
     size: transactions.reduce((sum, { start, end }) => sum + end - start, 0),
     content:

@@ -1,5 +1,5 @@
 /** A `BackupServer` that has the server's files and its socket. */
-import { cp, mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
+import { cp, mkdir, rename, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -29,7 +29,13 @@ import {
   type LogRead,
   type ScanLimit,
 } from './binlog-scan.ts';
-import { commitRestore, pendingRestore, replacedData, stagedData } from './restored-data.ts';
+import {
+  commitRestore,
+  pendingRestore,
+  replacedData,
+  replacedRestores,
+  stagedData,
+} from './restored-data.ts';
 
 /** What a server's place in the topology means for backups. */
 export interface BackupRole {
@@ -94,7 +100,7 @@ export class LocalServer implements BackupServer {
     const { file, offset } = limit.committed ?? {};
     // Nothing has committed since the last request, so there is no need to open the log.
     if (cursor !== undefined && cursor.file === file && cursor.offset === offset)
-      return { batches: [], cursor, isAtEnd: true };
+      return { batches: [], cursor, isAtEnd: true, clock: Date.now() };
     const from = cursor ?? (await locate(this.#data, after));
     return from && scan(this.#data, after, from, limit);
   }
@@ -206,19 +212,22 @@ export class LocalServer implements BackupServer {
       await this.#query((session) => session.run('SHUTDOWN')).catch(() => undefined);
   }
 
+  discard({ restore }: { readonly restore: number }): Promise<void> {
+    return rm(replacedData(this.#deps.folder, Math.trunc(restore)), { recursive: true, force: true });
+  }
+
   async describe(): Promise<ServerDescription> {
     const { folder, role } = this.#deps;
     const pending = await pendingRestore(folder);
-    const swapped = (await readdir(folder)).flatMap(
-      (name) => /^data\.before-restore-(\d+)$/.exec(name)?.[1] ?? [],
-    );
+    const swapped = await replacedRestores(folder);
     const position =
       (await role.safeSequence()) === undefined
         ? undefined
         : await this.#query((session) => session.text('@@gtid_binlog_pos')).catch(() => undefined);
     return {
       sequence: position === undefined ? undefined : sequenceOf(position),
-      restore: pending ?? Math.max(0, ...swapped.map(Number)),
+      restore: pending ?? Math.max(0, ...swapped),
+      replaced: swapped.map((restore) => ({ restore, folder: replacedData(folder, restore) })),
     };
   }
 

@@ -63,6 +63,7 @@ export function remoteServer(
       );
     },
     commit: (query) => call('commit', query),
+    discard: (query) => call('discard', query),
     describe: () => call('describe', {}, FOLLOW_TIMEOUT_MS),
   };
 }

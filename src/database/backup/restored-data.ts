@@ -33,15 +33,17 @@ export function replacedData(folder: string, number: number): string {
   return join(folder, `${REPLACED}${number}`);
 }
 
+/** Returns the numbers of the restores whose replaced data is in a server's folder. */
+export async function replacedRestores(folder: string): Promise<number[]> {
+  const names = (await readdir(folder)).filter((name) => name.startsWith(REPLACED));
+  return names.map((name) => Number(name.slice(REPLACED.length))).filter(Number.isInteger);
+}
+
 /** From now on the server's supervisor swaps the staged data in, whatever happens to the caller. */
 export async function commitRestore(folder: string, number: number): Promise<void> {
   await writeFileSafely(join(stagedData(folder), NUMBER_FILE), String(number));
   await rename(stagedData(folder), pendingData(folder));
   await syncFolder(folder);
-  // Deleting takes long, so it is not done while the database is down. The next restore deletes what this leaves.
-  for (const name of await readdir(folder))
-    if (name.startsWith(REPLACED) && name !== `${REPLACED}${number}`)
-      void rm(join(folder, name), { recursive: true }).catch(() => undefined);
 }
 
 /** Returns the number of a restore that is committed and not swapped in yet. */

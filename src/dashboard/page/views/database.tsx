@@ -114,7 +114,7 @@ function Restorable({ backup, now }: { backup: BackupStatus | undefined; now: nu
         To turn that on, add <code>backup: {'{ to: ./backups }'}</code> to holdfast.yaml.
       </Empty>
     );
-  const { from, until, lastBase, verified } = backup;
+  const { from, until, lastBase, verified, gap } = backup;
   if (from === undefined || until === undefined)
     return <Empty title="Nothing can be restored yet">{backup.progress}</Empty>;
   const place = (at: number): string =>
@@ -125,6 +125,7 @@ function Restorable({ backup, now }: { backup: BackupStatus | undefined; now: nu
     'Newest point': ago(until),
     '◆ Last base backup': ago(lastBase),
     'Last verified restore': ago(verified),
+    ...(gap === undefined ? {} : { Gap: gap }),
   };
   return (
     <>

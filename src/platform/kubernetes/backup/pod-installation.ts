@@ -14,6 +14,7 @@ import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import { BACKUP_FOLDERS, REPORT_KEY, SERVERS_VARIABLE, WRITER_VARIABLE } from '../objects/backup-objects.ts';
 import { namesOf, PORTS } from '../objects/names.ts';
 import { stateEntryText } from '../state/state-encoding.ts';
+import { podClaim } from './pod-claim.ts';
 import { PodVolumes } from './pod-volumes.ts';
 
 export async function podClient(env: Environment): Promise<KubeClient> {
@@ -42,6 +43,7 @@ export function podInstallation(
     isLocal: false,
     volumes: new PodVolumes(client, settings, certificate),
     writer: () => Promise.resolve(textIn(env, WRITER_VARIABLE)),
+    claim: podClaim(client, settings.app),
     seed: () => readIfThere(mounted('backup/key')),
     // The pod does not start without its volume.
     withLocation: (open) => open(),

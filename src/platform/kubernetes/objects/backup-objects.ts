@@ -79,11 +79,11 @@ export function backupObjects(input: BackupInput): DesiredObject[] {
   const name = namesOf(app.name).backup;
   const kept = { namespace, labels: labelsOf(app.name, 'backup') };
   const about: ManifestMeta = { ...kept, ...defined({ owner }) };
-  const verbs = settings.volumes === undefined ? ['patch'] : ['patch', 'list'];
+  const verbs = settings.volumes === undefined ? ['get', 'patch'] : ['get', 'patch', 'list'];
   const rules = [{ apiGroups: [''], resources: ['configmaps'], resourceNames: [name], verbs }];
   const annotations = backup.serviceAccountAnnotations;
   const objects = [
-    // The pod writes its report here, and its requests for volume agents.
+    // The pod writes its report here, its claim to the archive, and its requests for volume agents.
     manifest('v1 ConfigMap', name, about, {}),
     ...serviceAccountObjects(name, { ...about, ...defined({ annotations }) }, rules),
     ...(isBucket(backup.to)

@@ -13,6 +13,8 @@ export interface BackupFiles {
   readonly report: string;
   /** The random part of this installation's id. */
   readonly writer: string;
+  /** What tells this installation from its clones. */
+  readonly claim: string;
   /** The location that this installation last wrote to. */
   readonly location: string;
   /** In a staging copy: the location of the original's archive. */
@@ -28,6 +30,7 @@ export function backupFiles({ root, sockets }: StateFolder): BackupFiles {
     folder,
     report: join(folder, 'report.json'),
     writer: join(folder, 'writer'),
+    claim: join(folder, 'claim.json'),
     location: join(folder, 'location'),
     original: join(folder, 'original'),
     stopped: join(folder, 'stopped.json'),

@@ -10,7 +10,8 @@ import { disappeared } from '../../../backup/store/folder-store.ts';
 import { shortDigest } from '../../../base/digest.ts';
 import type { Environment } from '../../../base/environment.ts';
 import { errorCode, UserError } from '../../../base/errors.ts';
-import { readIfThere, replaceFile } from '../../../base/files.ts';
+import { readIfThere, replaceFile, writeFileSafely } from '../../../base/files.ts';
+import { bootId } from '../../../base/process-identity.ts';
 import { adminUser, migratorUser, type Account } from '../../../database/accounts.ts';
 import { groupCertificate } from '../../../database/agent/account-files.ts';
 import type { BackupServer } from '../../../database/backup/backup-server.ts';
@@ -71,6 +72,11 @@ export function machineInstallation(
     isLocal: true,
     volumes: machineVolumes(state, settings.volumes),
     writer: () => writerOf(state),
+    claim: {
+      read: () => readIfThere(files.claim),
+      write: (text) => writeFileSafely(files.claim, text),
+      host: async () => ({ boot: bootId(), device: String((await stat(state.root)).dev) }),
+    },
     seed: () => readIfThere(join(state.generated, KEY_SEED)),
     async withLocation(open) {
       const { to } = settings;

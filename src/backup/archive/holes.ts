@@ -1,0 +1,128 @@
+/**
+ * Finds and records the entries and base backups that are missing or damaged. Holes only correct what Holdfast claims: a restore
+ * tries them anyway, because an object may have been put back.
+ */
+import { createHash } from 'node:crypto';
+import { DamagedArchive, type Archive } from './archive.ts';
+import { baseNames, entryName, numberIn, type Base } from './format.ts';
+import type { History, Route } from './history.ts';
+import { holeName, type Hole } from './hole-names.ts';
+import { chainOf } from './read-log.ts';
+
+/** If the store cannot be written, only this process knows of it. */
+async function recordHole(archive: Archive, hole: Hole): Promise<void> {
+  const name = holeName(hole);
+  if (archive.foundHoles.has(name)) return;
+  const isStored = await archive.store.create(name, Buffer.from('\n')).then(
+    () => true,
+    () => false,
+  );
+  if (!isStored) archive.foundHoles.add(name);
+}
+
+/** Records the object that an error is about, if it is an entry or a base backup. */
+export async function recordDamage(archive: Archive, error: unknown): Promise<void> {
+  const name = error instanceof DamagedArchive ? error.object : '';
+  const id = /^base\/(.+)\.mbstream$/.exec(name)?.[1];
+  if (id !== undefined) await recordHole(archive, { kind: 'base', id });
+  else if (name.startsWith('log/'))
+    await recordHole(archive, { kind: 'log', first: numberIn(name), last: numberIn(name) });
+}
+
+export function isIntact({ base, legs }: Route, holes: readonly Hole[]): boolean {
+  return holes.every((hole) =>
+    hole.kind === 'base'
+      ? hole.id !== base.id
+      : legs.every(({ afterEntry, to }) => hole.last <= afterEntry || hole.first > to.entry),
+  );
+}
+
+/**
+ * Lists the archive to find and record missing objects. It reads none of them.
+ * @param since leaves out what is older than this base backup
+ */
+export async function findMissing(history: History, since: Base | undefined): Promise<Hole[]> {
+  const { archive, bases, head } = history;
+  if (since === undefined) return [];
+  const holes: Hole[] = [];
+  for (const { id } of bases.slice(bases.indexOf(since)))
+    if (!(await archive.store.has(baseNames(id).data))) holes.push({ kind: 'base', id });
+  let expected = since.entry + 1;
+  for await (const name of archive.store.list('log', entryName(since.entry))) {
+    // A listing need not show what is written while it runs.
+    if (numberIn(name) > head.number) break;
+    if (numberIn(name) > expected) holes.push({ kind: 'log', first: expected, last: numberIn(name) - 1 });
+    expected = numberIn(name) + 1 || expected;
+  }
+  for (const hole of holes) await recordHole(archive, hole);
+  return holes;
+}
+
+/** Forgets the holes whose objects have been put back. */
+export async function recheckHoles({ archive, holes, bases }: History, signal: AbortSignal): Promise<void> {
+  for (const hole of holes) {
+    const base = bases.find(({ id }) => hole.kind === 'base' && id === hole.id);
+    const reading =
+      hole.kind === 'log' ? readEntries(archive, hole.first, hole.last, signal) : readBase(archive, base);
+    if (await succeeds(reading)) await archive.store.remove(holeName(hole)).catch(() => undefined);
+  }
+}
+
+/** Reads everything that a route needs, and records what is damaged. */
+export function isReadable(archive: Archive, { base, legs }: Route, signal: AbortSignal): Promise<boolean> {
+  const read = async (): Promise<void> => {
+    await readBase(archive, base);
+    for (const { afterEntry, to } of legs) await readEntries(archive, afterEntry + 1, to.entry, signal);
+  };
+  return succeeds(
+    read().catch(async (error: unknown) => {
+      await recordDamage(archive, error);
+      throw error;
+    }),
+  );
+}
+
+function succeeds(reading: Promise<void>): Promise<boolean> {
+  return reading.then(
+    () => true,
+    (error: unknown) => {
+      if (error instanceof DamagedArchive) return false;
+      throw error;
+    },
+  );
+}
+
+async function readEntries(
+  archive: Archive,
+  first: number,
+  last: number,
+  signal: AbortSignal,
+): Promise<void> {
+  if (first <= last)
+    for await (const { log } of chainOf(archive, [first, last], signal)) for await (const _ of log);
+}
+
+async function readBase(archive: Archive, base: Base | undefined): Promise<void> {
+  if (base !== undefined) for await (const _ of baseContent(archive, base));
+}
+
+/**
+ * Streams a base backup, decrypted.
+ * @param onBytes receives the number of stored bytes that have been read so far
+ * @throws DamagedArchive at its end, unless it is exactly what was stored
+ */
+export async function* baseContent(
+  archive: Archive,
+  base: Base,
+  onBytes?: (bytes: number) => void,
+): AsyncGenerator<Uint8Array, void> {
+  const [name, hash] = [baseNames(base.id).data, createHash('sha256')];
+  let bytes = 0;
+  yield* archive.opened(name, (chunk) => {
+    hash.update(chunk);
+    bytes += chunk.length;
+    onBytes?.(bytes);
+  });
+  if (hash.digest('hex') !== base.sha256)
+    throw archive.damaged(name, bytes < base.bytes ? 'is truncated' : 'is altered');
+}

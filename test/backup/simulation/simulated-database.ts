@@ -1,0 +1,124 @@
+/** A database whose state is a list of rows, with a binary log that can be purged, and the data that restores have replaced. */
+import { Readable } from 'node:stream';
+import type { BackupServer, FollowResult } from '../../../src/database/backup/backup-server.ts';
+import type { LogBatch, LogPosition, LogRead } from '../../../src/database/backup/binlog-scan.ts';
+import { restoredPosition, SEQUENCES_PER_RESTORE } from '../../../src/database/backup/restored-data.ts';
+import { FORMAT, transaction } from '../made-up-log.ts';
+
+export interface Data {
+  rows: string[];
+  /** The position before the log's first transaction. */
+  start: LogPosition;
+  log: { sequence: number; row: string; stamp: number }[];
+  sequence: number;
+}
+
+function positionOf({ sequence, row }: Data['log'][number]): LogPosition {
+  return { gtid: `0-1-${sequence}`, print: row };
+}
+
+export class SimulatedDatabase implements BackupServer {
+  readonly id = 'database';
+  data: Data = { rows: [], start: { gtid: '', print: 'binlog.000001' }, log: [], sequence: 0 };
+  readonly replaced = new Map<number, Data>();
+  isRunning = true;
+  onDiscard: (restore: number, data: Data) => Promise<void> = () => Promise.resolve();
+  readonly #clock: () => number;
+  #base = { gtid: '', bytes: 0 };
+  #run = 0;
+
+  constructor(clock: () => number) {
+    this.#clock = clock;
+  }
+
+  write(row: string): void {
+    const { data } = this;
+    data.rows = [...data.rows, row];
+    data.log.push({ sequence: (data.sequence += 1), row, stamp: Math.floor(this.#clock() / 1_000) * 1_000 });
+  }
+
+  purge(): void {
+    this.data.start = { gtid: `0-1-${this.data.sequence}`, print: 'binlog.000002' };
+    this.data.log = [];
+  }
+
+  replace(data: Data): void {
+    [this.data, this.#run] = [data, this.#run + 1];
+  }
+
+  swapIn(rows: string[], restore: number): void {
+    this.replaced.set(restore, this.data);
+    this.replace({
+      rows,
+      start: restoredPosition(restore),
+      log: [],
+      sequence: restore * SEQUENCES_PER_RESTORE,
+    });
+  }
+
+  #read({ start, log }: Data, after: LogPosition): LogRead | undefined {
+    const isAfter = ({ gtid, print }: LogPosition): boolean => gtid === after.gtid && print === after.print;
+    const index = [start, ...log.map(positionOf)].findIndex(isAfter);
+    if (index < 0) return undefined;
+    const batches = log.slice(index).map((one): LogBatch => {
+      const events = transaction(one.sequence, one.row);
+      const content = {
+        format: FORMAT.toString('base64'),
+        size: events.length,
+        content: events.toString('base64'),
+      };
+      return {
+        position: positionOf(one),
+        stamp: one.stamp,
+        isIdle: false,
+        writes: 1,
+        erasures: 0,
+        ...content,
+      };
+    });
+    return { batches, cursor: { file: 'binlog', offset: 0 }, isAtEnd: true, clock: this.#clock() };
+  }
+
+  async follow({ after }: Parameters<BackupServer['follow']>[0]): Promise<FollowResult> {
+    if (!this.isRunning) return { kind: 'not-primary' };
+    const read = after && this.#read(this.data, after);
+    if (read !== undefined) return { kind: 'read', run: String(this.#run), ...read };
+    const positions = this.data.log.map(positionOf);
+    return { kind: 'broken', first: positions[0], last: positions.at(-1) ?? this.data.start };
+  }
+
+  async bridge({ after, beforeRestore = 0 }: Parameters<BackupServer['bridge']>[0]): Promise<LogRead | null> {
+    const data = this.replaced.get(beforeRestore);
+    return (data && this.#read(data, after)) ?? null;
+  }
+
+  async base(): Promise<Readable> {
+    const content = Buffer.from(JSON.stringify(this.data.rows));
+    this.#base = { gtid: this.data.sequence === 0 ? '' : `0-1-${this.data.sequence}`, bytes: content.length };
+    return Readable.from([content]);
+  }
+
+  async baseResult(): ReturnType<BackupServer['baseResult']> {
+    return this.#base;
+  }
+
+  async discard({ restore }: { restore: number }): Promise<void> {
+    const data = this.replaced.get(restore);
+    if (data !== undefined) await this.onDiscard(restore, data);
+    this.replaced.delete(restore);
+  }
+
+  async describe(): ReturnType<BackupServer['describe']> {
+    return {
+      replaced: [...this.replaced.keys()].map((restore) => ({ restore, folder: `before-${restore}` })),
+    };
+  }
+
+  readonly readEvents = notSimulated;
+  readonly stage = notSimulated;
+  readonly commit = notSimulated;
+}
+
+function notSimulated(): Promise<never> {
+  return Promise.reject(new Error('the simulation has no large transactions, and swaps data in by itself'));
+}
