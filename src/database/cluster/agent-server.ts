@@ -18,7 +18,7 @@ import type { ServerSupervisor } from '../server/server-supervisor.ts';
 import { ToolFailure } from '../server/tools.ts';
 import { GROUP_CERTIFICATE } from './group-certificate.ts';
 import { serverPaths } from '../server/server-config.ts';
-import { clonedPosition, receiveClone, type CloneTarget } from './clone.ts';
+import { clonedPosition, receiveClone, settleSwap, type CloneTarget } from './clone.ts';
 import type { MemberAddress, MemberServer } from './member.ts';
 import { relayLogs, replayRelayLog } from '../recovery/relay-replay.ts';
 import { ServerSession } from '../server/server-session.ts';
@@ -76,6 +76,8 @@ export class AgentServer implements MemberServer {
   #stored: DataReport | undefined;
   /** The system tablespace that the running server has open, and whether it was still in place at the last poll. */
   #opened: { readonly file: string | undefined; readonly at: number; readonly isThere: boolean } | undefined;
+  /** Resolves when a clone that the previous agent was installing is in place, or undone. */
+  #settled: Promise<void> | undefined;
   #failedStarts = 0;
   #damage: string | undefined;
   obstacle: string | undefined;
@@ -122,6 +124,7 @@ export class AgentServer implements MemberServer {
   /** The stamp takes precedence over the history file, which is outside the data directory and may outlive it. */
   async #read(): Promise<DataReport> {
     const { place, recordFile } = this.#deps;
+    await (this.#settled ??= settleSwap(place.folder).catch(() => undefined));
     const stored = await storedData(place.folder);
     const { hasData, stamp } = stored;
     const noted = await readIfThere(this.#history);
@@ -191,7 +194,7 @@ export class AgentServer implements MemberServer {
     await supervisor.start().catch((error: unknown) => {
       // Before an upgrade, another server is the first to open the data.
       if (error instanceof ToolFailure)
-        this.noteFailure(diagnose({ code: 1, signal: null, log: error.stderr }));
+        this.noteFailure(diagnose({ code: 1, signal: error.signal, log: error.stderr }));
       throw error;
     });
     this.#opened = { file: await this.#systemTablespace(), at: 0, isThere: true };

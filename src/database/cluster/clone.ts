@@ -26,6 +26,9 @@ export interface CloneTarget extends ToolEnvironment {
 /** The file in which mariadb-backup records the clone's position. Its name depends on the release. */
 const INFO_FILES = ['mariadb_backup_binlog_info', 'xtrabackup_binlog_info'];
 
+/** The suffix that the former data has while a clone takes its place. */
+const REPLACING = '.replacing';
+
 interface CloneSource {
   readonly place: ToolEnvironment;
   readonly socketPath: string;
@@ -74,6 +77,7 @@ export async function receiveClone<T>(
   const { folder, openCloneStream } = target;
   await mkdir(folder, { recursive: true, mode: 0o700 });
   const { data } = serverPaths(folder);
+  await settleSwap(folder);
   const unfinished = await unfinishedFolder(data);
   try {
     const stream = await openCloneStream(member, signal);
@@ -90,8 +94,9 @@ export async function receiveClone<T>(
     refuseDowngrade(`the data of ${member.id}`, dataVersion(unfinished), version);
     await startTool(['mariadb-backup', '--prepare', `--target-dir=${unfinished}`], target, signal).done;
     const seen = await inspect(unfinished);
-    await keepReplaced(data, isRedundant);
+    if (existsSync(data)) await rename(data, `${data}${REPLACING}`);
     await rename(unfinished, data);
+    await settleSwap(folder, { isRedundant });
     return seen;
   } finally {
     await rm(unfinished, { recursive: true, force: true });
@@ -99,15 +104,23 @@ export async function receiveClone<T>(
 }
 
 /**
- * Moves the former data to `data.replaced`, or to `data.replaced-2` and so on, and never overwrites one. Redundant data
- * is kept only in the first.
+ * Completes the swap of a clone for the former data, or undoes it if it was interrupted before the clone was in place. Otherwise a kill at
+ * that moment would make an intact volume look empty.
+ *
+ * The former data moves to `data.replaced`, or to `data.replaced-2` and so on, and never overwrites one. Redundant data is kept only in
+ * the first.
+ * @param folder the server's own folder
  */
-async function keepReplaced(data: string, isRedundant: boolean): Promise<void> {
-  if (!existsSync(data)) return;
+export async function settleSwap(folder: string, { isRedundant = false } = {}): Promise<void> {
+  const { data } = serverPaths(folder);
+  const former = `${data}${REPLACING}`;
+  if (!existsSync(former)) return;
+  if (!existsSync(data)) return rename(former, data);
   let kept = `${data}.replaced`;
   for (let number = 2; existsSync(kept); number += 1) kept = `${data}.replaced-${number}`;
-  await rename(data, kept);
-  if (isRedundant && kept !== `${data}.replaced`) await rm(kept, { recursive: true });
+  await rename(former, kept);
+  // Deleting takes long, and the caller has yet to record the clone's position.
+  if (isRedundant && kept !== `${data}.replaced`) void rm(kept, { recursive: true }).catch(() => undefined);
 }
 
 /** Returns the GTID position of a clone. */

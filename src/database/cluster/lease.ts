@@ -72,7 +72,11 @@ export interface DatabaseLease {
    * stop. It sets `one` only when it has all of their writes on its own disk.
    */
   readonly writers: 'one' | 'all' | 'closing';
-  /** With `writers: all`, a position that each member had on its disk, by which an older volume is told from one that lagged. */
+  /**
+   * On Galera, the members whose volumes may have the only copy of an acknowledged write. Each has a position that it had on its
+   * disk, by which an older volume is told from one that lagged. A member is listed before its first write, and a single writer
+   * stays until its successor has all of its writes on disk.
+   */
   readonly flushed: Readonly<Record<string, string>>;
   /** All members, while some agents were started with fewer. The controller writes it. See added-members.ts. */
   readonly members: readonly MemberSettings[] | null;

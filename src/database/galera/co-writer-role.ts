@@ -92,7 +92,7 @@ export class CoWriterRole {
   /** The lease names a member before its first write, so that after a crash of all servers nobody waits for one that has never written. */
   get #isKnown(): boolean {
     const { keeper, self } = this.#deps;
-    return keeper.lease?.primary === self.id || keeper.lease?.flushed[self.id] !== undefined;
+    return keeper.lease?.flushed[self.id] !== undefined;
   }
 
   async #flush(session: ServerSession, status: WsrepStatus): Promise<void> {

@@ -23,19 +23,32 @@ interface Surroundings {
   readonly clock: () => number;
   readonly kill?: () => void;
   readonly change?: (fields: LeaseChange) => Promise<boolean>;
+  /** Called once the server's process runs. */
+  readonly onStart?: () => Promise<void>;
 }
 
 /** Creates the member `a`, which bootstraps the cluster. Its server always reports that it is synced. */
-function memberWith({ lease, run, clock, kill, change = done }: Surroundings): GaleraMember {
+function memberWith({ lease, run, clock, kill, change = done, onStart }: Surroundings): GaleraMember {
   const session = { run, rows: async () => ROWS, close: () => undefined };
   const keeper = {
     follow: done,
     onChange: () => done,
     change,
-    insist: done,
+    insist: change,
     stretch: Number,
     relax: Number,
     timeoutsAfter: () => null,
+  };
+  const process = {
+    isRunning: false,
+    ended: new Promise(() => undefined),
+    kill,
+    connect: async () => session,
+    describe: async () => ({ hasData: true }),
+  };
+  const start = async (): Promise<void> => {
+    process.isRunning = true;
+    await onStart?.();
   };
   return new GaleraMember({
     self: { id: 'a' },
@@ -46,14 +59,8 @@ function memberWith({ lease, run, clock, kill, change = done }: Surroundings): G
     keeper: Object.defineProperty(keeper, 'lease', { get: lease }),
     server: {
       position: async () => ({ uuid: UUID, seqno: 17 }),
-      run: done,
-      process: {
-        isRunning: true,
-        ended: new Promise(() => undefined),
-        kill,
-        connect: async () => session,
-        describe: async () => ({ hasData: true }),
-      },
+      run: start,
+      process,
     },
     clock,
     log: () => undefined,
@@ -67,13 +74,16 @@ test("a writer that waited for the previous writer's eviction keeps the clients 
   const run = async (...statements: string[]): Promise<void> => {
     // Catching up takes about as long as a server status stays fresh.
     if (statements.some((sql) => sql.includes('wsrep_sync_wait'))) now += 990;
-    if (!statements.some((sql) => sql.startsWith('FLUSH'))) return;
+  };
+  const change = async ({ state }: LeaseChange): Promise<boolean> => {
+    if (state !== 'active') return true;
     answers.push(member.acceptsWrites);
     now += 50;
     answers.push(member.acceptsWrites);
     over.abort();
+    return true;
   };
-  const member = memberWith({ lease: () => PROMOTING, run, clock: () => now });
+  const member = memberWith({ lease: () => PROMOTING, run, clock: () => now, change });
   await member.run(AbortSignal.any([over.signal, AbortSignal.timeout(30_000)]));
   assert.deepEqual(answers, [true, true]);
 });
@@ -85,8 +95,8 @@ test('a writer keeps its clients when a slow disk and a slow lease store togethe
   const run = async (...statements: string[]): Promise<void> => {
     if (statements.some((sql) => sql.startsWith('FLUSH'))) now += 600;
   };
-  const change = async ({ flushed }: LeaseChange): Promise<boolean> => {
-    if (flushed === undefined) return true;
+  const change = async ({ flushed, standby, epoch }: LeaseChange): Promise<boolean> => {
+    if (flushed === undefined || standby === undefined || epoch !== undefined) return true;
     now += 450;
     acceptsWrites = member.acceptsWrites;
     over.abort();
@@ -101,9 +111,12 @@ test('a writer keeps its clients when a slow disk and a slow lease store togethe
 test('a writer whose server hangs during a failover kills that server', async () => {
   const over = new AbortController();
   let [lease, now, unanswered, isKilled] = [PROMOTING, 0, 0, false];
-  const run = async (...statements: string[]): Promise<void> => {
-    if (lease.primary === 'a' && !statements.some((sql) => sql.startsWith('FLUSH'))) return;
-    lease = { ...lease, primary: 'b', epoch: 2 };
+  const change = async ({ state }: LeaseChange): Promise<boolean> => {
+    if (state === 'active') [lease, now] = [{ ...lease, primary: 'b', epoch: 2 }, now + 5_000];
+    return true;
+  };
+  const run = async (): Promise<void> => {
+    if (lease.primary === 'a') return;
     now += 5_000;
     if ((unanswered += 1) > 5) over.abort();
     throw Object.assign(new Error('no response within 5000 ms'), { fatal: true });
@@ -112,8 +125,41 @@ test('a writer whose server hangs during a failover kills that server', async ()
     isKilled = true;
     over.abort();
   };
-  await memberWith({ lease: () => lease, run, clock: () => now, kill }).run(
+  await memberWith({ lease: () => lease, run, clock: () => now, kill, change }).run(
     AbortSignal.any([over.signal, AbortSignal.timeout(30_000)]),
   );
   assert.ok(isKilled);
+});
+
+test('a writer is in the lease before its first write, and takes none if it cannot get there', async () => {
+  for (const isRecorded of [true, false]) {
+    const over = new AbortController();
+    const steps: unknown[] = [];
+    const run = async (...statements: string[]): Promise<void> =>
+      void steps.push(...statements.filter((sql) => /^FLUSH|read_only/.test(sql)));
+    const change = async ({ writers, flushed }: LeaseChange): Promise<boolean> => {
+      if (writers === undefined) return true;
+      steps.push(flushed);
+      over.abort();
+      return isRecorded;
+    };
+    const lease = { ...PROMOTING, flushed: { b: `${UUID}:17` } };
+    await memberWith({ lease: () => lease, run, clock: () => 0, change }).run(
+      AbortSignal.any([over.signal, AbortSignal.timeout(30_000)]),
+    );
+    const opening = isRecorded ? ['SET GLOBAL read_only = 0'] : [];
+    assert.deepEqual(steps, ['FLUSH NO_WRITE_TO_BINLOG ENGINE LOGS', { a: `${UUID}:17` }, ...opening]);
+  }
+});
+
+test('a server that a failed start has left running is killed', async () => {
+  const over = new AbortController();
+  await memberWith({
+    lease: () => PROMOTING,
+    run: async () => undefined,
+    clock: () => 0,
+    onStart: () => Promise.reject(new Error('no response within 2000 ms')),
+    kill: () => over.abort(),
+  }).run(AbortSignal.any([over.signal, AbortSignal.timeout(30_000)]));
+  assert.ok(over.signal.aborted);
 });

@@ -234,6 +234,7 @@ export class GaleraMember implements ClusterMember {
     this.#deps.log('its server has exited', 'warn');
     this.#running?.session.close();
     this.#running = undefined;
+    this.#lastStatus = undefined;
     this.#problems.forget();
     this.#entry.onExited();
     this.#coWriter.onExited();

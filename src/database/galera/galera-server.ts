@@ -10,7 +10,7 @@ import { wasNotClosed } from '../server/binlog-recovery.ts';
 import { diagnose } from '../server/diagnosis.ts';
 import { offlineServer } from '../server/offline-server.ts';
 import { serverPaths } from '../server/server-config.ts';
-import { startTool, ToolFailure } from '../server/tools.ts';
+import { DIES_WITH_PARENT, startTool, ToolFailure } from '../server/tools.ts';
 import { tablesFingerprint } from '../tables/tables-fingerprint.ts';
 import { recoveredPosition, savedState, type GaleraPosition } from './position.ts';
 import { writeSstScript } from './sst-script.ts';
@@ -62,6 +62,7 @@ export class GaleraServer {
     // Writes made outside Galera have no sequence numbers.
     if (history !== GALERA || damage !== undefined) return undefined;
     const args = [
+      ...DIES_WITH_PARENT,
       ...offlineServer(data, place),
       '--binlog-format=ROW',
       '--wsrep-on=ON',
@@ -77,7 +78,7 @@ export class GaleraServer {
       return recoveredPosition(await startTool(args, place, signal).done);
     } catch (error) {
       if (error instanceof ToolFailure)
-        this.process.noteFailure(diagnose({ code: 1, signal: null, log: error.stderr }));
+        this.process.noteFailure(diagnose({ code: 1, signal: error.signal, log: error.stderr }));
       throw error;
     }
   }

@@ -12,6 +12,7 @@ import { claimOf, type DatabaseLease } from '../cluster/lease.ts';
 import type { MemberState, RunningServer } from '../cluster/member.ts';
 import type { WsrepStatus } from './wsrep-status.ts';
 import type { GaleraDependencies } from './dependencies.ts';
+import { flushedPositions } from './last-writers.ts';
 import { nextStart, reportsOf, type NextStart, type GaleraPeer } from './next-start.ts';
 import { parsePosition, positionText, type GaleraPosition } from './position.ts';
 
@@ -92,7 +93,9 @@ export class JoinerRole {
 
   /** Takes the next step while this member has no running server. */
   async begin(lease: DatabaseLease): Promise<Started | undefined> {
-    const { clock } = this.#deps;
+    const { clock, server } = this.#deps;
+    // A start that has failed may have left its server running, and the position cannot be read beside it.
+    if (server.process.isRunning) return void server.process.kill();
     // The other members need this position even while this one is backing off.
     await this.#readPosition();
     if (this.#position === undefined || clock() < this.#startsAt) return undefined;
@@ -141,9 +144,10 @@ export class JoinerRole {
       return state === undefined ? !(await hasEnded(member)) : state.life !== undefined;
     });
     if (mayReunite && (await Promise.all(mayReturn)).includes(true)) return;
-    const next = await this.#next(lease, status.position ?? null);
-    if (next.kind === 'ask') return this.#askOperator(next, lease);
-    if (next.kind === 'begin' && this.#bootstrappedAt === undefined) return this.#bootstrap(lease, running);
+    // A server that has no position yet says nothing about its volume, so it stops and the position is read from there.
+    const next = status.position && (await this.#next(lease, status.position));
+    if (next?.kind === 'ask') return this.#askOperator(next, lease);
+    if (next?.kind === 'begin' && this.#bootstrappedAt === undefined) return this.#bootstrap(lease, running);
     // A server whose donor left in the middle of IST ignores the bootstrap, and only a restart helps.
     if (clock() - (this.#bootstrappedAt ?? -Infinity) < keeper.stretch(TIMING.reunion)) return;
     log('kills its server to rejoin the other members', 'warn');
@@ -181,11 +185,13 @@ export class JoinerRole {
     const { keeper, self } = this.#deps;
     const epoch = nextEpoch(lease, this.#reports);
     const isNew = how === 'begin-anew';
+    const own = this.#reports.find(({ id }) => id === self.id)?.data?.position ?? null;
+    // Only a position that was read from the disk survives the next crash.
+    const flushed = this.#position === undefined ? {} : { flushed: flushedPositions(lease, [self.id, own]) };
     // A lost lease gets a position at once, because without one the next start would create a new cluster.
-    const position = lease.position ?? this.#reports.find(({ id }) => id === self.id)?.data?.position ?? null;
     const data = isNew
-      ? { position: null, history: randomUUID(), alone: false }
-      : { position, history: lease.history ?? randomUUID() };
+      ? { position: null, flushed: {}, history: randomUUID(), alone: false }
+      : { position: lease.position ?? own, ...flushed, history: lease.history ?? randomUUID() };
     const isDone = await keeper.change({ ...claimOf(self.id, epoch), ...data }, lease);
     if (isDone && isNew) this.#position = null;
     return isDone;

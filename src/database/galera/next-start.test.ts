@@ -94,13 +94,35 @@ test("without the writer's volume the others continue only if they must have app
   assert.equal(kindOf(6, { activity: 'idle' }), 'ask');
 });
 
+test("the last writes are expected on the former writer's volume until its successor has recorded its own", () => {
+  const kindOf = (former: number | null, lease: Partial<DatabaseLease>): string =>
+    next([standing('c', 8_276), standing('a', former), standing('b', 8_172)], {
+      primary: 'b',
+      state: 'promoting',
+      position: `${CLUSTER}:8180`,
+      flushed: { a: `${CLUSTER}:8180` },
+      ...lease,
+    }).kind;
+  assert.equal(kindOf(8_189, {}), 'begin', 'b was killed before it had caught up');
+  assert.equal(kindOf(8_179, {}), 'ask');
+  assert.equal(kindOf(null, {}), 'ask');
+  assert.equal(kindOf(null, { primary: 'c' }), 'ask', 'c is past the position, but may lack later writes');
+  assert.equal(kindOf(8_189, { primary: null, state: 'released' }), 'begin', 'the right volume is back');
+  assert.equal(
+    kindOf(8_189, { state: 'active' }),
+    'ask',
+    'b is of an earlier release, and its volume is older',
+  );
+  assert.equal(kindOf(8_189, { primary: null, flushed: {} }), 'ask', 'any of them may have been the writer');
+});
+
 test('after `writers: all`, any lost volume may have had the last write', () => {
   const kindOf = (lease: Partial<DatabaseLease>, runs = false): string =>
     next([standing('a', 7, { runs }), standing('b', null), standing('c', 7)], {
       flushed: { b: `${CLUSTER}:3` },
       ...lease,
     }).kind;
-  assert.equal(kindOf({ writers: 'one' }), 'begin');
+  assert.equal(kindOf({ writers: 'one', flushed: {} }), 'begin');
   assert.equal(kindOf({ writers: 'all', flushed: {} }), 'begin', 'b has never accepted writes');
   assert.equal(kindOf({ writers: 'all' }), 'ask');
   assert.equal(kindOf({ writers: 'closing' }), 'ask');

@@ -6,6 +6,7 @@
 import type { DatabaseLease } from '../cluster/lease.ts';
 import type { DataReport, MemberReport, Undecided } from '../recovery/data-report.ts';
 import { chosenByOperator, firstStart, isRolledBack, type NewHistory } from '../recovery/first-start.ts';
+import { lastWriters } from './last-writers.ts';
 import { parsePosition, type GaleraPosition } from './position.ts';
 
 /** What is known about a member. */
@@ -138,20 +139,17 @@ function restartCluster({ self, others, order, lease }: GaleraView): NextStart {
 
 /**
  * Galera acknowledges a write once the writer has committed it and the others have received it. Their disks get it a moment later, so
- * after a crash of all servers only the writer's is certain to have it. With `writers: all`, that can be any member that the lease knows. A server that still
- * runs has applied all that it received.
+ * after a crash of all servers only the writer's is certain to have it. A server that still runs has applied all that it received.
  */
-function isComplete(
-  all: readonly GaleraPeer[],
-  { primary, position, activity, writers: mode, flushed }: DatabaseLease,
-  least: GaleraPosition,
-): boolean {
+function isComplete(all: readonly GaleraPeer[], lease: DatabaseLease, least: GaleraPosition): boolean {
+  const { position, activity } = lease;
   const current = all.filter((member) => hasReached(member, least));
+  const writers = lastWriters(lease);
   const isIntact = (member: GaleraPeer): boolean => {
-    if (primary === null || position === null || member.id === primary) return current.includes(member);
-    if (mode === 'one' || flushed[member.id] === undefined) return true;
-    // Another writer may have lagged behind the primary, so it is measured against its own last position.
-    const own = parsePosition(flushed[member.id] ?? null);
+    if (writers === undefined) return current.includes(member);
+    if (writers[member.id] === undefined) return true;
+    // An intact volume may lag behind the lease's position, so each is measured against what it had itself.
+    const own = parsePosition(writers[member.id]);
     return hasReached(member, own?.uuid === least.uuid ? own : { ...least, seqno: 0 });
   };
   if (all.every(isIntact)) return true;

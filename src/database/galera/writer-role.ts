@@ -14,6 +14,7 @@ import type { MemberState, RunningServer } from '../cluster/member.ts';
 import { SwitchoverGate } from '../cluster/switchover-gate.ts';
 import { isFatal } from '../server-error.ts';
 import type { GaleraDependencies } from './dependencies.ts';
+import { flushedPositions } from './last-writers.ts';
 import { positionText } from './position.ts';
 import { durablePosition, type WsrepStatus } from './wsrep-status.ts';
 
@@ -110,7 +111,10 @@ export class WriterRole {
     }
     if (!(await this.#gate.close(running.session, lease))) return;
     this.isOpen = false;
-    this.#followWrites(await pollStatus());
+    const status = await pollStatus();
+    this.#followWrites(status);
+    // The server may still be killed during its shutdown, and the lease must not get ahead of its disk.
+    await durablePosition(running.session, status);
     await this.#deps.keeper.change(
       { activity: 'final', position: this.#lastWrite.position ?? lease.position },
       { epoch: lease.epoch },
@@ -148,7 +152,7 @@ export class WriterRole {
     lease: DatabaseLease,
     running: RunningServer,
     status: WsrepStatus,
-    pollStatus: () => Promise<unknown>,
+    pollStatus: () => Promise<WsrepStatus>,
   ): Promise<void> {
     const { self, log } = this.#deps;
     if (lease.primary !== self.id) {
@@ -159,10 +163,10 @@ export class WriterRole {
         await this.#recordProgress(lease, running, status, pollStatus);
     } else if (status.isSynced && (await this.#isOnlyWriter(lease))) {
       await running.session.run(CATCH_UP);
-      // Catching up lasts until the previous writer is evicted. The earlier status would expire just as the first
-      // clients connect, and disconnect them.
+      if (!(await this.#recordWriter(lease, running, await pollStatus()))) return;
+      // The earlier status could expire just as the first clients connect, and disconnect them.
       await pollStatus();
-      await this.#open(lease, running, status);
+      await this.#open(lease, running);
       log('is the primary and accepts writes');
     }
   }
@@ -225,9 +229,24 @@ export class WriterRole {
     return keeper.change({ renewals: lease.renewals + 1 }, lease);
   }
 
-  /** Makes the server writable. It must already have applied all of the cluster's writes. */
-  async #open(lease: DatabaseLease, { session }: RunningServer, status: WsrepStatus): Promise<void> {
-    const { keeper } = this.#deps;
+  /**
+   * Records that the last writes are on this member's disk from now on, which must precede its first write. The server must already
+   * have applied all of the cluster's writes.
+   * @returns false if another member has become the primary
+   */
+  async #recordWriter(
+    lease: DatabaseLease,
+    { session }: RunningServer,
+    status: WsrepStatus,
+  ): Promise<boolean> {
+    const { keeper, self, isMultiPrimary } = this.#deps;
+    const position = await durablePosition(session, status);
+    const writers = isMultiPrimary ? 'all' : 'one';
+    const flushed = flushedPositions({ ...lease, writers }, [self.id, position]);
+    return keeper.insist({ position, flushed, activity: 'busy', writers }, lease);
+  }
+
+  async #open(lease: DatabaseLease, { session }: RunningServer): Promise<void> {
     await session.run('SET GLOBAL read_only = 0');
     this.isOpen = true;
     this.isReachable = true;
@@ -235,9 +254,7 @@ export class WriterRole {
     this.#openedAt = this.#deps.clock();
     this.#lastWrite = { count: -1, at: 0, position: null };
     this.#gate.reset();
-    const position = await durablePosition(session, status);
-    const writers = this.#deps.isMultiPrimary ? 'all' : 'one';
-    await keeper.insist({ state: 'active', position, activity: 'busy', blocked: null, writers }, lease);
+    await this.#deps.keeper.insist({ state: 'active', blocked: null }, lease);
   }
 
   /** Rejects writes before killing connections, so that every client has been told whether its write committed. */
@@ -331,22 +348,11 @@ export class WriterRole {
     const next = {
       standby,
       position,
-      flushed: flushedPositions(lease, [...reported, [self.id, position]]),
+      flushed: flushedPositions(lease, [self.id, position], reported),
       activity,
       ...cleared,
       ...timeoutsChange(keeper, lease, clock() - this.#openedAt),
     } as const;
     if (!isDeepStrictEqual({ ...lease, ...next }, lease)) await keeper.change(next, lease);
   }
-}
-
-/** A member that reports nothing keeps its last position, because its volume may still hold writes that no other has. */
-function flushedPositions(
-  { writers, flushed }: DatabaseLease,
-  reported: readonly (readonly [id: string, position: string | null | undefined])[],
-): DatabaseLease['flushed'] {
-  const known = reported.flatMap(([id, position]) =>
-    typeof position === 'string' ? [[id, position] as const] : [],
-  );
-  return writers === 'one' ? {} : { ...flushed, ...Object.fromEntries(known) };
 }

@@ -44,10 +44,13 @@ export async function withLogin<T>(
 export class ToolFailure extends OperationError {
   /** The tail of its stderr. */
   readonly stderr: string;
+  /** The signal that killed it, if one did. */
+  readonly signal: NodeJS.Signals | null;
 
-  constructor(program: string, stderr: string) {
+  constructor(program: string, stderr: string, signal: NodeJS.Signals | null) {
     super(`${program} failed: ${stderr.trim().split('\n').slice(-3).join('; ')}`);
     this.stderr = stderr;
+    this.signal = signal;
   }
 }
 
@@ -85,7 +88,7 @@ export function startTool(
   const done = once(child, 'close').then(
     ([code]) => {
       if (code === 0) return stderr;
-      throw new ToolFailure(name, stderr);
+      throw new ToolFailure(name, stderr, child.signalCode);
     },
     (cause: unknown) => {
       throw new OperationError(`${name} could not be run`, { cause });
