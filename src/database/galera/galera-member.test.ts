@@ -25,11 +25,20 @@ interface Surroundings {
   readonly change?: (fields: LeaseChange) => Promise<boolean>;
   /** Called once the server's process runs. */
   readonly onStart?: () => Promise<void>;
+  readonly rows?: typeof ROWS;
 }
 
-/** Creates the member `a`, which bootstraps the cluster. Its server always reports that it is synced. */
-function memberWith({ lease, run, clock, kill, change = done, onStart }: Surroundings): GaleraMember {
-  const session = { run, rows: async () => ROWS, close: () => undefined };
+/** Creates the member `a`, which bootstraps the cluster. By default its server reports that it is synced. */
+function memberWith({
+  lease,
+  run,
+  clock,
+  kill,
+  change = done,
+  onStart,
+  rows = ROWS,
+}: Surroundings): GaleraMember {
+  const session = { run, rows: async () => rows, close: () => undefined };
   const keeper = {
     follow: done,
     onChange: () => done,
@@ -159,6 +168,18 @@ test('a server that a failed start has left running is killed', async () => {
     run: async () => undefined,
     clock: () => 0,
     onStart: () => Promise.reject(new Error('no response within 2000 ms')),
+    kill: () => over.abort(),
+  }).run(AbortSignal.any([over.signal, AbortSignal.timeout(30_000)]));
+  assert.ok(over.signal.aborted);
+});
+
+test('a server that has lost quorum before it had a position is killed, and does not make its volume look lost', async () => {
+  const over = new AbortController();
+  await memberWith({
+    lease: () => PROMOTING,
+    run: async () => undefined,
+    clock: () => 0,
+    rows: [{ Variable_name: 'wsrep_cluster_status', Value: 'non-Primary' }],
     kill: () => over.abort(),
   }).run(AbortSignal.any([over.signal, AbortSignal.timeout(30_000)]));
   assert.ok(over.signal.aborted);

@@ -93,9 +93,7 @@ export class JoinerRole {
 
   /** Takes the next step while this member has no running server. */
   async begin(lease: DatabaseLease): Promise<Started | undefined> {
-    const { clock, server } = this.#deps;
-    // A start that has failed may have left its server running, and the position cannot be read beside it.
-    if (server.process.isRunning) return void server.process.kill();
+    const { clock } = this.#deps;
     // The other members need this position even while this one is backing off.
     await this.#readPosition();
     if (this.#position === undefined || clock() < this.#startsAt) return undefined;
@@ -124,6 +122,8 @@ export class JoinerRole {
 
   async #readPosition(): Promise<void> {
     const { clock, server } = this.#deps;
+    // A start that has failed may have left its server running, and the position cannot be read beside it.
+    if (server.process.isRunning) return server.process.kill();
     if (this.#position !== undefined || clock() < this.#nextReadAt) return;
     this.#nextReadAt = clock() + TIMING.poll;
     this.#position = (await server.position()) ?? null;
@@ -145,9 +145,10 @@ export class JoinerRole {
     });
     if (mayReunite && (await Promise.all(mayReturn)).includes(true)) return;
     // A server that has no position yet says nothing about its volume, so it stops and the position is read from there.
-    const next = status.position && (await this.#next(lease, status.position));
-    if (next?.kind === 'ask') return this.#askOperator(next, lease);
-    if (next?.kind === 'begin' && this.#bootstrappedAt === undefined) return this.#bootstrap(lease, running);
+    const next: NextStart =
+      status.position === undefined ? { kind: 'wait' } : await this.#next(lease, status.position);
+    if (next.kind === 'ask') return this.#askOperator(next, lease);
+    if (next.kind === 'begin' && this.#bootstrappedAt === undefined) return this.#bootstrap(lease, running);
     // A server whose donor left in the middle of IST ignores the bootstrap, and only a restart helps.
     if (clock() - (this.#bootstrappedAt ?? -Infinity) < keeper.stretch(TIMING.reunion)) return;
     log('kills its server to rejoin the other members', 'warn');
