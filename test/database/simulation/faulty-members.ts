@@ -1,8 +1,10 @@
 /** Deliberately broken members. Each function breaks them in one way for the lifetime of its thread. */
 import { ProxyRoutes } from '../../../src/database/agent/proxy-routes.ts';
 import { LeaseKeeper } from '../../../src/database/cluster/lease-keeper.ts';
+import type { LeaseChange } from '../../../src/database/cluster/lease.ts';
 import { believeOwnVolume } from '../variants/believing.ts';
 import { SimulatedMariadb } from './simulated-mariadb.ts';
+import type { Scenario } from './simulation.ts';
 
 type Break = () => void;
 
@@ -15,8 +17,37 @@ function replacing<Owner extends object>(owner: Owner, name: keyof Owner, by: Pr
 // oxlint-disable-next-line unbound-method -- the original is kept because it is replaced
 const { change } = LeaseKeeper.prototype;
 
-/** Each fault has a seed from which it shows quickly. */
-export const FAULTY: Readonly<Record<string, { readonly makeFaulty: Break; readonly seed: number }>> = {
+/** Makes every change of the lease set these fields too. */
+function alsoWriting(fields: LeaseChange): Break {
+  return replacing(LeaseKeeper.prototype, 'change', {
+    value: function (this: LeaseKeeper, ...[next, basis]: Parameters<typeof change>) {
+      return change.call(this, { ...next, ...fields }, basis);
+    },
+  });
+}
+
+interface Faulty {
+  readonly makeFaulty: Break;
+  /** A seed from which it shows quickly. */
+  readonly seed: number;
+  readonly scenario?: Scenario;
+  /** What the checks have to say about it. */
+  readonly finding?: RegExp;
+}
+
+export const FAULTY: Readonly<Record<string, Faulty>> = {
+  'a Galera cluster that expects the last writes on a primary that has yet to catch up': {
+    seed: 1,
+    scenario: 'Galera power cuts',
+    finding: /asks without need.*lost or older/,
+    makeFaulty: alsoWriting({ flushed: {} }),
+  },
+  'a Galera cluster that continues without the volume of its last writer': {
+    seed: 9,
+    scenario: 'Galera power cuts',
+    finding: /was acknowledged, and the cluster continues at/,
+    makeFaulty: alsoWriting({ activity: 'final' }),
+  },
   'a member that does what it decided by an older lease': {
     seed: 3_013,
     makeFaulty: replacing(LeaseKeeper.prototype, 'change', {

@@ -73,6 +73,12 @@ export class SimulatedAgent {
     this.server?.kill();
   }
 
+  /** A relay log is not synced, so a crash of the host loses it. */
+  crashHost(): void {
+    this.kill();
+    Object.assign(this.data, { relay: [], hasLostPower: true });
+  }
+
   #makeMember(proxies: ProxyRoutes): ReplicationMember {
     const { time, store, agents, isOneMachine, isReached, say } = this.#about;
     const { process } = this;
@@ -201,6 +207,7 @@ export class SimulatedAgent {
         data.log.push(...data.relay.filter(({ sequence }) => sequence > data.log.length));
         data.committed = data.log.length;
         data.relay = [];
+        if (data.hasLostPower) throw new Error('its host has crashed since');
       },
       describe: async () => {
         const { isThere: hasData, history, epoch } = dataNow();
@@ -210,7 +217,7 @@ export class SimulatedAgent {
       hasRoom: async () => !this.data.isFull,
       noteHistory: async (history, epoch) => {
         if (dataNow().isFull) throw new Error('ENOSPC: no space left on device');
-        if (history !== null) Object.assign(dataNow(), { history, epoch });
+        if (history !== null) Object.assign(dataNow(), { history, epoch, hasLostPower: false });
       },
       cloneFrom: async (member) => {
         await this.#copy(member);

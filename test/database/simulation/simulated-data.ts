@@ -21,6 +21,8 @@ export class SimulatedData {
   committed = 0;
   /** The relay log: transactions that were received and not applied. */
   relay: Transaction[] = [];
+  /** Its host has crashed, which may have cut off the relay log. */
+  hasLostPower = false;
   /** The locked replication accounts. */
   locked = new Set<string>();
   /** Undefined if the data has never belonged to a member. */

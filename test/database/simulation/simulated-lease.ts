@@ -4,6 +4,7 @@
  */
 import { NO_LEASE, type DatabaseLease } from '../../../src/database/cluster/lease.ts';
 import type { LeaseStore } from '../../../src/database/cluster/lease-store.ts';
+import { needsOperator } from '../../../src/database/recovery/data-report.ts';
 import type { Random } from '../../support/random.ts';
 import type { VirtualTime } from '../../simulation/virtual-time.ts';
 
@@ -14,6 +15,8 @@ const NEWS = 200;
 
 export class SimulatedLease {
   lease: DatabaseLease = NO_LEASE;
+  /** The first request for an operator, even if it was withdrawn later. */
+  question: string | undefined;
   /** Members that can't reach it. */
   readonly unreached = new Set<number>();
   readonly #time: VirtualTime;
@@ -50,6 +53,7 @@ export class SimulatedLease {
 
   replace(lease: DatabaseLease): void {
     this.lease = lease;
+    if (needsOperator(lease.blocked)) this.question ??= lease.blocked ?? undefined;
     for (const tell of this.#waiting.splice(0)) tell();
   }
 

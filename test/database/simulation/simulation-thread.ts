@@ -4,9 +4,17 @@
  */
 import { parentPort, workerData } from 'node:worker_threads';
 import { FAULTY } from './faulty-members.ts';
-import { simulate } from './simulation.ts';
+import { simulateGalera } from './galera-simulation.ts';
+import { simulate, simulatePowerCuts, type Scenario } from './simulation.ts';
+
+const SCENARIOS = {
+  faults: simulate,
+  'replication power cuts': simulatePowerCuts,
+  'Galera power cuts': simulateGalera,
+};
 
 export interface Runs {
+  readonly scenario: Scenario;
   readonly firstSeed: number;
   readonly count: number;
   /** The number of faults in each run. */
@@ -22,11 +30,11 @@ export interface Findings {
   readonly failed?: { readonly seed: number; readonly wrong: readonly string[]; readonly said: string };
 }
 
-async function findingsOf({ firstSeed, count, faults, faulty = '' }: Runs): Promise<Findings> {
+async function findingsOf({ scenario, firstSeed, count, faults, faulty = '' }: Runs): Promise<Findings> {
   FAULTY[faulty]?.makeFaulty();
   const sums = { acknowledged: 0, changes: 0, storageFaults: 0 };
   for (let seed = firstSeed; seed < firstSeed + count; seed += 1) {
-    const { wrong, said, acknowledged, changes, storageFaults } = await simulate(seed, faults);
+    const { wrong, said, acknowledged, changes, storageFaults } = await SCENARIOS[scenario](seed, faults);
     if (wrong.length > 0) return { ...sums, failed: { seed, wrong, said: said() } };
     sums.acknowledged += acknowledged;
     sums.changes += changes;

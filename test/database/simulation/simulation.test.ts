@@ -1,5 +1,6 @@
 /**
- * Simulates a replicated database whose servers, agents, disks, network and lease store fail at any moment.
+ * Simulates a replicated database whose servers, agents, disks, network and lease store fail at any moment, and kills of all
+ * members on both topologies.
  * HOLDFAST_SIMULATIONS sets the number of runs, and HOLDFAST_SEED the first seed. A failure names its seed, which
  * reproduces the run.
  */
@@ -14,10 +15,12 @@ import type { Findings, Runs } from './simulation-thread.ts';
 const RUNS = Number(process.env['HOLDFAST_SIMULATIONS'] ?? inSoak(2_000, 10));
 const FIRST_SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 const FAULTS = 40;
+const CUTS = 6;
+const CUT_RUNS = inSoak(500, 4);
 const RUNS_TO_FIND = 100;
 
 async function simulated(runs: Omit<Runs, 'faults'>): Promise<Findings> {
-  const workerData: Runs = { ...runs, faults: FAULTS };
+  const workerData: Runs = { ...runs, faults: runs.scenario === 'faults' ? FAULTS : CUTS };
   await using thread = new Worker(new URL('simulation-thread.ts', import.meta.url), {
     workerData,
     execArgv: [],
@@ -28,6 +31,7 @@ async function simulated(runs: Omit<Runs, 'faults'>): Promise<Findings> {
 
 test(`${RUNS * FAULTS} faults lose no acknowledged write, cause no stale read, and are recovered from`, async (t) => {
   const { failed, acknowledged, changes, storageFaults } = await simulated({
+    scenario: 'faults',
     firstSeed: FIRST_SEED,
     count: RUNS,
   });
@@ -38,9 +42,22 @@ test(`${RUNS * FAULTS} faults lose no acknowledged write, cause no stale read, a
   assert.ok(changes > 2 * RUNS, 'something has happened');
 });
 
-for (const [faulty, { seed }] of Object.entries(FAULTY))
+for (const scenario of ['Galera power cuts', 'replication power cuts'] as const)
+  test(`${CUT_RUNS * CUTS} ${scenario} with intact volumes need no operator and lose no acknowledged write`, async (t) => {
+    const { failed, acknowledged, changes } = await simulated({
+      scenario,
+      firstSeed: FIRST_SEED,
+      count: CUT_RUNS,
+    });
+    if (failed !== undefined) assert.fail([`seed ${failed.seed}`, ...failed.wrong, failed.said].join('\n'));
+    t.diagnostic(`${acknowledged} writes were acknowledged, and the primary changed ${changes} times`);
+    assert.ok(changes > (CUT_RUNS * CUTS) / 2, 'something has happened');
+  });
+
+for (const [faulty, { seed, scenario = 'faults', finding = /./ }] of Object.entries(FAULTY))
   test(`the checks find ${faulty}`, async (t) => {
-    const { failed } = await simulated({ firstSeed: seed, count: RUNS_TO_FIND, faulty });
+    const { failed } = await simulated({ scenario, firstSeed: seed, count: RUNS_TO_FIND, faulty });
     assert.ok(failed, `not found in ${RUNS_TO_FIND} runs`);
+    assert.match(failed.wrong[0] ?? '', finding);
     t.diagnostic(`seed ${failed.seed}: ${failed.wrong[0] ?? ''}`);
   });

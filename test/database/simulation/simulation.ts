@@ -4,6 +4,7 @@
  * run.
  */
 import { randomFrom, type Random } from '../../support/random.ts';
+import { cutPower } from './power-cut.ts';
 import { SimulatedAgent, type AgentSurroundings } from './simulated-agent.ts';
 import { SimulatedClients } from './simulated-clients.ts';
 import { SimulatedLease } from './simulated-lease.ts';
@@ -23,6 +24,8 @@ const RESTART = 800;
 const SNAPSHOT = 700;
 const OPERATOR = 20_000;
 
+export type Scenario = 'faults' | 'replication power cuts' | 'Galera power cuts';
+
 export interface Outcome {
   readonly wrong: readonly string[];
   readonly acknowledged: number;
@@ -36,7 +39,14 @@ export interface Outcome {
 export async function simulate(seed: number, faults: number): Promise<Outcome> {
   using time = new VirtualTime();
   const simulation = new Simulation(time, randomFrom(seed), { isQuiet: seed % 3 === 1 });
-  return await simulation.run(faults);
+  return await simulation.run(() => simulation.injectFaults(faults));
+}
+
+/** Like `simulate`, but every fault kills all members and touches no volume, so none may need an operator. */
+export async function simulatePowerCuts(seed: number, cuts: number): Promise<Outcome> {
+  using time = new VirtualTime();
+  const simulation = new Simulation(time, randomFrom(seed), { isQuiet: seed % 3 === 1 });
+  return await simulation.run(() => simulation.cutPower(cuts));
 }
 
 class Simulation {
@@ -82,24 +92,14 @@ class Simulation {
     });
   }
 
-  async run(faults: number): Promise<Outcome> {
+  /** @param inject resolves when its faults are healed */
+  async run(inject: () => Promise<void>): Promise<Outcome> {
     const time = this.#time;
     this.#keepStarting();
     this.#keepWatching();
-    const isBroken = (): boolean => this.#clients.wrong.length > 0;
+    const isBroken = (): boolean => this.#isBroken;
     await time.until(() => this.#isWell() || isBroken() || time.now > RECOVERS);
-    let left = faults;
-    const calm = this.#random.pick(CALM);
-    const next = (): void => {
-      if (left === 0) return;
-      left -= 1;
-      this.#fail();
-      time.after(calm * this.#random.next() ** 2, next, time.world);
-    };
-    next();
-    await time.until(() => left === 0 || isBroken());
-    const healed = time.now + LASTS.reduce((most, one) => Math.max(most, one));
-    await time.until(() => time.now > healed || isBroken());
+    await inject();
     const { acknowledged } = this.#clients;
     const end = time.now + RECOVERS;
     await time.until(
@@ -112,6 +112,37 @@ class Simulation {
       storageFaults: this.#storage.count,
       said: () => this.#said.join('\n'),
     };
+  }
+
+  async injectFaults(count: number): Promise<void> {
+    const time = this.#time;
+    let left = count;
+    const calm = this.#random.pick(CALM);
+    const next = (): void => {
+      if (left === 0) return;
+      left -= 1;
+      this.#fail();
+      time.after(calm * this.#random.next() ** 2, next, time.world);
+    };
+    next();
+    await time.until(() => left === 0 || this.#isBroken);
+    const healed = time.now + LASTS.reduce((most, one) => Math.max(most, one));
+    await time.until(() => time.now > healed || this.#isBroken);
+  }
+
+  async cutPower(count: number): Promise<void> {
+    const [time, random, store] = [this.#time, this.#random, this.#lease];
+    const say = (line: string): void => void this.#said.push(`${Math.round(time.now)} ${line}`);
+    for (let left = count; left > 0 && !this.#isBroken; left -= 1) {
+      await cutPower({ time, random, store, say }, this.#agents);
+      const end = time.now + random.pick([0, RECOVERS, RECOVERS]);
+      await time.until(() => time.now >= end || this.#isWell() || store.question !== undefined);
+      if (store.question !== undefined) this.#clients.wrong.push(`it asks without need: ${store.question}`);
+    }
+  }
+
+  get #isBroken(): boolean {
+    return this.#clients.wrong.length > 0;
   }
 
   #keepStarting(): void {

@@ -1,0 +1,163 @@
+/** A Galera member's agent, with the real decision code and simulated surroundings. */
+import { LeaseKeeper } from '../../../src/database/cluster/lease-keeper.ts';
+import type { MemberAddress, MemberState } from '../../../src/database/cluster/member.ts';
+import { DEFAULT_TIMEOUT } from '../../../src/database/cluster/timeouts.ts';
+import { GaleraMember } from '../../../src/database/galera/galera-member.ts';
+import type { GaleraServer, GaleraStart } from '../../../src/database/galera/galera-server.ts';
+import { GALERA } from '../../../src/database/recovery/data-report.ts';
+import type { ServerRow } from '../../../src/database/server/server-session.ts';
+import { SimulatedProcess } from '../../simulation/virtual-time.ts';
+import type { PowerCutParts } from './power-cut.ts';
+import { GaleraNode, UUID, type GaleraVolume, type SimulatedGalera } from './simulated-galera.ts';
+
+/** The longest durations of a request, and of a recovery, a start or a clone, in ms. */
+const REQUEST = 6;
+const SLOW_STEP = 400;
+/** The interval between the attempts of a statement or a join that has to wait, and how long a join does so, in ms. */
+const RETRY = 50;
+const JOIN_TIMEOUT = 10_000;
+
+export interface GaleraSurroundings extends PowerCutParts {
+  readonly cluster: SimulatedGalera;
+  readonly agents: readonly GaleraAgent[];
+  readonly isMultiPrimary: boolean;
+}
+
+export class GaleraAgent {
+  readonly address: MemberAddress;
+  readonly #number: number;
+  readonly #about: GaleraSurroundings;
+  #process = Object.assign(new SimulatedProcess(), { isAlive: false });
+  #member: GaleraMember | undefined;
+  volume: GaleraVolume = { seqno: undefined };
+  server: GaleraNode | undefined;
+
+  constructor(number: number, about: GaleraSurroundings) {
+    this.#number = number;
+    this.#about = about;
+    this.address = { id: `db-${number}`, host: `host-${number}`, port: 3306 };
+  }
+
+  /** Does nothing while the agent runs. */
+  start(): void {
+    if (this.#process.isAlive) return;
+    this.#process = new SimulatedProcess();
+    this.#about.time.as(this.#process, () => {
+      this.#member = this.#makeMember();
+      void this.#member.run(new AbortController().signal);
+    });
+  }
+
+  /** Kills the agent, and with it its server. */
+  kill(): void {
+    this.#process.isAlive = false;
+    this.server?.kill();
+  }
+
+  #makeMember(): GaleraMember {
+    const { time, store, agents, isMultiPrimary, say } = this.#about;
+    const { id } = this.address;
+    const clock = (): number => time.now;
+    return new GaleraMember({
+      self: this.address,
+      others: agents.filter((agent) => agent !== this).map(({ address }) => address),
+      order: agents.map(({ address }) => address.id),
+      isMultiPrimary,
+      admin: { user: 'holdfast', password: '' },
+      server: this.#asServer(),
+      keeper: new LeaseKeeper({
+        self: id,
+        store: store.for(this.#number),
+        clock,
+        baseTimeout: DEFAULT_TIMEOUT,
+        topology: 'galera',
+      }),
+      fetchState: (member) => this.#take(REQUEST).then(() => this.#agentOf(member).#state()),
+      hasEnded: async (member) => this.#agentOf(member).server?.isAlive !== true,
+      watchExit: async (member) => this.#agentOf(member).server?.ended,
+      withdrawn: () => this.#take(REQUEST),
+      clock,
+      log: (line) => say(`${id}: ${line}`),
+    });
+  }
+
+  #agentOf({ id }: MemberAddress): GaleraAgent {
+    return this.#about.agents.find(({ address }) => address.id === id) ?? this;
+  }
+
+  async #state(): Promise<MemberState | undefined> {
+    return this.#process.isAlive ? this.#member?.state() : undefined;
+  }
+
+  /** Resolves after at most this many ms, unless the agent is killed first. */
+  #take(most: number): Promise<void> {
+    const { time, random } = this.#about;
+    return new Promise((resolve) => void time.after(most * random.next(), resolve));
+  }
+
+  #asServer(): GaleraServer {
+    const own = (): GaleraNode | undefined => this.server;
+    const process = {
+      get isRunning() {
+        return own()?.isAlive === true;
+      },
+      get ended() {
+        return own()?.ended;
+      },
+      kill: () => own()?.kill(),
+      describe: async () =>
+        this.volume.seqno === undefined ? { hasData: false } : { hasData: true, history: GALERA },
+      stamp: async () => undefined,
+      connect: async () => {
+        const server = own();
+        const rows = (sql: string): Promise<ServerRow[]> => this.#query(server, sql);
+        await rows('DO 1');
+        return {
+          rows,
+          run: rows,
+          text: async () => String(Number(server?.isReadOnly)),
+          close: () => undefined,
+        };
+      },
+    };
+    const server: Pick<GaleraServer, 'tablesFingerprint' | 'position' | 'run' | 'cloneFrom'> = {
+      tablesFingerprint: async () => '',
+      position: async () => {
+        await this.#take(SLOW_STEP);
+        const { seqno } = this.volume;
+        return seqno === undefined ? undefined : { uuid: UUID, seqno };
+      },
+      run: (start) => this.#run(start),
+      cloneFrom: async (member) => {
+        const donor = this.#agentOf(member).server;
+        await this.#take(SLOW_STEP);
+        if (donor?.isAlive !== true) throw new Error(`${member.id} gives no clone`);
+        this.volume.seqno = this.#about.cluster.seqno;
+      },
+    };
+    return { ...server, process } as unknown as GaleraServer;
+  }
+
+  async #query(server: GaleraNode | undefined, sql: string): Promise<ServerRow[]> {
+    await this.#take(REQUEST);
+    for (;;) {
+      const rows = server?.execute(sql);
+      if (rows !== undefined) return rows;
+      await this.#take(RETRY);
+    }
+  }
+
+  async #run({ begins }: GaleraStart): Promise<void> {
+    const { cluster, time } = this.#about;
+    const server = (this.server = new GaleraNode(cluster, this.volume));
+    const end = time.now + JOIN_TIMEOUT;
+    await this.#take(SLOW_STEP);
+    if (server.isAlive && begins) return cluster.bootstrap(server);
+    while (server.isAlive && time.now < end) {
+      if (cluster.join(server)) return;
+      await this.#take(RETRY);
+    }
+    server.kill();
+    throw new Error('MariaDB has exited');
+  }
+}
