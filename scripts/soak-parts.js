@@ -39,8 +39,9 @@ export const PARTS = {
   machine: {
     'test/machine/': { CONTROLLER_KILLS: 60 },
     'test/machine-services/': {},
-    'test/database/': { DATABASE_FAULTS: 60, GALERA_ENDS: 20, MIGRATION_FAILOVERS: 10 },
+    'test/database/': { DATABASE_FAULTS: 60, MIGRATION_FAILOVERS: 10 },
   },
+  'power-cut': { 'test/database/power-cut.': { POWER_CUTS: 100 } },
   session: { 'test/session/': { SIMULATIONS: 20_000 } },
   handoff: { 'test/handoff/': { CUTS: 32, SESSIONS: 5_000, LIES: 2, AWAY_SECONDS: 180 } },
   example: { 'test/example/': {}, 'test/metrics/': {}, 'test/dashboard/': {} },

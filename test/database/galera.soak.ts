@@ -1,61 +1,24 @@
 /**
- * Kills all servers of a Galera cluster under writes, within moments of each other. The same cluster must come back by
- * itself, with every acknowledged write. HOLDFAST_GALERA_ENDS sets how often, and HOLDFAST_SEED the pauses. As a
- * control, the check must catch members that bootstrap from arbitrary data.
+ * Tests a Galera cluster that lacks its latest writes, or whose writer was replaced. As a control for power-cut.soak.ts, the check for
+ * lost writes must catch members that bootstrap from arbitrary data.
  */
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { contradictionsIn } from './kept-writes.ts';
-import { randomFrom, type Random } from '../support/random.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites, underWrites } from './under-writes.ts';
 import { until } from './command.ts';
 
-const ENDS = Number(process.env['HOLDFAST_GALERA_ENDS'] ?? 5);
-const SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
-/** The possible delays between the first and the last kill, in ms. */
-const SPREAD = [0, 50, 500, 2_000];
-
 const CLUSTER = { isGalera: true } as const;
 const BROKEN = fileURLToPath(new URL('variants/any-data.ts', import.meta.url));
 
-/** Kills them in random order. An earlier victim may or may not be back when the last one dies. */
-async function endAll(database: ReplicatedDatabase, random: Random): Promise<void> {
-  const spread = random.pick(SPREAD);
-  const order = database.members.map(({ id }) => ({ id, at: random.next() * spread }));
-  await Promise.all(
-    order.map(async ({ id, at }) => {
-      await delay(at);
-      database.killServer(id);
-    }),
-  );
-}
-
 const clusterOf = async (database: ReplicatedDatabase): Promise<string | undefined> =>
   (await database.lease()).position?.split(':')[0];
-
-test(`a Galera cluster whose servers are all killed comes back ${ENDS} times (seed ${SEED})`, async (t) => {
-  const random = randomFrom(SEED);
-  await keepsWrites(async (database, writers) => {
-    await database.complete();
-    const cluster = await clusterOf(database);
-    for (let n = 0; n < ENDS; n += 1) {
-      if (random.pick([true, true, false])) await database.healthy();
-      await endAll(database, random);
-      const pause = await writers.goOn();
-      t.diagnostic(`writes went on after ${Math.round(pause)} ms`);
-      assert.deepEqual(await contradictionsIn(database, writers.writes), [], database.told());
-      assert.equal(await clusterOf(database), cluster, database.told());
-    }
-    t.diagnostic(`${writers.acknowledged} writes were acknowledged`);
-  }, CLUSTER);
-});
 
 test('a cluster that lacks its latest writes waits until the operator chooses a server', async () => {
   await underWrites(async (database, writers) => {

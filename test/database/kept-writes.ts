@@ -61,7 +61,7 @@ export async function assertKept(database: ReplicatedDatabase, writes: readonly 
   }
 }
 
-async function rowsAt(database: ReplicatedDatabase, id: string): Promise<Set<number>> {
+export async function rowsAt(database: ReplicatedDatabase, id: string): Promise<Set<number>> {
   const connection = await createConnection(connectionOptions(database.url(id)));
   try {
     const [rows] = await connection.query<RowDataPacket[]>('SELECT id FROM written');

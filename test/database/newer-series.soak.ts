@@ -12,6 +12,7 @@ import { newerMariadb, secondMariadb } from '../support/second-mariadb.ts';
 const FILES = [
   'faults.soak.ts',
   'galera.soak.ts',
+  'power-cut.soak.ts',
   'encryption.test.ts',
   'topology-change.soak.ts',
   'going-alone.test.ts',
@@ -24,6 +25,6 @@ for (const [series, folders] of Object.entries(SERIES))
   test(`what is promised of replication and Galera holds on MariaDB ${series}`, async (t) => {
     const version = await programVersion(requireProgram('mariadbd', folders.join(':')));
     assert.ok(version.startsWith(`${series}.`), version);
-    const env = { HOLDFAST_DATABASE_FAULTS: '12', HOLDFAST_GALERA_ENDS: '8' };
+    const env = { HOLDFAST_DATABASE_FAULTS: '12', HOLDFAST_POWER_CUTS: '10' };
     t.diagnostic(await passWith(folders, FILES, { cwd: import.meta.dirname, env, signal: t.signal }));
   });
