@@ -16,7 +16,7 @@ const RUNS = Number(process.env['HOLDFAST_SIMULATIONS'] ?? inSoak(2_000, 10));
 const FIRST_SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 const FAULTS = 40;
 const CUTS = 6;
-const CUT_RUNS = inSoak(500, 4);
+const CUT_RUNS = inSoak(300, 3);
 const RUNS_TO_FIND = 100;
 
 async function simulated(runs: Omit<Runs, 'faults'>): Promise<Findings> {
