@@ -15,6 +15,10 @@ export type Point = z.infer<typeof pointSchema>;
 
 const position = z.object({ gtid: z.string(), print: z.string() });
 
+/** The volume's snapshot of the time `snapshot` has every write to it before `until`. */
+export const volumeCheckSchema = z.object({ snapshot: z.number(), until: z.number() });
+export type VolumeCheck = z.infer<typeof volumeCheckSchema>;
+
 export const headerSchema = z.object({
   number: z.int(),
   /** The digest of the previous entry's header. */
@@ -29,6 +33,8 @@ export const headerSchema = z.object({
   position,
   /** The object with the application's secrets and spec. */
   state: z.string().optional(),
+  /** How recent each volume's last snapshot is known to be. A volume at rest gets no new one that could tell. */
+  volumes: z.record(z.string(), volumeCheckSchema).optional(),
   /** The size of its binary log, and the last sequence number that was committed by each time. */
   log: z.object({ bytes: z.int(), marks: z.array(z.tuple([z.number(), z.int()])) }).optional(),
   /** Only in a segment's first entry: the point that a restore went back to, or why transactions are missing before it. */

@@ -38,6 +38,8 @@ export class LogArchiver {
   head: Entry | undefined;
   /** The object that the next entry names as the application's state. */
   state: string | undefined;
+  /** What the next entry says about the volumes. It never makes an entry due. */
+  volumes: Entry['volumes'];
 
   constructor(deps: ArchiverDependencies, head: Entry | undefined) {
     this.#deps = deps;
@@ -139,6 +141,7 @@ export class LogArchiver {
       completeUntil: follower.completeUntil,
       writer,
       state,
+      volumes: this.volumes,
     });
     if (this.#unsent === undefined) throw new OperationError('the archive has not begun');
     const { header, items } = this.#unsent;

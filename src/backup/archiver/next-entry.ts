@@ -19,6 +19,7 @@ export interface EntryInput {
   readonly completeUntil: number;
   readonly writer: string;
   readonly state: string | undefined;
+  readonly volumes?: EntryHeader['volumes'];
 }
 
 export function isIdle(pending: readonly Followed[]): boolean {
@@ -32,10 +33,11 @@ export function nextEntry({
   completeUntil,
   writer,
   state,
+  volumes = head?.volumes,
 }: EntryInput): { readonly header: EntryHeader; readonly items: readonly Followed[] } | undefined {
   const [first] = pending;
   const number = (head?.number ?? 0) + 1;
-  const common = { number, previous: head?.digest ?? '', writer, state: state ?? head?.state };
+  const common = { number, previous: head?.digest ?? '', writer, state: state ?? head?.state, volumes };
   if (first?.kind === 'segment') {
     const { kind: _, ...begin } = first;
     return { header: { ...common, segment: number, ...begin }, items: [first] };
