@@ -18,8 +18,10 @@ const LIMITS = {
 } as const;
 
 export interface VolumeFacts {
-  /** When the last complete round of snapshots began. */
+  /** The archive has every file that was written before this time. */
   readonly lastRound: number | undefined;
+  /** The files have fallen behind if this time passes. Snapshots on a schedule have none. */
+  readonly dueAt?: number | undefined;
   readonly failure: HealthFacts['baseFailure'];
   /** When the snapshot that is being taken last made progress. */
   readonly activeAt: number | undefined;
@@ -52,9 +54,10 @@ export function backupHealth(facts: HealthFacts): Pick<BackupStatus, 'state' | '
 
 function volumeStall({ now, volumes }: HealthFacts): string | undefined {
   if (volumes === undefined) return undefined;
-  const { lastRound, failure, activeAt = now } = volumes;
+  const { lastRound, failure, activeAt = now, dueAt = now } = volumes;
   const files = lastRound === undefined ? 'the volumes' : `files written since ${timeText(lastRound)}`;
   if (now - activeAt > LIMITS.hang) return `${files} are not backed up: a snapshot hangs`;
+  if (now > dueAt) return `${files} are not backed up: ${failure?.problem ?? 'the snapshots are behind'}`;
   return failure !== undefined && now - failure.since > LIMITS.snapshot
     ? `${files} are not backed up: ${failure.problem}`
     : undefined;
