@@ -24,6 +24,3 @@ export function stopsForRestore(service: Service): boolean {
   const { cpu, memory } = service.instances;
   return (service.strategy === 'recreate' || hasOwnVolumes(service)) && (cpu ?? memory) === undefined;
 }
-
-/** The default of `backup.snapshots`. */
-export const DEFAULT_SNAPSHOTS = '*/15 * * * *';

@@ -1,6 +1,6 @@
 /** Derives the settings of the backup process from an application. Pure. */
 import type { App, Backup } from '../app/model.ts';
-import { DEFAULT_SNAPSHOTS, stopsForRestore } from '../app/volumes.ts';
+import { stopsForRestore } from '../app/volumes.ts';
 import type { StoreSettings } from './store/open-store.ts';
 import type { BackedUpVolume } from './volumes/files/volume-files.ts';
 
@@ -8,9 +8,9 @@ export interface BackupSettings
   extends StoreSettings, Pick<Backup, 'keep' | 'schedule' | 'verify' | 'encrypt'> {
   readonly app: string;
   readonly database: string;
-  /** Both are unset if no volume is backed up. `snapshots` is their cron schedule. */
+  /** Both are unset if no volume is backed up. `snapshots` is their cron schedule, without which changes are followed. */
   readonly volumes?: readonly BackedUpVolume[];
-  readonly snapshots?: string;
+  readonly snapshots?: string | undefined;
   /** Why this installation must not write to the archive. */
   readonly pause?: string | undefined;
 }
@@ -68,5 +68,5 @@ export function volumeSettings({
       perInstance,
       stops: owners.filter((owner) => users.includes(owner)),
     }));
-  return volumes.length === 0 ? {} : { volumes, snapshots: backup?.snapshots ?? DEFAULT_SNAPSHOTS };
+  return volumes.length === 0 ? {} : { volumes, snapshots: backup?.snapshots };
 }

@@ -42,7 +42,9 @@ export const backup = group('to and more', {
   schedule: schedule.default('0 3 * * *').describe('When base backups are taken, as a cron schedule in UTC.'),
   snapshots: schedule
     .optional()
-    .describe('When volumes are backed up, as a cron schedule in UTC, by default every 15 minutes.'),
+    .describe(
+      'When volumes are backed up, as a cron schedule in UTC. By default, each change is within 30 s.',
+    ),
   verify: schedule
     .optional()
     .describe('When a restore is verified on a scratch server, as a cron schedule in UTC.'),

@@ -1,50 +1,94 @@
-/** Takes the snapshots of volumes and applies their retention, one at a time, so that neither deletes what the other uses. */
+/** Takes the snapshots of volumes, as they change or on a schedule, and applies their retention. No volume waits for another, or for retention. */
 import { restartDelay } from '../../base/backoff.ts';
 import { messageOf, OperationError } from '../../base/errors.ts';
 import { counted } from '../../base/format.ts';
 import { sleep } from '../../base/sleep.ts';
-import { retainSnapshots } from '../volumes/snapshots/snapshot-retention.ts';
-import { listSnapshots } from '../volumes/snapshots/snapshots.ts';
-import { takeSnapshot, type TakenSnapshot } from '../volumes/snapshots/take-snapshot.ts';
+import { DamagedArchive } from '../archive/archive.ts';
+import { dueAt, dueScan } from '../volumes/snapshots/pace.ts';
+import { retainSnapshots, Sweep } from '../volumes/snapshots/snapshot-retention.ts';
+import type { TakenSnapshot } from '../volumes/snapshots/take-snapshot.ts';
+import { VolumeFollower, type Round } from '../volumes/snapshots/volume-follower.ts';
 import type { VolumeFacts } from './backup-health.ts';
 import { hasTicked, type Maintenance, type MaintenanceDependencies } from './maintenance.ts';
 
 export type SnapshotSummary = Pick<TakenSnapshot, 'volume' | 'time' | 'files' | 'bytes' | 'changing'>;
 
-/** All values are in ms. `appearance` is how often it looks for a volume that is still to be created. */
-const TIMING = { poll: 500, idle: 60_000, appearance: 15_000, retention: 6 * 3_600_000 } as const;
+/** All values are in ms. `listing` is how often it looks for volumes that have appeared, gone, or come into use. */
+const TIMING = { poll: 500, idle: 60_000, listing: 10_000, retention: 6 * 3_600_000 } as const;
+/** Without a schedule, a scan comes after 25 s at the latest anyway. */
 const BACKOFF = { first: 2_000, most: 300_000 };
+
+interface Attempts {
+  triedAt: number;
+  failures: number;
+  failure: VolumeFacts['failure'];
+}
+
+interface Followed extends Attempts {
+  readonly follower: VolumeFollower;
+  readonly signal: AbortSignal;
+  readonly followedSince: number;
+  /** The volume did not exist yet at this time, if this process has seen it appear. */
+  readonly absentAt: number | undefined;
+  running: number;
+  wasEarly: boolean;
+  /** Since when nothing has mounted it. */
+  unusedSince: number | undefined;
+  repairedAt: number;
+  /** Retention has met damage, which a snapshot that reads the last listing can heal. */
+  isSuspect: boolean;
+}
 
 export class VolumeKeeper {
   readonly #deps: Omit<MaintenanceDependencies, 'reopen'>;
   readonly #maintenance: Pick<Maintenance, 'known'>;
   readonly #requests: PromiseWithResolvers<SnapshotSummary[]>[] = [];
+  readonly #followed = new Map<string, Followed>();
+  readonly #listing: Attempts = { triedAt: -Infinity, failures: 0, failure: undefined };
+  #listedAt: number | undefined;
   #wake = new AbortController();
-  #failures = 0;
-  #retryAt = 0;
   #retainedAt = 0;
-  #lookedAt = 0;
-  #repairedAt = 0;
-  /** When the last complete round of snapshots began, and which volumes it had. */
-  #round: { readonly at: number; readonly volumes: ReadonlySet<string> } | undefined;
-  /** Until then, the snapshots that an earlier process has left stand in. */
-  #inherited: number | undefined;
-  #failure: VolumeFacts['failure'];
-  #activeAt: number | undefined;
-  progress: string | undefined;
+  #sweep: Sweep | undefined;
 
   constructor(deps: Omit<MaintenanceDependencies, 'reopen'>, maintenance: Pick<Maintenance, 'known'>) {
     [this.#deps, this.#maintenance] = [deps, maintenance];
   }
 
+  get #all(): Followed[] {
+    return [...this.#followed.values()];
+  }
+
   /** It is undefined for an application without volumes. */
   get facts(): VolumeFacts | undefined {
-    if (this.#deps.installation.settings.volumes === undefined) return undefined;
+    const { volumes, snapshots } = this.#deps.installation.settings;
+    if (volumes === undefined) return undefined;
+    const all = this.#all;
+    const recencies = all.map(({ follower: { scannedAt, checked }, followedSince }) => ({
+      followedSince,
+      scannedAt,
+      until: checked?.until,
+    }));
+    const times = all.map(({ follower, absentAt }) => follower.checked?.until ?? absentAt ?? Number.NaN);
+    const failures = [this.#listing, ...all].flatMap(({ failure }) => failure ?? []);
+    const problem = failures.map((one) => one.problem).join('; ');
+    const since = least(failures.map((one) => one.since));
     return {
-      lastRound: this.#round?.at ?? this.#inherited,
-      failure: this.#failure,
-      activeAt: this.#activeAt,
+      lastRound: all.length === 0 ? this.#listedAt : least(times),
+      dueAt: snapshots === undefined ? least(recencies.map(dueAt)) : undefined,
+      failure: since === undefined ? undefined : { since, problem },
+      activeAt: least(all.map(({ follower }) => follower.activity?.at ?? Infinity)),
     };
+  }
+
+  /** A scan that is over in a moment is not worth showing. */
+  get progress(): string | undefined {
+    const isLong = ({ triedAt }: Followed): boolean => this.#deps.now() - triedAt > 2 * TIMING.poll;
+    return this.#all.find((one) => one.running > 0 && isLong(one))?.follower.activity?.text;
+  }
+
+  /** Nothing has mounted such a volume since before its last scan. */
+  #isDormant({ unusedSince = Infinity, follower, failure }: Followed): boolean {
+    return failure === undefined && (follower.checked?.until ?? -Infinity) >= unusedSince;
   }
 
   /** Resolves with snapshots that began after this call. */
@@ -57,105 +101,203 @@ export class VolumeKeeper {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { archiver, now } = this.#deps;
+    const { archiver, installation } = this.#deps;
+    const hasVolumes = installation.settings.volumes !== undefined;
+    let listing: Promise<void> | undefined;
     while (!signal.aborted) {
-      if (archiver.head !== undefined && (now() >= this.#retryAt || this.#requests.length > 0))
-        await this.#step(signal).catch((error: unknown) => signal.aborted || this.#failed(error));
-      [this.progress, this.#activeAt, this.#wake] = [undefined, undefined, new AbortController()];
-      await this.#retain();
+      this.#wake = new AbortController();
+      if (hasVolumes && archiver.head !== undefined) {
+        if (this.#isListingDue()) listing ??= this.#list(signal).finally(() => (listing = undefined));
+        for (const one of this.#all) this.#startIfDue(one);
+      }
+      void this.#retain(signal);
       // Without volumes, only the snapshots of former ones are left to delete.
-      await sleep(
-        this.facts === undefined ? TIMING.idle : TIMING.poll,
-        AbortSignal.any([signal, this.#wake.signal]),
-      );
+      await sleep(hasVolumes ? TIMING.poll : TIMING.idle, AbortSignal.any([signal, this.#wake.signal]));
     }
     for (const { reject } of this.#requests.splice(0)) reject(new Error('the backup process has restarted'));
+    await listing;
+    await Promise.all(this.#all.map(({ follower }) => follower.close()));
   }
 
-  #failed(error: unknown): void {
-    const { now, log } = this.#deps;
-    const problem = messageOf(error);
-    if (problem !== this.#failure?.problem) log(`a snapshot failed: ${problem}`, 'warn');
-    this.#failure = { since: this.#failure?.since ?? now(), problem };
-    this.#failures += 1;
-    this.#retryAt = now() + restartDelay(this.#failures, BACKOFF);
-    for (const { reject } of this.#requests.splice(0)) reject(error);
+  #isListingDue(): boolean {
+    const now = this.#deps.now();
+    const isDue = now - this.#listing.triedAt >= TIMING.listing;
+    return isDue || this.#requests.length > 0 || isRetryDue(this.#listing, now);
   }
 
-  async #step(signal: AbortSignal): Promise<void> {
+  async #list(signal: AbortSignal): Promise<void> {
     const { installation, now } = this.#deps;
-    const [at, count, isDue] = [now(), this.#requests.length, this.#isDue()];
-    if (this.facts === undefined || (!isDue && at - this.#lookedAt < TIMING.appearance)) return;
-    this.#activeAt = this.#lookedAt = at;
-    const ids = await installation.volumes.list(signal);
-    if (!isDue && ids.every((id) => this.#round?.volumes.has(id))) return;
-    const taken = await this.#takeAll(ids, signal);
-    [this.#round, this.#failure, this.#failures] = [{ at, volumes: new Set(ids) }, undefined, 0];
-    for (const { resolve } of this.#requests.splice(0, count)) resolve(taken);
+    const [{ volumes, settings }, requests, at] = [installation, this.#requests.splice(0), now()];
+    try {
+      const ids = await this.#attempt(this.#listing, signal, async () => {
+        const found = await volumes.list(signal);
+        const unused = settings.snapshots === undefined ? await volumes.unused?.(signal) : undefined;
+        return { found, unused };
+      });
+      this.#follow(ids.found, ids.unused ?? [], signal);
+      this.#listedAt = at;
+      this.#publish();
+      if (requests.length > 0) {
+        const taken = this.#takeAll();
+        for (const { resolve } of requests) resolve(taken);
+      } else for (const one of this.#all) this.#startIfDue(one);
+    } catch (error) {
+      for (const { reject } of requests) reject(error);
+    }
   }
 
-  #isDue(): boolean {
+  #follow(ids: readonly string[], unused: readonly string[], signal: AbortSignal): void {
+    const { archive, archiver, installation, now } = this.#deps;
+    for (const [id, { follower }] of this.#followed)
+      if (!ids.includes(id) && this.#followed.delete(id)) void follower.close();
+    for (const volume of ids) {
+      const one = this.#followed.get(volume) ?? {
+        follower: new VolumeFollower({
+          archive,
+          volume,
+          volumes: installation.volumes,
+          checked: archiver.head?.volumes?.[volume],
+          onChunk: (id) => this.#sweep?.use(id),
+          onChecked: (isWritten) => {
+            this.#publish();
+            // A restore to the latest state goes to the archive's last entry, which for an idle database is a minute old.
+            if (isWritten) archiver.flush(now());
+          },
+          now,
+          signal,
+        }),
+        signal,
+        followedSince: now(),
+        absentAt: this.#listedAt,
+        triedAt: -Infinity,
+        failures: 0,
+        failure: undefined,
+        running: 0,
+        wasEarly: false,
+        unusedSince: undefined,
+        repairedAt: 0,
+        isSuspect: false,
+      };
+      one.unusedSince = unused.includes(volume) ? (one.unusedSince ?? now()) : undefined;
+      if (this.#isDormant(one)) one.follower.confirm(now());
+      this.#followed.set(volume, one);
+    }
+  }
+
+  /** The next entry of the log tells how recent the snapshots are, which costs no request of its own. */
+  #publish(): void {
+    const checks = [...this.#followed].flatMap(([id, { follower }]) =>
+      follower.checked === undefined ? [] : [[id, follower.checked] as const],
+    );
+    this.#deps.archiver.volumes = Object.fromEntries(checks);
+  }
+
+  #startIfDue(one: Followed): void {
+    if (one.running > 0) return;
+    const kind = this.#dueKind(one);
+    if (kind !== undefined) this.#take(one, kind).catch(() => undefined);
+  }
+
+  #dueKind(one: Followed): Round['kind'] | undefined {
     const { installation, now } = this.#deps;
     const { snapshots } = installation.settings;
-    if (snapshots === undefined) return false;
-    if (this.#round === undefined || this.#failure !== undefined || this.#requests.length > 0) return true;
-    return this.#isInDoubt() || hasTicked(snapshots, this.#round.at, now());
+    const isUrgent =
+      one.failure === undefined ? one.isSuspect || this.#isInDoubt(one) : isRetryDue(one, now());
+    if (snapshots !== undefined) {
+      const isDue = one.triedAt === -Infinity || hasTicked(snapshots, one.triedAt, now());
+      return isUrgent || isDue ? 'full' : undefined;
+    }
+    const names = this.#all.reduce((sum, { follower }) => sum + follower.names, 0);
+    const pace = { ...one, hasNews: one.follower.hasNews, isDormant: this.#isDormant(one) };
+    const due = dueScan(pace, names, now());
+    if (due === undefined && !isUrgent) return undefined;
+    one.wasEarly = due === 'early';
+    return one.isSuspect ? 'full' : 'changes';
   }
 
   /** Later snapshots would go on naming a chunk that a verification has found damaged. */
-  #isInDoubt(): boolean {
+  #isInDoubt({ repairedAt }: Followed): boolean {
     const { problem, time = 0 } = this.#maintenance.known?.verification ?? {};
-    return problem !== undefined && time > this.#repairedAt;
+    return problem !== undefined && time > repairedAt;
+  }
+
+  async #take(one: Followed, wanted: Round['kind']): Promise<TakenSnapshot> {
+    const { installation, now } = this.#deps;
+    const [at, kind] = [now(), this.#isInDoubt(one) ? 'repair' : wanted];
+    const staysOpen = installation.settings.snapshots === undefined && one.unusedSince === undefined;
+    one.running += 1;
+    return this.#attempt(one, one.signal, async () => {
+      const taken = await one.follower.take({ kind, staysOpen });
+      if (kind === 'repair') one.repairedAt = at;
+      if (kind !== 'changes') one.isSuspect = false;
+      if (taken.problem !== undefined) throw new OperationError(taken.problem);
+      return taken;
+    }).finally(() => (one.running -= 1));
   }
 
   /** One volume that fails does not keep the others from being backed up. */
-  async #takeAll(ids: readonly string[], signal: AbortSignal): Promise<SnapshotSummary[]> {
-    const { archive, archiver, installation, now } = this.#deps;
-    const [at, repairs, known] = [now(), this.#isInDoubt(), await listSnapshots(archive)];
-    const oldest = Math.min(...ids.map((id) => known.get(id)?.at(-1)?.time ?? Number.NaN));
-    if (Number.isFinite(oldest)) this.#inherited ??= oldest;
-    const progress = (text: string): void => void ([this.progress, this.#activeAt] = [text, now()]);
-    const [taken, problems]: [SnapshotSummary[], string[]] = [[], []];
-    for (const volume of ids) {
-      progress(`a snapshot of ${volume} is starting`);
-      const request = {
-        archive,
-        volume,
-        previous: known.get(volume)?.at(-1),
-        repairs,
-        now,
-        progress,
-        signal,
-      };
-      try {
-        const { time, files, bytes, changing, problem } = await takeSnapshot(installation.volumes, request);
-        taken.push({ volume, time, files, bytes, changing });
-        if (problem !== undefined) problems.push(`${volume}: ${problem}`);
-      } catch (error) {
-        signal.throwIfAborted();
-        problems.push(`${volume}: ${messageOf(error)}`);
-      }
-    }
-    // A restore to the latest state goes to the archive's last entry, which for an idle database is a minute old.
-    archiver.flush(now());
-    if (repairs && taken.length === ids.length) this.#repairedAt = at;
+  async #takeAll(): Promise<SnapshotSummary[]> {
+    const results = await Promise.allSettled(this.#all.map((one) => this.#take(one, 'full')));
+    const problems = results.flatMap((one) => (one.status === 'rejected' ? [messageOf(one.reason)] : []));
     if (problems.length > 0) throw new OperationError(problems.join('; '));
-    return taken;
+    return results
+      .flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
+      .map(({ volume, time, files, bytes, changing }) => ({ volume, time, files, bytes, changing }))
+      .toSorted((a, b) => (a.volume < b.volume ? -1 : 1));
+  }
+
+  async #attempt<Result>(
+    attempts: Attempts,
+    signal: AbortSignal,
+    work: () => Promise<Result>,
+  ): Promise<Result> {
+    const { now, log } = this.#deps;
+    attempts.triedAt = now();
+    try {
+      const result = await work();
+      [attempts.failure, attempts.failures] = [undefined, 0];
+      return result;
+    } catch (error) {
+      if (signal.aborted) throw new Error('the backup process has restarted', { cause: error });
+      const problem = messageOf(error);
+      if (problem !== attempts.failure?.problem) log(`a snapshot failed: ${problem}`, 'warn');
+      attempts.failure = { since: attempts.failure?.since ?? now(), problem };
+      attempts.failures += 1;
+      throw error;
+    }
   }
 
   /** Files stay restorable as far back as the database does. A failure here endangers no backup, so it is only logged. */
-  async #retain(): Promise<void> {
+  async #retain(signal: AbortSignal): Promise<void> {
     const { archive, installation, now, log } = this.#deps;
     const { keep, volumes } = installation.settings;
     const firstBase = this.#maintenance.known?.firstBase;
-    if (firstBase === undefined || now() - this.#retainedAt < Math.min(keep, TIMING.retention)) return;
-    this.#retainedAt = now();
+    const isDue = now() - this.#retainedAt >= Math.min(keep, TIMING.retention);
+    if (firstBase === undefined || this.#sweep !== undefined || !isDue) return;
+    const sweep = (this.#sweep = new Sweep());
     try {
+      const followers = this.#all.map(({ follower }) => follower);
+      for (const ids of await Promise.all(followers.map((one) => one.unnamedChunks())))
+        for (const id of ids) void sweep.use(id);
+      const inUse = followers.flatMap(({ previous }) => previous ?? []);
       const start = Math.min(firstBase.time, now() - keep);
-      const deleted = await retainSnapshots(archive, { start, volumes, now: now() });
+      const deleted = await retainSnapshots(archive, { start, volumes, now: now(), inUse, signal }, sweep);
       if (deleted > 0) log(`retention has deleted ${counted(deleted, 'object')} of volumes`);
     } catch (error) {
-      log(`the retention of snapshots failed: ${messageOf(error)}`, 'warn');
+      if (!signal.aborted) log(`the retention of snapshots failed: ${messageOf(error)}`, 'warn');
+      if (error instanceof DamagedArchive) for (const one of this.#all) one.isSuspect = true;
+    } finally {
+      [this.#sweep, this.#retainedAt] = [undefined, now()];
     }
   }
+}
+
+function isRetryDue({ triedAt, failures }: Attempts, now: number): boolean {
+  return failures > 0 && now - triedAt >= restartDelay(failures, BACKOFF);
+}
+
+/** Returns undefined if there is no time, or one of them is not known. */
+function least(times: readonly number[]): number | undefined {
+  const time = Math.min(...times);
+  return Number.isFinite(time) ? time : undefined;
 }

@@ -1,11 +1,12 @@
 /** Finds the snapshots that fit a database which is restored to a time. */
 import { messageOf, OperationError } from '../../base/errors.ts';
 import { DamagedArchive, type Archive } from '../archive/archive.ts';
+import type { VolumeCheck } from '../archive/format.ts';
 import { holdArchive } from '../archive/retention.ts';
 import type { Work } from '../restore/work.ts';
 import { findVolume } from './files/volume-files.ts';
 import type { Snapshot, SnapshotRef } from './snapshots/snapshot-format.ts';
-import { listSnapshots, readSnapshot } from './snapshots/snapshots.ts';
+import { listSnapshots, readPiece, readSnapshot } from './snapshots/snapshots.ts';
 import { takeSnapshot } from './snapshots/take-snapshot.ts';
 
 export interface VolumeChoice {
@@ -28,26 +29,39 @@ export interface VolumesPlan {
   readonly stops: readonly string[];
 }
 
-type Candidate = Pick<Snapshot, 'volume' | 'startedAt' | 'time' | 'restored'>;
+type Candidate = Pick<Snapshot, 'volume' | 'startedAt' | 'time' | 'restored' | 'previous'>;
 
-/** At most this many snapshots on each side of the target are read, which leaves room for damaged ones. */
-const NEIGHBOURS = 4;
+/** A restore combines at most `combined` later snapshots, and looks among `searched` for one that began after its target. */
+const LATER = { combined: 4, searched: 200 } as const;
 
 /**
  * Returns undefined if no snapshot says anything about that time. Pure.
  * @param snapshots those of one volume, oldest first
+ * @param checked what the archive's last entry says about the volume
  */
-export function chooseSnapshots(snapshots: readonly Candidate[], time: number): VolumeChoice | undefined {
+export function chooseSnapshots(
+  snapshots: readonly Candidate[],
+  time: number,
+  checked?: VolumeCheck,
+): VolumeChoice | undefined {
+  const checks = [checked, ...snapshots.map(({ previous }) => previous)].filter((one) => one !== undefined);
+  const completeUntil = (one: Candidate): number =>
+    Math.max(one.startedAt, ...checks.map(({ snapshot, until }) => (snapshot <= one.time ? until : 0)));
   const earlier = snapshots.findLast((one) => one.time <= time);
   const used = earlier === undefined ? [] : [earlier];
   for (const next of snapshots.filter((one) => one.time > time)) {
-    if (next.restored === true || used.some(({ startedAt }) => startedAt >= time)) break;
+    const last = used.at(-1);
+    if (next.restored === true || (last !== undefined && completeUntil(last) >= time)) break;
     used.push(next);
   }
   const last = used.at(-1);
   if (last === undefined) return undefined;
-  const later = used.filter((one) => one !== earlier).map((one) => one.time);
-  const lacksSince = last.startedAt < time ? last.startedAt : undefined;
+  // There are more only while a large file is being stored, which the last one has.
+  const later = used
+    .filter((one) => one !== earlier)
+    .filter((one, index) => index < LATER.combined - 1 || one === last)
+    .map((one) => one.time);
+  const lacksSince = completeUntil(last) < time ? completeUntil(last) : undefined;
   return { volume: last.volume, earlier: earlier?.time, later, lacksSince };
 }
 
@@ -55,8 +69,11 @@ export async function planVolumes(archive: Archive, time: number, work: Work): P
   const { volumes = [] } = work.installation.settings;
   const restored: VolumeChoice[] = [];
   const unknown: string[] = [];
-  for (const [id, all] of await listSnapshots(archive)) {
-    const choice = chooseSnapshots(await neighbours(archive, all, time, work), time);
+  const snapshots = await listSnapshots(archive);
+  // Without it, the plan only warns of more missing files than there are.
+  const head = snapshots.size === 0 ? undefined : await archive.head(() => undefined).catch(() => undefined);
+  for (const [id, all] of snapshots) {
+    const choice = await chooseIntact(archive, { all, time, checked: head?.volumes?.[id] }, work);
     if (choice === undefined) continue;
     if (findVolume(volumes, id) === undefined) unknown.push(id);
     else restored.push(choice);
@@ -70,20 +87,50 @@ export async function planVolumes(archive: Archive, time: number, work: Work): P
   };
 }
 
-async function neighbours(
+interface Search {
+  readonly all: readonly SnapshotRef[];
+  readonly time: number;
+  readonly checked: VolumeCheck | undefined;
+}
+
+/** Reads outwards from the target, and no further than it must. A later snapshot that is damaged only makes the plan less complete. */
+async function chooseIntact(
   archive: Archive,
-  all: readonly SnapshotRef[],
-  time: number,
+  { all, time, checked }: Search,
   { warn }: Work,
-): Promise<Snapshot[]> {
+): Promise<VolumeChoice | undefined> {
+  const warned = new Set<string>();
+  const leaveOut = (error: unknown): undefined => {
+    if (!(error instanceof DamagedArchive)) throw error;
+    if (warned.size < warned.add(error.message).size) warn(`${error.message}, so its snapshot is left out`);
+    return undefined;
+  };
   const split = all.findLastIndex((one) => one.time <= time) + 1;
-  const read = (ref: SnapshotRef): Promise<Snapshot | Snapshot[]> =>
-    readSnapshot(archive, ref).catch((error: unknown) => {
-      if (!(error instanceof DamagedArchive)) throw error;
-      warn(`${error.message}, and is left out`);
-      return [];
-    });
-  return (await Promise.all(all.slice(Math.max(0, split - NEIGHBOURS), split + NEIGHBOURS).map(read))).flat();
+  const found: Snapshot[] = [];
+  for (const ref of all.slice(0, split).toReversed()) {
+    const earlier = await readSnapshot(archive, ref).catch(leaveOut);
+    if (earlier !== undefined && found.push(earlier) > 0) break;
+  }
+  // The pieces of the earlier snapshot are needed in any case.
+  const pieces = new Map(found[0]?.listing.map(({ chunk }) => [chunk, true]));
+  const isIntact = async ({ listing }: Snapshot): Promise<boolean> => {
+    for (const piece of listing)
+      if (!pieces.has(piece.chunk))
+        pieces.set(piece.chunk, (await readPiece(archive, piece).catch(leaveOut)) !== undefined);
+    return listing.every(({ chunk }) => pieces.get(chunk));
+  };
+  let choice = chooseSnapshots(found, time, checked);
+  for (const ref of all.slice(split, split + LATER.searched)) {
+    if (choice !== undefined && choice.lacksSince === undefined) break;
+    const next = await readSnapshot(archive, ref).catch(leaveOut);
+    if (next === undefined) continue;
+    const extended = chooseSnapshots([...found, next], time, checked);
+    if (extended?.later.includes(next.time) === true && !(await isIntact(next))) continue;
+    if (next.restored === true) break;
+    found.push(next);
+    choice = extended;
+  }
+  return choice;
 }
 
 /** The present files may be the only ones that the target's rows name, so a restore begins with a snapshot. */

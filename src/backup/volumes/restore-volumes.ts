@@ -4,8 +4,16 @@ import { counted, listed, megabytes } from '../../base/format.ts';
 import type { Archive } from '../archive/archive.ts';
 import { WrongKey } from '../archive/sealing.ts';
 import type { Work } from '../restore/work.ts';
-import { isKnown, pathText, type FileEntry, type Listing } from './files/file-entry.ts';
+import {
+  comparePaths,
+  isKnown,
+  isUntouched,
+  pathText,
+  type FileEntry,
+  type Listing,
+} from './files/file-entry.ts';
 import { asOf, joined, mapAhead, OpenFolders, type Pair } from './files/listings.ts';
+import { entriesIn } from './files/pieces.ts';
 import type { VolumeFiles } from './files/volume-files.ts';
 import type { VolumeChoice, VolumesPlan } from './plan-volumes.ts';
 import { storedContent } from './snapshots/chunks.ts';
@@ -17,7 +25,8 @@ import {
   writeListing,
   writeSnapshot,
 } from './snapshots/snapshots.ts';
-import { FILES_AT_ONCE, previousOf, storeTree } from './snapshots/take-snapshot.ts';
+import { FILES_AT_ONCE } from './snapshots/store-file.ts';
+import { previousOf, storeTree } from './snapshots/take-snapshot.ts';
 
 export interface VolumesRequest extends VolumesPlan {
   /** The time that the database is restored to. */
@@ -67,7 +76,8 @@ export class VolumeRestore implements AsyncDisposable {
     const additions = await Promise.all(later.map(read));
     const listing = async function* (): AsyncGenerator<FileEntry, void> {
       let merged: Listing = base[0] === undefined ? [] : listingOf(archive, base[0]);
-      for (const next of additions) merged = asOf(time, merged, listingOf(archive, next));
+      for (const next of additions)
+        merged = asOf(time + (next.clockOffset ?? 0), merged, listingOf(archive, next));
       for await (const entry of merged) if (isKnown(entry)) yield entry;
     };
     const sources = [...base, ...additions];
@@ -113,7 +123,7 @@ export class VolumeRestore implements AsyncDisposable {
       this.#stopped = await installation.volumes.stopServices(stops, signal);
     }
     for (const staged of this.#staged)
-      await this.#fill(staged, staged.files.scan({ tree: 'staged' }))
+      await this.#fill(staged, entriesIn(staged.files.scan({ tree: 'staged' })))
         .then(() => closeFolders(staged))
         .catch(unchanged(staged.volume));
     this.#isPending = this.#staged.length > 0;
@@ -154,8 +164,9 @@ export class VolumeRestore implements AsyncDisposable {
   }
 
   /** A later restore must not combine snapshots from before and after this one. */
-  async #recordRestored({ volume, sources, listing }: Staged): Promise<void> {
-    const stored = await writeListing(this.#archive, listing());
+  async #recordRestored(staged: Staged): Promise<void> {
+    const { volume, sources } = staged;
+    const stored = await writeListing(this.#archive, inPlace(staged));
     const keys = [...new Set(sources.map((source) => source.keys))].join();
     const time = Date.now();
     const about = { volume, startedAt: time, time, keys, changing: 0, restored: true } as const;
@@ -167,29 +178,25 @@ export class VolumeRestore implements AsyncDisposable {
    * restored ones, so their chunks are checked.
    * @returns whether the archive has all of them
    */
-  async #archiveReplaced(
-    { volume, files, listing }: Staged,
-    last: SnapshotRef | undefined,
-    undo: number,
-  ): Promise<boolean> {
+  async #archiveReplaced(staged: Staged, last: SnapshotRef | undefined, undo: number): Promise<boolean> {
     if (this.#request?.isUndoable !== true) return false;
-    const { progress, signal } = this.#work;
-    const request = {
-      archive: this.#archive,
-      volume,
-      previous: last,
-      repairs: true,
-      now: Date.now,
-      progress,
-      signal,
+    const [archive, { volume, files }, { progress, signal }] = [this.#archive, staged, this.#work];
+    const restored = inPlace(staged);
+    let twin: FileEntry | undefined;
+    // A file that was reused is a hard link to its restored twin, whose content the restore has checked.
+    const isUnchanged = async (found: FileEntry, known: FileEntry): Promise<boolean> => {
+      while (twin === undefined || comparePaths(twin.path, found.path) < 0) {
+        const next = await restored.next();
+        if (next.done === true) return false;
+        twin = next.value;
+      }
+      const isTwin = twin.path === found.path && isUntouched(found, twin);
+      return isTwin && twin.sha256 === known.sha256;
     };
-    const trusted = async function* (known: Listing): AsyncGenerator<FileEntry, void> {
-      for await (const { left, right } of joined(known, listing()))
-        if (left !== undefined && left.sha256 === right?.sha256) yield left;
-    };
-    const source = { tree: 'replaced', previous: await previousOf(request), trusted } as const;
-    const { problem, ...snapshot } = await storeTree(files, source, request);
-    await writeSnapshot(this.#archive, { ...snapshot, startedAt: undo, time: undo });
+    const source = { tree: 'replaced', previous: await previousOf(archive, last), isUnchanged } as const;
+    const request = { archive, volume, repairs: true, now: Date.now, progress, signal };
+    const { problem, snapshot } = await storeTree(files, source, request).finally(() => restored.return());
+    await writeSnapshot(archive, { ...snapshot, startedAt: undo, time: undo });
     return problem === undefined && snapshot.changing === 0;
   }
 
@@ -204,6 +211,16 @@ export class VolumeRestore implements AsyncDisposable {
     await Promise.resolve(held?.[Symbol.asyncDispose]()).catch((error: unknown) =>
       this.#work.warn(`cleaning up after the restore failed: ${messageOf(error)}`),
     );
+  }
+}
+
+/** Yields the restored files with the times that they have in the volume, so that the next snapshot need not read them. */
+async function* inPlace({ files, listing }: Staged): AsyncGenerator<FileEntry, void> {
+  for await (const { left, right } of joined(listing(), entriesIn(files.scan({ tree: 'live' })))) {
+    if (left === undefined) continue;
+    const isInPlace =
+      right?.kind === left.kind && right.size === left.size && right.modified === left.modified;
+    yield isInPlace ? { ...left, changed: right.changed, created: right.created } : left;
   }
 }
 

@@ -96,6 +96,11 @@ export function isSameFile(a: FileEntry, b: FileEntry): boolean {
   return a.kind === b.kind && a.size === b.size && a.modified === b.modified && a.created === b.created;
 }
 
+/** A program can put the mtime back, but not the ctime. Times are only compared for equality, so no clock has to be right. */
+export function isUntouched(a: FileEntry, b: FileEntry): boolean {
+  return isSameFile(a, b) && a.changed === b.changed;
+}
+
 /** Returns a path as a person would read it. */
 export function pathText(path: string): string {
   return printable(Buffer.from(path, 'latin1').toString());

@@ -7,8 +7,9 @@ import { noteStreamed } from '../../../base/buffer-garbage.ts';
 import { errorCode, OperationError } from '../../../base/errors.ts';
 import { syncFolder } from '../../../base/files.ts';
 import { isSafePath, parentOf, WORK_FOLDER, type FileEntry } from './file-entry.ts';
+import { inPieces, stampOf, totalsOf, type ScannedPiece } from './pieces.ts';
 import { bytePath, contentOf, describe, openFile, scanFolder, unknownEntry } from './read-folder.ts';
-import type { FileQuery, Tree, VolumeFiles } from './volume-files.ts';
+import type { FileQuery, ScanQuery, Tree, VolumeFiles } from './volume-files.ts';
 import { createEntry, finishFolder, removeTree, swapEntries } from './write-folder.ts';
 
 /** This file is in a work folder while the volume may have files of both states. */
@@ -29,8 +30,13 @@ export class LocalVolume implements VolumeFiles {
     return tree === 'live' ? this.#root : join(this.#work, tree);
   }
 
-  scan({ tree }: { readonly tree: Tree }): AsyncIterable<FileEntry> {
-    return scanFolder(this.#folder(tree));
+  async *scan({ tree, known }: ScanQuery): AsyncGenerator<ScannedPiece, void> {
+    const stamps = new Set(known);
+    for await (const entries of inPieces(scanFolder(this.#folder(tree)))) {
+      const stamp = stampOf(entries);
+      const about = { stamp, names: entries.length, ...totalsOf(entries) };
+      yield stamps.has(stamp) ? about : { ...about, entries };
+    }
   }
 
   async stat({ tree, path }: FileQuery): Promise<FileEntry> {

@@ -1,41 +1,120 @@
 /** Lists and reads the files below a folder while an application changes them. No link is ever followed. */
-import { constants, type Stats } from 'node:fs';
-import { lstat, open, readdir, readlink, realpath, type FileHandle } from 'node:fs/promises';
+import {
+  closeSync,
+  constants,
+  fstatSync,
+  lstatSync,
+  openSync,
+  readdirSync,
+  readlinkSync,
+  type Stats,
+} from 'node:fs';
+import { lstat, open, readlink, realpath, type FileHandle } from 'node:fs/promises';
+import { setImmediate } from 'node:timers/promises';
 import { errorCode } from '../../../base/errors.ts';
 import { isReserved, type FileEntry } from './file-entry.ts';
-import { mapAhead } from './listings.ts';
 
 const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK, O_DIRECTORY } = constants;
 const READ_BYTES = 256 * 1024;
-/** On a network file system each `lstat` is a round trip. */
-const STATS_AT_ONCE = 16;
+/** A scan looks at this many names in one go. */
+const BATCH = 64;
+/** A scan lets other work run after `slice` ms. A batch that takes `slow` ms has waited for a disk or a network. */
+const TIMING = { slice: 20, slow: 12 } as const;
+/** After a slow batch, this many are looked at in parallel. */
+const PARALLEL_BATCHES = 8;
 /** Linux allows 4,096 bytes, which must include the folder in which a restore works. */
 const MAX_PATH_BYTES = 3_500;
+const NOT_ASCII = /[\x80-\xff]/;
 
 export function bytePath(folder: string, path: string): Buffer {
   return Buffer.concat([Buffer.from(folder), Buffer.from(path === '' ? '' : `/${path}`, 'latin1')]);
 }
 
-export async function* scanFolder(root: string): AsyncGenerator<FileEntry, void> {
-  yield* walk(await open(root, O_RDONLY | O_DIRECTORY), '');
+/** Yields the entries in batches, in the order of `comparePaths`. */
+export async function* scanFolder(root: string): AsyncGenerator<FileEntry[], void> {
+  await using folder = await open(root, O_RDONLY | O_DIRECTORY);
+  yield* new Scan(root).walk(folder.fd, '');
 }
 
-/** Names are looked up through the open folder, so replacing one of its parents by a link leads nowhere else. */
-async function* walk(opened: FileHandle, path: string): AsyncGenerator<FileEntry, void> {
-  await using folder = opened;
-  const here = `/proc/self/fd/${folder.fd}`;
-  const names = (await readdir(here, 'latin1')).filter((name) => path !== '' || !isReserved(name)).sort();
-  // Its ctime is read after its names, so it is never older than they are.
-  yield entryOf('folder', path, await folder.stat());
-  const look = async (name: string): Promise<[Buffer, FileEntry | undefined]> => {
-    const file = bytePath(here, name);
-    return [file, await describe(file, path === '' ? name : `${path}/${name}`)];
-  };
-  for await (const [file, entry] of mapAhead(ReadableStream.from(names), STATS_AT_ONCE, look))
-    if (entry?.kind === 'folder') {
-      const child = await open(file, O_RDONLY | O_DIRECTORY | O_NOFOLLOW).catch(whyUnknown);
-      yield* typeof child === 'string' ? [{ ...entry, kind: child }] : walk(child, entry.path);
-    } else if (entry !== undefined) yield entry;
+/**
+ * An `lstat` that the kernel has cached costs several times as much CPU in the thread pool as in this thread. So a scan blocks, in short
+ * slices, and uses the pool only while the file system is slow.
+ */
+class Scan {
+  readonly #root: string;
+  #pausedAt = performance.now();
+  #slowBatches = 0;
+  #parallelBatches = 0;
+
+  constructor(root: string) {
+    this.#root = root;
+  }
+
+  /** Folders and links are read through their open parent, so replacing one of its parents by a link leads nowhere else. */
+  async *walk(folder: number, path: string): AsyncGenerator<FileEntry[], void> {
+    const here = `/proc/self/fd/${folder}`;
+    const names = readdirSync(here, 'latin1')
+      .filter((name) => path !== '' || !isReserved(name))
+      .sort();
+    const prefix = path === '' ? '' : `${path}/`;
+    // Its ctime is read after its names, so it is never older than they are.
+    let batch = [entryOf('folder', path, fstatSync(folder))];
+    for (let start = 0; start < names.length; start += BATCH) {
+      for (const entry of await this.#describe(here, prefix, names.slice(start, start + BATCH))) {
+        if (entry === undefined) continue;
+        const child = entry.kind === 'folder' && openFolder(bytePath(here, entry.path.slice(prefix.length)));
+        if (typeof child !== 'number') batch.push(child === false ? entry : { ...entry, kind: child });
+        else
+          try {
+            yield batch;
+            batch = [];
+            yield* this.walk(child, entry.path);
+          } finally {
+            closeSync(child);
+          }
+      }
+      yield batch;
+      batch = [];
+    }
+    if (batch.length > 0) yield batch;
+  }
+
+  async #describe(here: string, prefix: string, names: string[]): Promise<(FileEntry | undefined)[]> {
+    if (this.#parallelBatches > 0) {
+      this.#parallelBatches -= 1;
+      return Promise.all(names.map((name) => describe(bytePath(here, name), prefix + name)));
+    }
+    const began = performance.now();
+    const entries = names.map((name) => this.#describeNow(here, prefix + name, name));
+    const ended = performance.now();
+    // On a busy machine, one batch may be slow only because this process had to wait for a CPU.
+    this.#slowBatches = ended - began > TIMING.slow ? this.#slowBatches + 1 : 0;
+    if (this.#slowBatches > 1) this.#parallelBatches = PARALLEL_BATCHES;
+    if (ended - this.#pausedAt > TIMING.slice) {
+      await setImmediate();
+      this.#pausedAt = performance.now();
+    }
+    return entries;
+  }
+
+  /** The way through /proc would double the cost. Attributes that a link has led astray do no harm, because `openFile` checks the path. */
+  #describeNow(here: string, path: string, name: string): FileEntry | undefined {
+    if (path.length > MAX_PATH_BYTES) return unknownEntry('unreadable', path);
+    try {
+      const stats = lstatSync(NOT_ASCII.test(path) ? bytePath(this.#root, path) : `${this.#root}/${path}`);
+      return described(path, stats, stats.isSymbolicLink() && readlinkSync(bytePath(here, name), 'latin1'));
+    } catch (error) {
+      return unknownEntry(whyUnknown(error), path);
+    }
+  }
+}
+
+function openFolder(folder: Buffer): number | 'vanished' | 'unreadable' {
+  try {
+    return openSync(folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
+  } catch (error) {
+    return whyUnknown(error);
+  }
 }
 
 /** @returns undefined for a socket, a pipe or a device */
@@ -43,13 +122,16 @@ export async function describe(file: Buffer, path: string): Promise<FileEntry | 
   if (path.length > MAX_PATH_BYTES) return unknownEntry('unreadable', path);
   try {
     const stats = await lstat(file);
-    if (stats.isSymbolicLink())
-      return { ...entryOf('link', path, stats), target: await readlink(file, 'latin1') };
-    if (stats.isDirectory()) return entryOf('folder', path, stats);
-    return stats.isFile() ? entryOf('file', path, stats) : undefined;
+    return described(path, stats, stats.isSymbolicLink() && (await readlink(file, 'latin1')));
   } catch (error) {
     return unknownEntry(whyUnknown(error), path);
   }
+}
+
+function described(path: string, stats: Stats, target: string | false): FileEntry | undefined {
+  if (target !== false) return { ...entryOf('link', path, stats), target };
+  if (stats.isFile()) return entryOf('file', path, stats);
+  return stats.isDirectory() ? entryOf('folder', path, stats) : undefined;
 }
 
 /** Opens a regular file that is really at this path, and not behind a link. */
@@ -73,8 +155,17 @@ function entryOf(kind: FileEntry['kind'], path: string, stats: Stats): FileEntry
   const { mode, uid, gid, size, mtimeMs, ctimeMs, birthtimeMs } = stats;
   // A file system without birth times reports 0 or the ctime.
   const created = birthtimeMs > 0 && birthtimeMs !== ctimeMs ? birthtimeMs : Math.min(mtimeMs, ctimeMs);
-  const times = { modified: Math.floor(mtimeMs), changed: Math.floor(ctimeMs), created: Math.floor(created) };
-  return { kind, path, mode: mode & 0o7777, uid, gid, ...times, size: kind === 'file' ? size : 0 };
+  return {
+    kind,
+    path,
+    mode: mode & 0o7777,
+    uid,
+    gid,
+    modified: Math.floor(mtimeMs),
+    changed: Math.floor(ctimeMs),
+    created: Math.floor(created),
+    size: kind === 'file' ? size : 0,
+  };
 }
 
 export function unknownEntry(kind: 'vanished' | 'unreadable', path: string): FileEntry {

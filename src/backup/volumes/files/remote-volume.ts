@@ -6,7 +6,7 @@ import { json, text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { OperationError } from '../../../base/errors.ts';
 import { groupTls } from '../../../database/agent/group-tls.ts';
-import { parseEntry, type FileEntry } from './file-entry.ts';
+import type { ScannedPiece } from './pieces.ts';
 import type { VolumeFiles } from './volume-files.ts';
 
 export interface AgentAddress {
@@ -49,8 +49,10 @@ export function remoteVolume(
     body?: AsyncIterable<Uint8Array>,
   ): Promise<Result> => (await json(await open(method, query, body))) as Result;
   return {
-    async *scan(query) {
-      yield* entriesIn(await open('scan', query));
+    async *scan({ tree, known = [] }) {
+      yield* piecesIn(
+        await open('scan', { tree }, ReadableStream.from([Buffer.from(JSON.stringify(known))])),
+      );
     },
     async read(query) {
       const response = await open('read', query);
@@ -80,15 +82,15 @@ export function remoteVolume(
 }
 
 /** A response that breaks off throws, so half a listing is never taken for a whole one. */
-async function* entriesIn(response: IncomingMessage): AsyncGenerator<FileEntry, void> {
+async function* piecesIn(response: IncomingMessage): AsyncGenerator<ScannedPiece, void> {
   let rest = '';
-  for await (const part of response.setEncoding('latin1') as AsyncIterable<string>) {
+  for await (const part of response.setEncoding('utf8') as AsyncIterable<string>) {
     const lines = (rest + part).split('\n');
     rest = lines.pop() ?? '';
     for (const line of lines) {
-      const entry = parseEntry(line);
-      if (entry === undefined) throw new OperationError(`its agent reports: ${line}`);
-      yield entry;
+      const piece = JSON.parse(line) as ScannedPiece | string;
+      if (typeof piece === 'string') throw new OperationError(`its agent reports: ${piece}`);
+      yield piece;
     }
   }
 }

@@ -1,14 +1,15 @@
 /** Serves the files of a volume to the backup pod. Both sides authenticate with the database's certificate. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
+import { json } from 'node:stream/consumers';
 import { finished, pipeline } from 'node:stream/promises';
 import { noteStreamed } from '../../../base/buffer-garbage.ts';
 import { messageOf, OperationError } from '../../../base/errors.ts';
 import { printable } from '../../../base/format.ts';
 import { groupTls } from '../../../database/agent/group-tls.ts';
-import { entryLine, type FileEntry } from './file-entry.ts';
+import type { ScannedPiece } from './pieces.ts';
 import { UNKNOWN_HEADER } from './remote-volume.ts';
-import type { VolumeFiles } from './volume-files.ts';
+import type { ScanQuery, VolumeFiles } from './volume-files.ts';
 
 const CALLS = [
   'stat',
@@ -49,7 +50,10 @@ async function respond(
     url.pathname.slice(1),
     JSON.parse(url.searchParams.get('request') ?? '{}') as never,
   ];
-  if (method === 'scan') return pipeline(linesOf(files.scan(query)), response);
+  if (method === 'scan') {
+    const known = (await json(request)) as string[];
+    return pipeline(linesOf(files.scan({ ...(query as ScanQuery), known })), response);
+  }
   if (method === 'read') {
     const content = await files.read(query);
     if (typeof content !== 'string') return pipeline(noted(content), response);
@@ -67,17 +71,17 @@ function call(files: VolumeFiles, method: string, query: never, body: IncomingMe
   return files[known](query);
 }
 
-/** A failure becomes the last line, which is not an entry. */
-async function* linesOf(entries: AsyncIterable<FileEntry>): AsyncGenerator<string, void> {
+/** A failure becomes the last line, which is a string. */
+async function* linesOf(pieces: AsyncIterable<ScannedPiece>): AsyncGenerator<string, void> {
   let text = '';
   try {
-    for await (const entry of entries)
-      if ((text += entryLine(entry)).length >= LISTING_BYTES) {
+    for await (const piece of pieces)
+      if ((text += `${JSON.stringify(piece)}\n`).length >= LISTING_BYTES) {
         yield text;
         text = '';
       }
   } catch (error) {
-    text += `${printable(messageOf(error))}\n`;
+    text += `${JSON.stringify(printable(messageOf(error)))}\n`;
   }
   yield text;
 }

@@ -1,6 +1,7 @@
 /** How backups reach the files of volumes: directly on a machine, and through an agent's pod on Kubernetes. */
 import type { Volume } from '../../../app/model.ts';
 import type { FileEntry } from './file-entry.ts';
+import type { ScannedPiece } from './pieces.ts';
 
 /** The application's files, those that a restore is preparing, or those that it has swapped out. */
 export type Tree = 'live' | 'staged' | 'replaced';
@@ -10,10 +11,16 @@ export interface FileQuery {
   readonly path: string;
 }
 
+export interface ScanQuery {
+  readonly tree: Tree;
+  /** The stamps of the pieces whose entries the caller does not need. */
+  readonly known?: readonly string[];
+}
+
 /** Disposing it removes staged files, and never replaced ones. */
 export interface VolumeFiles extends AsyncDisposable {
   /** Lists a tree in the order of `comparePaths`. It follows no link, and leaves out sockets, pipes and devices. */
-  scan(query: { readonly tree: Tree }): AsyncIterable<FileEntry>;
+  scan(query: ScanQuery): AsyncIterable<ScannedPiece>;
   stat(query: FileQuery): Promise<FileEntry>;
   /** It stops at `size`, so that a file which keeps growing has an end. */
   read(
@@ -47,6 +54,8 @@ export interface OpenOptions {
 export interface Volumes {
   /** Returns the ids of the volumes that exist and are to be backed up. */
   list(signal: AbortSignal): Promise<string[]>;
+  /** Returns those that nothing has mounted. Only a platform on which an open volume has a cost needs to tell. */
+  unused?(signal: AbortSignal): Promise<readonly string[]>;
   /** For a restore, it creates a volume that is missing. */
   open(id: string, options: OpenOptions): Promise<VolumeFiles>;
   /** Resolves when these services have no instances. They start again when the result is disposed, or this process dies. */

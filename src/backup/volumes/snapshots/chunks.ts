@@ -19,13 +19,27 @@ export function keysOf(archive: Archive): string {
   return shortDigest(saltOf(archive));
 }
 
+export interface ChunkTarget {
+  readonly archive: Archive;
+  /** Replaces a stored chunk that is damaged, which takes a download. */
+  readonly repairs?: boolean | undefined;
+  /** Is awaited before a chunk is looked for, so that retention can leave it alone. */
+  readonly onChunk?: ((id: string) => Promise<unknown> | undefined) | undefined;
+}
+
 /**
- * @param repairs replaces a stored chunk that is damaged, which takes a download
+ * @param stored the chunks that the archive is known to have
  * @returns its id
  */
-export async function writeChunk(archive: Archive, content: Buffer, repairs = false): Promise<string> {
+export async function writeChunk(
+  { archive, repairs = false, onChunk }: ChunkTarget,
+  content: Buffer,
+  stored?: ReadonlySet<string>,
+): Promise<string> {
   const id = createHash('sha256').update(saltOf(archive)).update(content).digest('hex').slice(0, 40);
   const { store } = archive;
+  await onChunk?.(id);
+  if (stored?.has(id) === true) return id;
   if (await store.has(chunkName(id))) {
     if (!repairs || (await readChunk(archive, id).catch(unlessDamaged))?.equals(content) === true) return id;
     await store.remove(chunkName(id));

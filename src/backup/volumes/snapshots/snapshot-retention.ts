@@ -1,82 +1,190 @@
 /** Deletes the snapshots that no restorable time needs, and then the chunks that no snapshot names. */
 import type { Archive } from '../../archive/archive.ts';
 import { inGroups, isHeld } from '../../archive/retention.ts';
+import { mapAhead } from '../files/listings.ts';
 import { findVolume, type BackedUpVolume } from '../files/volume-files.ts';
+import { unlessDamaged } from './chunks.ts';
 import {
   CHUNK_ID,
   CHUNKS,
   snapshotIn,
   snapshotName,
   SNAPSHOTS,
+  type Snapshot,
   type SnapshotRef,
 } from './snapshot-format.ts';
-import { listSnapshots, readPiece, readSnapshot } from './snapshots.ts';
+import { listSnapshots, readPiece, readSnapshot, writeSnapshot } from './snapshots.ts';
+import { FILES_AT_ONCE } from './store-file.ts';
 
 export interface SnapshotRetention {
   /** The earliest time that must stay restorable. */
   readonly start: number;
   readonly volumes: readonly BackedUpVolume[] | undefined;
   readonly now: number;
+  /** The snapshots that the next ones of this process build on. */
+  readonly inUse?: readonly SnapshotRef[];
+  readonly signal?: AbortSignal;
 }
 
-/** A volume that is no longer backed up loses even its last snapshot, once that is old enough. Pure. */
-export function expiredSnapshots(
-  snapshots: readonly SnapshotRef[],
-  { start, volumes }: SnapshotRetention,
-): SnapshotRef[] {
-  const old = snapshots.filter(({ time }) => time <= start);
-  const isGone = old.length === snapshots.length && findVolume(volumes, old[0]?.volume ?? '') === undefined;
-  return isGone ? old : old.slice(0, -1);
+/** Of the continuous snapshots that are older than `after`, the last of each `period` is kept. Both are in ms. */
+const THINNING = { after: 6 * 3_600_000, period: 900_000 } as const;
+
+type Kept = SnapshotRef & Pick<Snapshot, 'continuous' | 'restored' | 'retired'>;
+
+/**
+ * A volume that is no longer backed up loses even its last snapshot, once it has been retired for long enough. Pure.
+ * @param snapshots those of one volume, oldest first
+ */
+export function expiredSnapshots<One extends Kept>(
+  snapshots: readonly One[],
+  { start, volumes, now, inUse = [] }: SnapshotRetention,
+): One[] {
+  const periodOf = ({ time }: Kept): number => Math.floor(time / THINNING.period);
+  return snapshots.filter((one, index) => {
+    const next = snapshots[index + 1];
+    if (inUse.some(({ volume, time }) => volume === one.volume && time === one.time)) return false;
+    if (next === undefined)
+      return one.retired === true && one.time <= start && findVolume(volumes, one.volume) === undefined;
+    const isSuperseded = next.restored !== true && periodOf(next) === periodOf(one);
+    return (
+      next.time <= start || (one.continuous === true && isSuperseded && next.time < now - THINNING.after)
+    );
+  });
 }
 
 /**
- * The caller must not be taking a snapshot. Any other process that takes one holds the archive.
+ * Snapshots of this process may run meanwhile, if they tell `sweep` of each chunk. Any other process that takes one holds the archive.
  * @returns how many objects were deleted
  * @throws DamagedArchive if a kept snapshot cannot be read, because what it needs is then not known
  */
-export async function retainSnapshots(archive: Archive, retention: SnapshotRetention): Promise<number> {
+export async function retainSnapshots(
+  archive: Archive,
+  retention: SnapshotRetention,
+  sweep: Sweep = new Sweep(),
+): Promise<number> {
   const { store } = archive;
+  const isFree = async (): Promise<boolean> => !(await isHeld(archive, retention.now));
   const all = [...(await listSnapshots(archive)).values()];
-  const newest = all.flat().map(snapshotName).toSorted().at(-1);
-  if (newest === undefined) return 0;
-  const expired = new Set(all.flatMap((snapshots) => expiredSnapshots(snapshots, retention)));
-  const unneeded = async function* (): AsyncGenerator<string, void> {
-    const needed = await neededChunks(
-      archive,
-      all.flat().filter((ref) => !expired.has(ref)),
-    );
-    for await (const name of store.list(CHUNKS)) {
-      const id = name.slice(name.lastIndexOf('/') + 1);
-      if (CHUNK_ID.test(id) && !needed.mayHave(id)) yield name;
-    }
-  };
+  const listed = new Set(all.flat().map(snapshotName));
+  const missing = retention.inUse?.map(snapshotName).find((name) => !listed.has(name));
+  if (missing !== undefined) throw archive.damaged(missing, 'is missing');
+  if (all.length === 0) return 0;
   let deleted = 0;
-  for (const objects of [ReadableStream.from(Array.from(expired, snapshotName)), unneeded()])
-    for await (const names of inGroups(objects)) {
-      if ((await isHeld(archive, retention.now)) || (await hasNewer(archive, newest))) return deleted;
+  for (const refs of all) {
+    const snapshots = await summariesOf(archive, refs, retention);
+    await retire(archive, snapshots.at(-1), retention);
+    for await (const names of inGroups(
+      ReadableStream.from(expiredSnapshots(snapshots, retention).map(snapshotName)),
+    )) {
+      retention.signal?.throwIfAborted();
+      if (!(await isFree())) return deleted;
       for (const name of names) await store.remove(name);
       deleted += names.length;
     }
+  }
+  // A restore adds a snapshot with an earlier time, which only a listing from before its start or after its end is sure to reveal.
+  if (!(await isFree())) return deleted;
+  await sweep.mark(archive, retention.signal);
+  for await (const names of inGroups(sweep.unneeded(archive))) {
+    if (!(await isFree())) return deleted;
+    await sweep.mark(archive, retention.signal);
+    for (const name of names) {
+      retention.signal?.throwIfAborted();
+      if (await sweep.remove(archive, name)) deleted += 1;
+    }
+  }
   return deleted;
+}
+
+/** Reads only the notes that can make a difference. One that is damaged counts as a snapshot that is never thinned out. */
+async function summariesOf(
+  archive: Archive,
+  refs: readonly SnapshotRef[],
+  retention: SnapshotRetention,
+): Promise<Kept[]> {
+  const assumed = refs.map((ref) => ({ ...ref, continuous: true }));
+  const inDoubt = new Set<SnapshotRef>(expiredSnapshots(assumed, { ...retention, start: -Infinity }));
+  const summary = async ([index, ref]: [number, SnapshotRef]): Promise<Kept> => {
+    const matters =
+      index === refs.length - 1 || [index - 1, index].some((at) => inDoubt.has(assumed[at] ?? ref));
+    const note = matters ? await readSnapshot(archive, ref).catch(unlessDamaged) : undefined;
+    return { ...ref, continuous: note?.continuous, restored: note?.restored, retired: note?.retired };
+  };
+  const summaries: Kept[] = [];
+  for await (const one of mapAhead(ReadableStream.from(refs.entries()), FILES_AT_ONCE, summary))
+    summaries.push(one);
+  return summaries;
+}
+
+/** The last snapshot of a volume at rest may be older than `keep`, so the time until it is deleted counts from here. */
+async function retire(
+  archive: Archive,
+  last: Kept | undefined,
+  { volumes, now }: SnapshotRetention,
+): Promise<void> {
+  if (last === undefined || last.retired === true || findVolume(volumes, last.volume) !== undefined) return;
+  const snapshot = await readSnapshot(archive, last).catch(unlessDamaged);
+  const time = Math.max(now, last.time + 1);
+  if (snapshot !== undefined) await writeSnapshot(archive, { ...snapshot, time, retired: true });
+}
+
+/** Knows which chunks are needed, while snapshots go on. */
+export class Sweep {
+  readonly #needed = new ChunkFilter();
+  readonly #marked = new Set<string>();
+  #newest: string | undefined;
+  #removal: { readonly id: string; readonly done: Promise<unknown> } | undefined;
+
+  /** Keeps a chunk. Once the result has settled, the chunk is either gone or stays. */
+  use(id: string): Promise<unknown> | undefined {
+    this.#needed.add(id);
+    return this.#removal?.id === id ? this.#removal.done : undefined;
+  }
+
+  /** Keeps what the snapshots name. A later call adds the snapshots that were written since. */
+  async mark(archive: Archive, signal: AbortSignal | undefined): Promise<void> {
+    if (this.#newest !== undefined && !(await hasNewer(archive, this.#newest))) return;
+    const refs = [...(await listSnapshots(archive)).values()].flat();
+    this.#newest = refs.map(snapshotName).toSorted().at(-1) ?? `${SNAPSHOTS}/`;
+    const isNew = (name: string): boolean => this.#marked.size < this.#marked.add(name).size;
+    const markOne = async (ref: SnapshotRef): Promise<void> => {
+      for (const piece of (await readSnapshot(archive, ref)).listing) {
+        if (!isNew(piece.chunk)) continue;
+        this.#needed.add(piece.chunk);
+        for (const { chunks = [] } of await readPiece(archive, piece))
+          for (const id of chunks) this.#needed.add(id);
+      }
+    };
+    const unmarked = ReadableStream.from(refs.filter((ref) => isNew(snapshotName(ref))));
+    for await (const _ of mapAhead(unmarked, FILES_AT_ONCE, markOne)) signal?.throwIfAborted();
+  }
+
+  async *unneeded({ store }: Archive): AsyncGenerator<string, void> {
+    for await (const name of store.list(CHUNKS)) if (this.#isUnneeded(idIn(name))) yield name;
+  }
+
+  /** @returns false if the chunk has come into use */
+  async remove({ store }: Archive, name: string): Promise<boolean> {
+    if (!this.#isUnneeded(idIn(name))) return false;
+    const removal = store.remove(name);
+    this.#removal = { id: idIn(name), done: removal.catch(() => undefined) };
+    await removal;
+    return true;
+  }
+
+  #isUnneeded(id: string): boolean {
+    return CHUNK_ID.test(id) && !this.#needed.mayHave(id);
+  }
+}
+
+function idIn(name: string): string {
+  return name.slice(name.lastIndexOf('/') + 1);
 }
 
 /** A snapshot that another process has written meanwhile may use a chunk that was unneeded. */
 async function hasNewer({ store }: Archive, newest: string): Promise<boolean> {
   for await (const name of store.list(SNAPSHOTS, newest)) if (snapshotIn(name) !== undefined) return true;
   return false;
-}
-
-async function neededChunks(archive: Archive, kept: Iterable<SnapshotRef>): Promise<ChunkFilter> {
-  const needed = new ChunkFilter();
-  const seen = new Set<string>();
-  for (const ref of kept)
-    for (const piece of (await readSnapshot(archive, ref)).listing) {
-      if (seen.has(piece.chunk)) continue;
-      seen.add(piece.chunk);
-      needed.add(piece.chunk);
-      for (const id of (await readPiece(archive, piece)).flatMap(({ chunks = [] }) => chunks)) needed.add(id);
-    }
-  return needed;
 }
 
 /** A Bloom filter of 16 MiB, however many chunks there are. With ten million, it keeps 1 % of the unneeded ones. */

@@ -1,14 +1,13 @@
 /** Reads and writes snapshots. A listing is stored in chunks too, so a snapshot costs only the pieces that have changed. */
-import * as zlib from 'node:zlib';
 import { sha256 } from '../../../base/digest.ts';
 import { OperationError } from '../../../base/errors.ts';
 import { printable } from '../../../base/format.ts';
 import type { Archive } from '../../archive/archive.ts';
 import { comparePaths, entryLine, parseEntry, type FileEntry, type Listing } from '../files/file-entry.ts';
 import { OpenFolders } from '../files/listings.ts';
-import { readChunk, unlessDamaged, writeChunk } from './chunks.ts';
+import { inPieces, stampOf, sumOf, totalsOf, type Totals } from '../files/pieces.ts';
+import { readChunk, unlessDamaged, writeChunk, type ChunkTarget } from './chunks.ts';
 import {
-  CHUNK_BYTES,
   chunkName,
   snapshotIn,
   snapshotName,
@@ -16,10 +15,8 @@ import {
   snapshotSchema,
   type Snapshot,
   type SnapshotRef,
+  type StoredPiece,
 } from './snapshot-format.ts';
-
-/** A piece ends after one path in this many. The path decides, so a new file moves no other piece's bounds. */
-const LINES_PER_PIECE = 1_024;
 
 /** Returns the snapshots of each volume, oldest first. */
 export async function listSnapshots({ store }: Archive): Promise<Map<string, SnapshotRef[]>> {
@@ -60,7 +57,8 @@ export async function readSnapshot(archive: Archive, ref: SnapshotRef): Promise<
 }
 
 export async function writeSnapshot(archive: Archive, snapshot: Snapshot): Promise<void> {
-  if (!(await archive.createNote(snapshotName(snapshot), snapshot)))
+  // A snapshot that was read has its note's digest, which the schema leaves out.
+  if (!(await archive.createNote(snapshotName(snapshot), snapshotSchema.parse(snapshot))))
     throw new OperationError(`${snapshotName(snapshot)} exists already`);
 }
 
@@ -85,7 +83,7 @@ export async function* listingOf(archive: Archive, snapshot: Snapshot): AsyncGen
     }
 }
 
-export async function readPiece(archive: Archive, piece: Snapshot['listing'][number]): Promise<FileEntry[]> {
+export async function readPiece(archive: Archive, piece: StoredPiece): Promise<FileEntry[]> {
   const content = await readChunk(archive, piece.chunk);
   const name = chunkName(piece.chunk);
   if (sha256(content) !== piece.sha256) throw archive.damaged(name, 'is truncated or altered');
@@ -104,32 +102,24 @@ function shown(text: string): string {
   return printable(text.slice(0, 300));
 }
 
-export type StoredListing = Pick<Snapshot, 'listing' | 'files' | 'bytes' | 'owner' | 'unreadable'>;
+/** A piece with an unreadable name gets no stamp, so that every scan reports that name. */
+export async function writePiece(target: ChunkTarget, entries: readonly FileEntry[]): Promise<StoredPiece> {
+  const content = Buffer.from(entries.map(entryLine).join(''), 'latin1');
+  const stamp = entries.some(({ kind }) => kind === 'unreadable') ? undefined : stampOf(entries);
+  return { chunk: await writeChunk(target, content), sha256: sha256(content), stamp };
+}
 
 export async function writeListing(
   archive: Archive,
   entries: Listing,
-  repairs = false,
-): Promise<StoredListing> {
-  const stored: StoredListing = { listing: [], files: 0, bytes: 0, unreadable: 0 };
-  let text = '';
-  const endPiece = async (): Promise<void> => {
-    const content = Buffer.from(text, 'latin1');
-    text = '';
-    stored.listing.push({ chunk: await writeChunk(archive, content, repairs), sha256: sha256(content) });
+): Promise<Totals & Pick<Snapshot, 'listing'>> {
+  const batches = async function* (): AsyncGenerator<FileEntry[], void> {
+    for await (const entry of entries) yield [entry];
   };
-  for await (const entry of entries) {
-    count(stored, entry);
-    text += entryLine(entry);
-    if (zlib.crc32(entry.path) % LINES_PER_PIECE === 1 || text.length >= CHUNK_BYTES) await endPiece();
+  const [listing, totals]: [StoredPiece[], Totals[]] = [[], []];
+  for await (const piece of inPieces(batches())) {
+    listing.push(await writePiece({ archive }, piece));
+    totals.push(totalsOf(piece));
   }
-  if (text !== '') await endPiece();
-  return stored;
-}
-
-function count(stored: StoredListing, { kind, size, uid, path }: FileEntry): void {
-  if (kind === 'unreadable') stored.unreadable += 1;
-  if (kind === 'file') stored.files += 1;
-  if (uid !== 0 && path !== '') stored.owner ??= uid;
-  stored.bytes += size;
+  return { listing, ...sumOf(totals) };
 }

@@ -1,22 +1,27 @@
-/** Stores the files of a volume. Those that the previous snapshot has are not read again. */
-import { createHash } from 'node:crypto';
+/** Stores the files of a volume. What the previous snapshot has is neither read nor written again. */
 import { OperationError } from '../../../base/errors.ts';
 import { counted, megabytes } from '../../../base/format.ts';
 import type { Archive } from '../../archive/archive.ts';
-import { isSameFile, pathText, type FileEntry, type Listing } from '../files/file-entry.ts';
-import { joined, mapAhead, type Pair } from '../files/listings.ts';
-import { unknownEntry } from '../files/read-folder.ts';
+import { comparePaths, isUntouched, pathText, type FileEntry } from '../files/file-entry.ts';
+import { mapAhead } from '../files/listings.ts';
+import { sumOf, totalsOf, type Totals } from '../files/pieces.ts';
 import type { Tree, VolumeFiles, Volumes } from '../files/volume-files.ts';
-import { inChunks, keysOf, unlessDamaged, writeChunk } from './chunks.ts';
-import { snapshotIn, snapshotName, SNAPSHOTS, type Snapshot, type SnapshotRef } from './snapshot-format.ts';
-import { listingOf, readSnapshot, writeListing, writeSnapshot } from './snapshots.ts';
+import { keysOf, unlessDamaged, type ChunkTarget } from './chunks.ts';
+import type { LargeFiles } from './large-files.ts';
+import {
+  snapshotIn,
+  snapshotName,
+  SNAPSHOTS,
+  type Snapshot,
+  type SnapshotRef,
+  type StoredPiece,
+} from './snapshot-format.ts';
+import { readPiece, readSnapshot, writePiece, writeSnapshot } from './snapshots.ts';
+import { FILES_AT_ONCE, inTurn, storeFile, untilNextTick } from './store-file.ts';
 
-export interface SnapshotRequest {
-  readonly archive: Archive;
+export interface SnapshotRequest extends ChunkTarget {
   readonly volume: string;
-  readonly previous: SnapshotRef | undefined;
-  /** Reads every file, and replaces the chunks that are damaged in the archive. */
-  readonly repairs?: boolean;
+  /** The archive's clock. */
   readonly now: () => number;
   readonly progress: (text: string) => void;
   readonly signal: AbortSignal;
@@ -27,30 +32,37 @@ export interface TakenSnapshot extends Snapshot {
   readonly problem?: string | undefined;
 }
 
-export const FILES_AT_ONCE = 8;
-const ATTEMPTS = 3;
-/** A second write within this many ms may leave the mtime as it is. */
-const MTIME_RESOLUTION = 2_000;
-
-export async function takeSnapshot(volumes: Volumes, request: SnapshotRequest): Promise<TakenSnapshot> {
+/** Opens the volume for one snapshot. With `repairs`, it reads every file. */
+export async function takeSnapshot(
+  volumes: Volumes,
+  request: SnapshotRequest & { readonly previous: SnapshotRef | undefined },
+): Promise<TakenSnapshot> {
   const { archive, volume, signal } = request;
-  const previous = await previousOf(request);
+  const previous = await previousOf(archive, request.previous);
   await using files = await volumes.open(volume, { purpose: 'snapshot', owner: previous?.owner, signal });
-  await requireSettled(files);
-  const { problem, ...snapshot } = await storeTree(
-    files,
-    { tree: 'live', previous: request.repairs === true ? undefined : previous },
-    request,
-  );
-  await requireSettled(files);
-  if (await wasRestoredSince(archive, { volume, time: snapshot.startedAt - 1 }))
-    throw new OperationError('it was restored during the snapshot');
-  await writeSnapshot(archive, snapshot);
+  const source = { previous: request.repairs === true ? undefined : previous };
+  const { snapshot, problem } = await storeLive(files, source, request);
+  await writeUnlessRestored(archive, snapshot, snapshot.startedAt);
   return { ...snapshot, problem };
 }
 
-export async function previousOf({ archive, previous }: SnapshotRequest): Promise<Snapshot | undefined> {
+export async function previousOf(
+  archive: Archive,
+  previous: SnapshotRef | undefined,
+): Promise<Snapshot | undefined> {
   return previous && readSnapshot(archive, previous).catch(unlessDamaged);
+}
+
+/** @throws OperationError if the volume may have had the files of two states */
+export async function storeLive(
+  files: VolumeFiles,
+  source: Omit<TreeSource, 'tree'>,
+  request: SnapshotRequest,
+): Promise<StoredTree> {
+  await requireSettled(files);
+  const stored = await storeTree(files, { ...source, tree: 'live' }, request);
+  await requireSettled(files);
+  return stored;
 }
 
 async function requireSettled(files: VolumeFiles): Promise<void> {
@@ -58,117 +70,179 @@ async function requireSettled(files: VolumeFiles): Promise<void> {
     throw new OperationError('a restore has not finished swapping its files. If it was killed, run it again');
 }
 
-async function wasRestoredSince(archive: Archive, since: SnapshotRef): Promise<boolean> {
-  for await (const name of archive.store.list(SNAPSHOTS, snapshotName(since))) {
+/** @param since when the scan began */
+export async function writeUnlessRestored(
+  archive: Archive,
+  snapshot: Snapshot,
+  since: number,
+): Promise<void> {
+  const { volume } = snapshot;
+  for await (const name of archive.store.list(SNAPSHOTS, snapshotName({ volume, time: since - 1 }))) {
     const ref = snapshotIn(name);
-    if (ref?.volume === since.volume && (await readSnapshot(archive, ref)).restored === true) return true;
+    if (ref?.volume === volume && (await previousOf(archive, ref))?.restored === true)
+      throw new OperationError('it was restored during the snapshot');
   }
-  return false;
+  await writeSnapshot(archive, snapshot);
 }
 
 export interface TreeSource {
   readonly tree: Tree;
   readonly previous: Snapshot | undefined;
-  /** Selects the entries of the previous snapshot that may stand in for reading a file. */
-  readonly trusted?: (listing: Listing) => Listing;
+  /** Takes the unchanged pieces of the previous listing, and the chunks of its files, on trust. A volume at rest then needs no request. */
+  readonly trustsPrevious?: boolean;
+  /** Decides whether the previous snapshot's entry may stand in for reading a file. It is called in the order of the paths. */
+  readonly isUnchanged?: (found: FileEntry, known: FileEntry) => boolean | Promise<boolean>;
+  /** Without it, the snapshot waits for large files too. */
+  readonly large?: LargeFiles | undefined;
+}
+
+export interface StoredTree extends Pick<TakenSnapshot, 'problem'> {
+  readonly snapshot: Snapshot;
+  /** The number of names that the scan has seen. */
+  readonly names: number;
 }
 
 /** Stores everything but the note. */
 export async function storeTree(
   files: VolumeFiles,
-  { tree, previous, trusted = (listing) => listing }: TreeSource,
+  source: TreeSource,
   request: SnapshotRequest,
-): Promise<TakenSnapshot> {
-  const { archive, volume, repairs, now } = request;
+): Promise<StoredTree> {
+  const { archive, volume, now } = request;
   const [startedAt, keys] = [now(), keysOf(archive)];
-  const base = previous?.keys === keys ? previous : undefined;
-  const reader = new TreeReader(files, tree, base?.startedAt ?? 0, request);
-  const pairs = joined(files.scan({ tree }), base === undefined ? [] : trusted(intactPart(archive, base)));
-  const entries = async function* (): AsyncGenerator<FileEntry, void> {
-    for await (const entry of mapAhead(pairs, FILES_AT_ONCE, (pair) => reader.entryOf(pair)))
-      if (entry !== undefined) yield entry;
-  };
-  const stored = await writeListing(archive, entries(), repairs);
-  const { changing, unreadable } = reader;
+  const before = source.previous?.keys === keys ? source.previous.listing : [];
+  const trusted = source.trustsPrevious === true ? before : [];
+  const indexes = new Map(
+    trusted.flatMap(({ stamp }, index) => (stamp === undefined ? [] : [[stamp, index]])),
+  );
+  const previous = new PreviousListing(archive, before);
+  const reader = new TreeReader(files, source, previous, request);
+  const [listing, totals]: [StoredPiece[], Totals[]] = [[], []];
+  for await (const piece of files.scan({ tree: source.tree, known: [...indexes.keys()] })) {
+    reader.names += piece.names;
+    if (piece.entries === undefined) {
+      listing.push(previous.skipTo(indexes.get(piece.stamp)));
+      totals.push(piece);
+      continue;
+    }
+    const entries = await reader.entriesOf(piece.entries);
+    // The new piece may have the very name of one that has turned out to be damaged.
+    listing.push(await writePiece({ ...request, repairs: request.repairs || previous.isDamaged }, entries));
+    totals.push(totalsOf(entries));
+  }
+  const [{ names, changing, unreadable }, sum, time] = [reader, sumOf(totals), now()];
   const problem =
     unreadable &&
-    `${counted(stored.unreadable, 'file or folder', 'files or folders')} cannot be read, such as ${pathText(unreadable)}`;
-  return { volume, startedAt, time: now(), ...stored, keys, changing, problem };
+    `${counted(sum.unreadable, 'file or folder', 'files or folders')} cannot be read, such as ${pathText(unreadable)}`;
+  // Files get their times from the wall clock.
+  const clockOffset = Date.now() - time;
+  return {
+    snapshot: { volume, startedAt, time, listing, ...sum, keys, changing, clockOffset },
+    names,
+    problem,
+  };
 }
 
-/** Files that a damaged listing does not reach are read again. */
-async function* intactPart(archive: Archive, snapshot: Snapshot): AsyncGenerator<FileEntry, void> {
-  try {
-    yield* listingOf(archive, snapshot);
-  } catch (error) {
-    unlessDamaged(error);
+/** Looks paths up in a stored listing, in ascending order. It downloads only the pieces that are not skipped. */
+class PreviousListing {
+  readonly #archive: Archive;
+  readonly #pieces: readonly StoredPiece[];
+  #next = 0;
+  /** What is left of the current piece, last path first. */
+  #entries: FileEntry[] = [];
+  isDamaged = false;
+
+  constructor(archive: Archive, pieces: readonly StoredPiece[]) {
+    [this.#archive, this.#pieces] = [archive, pieces];
+  }
+
+  /** A path that it does not find is new. */
+  get isComplete(): boolean {
+    return this.#pieces.length > 0 && !this.isDamaged;
+  }
+
+  /** Returns that piece, and continues after it. */
+  skipTo(index = Number.NaN): StoredPiece {
+    const piece = this.#pieces[index];
+    if (piece === undefined) throw new OperationError('the scan has left out a piece that is not known');
+    [this.#next, this.#entries] = [index + 1, []];
+    return piece;
+  }
+
+  /** A damaged piece has no entries, so its files are read again. */
+  async find(path: string): Promise<FileEntry | undefined> {
+    while (true) {
+      const entry = this.#entries.at(-1);
+      if (entry?.path === path) return this.#entries.pop();
+      if (entry !== undefined && comparePaths(entry.path, path) > 0) return undefined;
+      if (this.#entries.pop() !== undefined) continue;
+      const piece = this.#pieces[this.#next];
+      if (piece === undefined) return undefined;
+      this.#next += 1;
+      const entries = await readPiece(this.#archive, piece).catch(unlessDamaged);
+      this.isDamaged ||= entries === undefined;
+      this.#entries = entries?.toReversed() ?? [];
+    }
   }
 }
 
 class TreeReader {
   readonly #files: VolumeFiles;
-  readonly #tree: Tree;
-  readonly #previousStart: number;
+  readonly #source: TreeSource;
+  readonly #previous: PreviousListing;
   readonly #request: SnapshotRequest;
-  #seen = 0;
   #bytes = 0;
+  names = 0;
   changing = 0;
   /** The first path that could not be read. */
   unreadable: string | undefined;
 
-  constructor(files: VolumeFiles, tree: Tree, previousStart: number, request: SnapshotRequest) {
-    [this.#files, this.#tree, this.#previousStart, this.#request] = [files, tree, previousStart, request];
+  constructor(files: VolumeFiles, source: TreeSource, previous: PreviousListing, request: SnapshotRequest) {
+    [this.#files, this.#source, this.#previous, this.#request] = [files, source, previous, request];
   }
 
-  async entryOf({ left: found, right: known }: Pair): Promise<FileEntry | undefined> {
-    if (found === undefined) return undefined;
-    this.#seen += 1;
+  async entriesOf(scanned: readonly FileEntry[]): Promise<FileEntry[]> {
+    const { isUnchanged = isUntouched, large } = this.#source;
     this.#report();
-    const entry =
-      found.kind === 'file' ? (this.#unchanged(found, known) ?? (await this.#read(found))) : found;
-    if (entry.kind === 'unreadable') this.unreadable ??= entry.path;
-    return entry;
-  }
-
-  #unchanged(found: FileEntry, known: FileEntry | undefined): FileEntry | undefined {
-    if (known?.sha256 === undefined || !isSameFile(found, known)) return undefined;
-    const wasSettled = Math.min(known.modified, known.changed) < this.#previousStart - MTIME_RESOLUTION;
-    return wasSettled ? { ...found, sha256: known.sha256, chunks: known.chunks ?? [] } : undefined;
-  }
-
-  /** A file that keeps changing is stored as it was last read, which is right for one that only grows. */
-  async #read(found: FileEntry, attempt = 1): Promise<FileEntry> {
-    const query = { tree: this.#tree, path: found.path };
-    const content = await this.#files.read({ ...query, size: found.size });
-    if (content === 'unreadable') return unknownEntry(content, found.path);
-    const read =
-      content === 'vanished' ? unknownEntry(content, found.path) : await this.#store(found, content);
-    const after = await this.#files.stat(query);
-    if (after.kind !== 'file' || isSameFile(read, after)) return read;
-    if (attempt < ATTEMPTS) return this.#read(after, attempt + 1);
-    this.changing += 1;
-    return read;
-  }
-
-  async #store(found: FileEntry, content: AsyncIterable<Uint8Array>): Promise<FileEntry> {
-    const { archive, repairs } = this.#request;
-    const [hash, chunks] = [createHash('sha256'), [] as string[]];
-    let size = 0;
-    for await (const chunk of inChunks(content)) {
-      hash.update(chunk);
-      chunks.push(await writeChunk(archive, chunk, repairs));
-      size += chunk.length;
-      this.#bytes += chunk.length;
-      this.#report();
+    const [entries, unread] = [[] as FileEntry[], [] as [number, FileEntry, FileEntry | undefined][]];
+    for (const found of scanned) {
+      const known = await this.#previous.find(found.path);
+      if (found.kind !== 'file') entries.push(found);
+      else if (known?.sha256 !== undefined && (await isUnchanged(found, known)))
+        entries.push({ ...found, sha256: known.sha256, chunks: known.chunks ?? [] });
+      else if (large?.takes(found) === true && this.#previous.isComplete)
+        entries.push(large.entryOf(found, known));
+      else unread.push([entries.push(found) - 1, found, known]);
     }
-    return { ...found, size, sha256: hash.digest('hex'), chunks };
+    if (unread.length > 0) await untilNextTick(scanned);
+    const read = async ([index, found, known]: (typeof unread)[number]): Promise<[number, FileEntry]> => [
+      index,
+      await inTurn(() => this.#read(found, known)),
+    ];
+    for await (const [index, entry] of mapAhead(ReadableStream.from(unread), FILES_AT_ONCE, read))
+      entries[index] = entry;
+    this.unreadable ??= entries.find(({ kind }) => kind === 'unreadable')?.path;
+    return entries;
+  }
+
+  async #read(found: FileEntry, known: FileEntry | undefined): Promise<FileEntry> {
+    const { tree, trustsPrevious } = this.#source;
+    const onRead = (bytes: number): void => {
+      this.#bytes += bytes;
+      this.#report();
+    };
+    const stored = trustsPrevious === true ? known?.chunks : undefined;
+    const file = { tree, found, stored, attempts: 3, onRead };
+    const { entry, isSettled } = await storeFile(this.#files, file, this.#request);
+    if (!isSettled) this.changing += 1;
+    return entry;
   }
 
   #report(): void {
     const { volume, progress, signal } = this.#request;
     signal.throwIfAborted();
     progress(
-      `a snapshot of ${volume} has seen ${counted(this.#seen, 'file')} and read ${megabytes(this.#bytes)}`,
+      `a snapshot of ${volume} has seen ${counted(this.names, 'file')} and read ${megabytes(this.#bytes)}`,
     );
   }
 }

@@ -7,7 +7,7 @@ import { mapAhead } from '../files/listings.ts';
 import { findVolume } from '../files/volume-files.ts';
 import { storedContent } from './chunks.ts';
 import { listingOf, listSnapshots, readSnapshot } from './snapshots.ts';
-import { FILES_AT_ONCE } from './take-snapshot.ts';
+import { FILES_AT_ONCE } from './store-file.ts';
 
 /**
  * @returns the number of files, or undefined if no volume is backed up

@@ -1,6 +1,7 @@
 /** The volumes of an application on a cluster, as its backup pod reaches them: through agents that the controller starts on request. */
 import { randomUUID } from 'node:crypto';
 import type { BackupSettings } from '../../../backup/settings.ts';
+import { entriesIn } from '../../../backup/volumes/files/pieces.ts';
 import { remoteVolume } from '../../../backup/volumes/files/remote-volume.ts';
 import {
   findVolume,
@@ -58,6 +59,10 @@ export class PodVolumes implements Volumes {
     });
     if (found === undefined) throw new OperationError(`the volumes are not known: ${NO_RESPONSE}`);
     return found.volumes.filter((id) => findVolume(this.#settings.volumes, id) !== undefined);
+  }
+
+  async unused(): Promise<readonly string[]> {
+    return (await this.#responses())?.unused ?? [];
   }
 
   async open(volume: string, options: OpenOptions): Promise<VolumeFiles> {
@@ -131,7 +136,7 @@ export class PodVolumes implements Volumes {
 /** Only the files tell which user an image runs as. */
 async function ownerOf(files: VolumeFiles): Promise<number | undefined> {
   let seen = 0;
-  for await (const { uid, path } of files.scan({ tree: 'live' })) {
+  for await (const { uid, path } of entriesIn(files.scan({ tree: 'live' }))) {
     if (uid !== 0 && path !== '') return uid;
     if ((seen += 1) >= OWNER_SAMPLE) break;
   }

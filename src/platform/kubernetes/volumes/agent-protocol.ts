@@ -40,6 +40,8 @@ export interface VolumeResponse {
 export interface VolumeResponses {
   /** The ids of the volumes that are provisioned. */
   readonly volumes: readonly string[];
+  /** Those of them that no pod of the application has mounted, and that need no lasting agent. */
+  readonly unused?: readonly string[];
   readonly requests: Readonly<Record<string, VolumeResponse>>;
 }
 

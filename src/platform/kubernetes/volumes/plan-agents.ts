@@ -71,12 +71,15 @@ export function planAgents(input: AgentsInput): AgentsPlan {
     ];
   });
   const kept = new Set(decisions.map(([, { keep }]) => keep));
-  const volumes = volumeClaims(app, view.of('PersistentVolumeClaim', input))
-    .filter(
-      ({ claim: { status, metadata } }) =>
-        status?.phase === 'Bound' && metadata.deletionTimestamp === undefined,
-    )
-    .map(({ volume, ordinal }) => volumeId(volume.name, ordinal));
+  const claims = volumeClaims(app, view.of('PersistentVolumeClaim', input)).filter(
+    ({ claim: { status, metadata } }) =>
+      status?.phase === 'Bound' && metadata.deletionTimestamp === undefined,
+  );
+  const idsOf = (some: typeof claims): string[] =>
+    some.map(({ volume, ordinal }) => volumeId(volume.name, ordinal)).toSorted();
+  // A job's pod counts after it has finished too, because it may have run between two looks of the backup pod.
+  const writers = view.of<Pod>('Pod', input).filter((pod) => !isAgent(pod));
+  const unused = claims.filter(({ claim }) => !writers.some((pod) => mounts(pod, claim.metadata.name)));
   return {
     create: new Map(decisions.map(([key, { create = [] }]) => [key, create])),
     remove: view
@@ -84,7 +87,8 @@ export function planAgents(input: AgentsInput): AgentsPlan {
       .filter(({ metadata: { name, labels = {} } }) => AGENT_LABEL in labels && !kept.has(name)),
     expired: requests.flatMap(([key, request]) => (request === undefined ? [key] : [])),
     responses: {
-      volumes: volumes.toSorted(),
+      volumes: idsOf(claims),
+      unused: idsOf(unused),
       requests: Object.fromEntries(decisions.map(([key, { response }]) => [key, response])),
     },
   };
@@ -110,9 +114,19 @@ function agentFor(key: string, request: AgentRequest, input: AgentsInput): Decis
   const found = findVolume(app.volumes, request.volume);
   if (found === undefined) return waiting(`the App has no volume ${request.volume}`);
   const name = agentName(app.name, key);
-  const users = usersOf(claimName(app, found.volume, found.ordinal), input);
-  const agent = { ...input, ...found, request, name, node: users[0]?.spec.nodeName };
+  const [user] = usersOf(claimName(app, found.volume, found.ordinal), input);
+  const owner = (request.purpose === 'snapshot' ? asOwner(user) : undefined) ?? input.owner;
+  const agent = { ...input, ...found, request, name, node: user?.spec.nodeName, owner };
   const job = view.get<Job>('Job', { namespace, name });
+  // One agent after the other could otherwise hold the volume to a node that is being drained.
+  if (
+    job === undefined &&
+    request.purpose === 'snapshot' &&
+    user !== undefined &&
+    isAgent(user) &&
+    isEnding(user)
+  )
+    return waiting('the volume moves to another node');
   if (job === undefined)
     return {
       ...waiting('its Job is being created'),
@@ -123,7 +137,7 @@ function agentFor(key: string, request: AgentRequest, input: AgentsInput): Decis
   if (pod === undefined)
     return { ...waiting(`its Job has no pod. See: kubectl describe job ${name}`), keep: name };
   // A snapshot can be repeated, so it must not keep an instance from starting on another node.
-  if (request.purpose === 'snapshot' && isInTheWay(pod, users))
+  if (request.purpose === 'snapshot' && isInTheWay(pod, user))
     return waiting('the volume moves to another node');
   return { response: responseOf(pod, agent), keep: name };
 }
@@ -148,19 +162,37 @@ function usersOf(claim: string, input: AgentsInput): Pod[] {
   if (live?.spec?.accessModes?.includes(SHARED) === true) return [];
   const silent = unreachableNodes(view.all('Node'));
   const rank = (pod: Pod): number =>
-    Number(!isInstance(pod)) + Number(pod.metadata.deletionTimestamp !== undefined);
+    4 * Number(isEnding(pod)) + 2 * Number(isAgent(pod)) + Number(!isInstance(pod));
   return runningPods(input)
-    .filter((pod) => pod.spec.nodeName !== undefined && !isOnUnreachableNode(pod, silent))
-    .filter(({ spec }) => spec.volumes?.some((one) => one.persistentVolumeClaim?.claimName === claim))
+    .filter((pod) => mounts(pod, claim) && !isOnUnreachableNode(pod, silent))
     .toSorted((a, b) => rank(a) - rank(b));
 }
 
-function isInstance({ metadata: { labels = {}, deletionTimestamp } }: Pod): boolean {
-  return SERVICE_LABEL in labels && deletionTimestamp === undefined;
+function mounts({ spec: { nodeName, volumes = [] } }: Pod, claim: string): boolean {
+  return nodeName !== undefined && volumes.some((one) => one.persistentVolumeClaim?.claimName === claim);
 }
 
-function isInTheWay({ spec: { nodeName } }: Pod, [user]: readonly Pod[]): boolean {
-  return user !== undefined && isInstance(user) && nodeName !== undefined && nodeName !== user.spec.nodeName;
+function isInstance({ metadata: { labels = {} } }: Pod): boolean {
+  return SERVICE_LABEL in labels;
+}
+
+function isAgent({ metadata: { labels = {} } }: Pod): boolean {
+  return AGENT_LABEL in labels;
+}
+
+function isEnding({ metadata }: Pod): boolean {
+  return metadata.deletionTimestamp !== undefined;
+}
+
+/** Kubernetes deletes an agent together with the pod that it follows, which frees the volume even while no controller runs. */
+function asOwner(user: Pod | undefined): OwnerReference | undefined {
+  if (user === undefined || isAgent(user)) return undefined;
+  return { apiVersion: 'v1', kind: 'Pod', name: user.metadata.name, uid: user.metadata.uid ?? '' };
+}
+
+function isInTheWay({ spec: { nodeName } }: Pod, user: Pod | undefined): boolean {
+  if (user === undefined || isAgent(user) || isEnding(user)) return false;
+  return nodeName !== undefined && nodeName !== user.spec.nodeName;
 }
 
 /** A StatefulSet uses the claims that a restore has created before it. The plan creates those of shared volumes. */
