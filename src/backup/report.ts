@@ -10,7 +10,7 @@ export const backupStatusSchema = z.object({
   from: time('The earliest time that can be restored without a gap since'),
   until: time('The latest time that can be restored'),
   lastBase: time('When the last base backup was finished'),
-  lastSnapshot: time('When the last snapshots of the volumes were begun'),
+  lastSnapshot: time('The time before which every file of the volumes is backed up'),
   verified: time('When a restore was last verified'),
   progress: z.string().describe('Long work that is in progress.').exactOptional(),
   pid: z.int().describe('The process id, on a machine.').exactOptional(),

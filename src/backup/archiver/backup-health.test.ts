@@ -40,9 +40,11 @@ test('volumes must have been stored once, and their snapshots may neither fail n
     { ...stored, failure: { since: NOW - 50_000, problem: 'x' } },
     { ...stored, activeAt: NOW - 100_000 },
     { ...stored, activeAt: NOW - 400_000 },
+    { ...stored, dueAt: NOW + 1 },
+    { ...stored, dueAt: NOW - 1 },
   ];
   assert.deepEqual(
     cases.map((volumes) => stateOf({ volumes })),
-    ['ready', 'preparing', 'ready', 'failed', 'ready', 'failed'],
+    ['ready', 'preparing', 'ready', 'failed', 'ready', 'failed', 'ready', 'failed'],
   );
 });

@@ -57,10 +57,12 @@ function volumeStall({ now, volumes }: HealthFacts): string | undefined {
   const { lastRound, failure, activeAt = now, dueAt = now } = volumes;
   const files = lastRound === undefined ? 'the volumes' : `files written since ${timeText(lastRound)}`;
   if (now - activeAt > LIMITS.hang) return `${files} are not backed up: a snapshot hangs`;
-  if (now > dueAt) return `${files} are not backed up: ${failure?.problem ?? 'the snapshots are behind'}`;
-  return failure !== undefined && now - failure.since > LIMITS.snapshot
-    ? `${files} are not backed up: ${failure.problem}`
-    : undefined;
+  const hasFailed = failure !== undefined && now - failure.since > LIMITS.snapshot;
+  return hasFailed || now > dueAt ? `${files} are not backed up: ${whyBehind(volumes)}` : undefined;
+}
+
+function whyBehind({ failure }: VolumeFacts): string {
+  return failure?.problem ?? 'the snapshots are too slow. If that lasts, set backup.snapshots';
 }
 
 function stall({

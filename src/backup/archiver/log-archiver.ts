@@ -43,7 +43,7 @@ export class LogArchiver {
 
   constructor(deps: ArchiverDependencies, head: Entry | undefined) {
     this.#deps = deps;
-    this.head = head;
+    [this.head, this.volumes] = [head, head?.volumes];
     const restoredPoint: FollowerDependencies['restoredPoint'] = (restore) =>
       deps.archive.note(restoreName(restore), pointSchema);
     this.follower = new LogFollower({ ...deps, restoredPoint }, head);

@@ -33,7 +33,7 @@ export function nextEntry({
   completeUntil,
   writer,
   state,
-  volumes = head?.volumes,
+  volumes,
 }: EntryInput): { readonly header: EntryHeader; readonly items: readonly Followed[] } | undefined {
   const [first] = pending;
   const number = (head?.number ?? 0) + 1;
