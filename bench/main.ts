@@ -34,6 +34,7 @@ import { session } from './session.ts';
 import { settings } from './settings.ts';
 import { size } from './size.ts';
 import { up } from './up.ts';
+import { volumes } from './volumes.ts';
 import { writers } from './writers.ts';
 
 const benches: Readonly<Record<string, Bench>> = {
@@ -61,6 +62,7 @@ const benches: Readonly<Record<string, Bench>> = {
   settings,
   import: importBench,
   backup,
+  volumes,
   overload,
   'database-cluster': databaseCluster,
   kubernetes,

@@ -5,143 +5,35 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { get } from 'node:https';
-import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { after, describe, it, test } from 'node:test';
+import { join } from 'node:path';
+import { describe, it, test } from 'node:test';
 import { Archive } from '../../src/backup/archive/archive.ts';
-import { identityOf } from '../../src/backup/archive/keys.ts';
 import { holdArchive } from '../../src/backup/archive/retention.ts';
 import type { LogArchiver } from '../../src/backup/archiver/log-archiver.ts';
 import { VolumeKeeper } from '../../src/backup/archiver/volume-keeper.ts';
-import type { Work } from '../../src/backup/restore/work.ts';
 import type { FileEntry } from '../../src/backup/volumes/files/file-entry.ts';
 import { LocalVolume } from '../../src/backup/volumes/files/local-volume.ts';
 import { unknownEntry } from '../../src/backup/volumes/files/read-folder.ts';
-import { remoteVolume } from '../../src/backup/volumes/files/remote-volume.ts';
-import { volumeServer } from '../../src/backup/volumes/files/volume-api.ts';
-import type { VolumeFiles, Volumes } from '../../src/backup/volumes/files/volume-files.ts';
 import { removeTree } from '../../src/backup/volumes/files/write-folder.ts';
-import { planVolumes } from '../../src/backup/volumes/plan-volumes.ts';
-import { VolumeRestore } from '../../src/backup/volumes/restore-volumes.ts';
 import { retainSnapshots } from '../../src/backup/volumes/snapshots/snapshot-retention.ts';
 import { listSnapshots, writeListing, writeSnapshot } from '../../src/backup/volumes/snapshots/snapshots.ts';
-import { takeSnapshot, type TakenSnapshot } from '../../src/backup/volumes/snapshots/take-snapshot.ts';
+import type { TakenSnapshot } from '../../src/backup/volumes/snapshots/take-snapshot.ts';
 import { verifySnapshots } from '../../src/backup/volumes/snapshots/verify-snapshots.ts';
 import { pollUntil } from '../../src/base/poll.ts';
 import { groupTls } from '../../src/database/agent/group-tls.ts';
 import { makeGroupCertificate } from '../../src/database/cluster/group-certificate.ts';
-import { MemoryStore } from './made-up-log.ts';
 import { ageKey } from './shop.ts';
+import {
+  Bench,
+  certificate,
+  described,
+  listening,
+  temporary,
+  throughAgent,
+  VOLUMES,
+} from './volume-bench.ts';
 
-const temporary = fs.mkdtempSync(join(tmpdir(), 'holdfast-volumes-'));
-after(() => removeTree(Buffer.from(temporary)));
-
-const VOLUMES = [{ name: 'files', perInstance: false, stops: [] }];
 const NOBODY = 65_534;
-const { signal } = new AbortController();
-const certificate = makeGroupCertificate();
-
-async function listening(files: VolumeFiles): Promise<{ port: number } & AsyncDisposable> {
-  const server = volumeServer(files, certificate).listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  return { port, [Symbol.asyncDispose]: async () => server.close().closeAllConnections() };
-}
-
-async function throughAgent(files: VolumeFiles): Promise<VolumeFiles> {
-  const agent = await listening(files);
-  return remoteVolume({ host: '127.0.0.1', port: agent.port, certificate, signal }, agent);
-}
-
-/** One volume and its archive. The clock runs ahead of the files' times, so they all count as settled. */
-class Bench {
-  readonly folder = fs.mkdtempSync(join(temporary, 'volume-'));
-  readonly store = new MemoryStore();
-  archive = new Archive(this.store, { identities: [identityOf('seed')], recipients: [] });
-  readonly warnings: string[] = [];
-  readonly reads: string[] = [];
-  /** Is called when a file has been opened for a snapshot. */
-  onRead: (path: string) => void = () => undefined;
-  readonly work: Work;
-  #now = Date.now() + 60_000;
-
-  constructor(reach = (files: VolumeFiles): Promise<VolumeFiles> => Promise.resolve(files)) {
-    const seen = (path: string): void => {
-      this.reads.push(path);
-      this.onRead(path);
-    };
-    class Watched extends LocalVolume {
-      override async read(query: Parameters<LocalVolume['read']>[0]): ReturnType<LocalVolume['read']> {
-        const content = await super.read(query);
-        if (query.tree === 'live') seen(query.path);
-        return content;
-      }
-    }
-    const volumes: Pick<Volumes, 'open'> = { open: () => reach(new Watched(this.folder)) };
-    const installation = { settings: { volumes: VOLUMES }, volumes } as unknown as Work['installation'];
-    this.work = { installation, progress: () => undefined, warn: (text) => this.warnings.push(text), signal };
-  }
-
-  now = (): number => (this.#now += 1);
-
-  write(path: string, content: string | Buffer, mode = 0o644): void {
-    fs.mkdirSync(dirname(join(this.folder, path)), { recursive: true });
-    fs.writeFileSync(join(this.folder, path), content, { mode });
-  }
-
-  read = (path: string): string => fs.readFileSync(join(this.folder, path), 'utf8');
-  names = (): string[] => fs.readdirSync(this.folder);
-  chunks = (): string[] => [...this.store.objects.keys()].filter((name) => name.startsWith('chunks/'));
-
-  async snapshot(repairs = false): Promise<TakenSnapshot> {
-    const { archive, work, now } = this;
-    const previous = (await listSnapshots(archive)).get('files')?.at(-1);
-    this.reads.length = 0;
-    return takeSnapshot(work.installation.volumes, {
-      ...work,
-      archive,
-      volume: 'files',
-      previous,
-      repairs,
-      now,
-    });
-  }
-
-  /** Restores exactly one snapshot. */
-  async begin({ time }: { readonly time: number }, isUndoable = true): Promise<VolumeRestore> {
-    const plan = await planVolumes(this.archive, time, this.work);
-    const restored = plan.restored.map((choice) => ({ ...choice, later: [] }));
-    return new VolumeRestore(this.archive, { ...plan, restored, time, isUndoable }, this.work);
-  }
-
-  /** @returns what undoes it */
-  async restore(
-    to: { readonly time: number },
-    meanwhile?: () => void,
-    isUndoable = true,
-  ): Promise<{ time: number }> {
-    await using restore = await this.begin(to, isUndoable);
-    await restore.stage();
-    meanwhile?.();
-    await restore.prepareSwap();
-    await restore.swap();
-    const undo = this.now();
-    await restore.finish({ undo, continues: true });
-    return { time: undo };
-  }
-}
-
-/** Describes a tree with tools that share no code with Holdfast. */
-function described(folder: string, format = '%p %y %m %U:%G %T@ -> %l'): string {
-  const script = `find . -mindepth 1 -printf '${format}\\0' | sort -z; find . -type f -print0 | sort -z | xargs -0 -r sha256sum`;
-  const text = execFileSync('sh', ['-c', script], {
-    cwd: folder,
-    encoding: 'latin1',
-    env: { ...process.env, LC_ALL: 'C' },
-  });
-  return text.replaceAll(/(\.\d{3})\d{7} /g, '$1 ').replaceAll('\0', '\n');
-}
 
 function writeOddFiles(bench: Bench): void {
   const { folder } = bench;
@@ -327,7 +219,7 @@ test('a restore repairs a file whose size and time are right, and one that is wr
   const undo = await bench.restore(snapshot, () => fs.appendFileSync(written, ' and more'));
   assert.deepEqual([bench.read('rotten'), bench.read('written')], ['good', 'good']);
   await bench.restore(undo);
-  assert.equal(bench.read('written'), 'good and more');
+  assert.deepEqual([bench.read('rotten'), bench.read('written')], ['evil', 'good and more']);
 });
 
 test('replaced files are deleted only once their chunks in the archive are intact', async () => {
@@ -407,6 +299,9 @@ test('retention keeps what the kept snapshots need, and waits for a restore', as
   await bench.restore(second);
   assert.deepEqual([bench.read('changing'), await verifySnapshots(bench.archive, bench.work)], ['22', 2]);
   await retain(VOLUMES, Infinity);
+  assert.equal(await verifySnapshots(bench.archive, bench.work), 2);
+  // The time for which a volume's last snapshot is kept begins when it leaves the backups.
+  await retain([], Infinity);
   assert.equal(await verifySnapshots(bench.archive, bench.work), 2);
   await retain([], Infinity);
   assert.deepEqual([...bench.store.objects.keys()], []);

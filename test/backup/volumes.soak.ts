@@ -207,6 +207,29 @@ describe('an application with volumes and backups in a folder', () => {
     assert.deepEqual([await idsIn(app), await send(app, '/')], ['', 'first=1,second=2']);
   });
 
+  it('has a file within a scan of its write, and does not call a quiet volume incomplete after a loss', async () => {
+    const pids = app.pids();
+    const archived = async (): Promise<void> => {
+      const now = Date.now();
+      await until(
+        () => 'the volumes have been scanned',
+        async () => ((await app.status()).backup?.lastSnapshot ?? 0) > now,
+      );
+    };
+    await send(app, '/third=3', 'PUT');
+    await archived();
+    const quietAt = Date.now();
+    await archived();
+    await mark(app);
+    assert.deepEqual(app.pids(), pids);
+    await loseMachine(app);
+    const said = await must(app, 'restore', '--from', '../backups', '--yes');
+    const [, since = ''] = /volume uploads gets .* Files written after (\S+) may be missing/.exec(said) ?? [];
+    assert.ok(Date.parse(since) > quietAt - 1_000, said);
+    assert.equal(await send(app, '/'), 'first=1,second=2,third=3');
+    await untilBackup(app);
+  });
+
   it('fails its status while a volume cannot be backed up', async () => {
     const folder = volumeFolder(app.state, 'data', 2);
     writeFileSync(folder, 'not a folder');

@@ -1316,7 +1316,7 @@ spec:
                       type: string
                       pattern: ^(@[a-z]+|\S+( +\S+){4})$
                       maxLength: 100
-                      description: When volumes are backed up, as a cron schedule in UTC, by default every 15 minutes.
+                      description: When volumes are backed up, as a cron schedule in UTC. By default, each change is within 30 s.
                     verify:
                       type: string
                       pattern: ^(@[a-z]+|\S+( +\S+){4})$
@@ -2001,7 +2001,7 @@ spec:
                     lastSnapshot:
                       type: integer
                       format: int64
-                      description: When the last snapshots of the volumes were begun, in ms since the epoch.
+                      description: The time before which every file of the volumes is backed up, in ms since the epoch.
                     verified:
                       type: integer
                       format: int64

@@ -5,6 +5,7 @@ import { counted } from '../../base/format.ts';
 import { sleep } from '../../base/sleep.ts';
 import { DamagedArchive } from '../archive/archive.ts';
 import { dueAt, dueScan } from '../volumes/snapshots/pace.ts';
+import type { SnapshotRef } from '../volumes/snapshots/snapshot-format.ts';
 import { retainSnapshots, Sweep } from '../volumes/snapshots/snapshot-retention.ts';
 import type { TakenSnapshot } from '../volumes/snapshots/take-snapshot.ts';
 import { VolumeFollower, type Round } from '../volumes/snapshots/volume-follower.ts';
@@ -88,7 +89,7 @@ export class VolumeKeeper {
 
   /** Nothing has mounted such a volume since before its last scan. */
   #isDormant({ unusedSince = Infinity, follower, failure }: Followed): boolean {
-    return failure === undefined && (follower.checked?.until ?? -Infinity) >= unusedSince;
+    return failure === undefined && (follower.checked?.until ?? -Infinity) > unusedSince;
   }
 
   /** Resolves with snapshots that began after this call. */
@@ -147,41 +148,36 @@ export class VolumeKeeper {
   }
 
   #follow(ids: readonly string[], unused: readonly string[], signal: AbortSignal): void {
-    const { archive, archiver, installation, now } = this.#deps;
+    const { now } = this.#deps;
     for (const [id, { follower }] of this.#followed)
       if (!ids.includes(id) && this.#followed.delete(id)) void follower.close();
     for (const volume of ids) {
-      const one = this.#followed.get(volume) ?? {
-        follower: new VolumeFollower({
-          archive,
-          volume,
-          volumes: installation.volumes,
-          checked: archiver.head?.volumes?.[volume],
-          onChunk: (id) => this.#sweep?.use(id),
-          onChecked: (isWritten) => {
-            this.#publish();
-            // A restore to the latest state goes to the archive's last entry, which for an idle database is a minute old.
-            if (isWritten) archiver.flush(now());
-          },
-          now,
-          signal,
-        }),
-        signal,
-        followedSince: now(),
-        absentAt: this.#listedAt,
-        triedAt: -Infinity,
-        failures: 0,
-        failure: undefined,
-        running: 0,
-        wasEarly: false,
-        unusedSince: undefined,
-        repairedAt: 0,
-        isSuspect: false,
-      };
+      const one = this.#followed.get(volume) ?? this.#newlyFollowed(volume, signal);
       one.unusedSince = unused.includes(volume) ? (one.unusedSince ?? now()) : undefined;
       if (this.#isDormant(one)) one.follower.confirm(now());
       this.#followed.set(volume, one);
     }
+  }
+
+  #newlyFollowed(volume: string, signal: AbortSignal): Followed {
+    const { archive, archiver, installation, now } = this.#deps;
+    const follower = new VolumeFollower({
+      archive,
+      volume,
+      volumes: installation.volumes,
+      checked: archiver.head?.volumes?.[volume],
+      onChunk: (id) => this.#sweep?.use(id),
+      onChecked: (isWritten) => {
+        this.#publish();
+        // A restore to the latest state goes to the archive's last entry, which for an idle database is a minute old.
+        if (isWritten) archiver.flush(now());
+      },
+      now,
+      signal,
+    });
+    const attempts = { triedAt: -Infinity, failures: 0, failure: undefined, running: 0, wasEarly: false };
+    const known = { followedSince: now(), absentAt: this.#listedAt, unusedSince: undefined };
+    return { follower, signal, ...attempts, ...known, repairedAt: 0, isSuspect: false };
   }
 
   /** The next entry of the log tells how recent the snapshots are, which costs no request of its own. */
@@ -276,10 +272,7 @@ export class VolumeKeeper {
     if (firstBase === undefined || this.#sweep !== undefined || !isDue) return;
     const sweep = (this.#sweep = new Sweep());
     try {
-      const followers = this.#all.map(({ follower }) => follower);
-      for (const ids of await Promise.all(followers.map((one) => one.unnamedChunks())))
-        for (const id of ids) void sweep.use(id);
-      const inUse = followers.flatMap(({ previous }) => previous ?? []);
+      const inUse = await this.#reportTo(sweep);
       const start = Math.min(firstBase.time, now() - keep);
       const deleted = await retainSnapshots(archive, { start, volumes, now: now(), inUse, signal }, sweep);
       if (deleted > 0) log(`retention has deleted ${counted(deleted, 'object')} of volumes`);
@@ -289,6 +282,14 @@ export class VolumeKeeper {
     } finally {
       [this.#sweep, this.#retainedAt] = [undefined, now()];
     }
+  }
+
+  /** Tells it the chunks that were stored before it existed, and returns the snapshots that the next ones build on. */
+  async #reportTo(sweep: Sweep): Promise<SnapshotRef[]> {
+    const followers = this.#all.map(({ follower }) => follower);
+    for (const id of (await Promise.all(followers.map((one) => one.unnamedChunks()))).flat())
+      void sweep.use(id);
+    return followers.flatMap(({ previous }) => previous ?? []);
   }
 }
 

@@ -106,31 +106,37 @@ async function chooseIntact(
     return undefined;
   };
   const split = all.findLastIndex((one) => one.time <= time) + 1;
-  const found: Snapshot[] = [];
-  for (const ref of all.slice(0, split).toReversed()) {
-    const earlier = await readSnapshot(archive, ref).catch(leaveOut);
-    if (earlier !== undefined && found.push(earlier) > 0) break;
-  }
+  const read = (ref: SnapshotRef): Promise<Snapshot | undefined> =>
+    readSnapshot(archive, ref).catch(leaveOut);
+  const { value: earlier } = await intact(all.slice(0, split).toReversed(), read).next();
+  const found: Snapshot[] = earlier === undefined ? [] : [earlier];
   // The pieces of the earlier snapshot are needed in any case.
-  const pieces = new Map(found[0]?.listing.map(({ chunk }) => [chunk, true]));
+  const pieces = new Map(earlier?.listing.map(({ chunk }) => [chunk, true]));
   const isIntact = async ({ listing }: Snapshot): Promise<boolean> => {
     for (const piece of listing)
       if (!pieces.has(piece.chunk))
         pieces.set(piece.chunk, (await readPiece(archive, piece).catch(leaveOut)) !== undefined);
     return listing.every(({ chunk }) => pieces.get(chunk));
   };
-  let choice = chooseSnapshots(found, time, checked);
-  for (const ref of all.slice(split, split + LATER.searched)) {
-    if (choice !== undefined && choice.lacksSince === undefined) break;
-    const next = await readSnapshot(archive, ref).catch(leaveOut);
-    if (next === undefined) continue;
-    const extended = chooseSnapshots([...found, next], time, checked);
-    if (extended?.later.includes(next.time) === true && !(await isIntact(next))) continue;
+  const isComplete = (): boolean =>
+    found.length > 0 && chooseSnapshots(found, time, checked)?.lacksSince === undefined;
+  for await (const next of intact(isComplete() ? [] : all.slice(split, split + LATER.searched), read)) {
     if (next.restored === true) break;
-    found.push(next);
-    choice = extended;
+    const isUsed = chooseSnapshots([...found, next], time, checked)?.later.includes(next.time) === true;
+    if (!isUsed || (await isIntact(next))) found.push(next);
+    if (isComplete()) break;
   }
-  return choice;
+  return chooseSnapshots(found, time, checked);
+}
+
+async function* intact(
+  refs: readonly SnapshotRef[],
+  read: (ref: SnapshotRef) => Promise<Snapshot | undefined>,
+): AsyncGenerator<Snapshot, undefined> {
+  for (const ref of refs) {
+    const snapshot = await read(ref);
+    if (snapshot !== undefined) yield snapshot;
+  }
 }
 
 /** The present files may be the only ones that the target's rows name, so a restore begins with a snapshot. */

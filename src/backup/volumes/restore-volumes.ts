@@ -144,16 +144,20 @@ export class VolumeRestore implements AsyncDisposable {
 
   async finish({ undo, continues }: RestoreOutcome): Promise<void> {
     const { warn } = this.#work;
+    const known = await listSnapshots(this.#archive).catch(() => undefined);
+    // Snapshots wait for the end of a swap, so no volume's is put off until another's files are archived.
     for (const staged of this.#staged) {
-      const { volume, files } = staged;
-      const previous = (await listSnapshots(this.#archive).catch(() => undefined))?.get(volume)?.at(-1);
       if (continues)
         await this.#recordRestored(staged).catch((error: unknown) =>
           warn(
-            `the archive does not know that ${volume} is restored: ${messageOf(error)}. Run: holdfast backup now`,
+            `the archive does not know that ${staged.volume} is restored: ${messageOf(error)}. Run: holdfast backup now`,
           ),
         );
-      await files.endSwap();
+      await staged.files.endSwap();
+    }
+    for (const staged of this.#staged) {
+      const { volume, files } = staged;
+      const previous = known?.get(volume)?.at(-1);
       const folder = await files.replacedFolder();
       if (folder === null) continue;
       const isArchived =
@@ -181,7 +185,7 @@ export class VolumeRestore implements AsyncDisposable {
   async #archiveReplaced(staged: Staged, last: SnapshotRef | undefined, undo: number): Promise<boolean> {
     if (this.#request?.isUndoable !== true) return false;
     const [archive, { volume, files }, { progress, signal }] = [this.#archive, staged, this.#work];
-    const restored = inPlace(staged);
+    await using restored = inPlace(staged);
     let twin: FileEntry | undefined;
     // A file that was reused is a hard link to its restored twin, whose content the restore has checked.
     const isUnchanged = async (found: FileEntry, known: FileEntry): Promise<boolean> => {
@@ -195,7 +199,7 @@ export class VolumeRestore implements AsyncDisposable {
     };
     const source = { tree: 'replaced', previous: await previousOf(archive, last), isUnchanged } as const;
     const request = { archive, volume, repairs: true, now: Date.now, progress, signal };
-    const { problem, snapshot } = await storeTree(files, source, request).finally(() => restored.return());
+    const { problem, snapshot } = await storeTree(files, source, request);
     await writeSnapshot(archive, { ...snapshot, startedAt: undo, time: undo });
     return problem === undefined && snapshot.changing === 0;
   }

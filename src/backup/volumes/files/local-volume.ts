@@ -7,6 +7,7 @@ import { noteStreamed } from '../../../base/buffer-garbage.ts';
 import { errorCode, OperationError } from '../../../base/errors.ts';
 import { syncFolder } from '../../../base/files.ts';
 import { isSafePath, parentOf, WORK_FOLDER, type FileEntry } from './file-entry.ts';
+import { FolderWatch, type WatchState } from './folder-watch.ts';
 import { inPieces, stampOf, totalsOf, type ScannedPiece } from './pieces.ts';
 import { bytePath, contentOf, describe, openFile, scanFolder, unknownEntry } from './read-folder.ts';
 import type { FileQuery, ScanQuery, Tree, VolumeFiles } from './volume-files.ts';
@@ -20,6 +21,7 @@ export class LocalVolume implements VolumeFiles {
   /** A web server may serve the volume, so the name cannot be guessed. */
   readonly #work: string;
   #isRestoring = false;
+  #watch: FolderWatch | undefined;
 
   constructor(root: string) {
     this.#root = root;
@@ -30,13 +32,19 @@ export class LocalVolume implements VolumeFiles {
     return tree === 'live' ? this.#root : join(this.#work, tree);
   }
 
-  async *scan({ tree, known }: ScanQuery): AsyncGenerator<ScannedPiece, void> {
+  async *scan({ tree, known, watches = false }: ScanQuery): AsyncGenerator<ScannedPiece, void> {
     const stamps = new Set(known);
-    for await (const entries of inPieces(scanFolder(this.#folder(tree)))) {
+    this.#watch?.[Symbol.dispose]();
+    this.#watch = watches ? new FolderWatch() : undefined;
+    for await (const entries of inPieces(scanFolder(this.#folder(tree), this.#watch))) {
       const stamp = stampOf(entries);
       const about = { stamp, names: entries.length, ...totalsOf(entries) };
       yield stamps.has(stamp) ? about : { ...about, entries };
     }
+  }
+
+  async watchState(): Promise<WatchState> {
+    return (await this.#watch?.state()) ?? 'blind';
   }
 
   async stat({ tree, path }: FileQuery): Promise<FileEntry> {
@@ -127,6 +135,7 @@ export class LocalVolume implements VolumeFiles {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#watch?.[Symbol.dispose]();
     if (this.#isRestoring) await discardStaged(this.#work);
   }
 }

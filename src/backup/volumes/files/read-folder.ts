@@ -13,6 +13,7 @@ import { lstat, open, readlink, realpath, type FileHandle } from 'node:fs/promis
 import { setImmediate } from 'node:timers/promises';
 import { errorCode } from '../../../base/errors.ts';
 import { isReserved, type FileEntry } from './file-entry.ts';
+import type { FolderWatch } from './folder-watch.ts';
 
 const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK, O_DIRECTORY } = constants;
 const READ_BYTES = 256 * 1024;
@@ -31,9 +32,9 @@ export function bytePath(folder: string, path: string): Buffer {
 }
 
 /** Yields the entries in batches, in the order of `comparePaths`. */
-export async function* scanFolder(root: string): AsyncGenerator<FileEntry[], void> {
+export async function* scanFolder(root: string, watch?: FolderWatch): AsyncGenerator<FileEntry[], void> {
   await using folder = await open(root, O_RDONLY | O_DIRECTORY);
-  yield* new Scan(root).walk(folder.fd, '');
+  yield* new Scan(root, watch).walk(folder.fd, '');
 }
 
 /**
@@ -42,47 +43,54 @@ export async function* scanFolder(root: string): AsyncGenerator<FileEntry[], voi
  */
 class Scan {
   readonly #root: string;
+  readonly #watch: FolderWatch | undefined;
   #pausedAt = performance.now();
   #slowBatches = 0;
   #parallelBatches = 0;
 
-  constructor(root: string) {
-    this.#root = root;
+  constructor(root: string, watch: FolderWatch | undefined) {
+    [this.#root, this.#watch] = [root, watch];
   }
 
   /** Folders and links are read through their open parent, so replacing one of its parents by a link leads nowhere else. */
   async *walk(folder: number, path: string): AsyncGenerator<FileEntry[], void> {
     const here = `/proc/self/fd/${folder}`;
+    this.#watch?.add(here);
     const names = readdirSync(here, 'latin1')
       .filter((name) => path !== '' || !isReserved(name))
       .sort();
     const prefix = path === '' ? '' : `${path}/`;
     // Its ctime is read after its names, so it is never older than they are.
-    let batch = [entryOf('folder', path, fstatSync(folder))];
+    const stats = fstatSync(folder);
+    this.#watch?.inspect(stats);
+    yield [entryOf('folder', path, stats)];
     for (let start = 0; start < names.length; start += BATCH) {
-      for (const entry of await this.#describe(here, prefix, names.slice(start, start + BATCH))) {
-        if (entry === undefined) continue;
-        const child = entry.kind === 'folder' && openFolder(bytePath(here, entry.path.slice(prefix.length)));
-        if (typeof child !== 'number') batch.push(child === false ? entry : { ...entry, kind: child });
-        else
-          try {
-            yield batch;
-            batch = [];
-            yield* this.walk(child, entry.path);
-          } finally {
-            closeSync(child);
-          }
-      }
+      const found = await this.#describe(here, prefix, names.slice(start, start + BATCH));
+      let batch: FileEntry[] = [];
+      for (const entry of found.filter((one) => one !== undefined))
+        if (entry.kind === 'folder') {
+          yield batch;
+          batch = [];
+          yield* this.#descend(bytePath(here, entry.path.slice(prefix.length)), entry);
+        } else batch.push(entry);
       yield batch;
-      batch = [];
     }
-    if (batch.length > 0) yield batch;
+  }
+
+  async *#descend(folder: Buffer, entry: FileEntry): AsyncGenerator<FileEntry[], void> {
+    const child = openFolder(folder);
+    if (typeof child === 'string') return yield [{ ...entry, kind: child }];
+    try {
+      yield* this.walk(child, entry.path);
+    } finally {
+      closeSync(child);
+    }
   }
 
   async #describe(here: string, prefix: string, names: string[]): Promise<(FileEntry | undefined)[]> {
     if (this.#parallelBatches > 0) {
       this.#parallelBatches -= 1;
-      return Promise.all(names.map((name) => describe(bytePath(here, name), prefix + name)));
+      return Promise.all(names.map((name) => describe(bytePath(here, name), prefix + name, this.#watch)));
     }
     const began = performance.now();
     const entries = names.map((name) => this.#describeNow(here, prefix + name, name));
@@ -102,6 +110,7 @@ class Scan {
     if (path.length > MAX_PATH_BYTES) return unknownEntry('unreadable', path);
     try {
       const stats = lstatSync(NOT_ASCII.test(path) ? bytePath(this.#root, path) : `${this.#root}/${path}`);
+      this.#watch?.inspect(stats);
       return described(path, stats, stats.isSymbolicLink() && readlinkSync(bytePath(here, name), 'latin1'));
     } catch (error) {
       return unknownEntry(whyUnknown(error), path);
@@ -118,10 +127,15 @@ function openFolder(folder: Buffer): number | 'vanished' | 'unreadable' {
 }
 
 /** @returns undefined for a socket, a pipe or a device */
-export async function describe(file: Buffer, path: string): Promise<FileEntry | undefined> {
+export async function describe(
+  file: Buffer,
+  path: string,
+  watch?: FolderWatch,
+): Promise<FileEntry | undefined> {
   if (path.length > MAX_PATH_BYTES) return unknownEntry('unreadable', path);
   try {
     const stats = await lstat(file);
+    watch?.inspect(stats);
     return described(path, stats, stats.isSymbolicLink() && (await readlink(file, 'latin1')));
   } catch (error) {
     return unknownEntry(whyUnknown(error), path);

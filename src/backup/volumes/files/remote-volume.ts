@@ -49,10 +49,8 @@ export function remoteVolume(
     body?: AsyncIterable<Uint8Array>,
   ): Promise<Result> => (await json(await open(method, query, body))) as Result;
   return {
-    async *scan({ tree, known = [] }) {
-      yield* piecesIn(
-        await open('scan', { tree }, ReadableStream.from([Buffer.from(JSON.stringify(known))])),
-      );
+    async *scan({ known = [], ...query }) {
+      yield* piecesIn(await open('scan', query, ReadableStream.from([Buffer.from(JSON.stringify(known))])));
     },
     async read(query) {
       const response = await open('read', query);
@@ -61,6 +59,7 @@ export function remoteVolume(
       response.resume();
       return unknown;
     },
+    watchState: () => call('watchState'),
     stat: (query) => call('stat', query),
     isSwapping: () => call('isSwapping'),
     beginRestore: () => call('beginRestore'),

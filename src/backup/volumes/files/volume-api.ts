@@ -12,6 +12,7 @@ import { UNKNOWN_HEADER } from './remote-volume.ts';
 import type { ScanQuery, VolumeFiles } from './volume-files.ts';
 
 const CALLS = [
+  'watchState',
   'stat',
   'isSwapping',
   'beginRestore',

@@ -1,6 +1,7 @@
 /** How backups reach the files of volumes: directly on a machine, and through an agent's pod on Kubernetes. */
 import type { Volume } from '../../../app/model.ts';
 import type { FileEntry } from './file-entry.ts';
+import type { WatchState } from './folder-watch.ts';
 import type { ScannedPiece } from './pieces.ts';
 
 /** The application's files, those that a restore is preparing, or those that it has swapped out. */
@@ -15,12 +16,16 @@ export interface ScanQuery {
   readonly tree: Tree;
   /** The stamps of the pieces whose entries the caller does not need. */
   readonly known?: readonly string[];
+  /** Watches the tree from now on, for `watchState`. */
+  readonly watches?: boolean | undefined;
 }
 
 /** Disposing it removes staged files, and never replaced ones. */
 export interface VolumeFiles extends AsyncDisposable {
   /** Lists a tree in the order of `comparePaths`. It follows no link, and leaves out sockets, pipes and devices. */
   scan(query: ScanQuery): AsyncIterable<ScannedPiece>;
+  /** Returns what has happened since the last scan that watches began. */
+  watchState(): Promise<WatchState>;
   stat(query: FileQuery): Promise<FileEntry>;
   /** It stops at `size`, so that a file which keeps growing has an end. */
   read(

@@ -3,8 +3,7 @@ import { isUntouched, type FileEntry } from '../files/file-entry.ts';
 import { unknownEntry } from '../files/read-folder.ts';
 import type { VolumeFiles } from '../files/volume-files.ts';
 import { CHUNK_BYTES } from './snapshot-format.ts';
-import { storeFile, untilNextTick } from './store-file.ts';
-import type { SnapshotRequest } from './take-snapshot.ts';
+import { storeFile, untilNextTick, type SnapshotRequest } from './store-file.ts';
 
 export const LARGE_BYTES: number = 4 * CHUNK_BYTES;
 /** A file that keeps changing is read for a fifth of the time at most, and 512 KiB of it are replaced a second. `most` is in ms. */

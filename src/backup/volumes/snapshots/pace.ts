@@ -20,7 +20,7 @@ export interface Pace {
   readonly isDormant: boolean;
 }
 
-/** @param names the number of files and folders in all volumes */
+/** @param names the number of files and folders in all volumes that cannot be watched */
 export function dueScan(pace: Pace, names: number, now: number): 'regular' | 'early' | undefined {
   const { least, perName, most, unused } = INTERVAL;
   const interval = pace.isDormant ? unused : Math.min(most, Math.max(least, names * perName));

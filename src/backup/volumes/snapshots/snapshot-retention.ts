@@ -62,38 +62,51 @@ export async function retainSnapshots(
   retention: SnapshotRetention,
   sweep: Sweep = new Sweep(),
 ): Promise<number> {
-  const { store } = archive;
-  const isFree = async (): Promise<boolean> => !(await isHeld(archive, retention.now));
+  const { signal, now } = retention;
   const all = [...(await listSnapshots(archive)).values()];
-  const listed = new Set(all.flat().map(snapshotName));
-  const missing = retention.inUse?.map(snapshotName).find((name) => !listed.has(name));
-  if (missing !== undefined) throw archive.damaged(missing, 'is missing');
+  requireInUse(archive, all.flat(), retention);
   if (all.length === 0) return 0;
   let deleted = 0;
-  for (const refs of all) {
-    const snapshots = await summariesOf(archive, refs, retention);
-    await retire(archive, snapshots.at(-1), retention);
-    for await (const names of inGroups(
-      ReadableStream.from(expiredSnapshots(snapshots, retention).map(snapshotName)),
-    )) {
-      retention.signal?.throwIfAborted();
-      if (!(await isFree())) return deleted;
-      for (const name of names) await store.remove(name);
-      deleted += names.length;
-    }
+  for await (const names of inGroups(expiredNotes(archive, all, retention))) {
+    if (await isHeld(archive, now)) return deleted;
+    for (const name of names) await archive.store.remove(name);
+    deleted += names.length;
   }
   // A restore adds a snapshot with an earlier time, which only a listing from before its start or after its end is sure to reveal.
-  if (!(await isFree())) return deleted;
-  await sweep.mark(archive, retention.signal);
+  if (await isHeld(archive, now)) return deleted;
+  await sweep.mark(archive, signal);
   for await (const names of inGroups(sweep.unneeded(archive))) {
-    if (!(await isFree())) return deleted;
-    await sweep.mark(archive, retention.signal);
-    for (const name of names) {
-      retention.signal?.throwIfAborted();
-      if (await sweep.remove(archive, name)) deleted += 1;
-    }
+    if (await isHeld(archive, now)) return deleted;
+    await sweep.mark(archive, signal);
+    deleted += await sweep.remove(archive, names, signal);
   }
   return deleted;
+}
+
+/** The next snapshot would name the chunks of one whose note is lost, so they must not be taken for unneeded. */
+function requireInUse(
+  archive: Archive,
+  all: readonly SnapshotRef[],
+  { inUse = [] }: SnapshotRetention,
+): void {
+  const listed = new Set(all.map(snapshotName));
+  const missing = inUse.map(snapshotName).find((name) => !listed.has(name));
+  if (missing !== undefined) throw archive.damaged(missing, 'is missing');
+}
+
+async function* expiredNotes(
+  archive: Archive,
+  volumes: readonly (readonly SnapshotRef[])[],
+  retention: SnapshotRetention,
+): AsyncGenerator<string, void> {
+  for (const refs of volumes) {
+    const snapshots = await summariesOf(archive, refs, retention);
+    await retire(archive, snapshots.at(-1), retention);
+    for (const expired of expiredSnapshots(snapshots, retention)) {
+      retention.signal?.throwIfAborted();
+      yield snapshotName(expired);
+    }
+  }
 }
 
 /** Reads only the notes that can make a difference. One that is damaged counts as a snapshot that is never thinned out. */
@@ -163,13 +176,22 @@ export class Sweep {
     for await (const name of store.list(CHUNKS)) if (this.#isUnneeded(idIn(name))) yield name;
   }
 
-  /** @returns false if the chunk has come into use */
-  async remove({ store }: Archive, name: string): Promise<boolean> {
-    if (!this.#isUnneeded(idIn(name))) return false;
-    const removal = store.remove(name);
-    this.#removal = { id: idIn(name), done: removal.catch(() => undefined) };
-    await removal;
-    return true;
+  /** @returns how many of these chunks were still unneeded */
+  async remove(
+    { store }: Archive,
+    names: readonly string[],
+    signal: AbortSignal | undefined,
+  ): Promise<number> {
+    let removed = 0;
+    for (const name of names) {
+      signal?.throwIfAborted();
+      if (!this.#isUnneeded(idIn(name))) continue;
+      const removal = store.remove(name);
+      this.#removal = { id: idIn(name), done: removal.catch(() => undefined) };
+      await removal;
+      removed += 1;
+    }
+    return removed;
   }
 
   #isUnneeded(id: string): boolean {

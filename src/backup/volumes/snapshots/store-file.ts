@@ -9,6 +9,14 @@ export const FILES_AT_ONCE = 8;
 /** The longest time in ms for which a file system gives writes the same ctime, if it has fractions of seconds and if not. */
 const TICK = { fine: 20, coarse: 2_000 } as const;
 
+export interface SnapshotRequest extends ChunkTarget {
+  readonly volume: string;
+  /** The archive's clock. */
+  readonly now: () => number;
+  readonly progress: (text: string) => void;
+  readonly signal: AbortSignal;
+}
+
 export interface FileToStore {
   readonly tree: Tree;
   /** It must have been seen before the last `untilNextTick`. */
@@ -67,17 +75,23 @@ async function storeContent(
   return { ...found, size, sha256: hash.digest('hex'), chunks };
 }
 
-/** Volumes are stored side by side, so this bounds the memory of all of them. One that hangs cannot take every turn. */
-let freeTurns = FILES_AT_ONCE + 4;
-const waiting: (() => void)[] = [];
+/** Lets a number of calls run at once, in the order in which they came. */
+export class Turns {
+  readonly #waiting: (() => void)[] = [];
+  #free: number;
 
-export async function inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
-  if (freeTurns > 0) freeTurns -= 1;
-  else await new Promise<void>((resolve) => void waiting.push(resolve));
-  try {
-    return await work();
-  } finally {
-    if (waiting.length === 0) freeTurns += 1;
-    else waiting.shift()?.();
+  constructor(count: number) {
+    this.#free = count;
+  }
+
+  async take<Result>(work: () => Promise<Result>): Promise<Result> {
+    if (this.#free > 0) this.#free -= 1;
+    else await new Promise<void>((resolve) => void this.#waiting.push(resolve));
+    try {
+      return await work();
+    } finally {
+      if (this.#waiting.length === 0) this.#free += 1;
+      else this.#waiting.shift()?.();
+    }
   }
 }

@@ -6,7 +6,7 @@ import { comparePaths, isUntouched, pathText, type FileEntry } from '../files/fi
 import { mapAhead } from '../files/listings.ts';
 import { sumOf, totalsOf, type Totals } from '../files/pieces.ts';
 import type { Tree, VolumeFiles, Volumes } from '../files/volume-files.ts';
-import { keysOf, unlessDamaged, type ChunkTarget } from './chunks.ts';
+import { keysOf, unlessDamaged } from './chunks.ts';
 import type { LargeFiles } from './large-files.ts';
 import {
   snapshotIn,
@@ -17,20 +17,16 @@ import {
   type StoredPiece,
 } from './snapshot-format.ts';
 import { readPiece, readSnapshot, writePiece, writeSnapshot } from './snapshots.ts';
-import { FILES_AT_ONCE, inTurn, storeFile, untilNextTick } from './store-file.ts';
-
-export interface SnapshotRequest extends ChunkTarget {
-  readonly volume: string;
-  /** The archive's clock. */
-  readonly now: () => number;
-  readonly progress: (text: string) => void;
-  readonly signal: AbortSignal;
-}
+import { FILES_AT_ONCE, storeFile, Turns, untilNextTick, type SnapshotRequest } from './store-file.ts';
 
 export interface TakenSnapshot extends Snapshot {
   /** Names a file that it lacks. The note cannot, because it is not encrypted. */
   readonly problem?: string | undefined;
 }
+
+const PIECES_AT_ONCE = 8;
+/** Volumes are stored side by side, so this bounds the memory of all of them. One that hangs cannot take every turn. */
+const ALL_VOLUMES = new Turns(FILES_AT_ONCE + 4);
 
 /** Opens the volume for one snapshot. With `repairs`, it reads every file. */
 export async function takeSnapshot(
@@ -94,6 +90,7 @@ export interface TreeSource {
   readonly isUnchanged?: (found: FileEntry, known: FileEntry) => boolean | Promise<boolean>;
   /** Without it, the snapshot waits for large files too. */
   readonly large?: LargeFiles | undefined;
+  readonly watches?: boolean;
 }
 
 export interface StoredTree extends Pick<TakenSnapshot, 'problem'> {
@@ -118,17 +115,19 @@ export async function storeTree(
   const previous = new PreviousListing(archive, before);
   const reader = new TreeReader(files, source, previous, request);
   const [listing, totals]: [StoredPiece[], Totals[]] = [[], []];
-  for await (const piece of files.scan({ tree: source.tree, known: [...indexes.keys()] })) {
-    reader.names += piece.names;
-    if (piece.entries === undefined) {
-      listing.push(previous.skipTo(indexes.get(piece.stamp)));
-      totals.push(piece);
-      continue;
+  // The previous listing is read in order, while the pieces before are still being stored.
+  const steps = async function* (): AsyncGenerator<() => Promise<[StoredPiece, Totals]>, void> {
+    const { tree, watches } = source;
+    for await (const piece of files.scan({ tree, watches, known: [...indexes.keys()] })) {
+      reader.names += piece.names;
+      const kept = piece.entries === undefined ? previous.skipTo(indexes.get(piece.stamp)) : undefined;
+      const compared = await reader.compare(piece.entries ?? []);
+      yield async () => (kept === undefined ? reader.store(compared) : [kept, piece]);
     }
-    const entries = await reader.entriesOf(piece.entries);
-    // The new piece may have the very name of one that has turned out to be damaged.
-    listing.push(await writePiece({ ...request, repairs: request.repairs || previous.isDamaged }, entries));
-    totals.push(totalsOf(entries));
+  };
+  for await (const [piece, total] of mapAhead(steps(), PIECES_AT_ONCE, (step) => step())) {
+    listing.push(piece);
+    totals.push(total);
   }
   const [{ names, changing, unreadable }, sum, time] = [reader, sumOf(totals), now()];
   const problem =
@@ -169,24 +168,34 @@ class PreviousListing {
     return piece;
   }
 
-  /** A damaged piece has no entries, so its files are read again. */
   async find(path: string): Promise<FileEntry | undefined> {
-    while (true) {
-      const entry = this.#entries.at(-1);
-      if (entry?.path === path) return this.#entries.pop();
-      if (entry !== undefined && comparePaths(entry.path, path) > 0) return undefined;
-      if (this.#entries.pop() !== undefined) continue;
-      const piece = this.#pieces[this.#next];
-      if (piece === undefined) return undefined;
-      this.#next += 1;
-      const entries = await readPiece(this.#archive, piece).catch(unlessDamaged);
-      this.isDamaged ||= entries === undefined;
-      this.#entries = entries?.toReversed() ?? [];
-    }
+    do {
+      this.#entries.length = this.#entries.findLastIndex((entry) => comparePaths(entry.path, path) >= 0) + 1;
+    } while (this.#entries.length === 0 && (await this.#readNext()));
+    return this.#entries.at(-1)?.path === path ? this.#entries.pop() : undefined;
+  }
+
+  /** A damaged piece has no entries, so its files are read again. */
+  async #readNext(): Promise<boolean> {
+    const piece = this.#pieces[this.#next];
+    if (piece === undefined) return false;
+    this.#next += 1;
+    const entries = await readPiece(this.#archive, piece).catch(unlessDamaged);
+    this.isDamaged ||= entries === undefined;
+    this.#entries = entries?.toReversed() ?? [];
+    return true;
   }
 }
 
+interface Compared {
+  readonly found: FileEntry;
+  readonly known: FileEntry | undefined;
+  /** What the new listing says. It is undefined until the file has been read. */
+  entry: FileEntry | undefined;
+}
+
 class TreeReader {
+  readonly #turns = new Turns(FILES_AT_ONCE);
   readonly #files: VolumeFiles;
   readonly #source: TreeSource;
   readonly #previous: PreviousListing;
@@ -201,28 +210,38 @@ class TreeReader {
     [this.#files, this.#source, this.#previous, this.#request] = [files, source, previous, request];
   }
 
-  async entriesOf(scanned: readonly FileEntry[]): Promise<FileEntry[]> {
-    const { isUnchanged = isUntouched, large } = this.#source;
+  async compare(scanned: readonly FileEntry[]): Promise<Compared[]> {
     this.#report();
-    const [entries, unread] = [[] as FileEntry[], [] as [number, FileEntry, FileEntry | undefined][]];
+    const compared: Compared[] = [];
     for (const found of scanned) {
       const known = await this.#previous.find(found.path);
-      if (found.kind !== 'file') entries.push(found);
-      else if (known?.sha256 !== undefined && (await isUnchanged(found, known)))
-        entries.push({ ...found, sha256: known.sha256, chunks: known.chunks ?? [] });
-      else if (large?.takes(found) === true && this.#previous.isComplete)
-        entries.push(large.entryOf(found, known));
-      else unread.push([entries.push(found) - 1, found, known]);
+      const entry = found.kind === 'file' ? await this.#withoutReading(found, known) : found;
+      compared.push({ found, known, entry });
     }
-    if (unread.length > 0) await untilNextTick(scanned);
-    const read = async ([index, found, known]: (typeof unread)[number]): Promise<[number, FileEntry]> => [
-      index,
-      await inTurn(() => this.#read(found, known)),
-    ];
-    for await (const [index, entry] of mapAhead(ReadableStream.from(unread), FILES_AT_ONCE, read))
-      entries[index] = entry;
+    return compared;
+  }
+
+  async store(compared: readonly Compared[]): Promise<[StoredPiece, Totals]> {
+    const unread = compared.filter(({ entry }) => entry === undefined);
+    if (unread.length > 0) await untilNextTick(compared.map(({ found }) => found));
+    const read = async (one: Compared): Promise<void> => {
+      one.entry = await this.#turns.take(() => ALL_VOLUMES.take(() => this.#read(one.found, one.known)));
+    };
+    for await (const _ of mapAhead(ReadableStream.from(unread), FILES_AT_ONCE, read)) this.#report();
+    const entries = compared.map(({ found, entry = found }) => entry);
     this.unreadable ??= entries.find(({ kind }) => kind === 'unreadable')?.path;
-    return entries;
+    // The new piece may have the very name of one that has turned out to be damaged.
+    const repairs = this.#request.repairs === true || this.#previous.isDamaged;
+    return [await writePiece({ ...this.#request, repairs }, entries), totalsOf(entries)];
+  }
+
+  async #withoutReading(found: FileEntry, known: FileEntry | undefined): Promise<FileEntry | undefined> {
+    const { isUnchanged = isUntouched, large } = this.#source;
+    if (known?.sha256 !== undefined && (await isUnchanged(found, known))) return { ...known, ...found };
+    // A snapshot must not lose a large file that the one before may have had.
+    return large?.takes(found) === true && this.#previous.isComplete
+      ? large.entryOf(found, known)
+      : undefined;
   }
 
   async #read(found: FileEntry, known: FileEntry | undefined): Promise<FileEntry> {

@@ -5,13 +5,8 @@ import type { VolumeFiles, Volumes } from '../files/volume-files.ts';
 import { LargeFiles } from './large-files.ts';
 import type { Snapshot } from './snapshot-format.ts';
 import { listSnapshots } from './snapshots.ts';
-import {
-  previousOf,
-  storeLive,
-  writeUnlessRestored,
-  type SnapshotRequest,
-  type TakenSnapshot,
-} from './take-snapshot.ts';
+import type { SnapshotRequest } from './store-file.ts';
+import { previousOf, storeLive, writeUnlessRestored, type TakenSnapshot } from './take-snapshot.ts';
 
 export interface Round {
   /** `changes` writes a snapshot only if something has changed, and trusts the last one. The others always write one. */
@@ -29,12 +24,16 @@ export interface FollowerDependencies extends Omit<SnapshotRequest, 'progress' |
 
 /** A volume with unreadable files is opened again after this many ms, because another user may be able to read them. */
 const REOPEN_AFTER = 300_000;
+/** A quiet watch stands in for scans for this many ms. It misses writes through `mmap`. */
+const TRUSTED_FOR = 120_000;
 
 export class VolumeFollower {
   readonly #deps: FollowerDependencies;
   readonly #request: SnapshotRequest;
   #files: VolumeFiles | undefined;
   #large: LargeFiles | undefined;
+  /** Until then, the archive has everything unless the watch has seen a change. */
+  #trustedUntil = 0;
   #reopenedAt = -Infinity;
   #queue: Promise<unknown> = Promise.resolve();
   /** The snapshot that the next one builds on. */
@@ -42,6 +41,7 @@ export class VolumeFollower {
   checked: VolumeCheck | undefined;
   /** When the last round without a problem began. `checked` is earlier while a large file is being stored. */
   scannedAt: number | undefined;
+  /** The number of names that each round has to look at, which is 0 while a watch spares that. */
   names = 0;
   /** It is set while a round is running. */
   activity: { readonly at: number; readonly text: string } | undefined;
@@ -55,7 +55,7 @@ export class VolumeFollower {
     return this.#large?.hasNews === true;
   }
 
-  /** Records that nothing can have written to the volume since the last round. */
+  /** Records that nothing has written to the volume since the last round. */
   confirm(until: number): void {
     if (this.checked !== undefined) [this.checked, this.scannedAt] = [{ ...this.checked, until }, until];
   }
@@ -104,7 +104,7 @@ export class VolumeFollower {
   async #takeOrReopen(round: Round): Promise<TakenSnapshot> {
     const { now, signal } = this.#deps;
     if (this.#files === undefined) return this.#take(round);
-    const taken = await this.#take(round).catch(() => signal.throwIfAborted());
+    const taken = await this.#takeUnlessQuiet(round).catch(() => signal.throwIfAborted());
     if (taken === undefined) this.previous = undefined;
     else if (taken.problem === undefined || now() - this.#reopenedAt < REOPEN_AFTER) return taken;
     else this.#reopenedAt = now();
@@ -112,40 +112,60 @@ export class VolumeFollower {
     return this.#take(round);
   }
 
-  async #take({ kind, staysOpen }: Round): Promise<TakenSnapshot> {
-    const { archive, volume, now, onChecked } = this.#deps;
-    const isContinuous = kind === 'changes';
-    this.#deps.signal.throwIfAborted();
+  async #takeUnlessQuiet(round: Round): Promise<TakenSnapshot> {
+    const [{ previous }, at] = [this, this.#deps.now()];
+    const isTrusted = round.kind === 'changes' && previous !== undefined && at < this.#trustedUntil;
+    if (!isTrusted || (await this.#files?.watchState()) !== 'quiet') return this.#take(round);
+    this.confirm(at);
+    this.#deps.onChecked(false);
+    return previous;
+  }
+
+  async #take(round: Round): Promise<TakenSnapshot> {
+    const { volume, now, signal, onChecked } = this.#deps;
+    const [isContinuous, repairs] = [round.kind === 'changes', round.kind === 'repair'];
+    signal.throwIfAborted();
+    this.#trustedUntil = 0;
     if (!isContinuous || this.previous === undefined) await this.#readPrevious();
-    const [files, { previous, checked }, startedAt] = [await this.#open(), this, now()];
-    // Without an earlier snapshot, there is nothing that could stand in for a large file.
-    if (isContinuous && staysOpen && checked !== undefined)
-      (this.#large ??= new LargeFiles(files, this.#request)).beginScan(startedAt, checked.until);
-    else await this.#endLarge();
-    const large = this.#large;
-    const source = {
-      previous: kind === 'repair' ? undefined : previous,
-      trustsPrevious: isContinuous,
-      large,
-    };
-    const { problem, names, ...stored } = await storeLive(files, source, {
-      ...this.#request,
-      repairs: kind === 'repair',
-    });
+    const [files, startedAt] = [await this.#open(), now()];
+    const large = await this.#largeFiles(files, round, startedAt);
+    const source = { previous: repairs ? undefined : this.previous, trustsPrevious: isContinuous, large };
+    const stored = await storeLive(
+      files,
+      { ...source, watches: round.staysOpen },
+      { ...this.#request, repairs },
+    );
     const until = Math.min(startedAt, large?.completeUntil ?? Infinity);
-    const unchanged = isContinuous ? sameAs(previous, stored.snapshot) : undefined;
-    const snapshot = unchanged ?? {
-      ...stored.snapshot,
-      startedAt: until,
-      previous: checked,
-      continuous: isContinuous || undefined,
-    };
-    if (unchanged === undefined) await writeUnlessRestored(archive, snapshot, startedAt);
-    [this.previous, this.names] = [snapshot, names];
-    if (problem === undefined)
-      [this.checked, this.scannedAt] = [{ snapshot: snapshot.time, until }, startedAt];
-    onChecked(unchanged === undefined);
+    const before = this.previous?.time;
+    const snapshot = await this.#record({ ...stored.snapshot, startedAt: until }, round, startedAt);
+    const { problem, names } = stored;
+    this.previous = snapshot;
+    if (problem === undefined) this.#checkedUntil({ snapshot: snapshot.time, until }, startedAt);
+    onChecked(snapshot.time !== before);
+    this.names = (await files.watchState()) === 'blind' ? names : 0;
     return { ...snapshot, problem: problem && `${volume}: ${problem}` };
+  }
+
+  #checkedUntil(checked: VolumeCheck, scannedAt: number): void {
+    [this.checked, this.scannedAt] = [checked, scannedAt];
+    if (checked.until === scannedAt) this.#trustedUntil = scannedAt + TRUSTED_FOR;
+  }
+
+  /** Without an earlier snapshot, there is nothing that could stand in for a large file. */
+  async #largeFiles(files: VolumeFiles, round: Round, startedAt: number): Promise<LargeFiles | undefined> {
+    if (round.kind === 'changes' && round.staysOpen && this.checked !== undefined)
+      (this.#large ??= new LargeFiles(files, this.#request)).beginScan(startedAt, this.checked.until);
+    else await this.#endLarge();
+    return this.#large;
+  }
+
+  /** Returns the snapshot that has these files, which may be the previous one. */
+  async #record(found: Snapshot, { kind }: Round, scannedAt: number): Promise<Snapshot> {
+    const unchanged = kind === 'changes' ? sameAs(this.previous, found) : undefined;
+    if (unchanged !== undefined) return unchanged;
+    const snapshot = { ...found, previous: this.checked, continuous: kind === 'changes' || undefined };
+    await writeUnlessRestored(this.#deps.archive, snapshot, scannedAt);
+    return snapshot;
   }
 
   /** What was checked against a snapshot that is gone is no longer true of the archive. */

@@ -26,7 +26,9 @@ import {
 } from '../volumes/agent-protocol.ts';
 
 /** All values are in ms. A restore may have to wait for a new disk, and for instances to drain. */
-const TIMING = { poll: 300, renewal: 10_000, life: 90_000, list: 20_000 } as const;
+const TIMING = { poll: 300, check: 10_000, life: 90_000, list: 20_000 } as const;
+/** Each renewal wakes the controller, so most checks only read. */
+const CHECKS_PER_RENEWAL = 3;
 const PATIENCE = { snapshot: 120_000, restore: 600_000, stop: 600_000 } as const;
 /** The owner of the files is looked for among this many. */
 const OWNER_SAMPLE = 1_000;
@@ -90,11 +92,13 @@ export class PodVolumes implements Volumes {
       this.#write(key, JSON.stringify({ ...request, expires: Date.now() + TIMING.life }));
     let [response, renewal]: [VolumeResponse | undefined, Promise<unknown>] = [undefined, renew()];
     await renewal;
-    const check = ({ data }: ConfigMap): void => {
-      const { address, problem = 'its agent is gone' } = responsesIn(data)?.requests[key] ?? {};
+    let checks = 0;
+    const check = async (): Promise<void> => {
+      if ((checks += 1) % CHECKS_PER_RENEWAL === 0) await renew();
+      const { address, problem = 'its agent is gone' } = (await this.#responses())?.requests[key] ?? {};
       if (response?.isReady === true && address !== response.address) lost.abort(new OperationError(problem));
     };
-    const timer = setInterval(() => void (renewal = renew().then(check, () => undefined)), TIMING.renewal);
+    const timer = setInterval(() => void (renewal = check().catch(() => undefined)), TIMING.check);
     const withdraw = async (): Promise<void> => {
       clearInterval(timer);
       await renewal;

@@ -115,23 +115,9 @@ function agentFor(key: string, request: AgentRequest, input: AgentsInput): Decis
   if (found === undefined) return waiting(`the App has no volume ${request.volume}`);
   const name = agentName(app.name, key);
   const [user] = usersOf(claimName(app, found.volume, found.ordinal), input);
-  const owner = (request.purpose === 'snapshot' ? asOwner(user) : undefined) ?? input.owner;
-  const agent = { ...input, ...found, request, name, node: user?.spec.nodeName, owner };
+  const agent = { ...input, ...found, request, name, node: user?.spec.nodeName };
   const job = view.get<Job>('Job', { namespace, name });
-  // One agent after the other could otherwise hold the volume to a node that is being drained.
-  if (
-    job === undefined &&
-    request.purpose === 'snapshot' &&
-    user !== undefined &&
-    isAgent(user) &&
-    isEnding(user)
-  )
-    return waiting('the volume moves to another node');
-  if (job === undefined)
-    return {
-      ...waiting('its Job is being created'),
-      create: [...missingClaims(agent, view), agentJob(agent)],
-    };
+  if (job === undefined) return newAgent(agent, user, view);
   const pod = view.of<Pod>('Pod', input).find(({ metadata }) => metadata.labels?.[AGENT_LABEL] === name);
   if (isLost(job, pod, view)) return waiting('its pod was evicted, or its node is lost');
   if (pod === undefined)
@@ -140,6 +126,16 @@ function agentFor(key: string, request: AgentRequest, input: AgentsInput): Decis
   if (request.purpose === 'snapshot' && isInTheWay(pod, user))
     return waiting('the volume moves to another node');
   return { response: responseOf(pod, agent), keep: name };
+}
+
+/** Kubernetes deletes a snapshot's agent together with the pod that it follows, which frees the volume even while no controller runs. */
+function newAgent(agent: AgentInput, user: Pod | undefined, view: ClusterView): Decision {
+  const followed = agent.request.purpose === 'snapshot' ? user : undefined;
+  // One agent after the other could otherwise hold the volume to a node that is being drained.
+  if (followed !== undefined && isAgent(followed) && isEnding(followed))
+    return waiting('the volume moves to another node');
+  const job = agentJob({ ...agent, owner: asOwner(followed) ?? agent.owner });
+  return { ...waiting('its Job is being created'), create: [...missingClaims(agent, view), job] };
 }
 
 /** Such a Job is replaced. One whose process has failed stays, so that the backup pod can report why. */
@@ -184,7 +180,6 @@ function isEnding({ metadata }: Pod): boolean {
   return metadata.deletionTimestamp !== undefined;
 }
 
-/** Kubernetes deletes an agent together with the pod that it follows, which frees the volume even while no controller runs. */
 function asOwner(user: Pod | undefined): OwnerReference | undefined {
   if (user === undefined || isAgent(user)) return undefined;
   return { apiVersion: 'v1', kind: 'Pod', name: user.metadata.name, uid: user.metadata.uid ?? '' };

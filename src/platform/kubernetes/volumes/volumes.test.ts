@@ -134,6 +134,25 @@ test('an agent starts on the node that its volume is attached to, and gives way 
   );
 });
 
+test("a snapshot's agent is deleted with the pod that holds its volume to a node, and never follows a leaving agent", () => {
+  const ownerOf = (app: App, ...objects: KubeObject[]): unknown =>
+    planFor(app, viewOf({}, ...objects))
+      .create.get('request.a')
+      ?.at(-1)?.metadata.ownerReferences?.[0]?.kind;
+  const other = podOn('node-1', 'other', { ...agentLabels, [AGENT_LABEL]: 'other' });
+  const leaving = { ...other, metadata: { ...other.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } };
+  assert.deepEqual(
+    [instanceOn('node-1'), other, leaving].map((pod) => ownerOf(blog(ALONE), pod)),
+    ['Pod', 'App', undefined],
+  );
+});
+
+test('a volume that only its agent has mounted is reported as unused', () => {
+  const unused = (...objects: KubeObject[]): unknown =>
+    planFor(blog(ALONE), viewOf({}, ...RUNNING, ...objects)).responses.unused;
+  assert.deepEqual([unused(), unused(instanceOn('node-1'))], [['files'], []]);
+});
+
 test('an agent on a lost node is replaced', () => {
   const { remove, responses } = planFor(blog(), viewOf({}, object('Node', 'node-1'), ...RUNNING));
   assert.deepEqual([remove.length, responses.requests['request.a']?.isReady], [1, false]);

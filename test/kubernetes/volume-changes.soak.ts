@@ -1,0 +1,74 @@
+/** Follows the changes of volumes on a cluster, through agents that stay. Each test continues from the previous one. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { Blog } from './support/blog.ts';
+import { startHoldfast } from './support/holdfast.ts';
+
+describe('volumes on a cluster without a schedule for their snapshots', () => {
+  const resources = new AsyncDisposableStack();
+  let blog: Blog;
+  const agents = async (): Promise<string[]> => {
+    const selector = 'app.kubernetes.io/name=volume-agent';
+    return (await blog.kubectl('get', 'pods', '-l', selector, '-o', 'name')).split('\n').filter(Boolean);
+  };
+  const nodeOf = (pod: string): Promise<string> =>
+    blog.kubectl('get', pod, '-o', 'jsonpath={.spec.nodeName}');
+  const untilArchived = async (expected: Record<string, number>): Promise<void> => {
+    await blog.until(`the archive has ${JSON.stringify(expected)}`, async () => {
+      const { code, stdout } = await blog.run('backup', 'list', '--json');
+      if (code !== 0) return false;
+      const { volumes } = JSON.parse(stdout) as { volumes: { volume: string; files: number }[] };
+      return volumes.filter(({ volume, files }) => expected[volume] === files).length === 2;
+    });
+  };
+
+  before(async () => {
+    const holdfast = resources.use(await startHoldfast());
+    const lines = 'database: { topology: single, memory: 32Mi }\nbackup: { to: ./backups }';
+    blog = resources.use(await Blog.create(holdfast, lines, 'followed'));
+    await blog.must('deploy');
+    await untilArchived({ uploads: 0, 'data.1': 0 });
+  });
+  after(() => resources.disposeAsync());
+
+  it("are archived as they change, also the first file that only the application's user can read", async () => {
+    await blog.send('/first=1', 'PUT');
+    await blog.send('/cache/first=1', 'PUT');
+    await untilArchived({ uploads: 1, 'data.1': 1 });
+    await blog.until('it is backed up', async () => (await blog.run('backup', 'status')).code === 0);
+  });
+
+  it('are restored beside their agents', async () => {
+    const { windows } = JSON.parse(await blog.must('backup', 'list', '--json')) as {
+      windows: { until: number }[];
+    };
+    await blog.send('/second=2', 'PUT');
+    const said = await blog.must(
+      'restore',
+      '--to',
+      new Date(windows.at(-1)?.until ?? 0).toISOString(),
+      '--yes',
+    );
+    assert.doesNotMatch(said, /warning/);
+    assert.deepEqual(await blog.files(), ['first=1', 'first=1']);
+  });
+
+  it('follow an instance that is drained from its node', async (t) => {
+    const node = await nodeOf('pod/blog-cache-1');
+    t.after(() => blog.kubectl('uncordon', node));
+    const selector = 'app.kubernetes.io/name in (volume-agent, cache)';
+    await blog.kubectl('drain', node, '--pod-selector', selector, '--timeout=120s');
+    await blog.send('/cache/second=2', 'PUT');
+    await untilArchived({ uploads: 1, 'data.1': 2 });
+    await blog.until('no agent is on the drained node', async () =>
+      (await Promise.all((await agents()).map((pod) => nodeOf(pod).catch(() => node)))).every(
+        (one) => one !== node,
+      ),
+    );
+  });
+
+  it('let the application stop', async () => {
+    await blog.must('down');
+    assert.deepEqual(await agents(), []);
+  });
+});
