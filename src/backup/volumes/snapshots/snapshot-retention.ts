@@ -13,7 +13,7 @@ import {
   type Snapshot,
   type SnapshotRef,
 } from './snapshot-format.ts';
-import { listSnapshots, readPiece, readSnapshot, writeSnapshot } from './snapshots.ts';
+import { chunksIn, listSnapshots, readSnapshot, writeSnapshot } from './snapshots.ts';
 import { FILES_AT_ONCE } from './store-file.ts';
 
 export interface SnapshotRetention {
@@ -164,8 +164,7 @@ export class Sweep {
       for (const piece of (await readSnapshot(archive, ref)).listing) {
         if (!isNew(piece.chunk)) continue;
         this.#needed.add(piece.chunk);
-        for (const { chunks = [] } of await readPiece(archive, piece))
-          for (const id of chunks) this.#needed.add(id);
+        for (const id of await chunksIn(archive, piece)) this.#needed.add(id);
       }
     };
     const unmarked = ReadableStream.from(refs.filter((ref) => isNew(snapshotName(ref))));

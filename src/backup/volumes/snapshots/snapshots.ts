@@ -83,11 +83,20 @@ export async function* listingOf(archive: Archive, snapshot: Snapshot): AsyncGen
     }
 }
 
-export async function readPiece(archive: Archive, piece: StoredPiece): Promise<FileEntry[]> {
+async function textOf(archive: Archive, piece: StoredPiece): Promise<string> {
   const content = await readChunk(archive, piece.chunk);
+  if (sha256(content) === piece.sha256) return content.toString('latin1');
+  throw archive.damaged(chunkName(piece.chunk), 'is truncated or altered');
+}
+
+/** Returns the chunks of a piece's files. Retention reads thousands of pieces, and this is several times as fast as parsing them. */
+export async function chunksIn(archive: Archive, piece: StoredPiece): Promise<string[]> {
+  return (await textOf(archive, piece)).match(/(?<=[ ,])[0-9a-f]{40}(?=[,\n])/g) ?? [];
+}
+
+export async function readPiece(archive: Archive, piece: StoredPiece): Promise<FileEntry[]> {
   const name = chunkName(piece.chunk);
-  if (sha256(content) !== piece.sha256) throw archive.damaged(name, 'is truncated or altered');
-  const lines = content.toString('latin1').split('\n').slice(0, -1);
+  const lines = (await textOf(archive, piece)).split('\n').slice(0, -1);
   return lines.map((line) => {
     const entry = parseEntry(line);
     if (entry !== undefined) return entry;
