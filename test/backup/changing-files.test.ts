@@ -15,9 +15,10 @@ import type { TakenSnapshot } from '../../src/backup/volumes/snapshots/take-snap
 import { verifySnapshots } from '../../src/backup/volumes/snapshots/verify-snapshots.ts';
 import { VolumeFollower } from '../../src/backup/volumes/snapshots/volume-follower.ts';
 import { pollUntil } from '../../src/base/poll.ts';
+import { seededRandom } from '../../src/base/seeded-random.ts';
 import { sleep } from '../../src/base/sleep.ts';
 import { soak } from '../support/soak.ts';
-import { Bench, throughAgent, VOLUMES } from './volume-bench.ts';
+import { Bench, described, throughAgent, VOLUMES } from './volume-bench.ts';
 
 interface Following extends AsyncDisposable {
   readonly follower: VolumeFollower;
@@ -42,16 +43,21 @@ function follow(bench: Bench, sweep?: Sweep): Following {
   return { follower, scan, [Symbol.asyncDispose]: () => follower.close() };
 }
 
-/** Returns what a restore to that time would put into an empty volume. */
-async function filesAt(bench: Bench, time: number): Promise<Record<string, string>> {
+/** Restores a time into an empty volume. */
+async function restoredAt(bench: Bench, time: number): Promise<Bench> {
   const target = new Bench();
   const plan = await planVolumes(bench.archive, time, bench.work);
   await using restore = new VolumeRestore(bench.archive, { ...plan, time, isUndoable: false }, target.work);
   await restore.stage();
   await restore.prepareSwap();
   await restore.swap();
-  const names = target.names().filter((name) => !name.startsWith('.'));
-  return Object.fromEntries(names.map((name) => [name, target.read(name).slice(0, 20)]));
+  await restore.finish({ undo: time, continues: false });
+  return target;
+}
+
+async function filesAt(bench: Bench, time: number): Promise<Record<string, string>> {
+  const { names, read } = await restoredAt(bench, time);
+  return Object.fromEntries(names().map((name) => [name, read(name).slice(0, 20)]));
 }
 
 /** Returns a name after which a piece of the listing ends. */
@@ -232,6 +238,68 @@ soak('that holds at every request', async () => {
   while (await cutOffAt(limit)) limit += 1;
   assert.ok(limit > 36);
 });
+
+/** Changes a file, a link or a folder. The paths come in several pieces of the listing. */
+function changeAtRandom(bench: Bench, pick: <Item>(items: readonly Item[]) => Item): void {
+  const tops = ['a', 'b', 'c'].flatMap((prefix) => [prefix, endOfPiece(prefix)]);
+  const anyPath = (): string => pick(tops) + pick(['', '', '/x', '/y', '/x/z']);
+  const [path, other] = [anyPath(), join(bench.folder, anyPath())];
+  const file = join(bench.folder, path);
+  const change = pick([
+    () => bench.write(path, pick(['1', '2', '3'])),
+    () => bench.write(path, pick(['1', '22', Buffer.alloc(LARGE_BYTES + 1, pick(['x', 'y']))])),
+    () => fs.appendFileSync(file, 'more'),
+    () => fs.renameSync(file, other),
+    () => fs.rmSync(file, { recursive: true }),
+    () => fs.chmodSync(file, pick([0o700, 0o755])),
+  ]);
+  try {
+    change();
+  } catch {
+    // The path does not exist, or is of another kind.
+  }
+}
+
+soak(
+  'the last snapshot catches up with any changes, among failing requests, restarts and retention',
+  async () => {
+    for (let seed = 1; seed <= 5; seed += 1) {
+      const [bench, random, sweeps] = [new Bench(), seededRandom(seed), [] as Sweep[]];
+      const pick = <Item>(items: readonly Item[]): Item => items[Math.floor(random() * items.length)] as Item;
+      const told = { use: (id: string) => sweeps.at(-1)?.use(id) } as Sweep;
+      let following = follow(bench, told);
+      const retain = async ({ follower }: Following, sweep: Sweep): Promise<unknown> => {
+        sweeps.push(sweep);
+        for (const id of await follower.unnamedChunks()) void sweep.use(id);
+        const inUse = follower.previous === undefined ? [] : [follower.previous];
+        return retainSnapshots(bench.archive, { start: Infinity, volumes: VOLUMES, now: 0, inUse }, sweep);
+      };
+      bench.store.onRequest = () => {
+        if (random() < 0.1) changeAtRandom(bench, pick);
+        assert.ok(random() > 0.02, 'the request has failed');
+      };
+      for (let round = 0; round < 30; round += 1) {
+        for (let count = 0; count < 4; count += 1) changeAtRandom(bench, pick);
+        bench.ahead += 10_000;
+        await Promise.allSettled([retain(following, new Sweep()), following.scan(), following.scan()]);
+        if (random() < 0.9) continue;
+        await following[Symbol.asyncDispose]();
+        following = follow(bench, told);
+      }
+      bench.store.onRequest = () => undefined;
+      await using last = following;
+      const quietAt = bench.now();
+      const isComplete = async (): Promise<boolean> => {
+        bench.ahead += 10_000;
+        await last.scan();
+        return (last.follower.checked?.until ?? 0) > quietAt;
+      };
+      await pollUntil(isComplete, { interval: 20 });
+      const restored = await restoredAt(bench, bench.now());
+      assert.equal(described(restored.folder), described(bench.folder), `seed ${seed}`);
+    }
+  },
+);
 
 test('the backup process says how recent the files are, and keeps only a volume in use open', async (t) => {
   let [open, unused] = [0, [] as string[]];
