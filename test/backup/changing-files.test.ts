@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { crc32 } from 'node:zlib';
 import type { LogArchiver } from '../../src/backup/archiver/log-archiver.ts';
 import { VolumeKeeper } from '../../src/backup/archiver/volume-keeper.ts';
+import type { VolumeFiles } from '../../src/backup/volumes/files/volume-files.ts';
 import { planVolumes, snapshotPresent } from '../../src/backup/volumes/plan-volumes.ts';
 import { VolumeRestore } from '../../src/backup/volumes/restore-volumes.ts';
 import { LARGE_BYTES } from '../../src/backup/volumes/snapshots/large-files.ts';
@@ -100,6 +101,22 @@ for (const [how, reach] of [
     await using restarted = follow(bench);
     assert.deepEqual([(await restarted.scan()).time, bench.reads], [second.time, []]);
   });
+
+test('an agent that is gone is replaced within the round, and one that works outlasts failing requests', async () => {
+  const agents: VolumeFiles[] = [];
+  const bench = new Bench(
+    async (files) => agents[agents.push(await throughAgent(files)) - 1] ?? assert.fail(),
+  );
+  await using following = follow(bench);
+  await following.scan();
+  await agents[0]?.[Symbol.asyncDispose]();
+  bench.write('a', 'new');
+  assert.deepEqual([(await following.scan()).files, agents.length], [1, 2]);
+  bench.write('b', 'new');
+  bench.store.onRequest = (request) => assert.doesNotMatch(request, /^create/, 'the store is full');
+  for (const _ of [1, 2, 3]) await assert.rejects(following.scan(), /files: the store is full/);
+  assert.equal(agents.length, 3);
+});
 
 test('a watch spares the scans of a quiet volume, but not where it could miss a write', async (t) => {
   const [bench, outside] = [new Bench(), new Bench()];

@@ -22,7 +22,7 @@ export interface FollowerDependencies extends Omit<SnapshotRequest, 'progress' |
   readonly onChecked: (isWritten: boolean) => void;
 }
 
-/** A volume with unreadable files is opened again after this many ms, because another user may be able to read them. */
+/** A volume whose snapshots fail is opened again every so many ms, because a new mount or another user may help. */
 const REOPEN_AFTER = 300_000;
 /** A quiet watch stands in for scans for this many ms. It misses writes through `mmap`. */
 const TRUSTED_FOR = 120_000;
@@ -73,15 +73,15 @@ export class VolumeFollower {
       const { volume, now } = this.#deps;
       this.activity = { at: now(), text: `a snapshot of ${volume} is starting` };
       try {
-        const taken = await this.#takeOrReopen(round);
-        if (!round.staysOpen) await this.#close();
-        return taken;
+        return await this.#takeUnlessQuiet(round);
       } catch (error) {
-        await this.#close();
+        await this.#closeInDoubt();
+        await this.#endLarge();
         // The snapshot may have been written although its request has failed, or a restore may have written one.
         this.previous = undefined;
         throw new OperationError(`${volume}: ${messageOf(error)}`, { cause: error });
       } finally {
+        if (!round.staysOpen) await this.#close();
         this.activity = undefined;
       }
     });
@@ -97,28 +97,28 @@ export class VolumeFollower {
     return result;
   }
 
-  /**
-   * What was opened for an earlier round may be gone since, as an agent is when its instance moves. And a volume that was empty then did
-   * not tell who would own its files.
-   */
-  async #takeOrReopen(round: Round): Promise<TakenSnapshot> {
-    const { now, signal } = this.#deps;
-    if (this.#files === undefined) return this.#take(round);
-    const taken = await this.#takeUnlessQuiet(round).catch(() => signal.throwIfAborted());
-    if (taken === undefined) this.previous = undefined;
-    else if (taken.problem === undefined || now() - this.#reopenedAt < REOPEN_AFTER) return taken;
-    else this.#reopenedAt = now();
-    await this.#close();
-    return this.#take(round);
-  }
-
   async #takeUnlessQuiet(round: Round): Promise<TakenSnapshot> {
     const [{ previous }, at] = [this, this.#deps.now()];
-    const isTrusted = round.kind === 'changes' && previous !== undefined && at < this.#trustedUntil;
-    if (!isTrusted || (await this.#files?.watchState()) !== 'quiet') return this.#take(round);
-    this.confirm(at);
-    this.#deps.onChecked(false);
-    return previous;
+    // What was opened for an earlier round may be gone since, as an agent is when its instance moves.
+    const state = await this.#files?.watchState().catch(() => this.#close());
+    if (state === 'quiet' && round.kind === 'changes' && previous !== undefined && at < this.#trustedUntil) {
+      this.confirm(at);
+      this.#deps.onChecked(false);
+      return previous;
+    }
+    const taken = await this.#take(round);
+    // A volume that was empty when it was opened did not tell who would own its files.
+    const mayHelp = taken.problem !== undefined && state !== undefined;
+    return mayHelp && (await this.#closeInDoubt()) ? this.#take(round) : taken;
+  }
+
+  /** @returns whether the volume is closed. That is rare, because each opening may start a pod. */
+  async #closeInDoubt(): Promise<boolean> {
+    const now = this.#deps.now();
+    if (this.#files === undefined || now - this.#reopenedAt < REOPEN_AFTER) return false;
+    this.#reopenedAt = now;
+    await this.#close();
+    return true;
   }
 
   async #take(round: Round): Promise<TakenSnapshot> {
