@@ -18,8 +18,10 @@ const LIMITS = {
 } as const;
 
 export interface VolumeFacts {
-  /** When the last complete round of snapshots began. */
+  /** The archive has every file that was written before this time. */
   readonly lastRound: number | undefined;
+  /** The files have fallen behind if this time passes. Snapshots on a schedule have none. */
+  readonly dueAt?: number | undefined;
   readonly failure: HealthFacts['baseFailure'];
   /** When the snapshot that is being taken last made progress. */
   readonly activeAt: number | undefined;
@@ -54,12 +56,15 @@ export function backupHealth(facts: HealthFacts): Pick<BackupStatus, 'state' | '
 
 function volumeStall({ now, volumes, skew = 0 }: HealthFacts): string | undefined {
   if (volumes === undefined) return undefined;
-  const { lastRound, failure, activeAt = now } = volumes;
+  const { lastRound, failure, activeAt = now, dueAt = now } = volumes;
   const files = lastRound === undefined ? 'the volumes' : `files written since ${timeText(lastRound + skew)}`;
   if (now - activeAt > LIMITS.hang) return `${files} are not backed up: a snapshot hangs`;
-  return failure !== undefined && now - failure.since > LIMITS.snapshot
-    ? `${files} are not backed up: ${failure.problem}`
-    : undefined;
+  const hasFailed = failure !== undefined && now - failure.since > LIMITS.snapshot;
+  return hasFailed || now > dueAt ? `${files} are not backed up: ${whyBehind(volumes)}` : undefined;
+}
+
+function whyBehind({ failure }: VolumeFacts): string {
+  return failure?.problem ?? 'the snapshots are too slow. If that lasts, set backup.snapshots';
 }
 
 function stall({

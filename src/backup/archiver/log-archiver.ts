@@ -52,10 +52,12 @@ export class LogArchiver {
   head: Entry | undefined;
   /** The object that the next entry names as the application's state. */
   state: string | undefined;
+  /** What the next entry says about the volumes. It never makes an entry due. */
+  volumes: Entry['volumes'];
 
   constructor(deps: ArchiverDependencies, head: Entry | undefined) {
     this.#deps = deps;
-    this.head = head;
+    [this.head, this.volumes] = [head, head?.volumes];
     const restoredPoint: FollowerDependencies['restoredPoint'] = (restore) =>
       deps.archive.note(restoreName(restore), pointSchema).catch((error: unknown) => {
         if (error instanceof DamagedArchive) return undefined;
@@ -177,6 +179,7 @@ export class LogArchiver {
       token: this.#token ?? (head?.writer === writer ? head.token : undefined),
       clock: archive.clock.record(),
       state,
+      volumes: this.volumes,
     });
     if (next === undefined) throw new OperationError('the archive has not begun');
     return next;

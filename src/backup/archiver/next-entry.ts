@@ -21,6 +21,7 @@ export interface EntryInput extends Pick<EntryHeader, 'token' | 'clock'> {
   readonly completeUntil: number;
   readonly writer: string;
   readonly state: string | undefined;
+  readonly volumes?: EntryHeader['volumes'];
 }
 
 export function isIdle(pending: readonly Followed[]): boolean {
@@ -36,10 +37,11 @@ export function nextEntry({
   state,
   token,
   clock,
+  volumes,
 }: EntryInput): { readonly header: EntryHeader; readonly items: readonly Followed[] } | undefined {
   const [first] = pending;
   const number = (head?.number ?? 0) + 1;
-  const common = { number, previous: head?.digest ?? '', writer, token, clock, state: state ?? head?.state };
+  const common = { number, previous: head?.digest ?? '', writer, token, clock, state: state ?? head?.state, volumes };
   if (first?.kind === 'segment') {
     const { kind: _, ...begin } = first;
     const totals = totalsOf(head, number, begin.time, []);

@@ -1,6 +1,7 @@
 /** The volumes of an application on a cluster, as its backup pod reaches them: through agents that the controller starts on request. */
 import { randomUUID } from 'node:crypto';
 import type { BackupSettings } from '../../../backup/settings.ts';
+import { entriesIn } from '../../../backup/volumes/files/pieces.ts';
 import { remoteVolume } from '../../../backup/volumes/files/remote-volume.ts';
 import {
   findVolume,
@@ -25,7 +26,9 @@ import {
 } from '../volumes/agent-protocol.ts';
 
 /** All values are in ms. A restore may have to wait for a new disk, and for instances to drain. */
-const TIMING = { poll: 300, renewal: 10_000, life: 90_000, list: 20_000 } as const;
+const TIMING = { poll: 300, check: 10_000, life: 90_000, list: 20_000 } as const;
+/** Each renewal wakes the controller, so most checks only read. */
+const CHECKS_PER_RENEWAL = 3;
 const PATIENCE = { snapshot: 120_000, restore: 600_000, stop: 600_000 } as const;
 /** The owner of the files is looked for among this many. */
 const OWNER_SAMPLE = 1_000;
@@ -60,6 +63,10 @@ export class PodVolumes implements Volumes {
     return found.volumes.filter((id) => findVolume(this.#settings.volumes, id) !== undefined);
   }
 
+  async unused(): Promise<readonly string[]> {
+    return (await this.#responses())?.unused ?? [];
+  }
+
   async open(volume: string, options: OpenOptions): Promise<VolumeFiles> {
     const { purpose, owner, signal } = options;
     const certificate = (await this.#certificate()) ?? '';
@@ -85,11 +92,13 @@ export class PodVolumes implements Volumes {
       this.#write(key, JSON.stringify({ ...request, expires: Date.now() + TIMING.life }));
     let [response, renewal]: [VolumeResponse | undefined, Promise<unknown>] = [undefined, renew()];
     await renewal;
-    const check = ({ data }: ConfigMap): void => {
-      const { address, problem = 'its agent is gone' } = responsesIn(data)?.requests[key] ?? {};
+    let checks = 0;
+    const check = async (): Promise<void> => {
+      if ((checks += 1) % CHECKS_PER_RENEWAL === 0) await renew();
+      const { address, problem = 'its agent is gone' } = (await this.#responses())?.requests[key] ?? {};
       if (response?.isReady === true && address !== response.address) lost.abort(new OperationError(problem));
     };
-    const timer = setInterval(() => void (renewal = renew().then(check, () => undefined)), TIMING.renewal);
+    const timer = setInterval(() => void (renewal = check().catch(() => undefined)), TIMING.check);
     const withdraw = async (): Promise<void> => {
       clearInterval(timer);
       await renewal;
@@ -131,7 +140,7 @@ export class PodVolumes implements Volumes {
 /** Only the files tell which user an image runs as. */
 async function ownerOf(files: VolumeFiles): Promise<number | undefined> {
   let seen = 0;
-  for await (const { uid, path } of files.scan({ tree: 'live' })) {
+  for await (const { uid, path } of entriesIn(files.scan({ tree: 'live' }))) {
     if (uid !== 0 && path !== '') return uid;
     if ((seen += 1) >= OWNER_SAMPLE) break;
   }
