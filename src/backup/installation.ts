@@ -24,6 +24,8 @@ export interface Installation {
   writer(): Promise<string>;
   /** Returns the secret from which its age key is derived. A new machine has none yet. */
   seed(): Promise<string | undefined>;
+  /** Returns the seeds of its earlier keys, to which parts of the archive are still encrypted. */
+  formerSeeds?(): Promise<readonly string[]>;
   /** Runs `open`, unless that would silently begin a new archive in place of a folder that has disappeared. */
   withLocation(open: () => Promise<void>): Promise<void>;
   readonly volumes: Volumes;
@@ -45,8 +47,9 @@ export async function openArchive(installation: Installation, source: ArchiveSou
   const { from: to = settings.to, identities = [], isReadOnly = false } = source;
   requireZstd();
   const [store, seed] = await Promise.all([openStore({ ...settings, to }, env), installation.seed()]);
+  const former = ((await installation.formerSeeds?.()) ?? []).map(identityOf);
   const keys = {
-    identities: [...(seed === undefined ? [] : [identityOf(seed)]), ...identities],
+    identities: [...(seed === undefined ? [] : [identityOf(seed)]), ...former, ...identities],
     recipients: settings.encrypt,
   };
   return new Archive(isReadOnly ? readOnly(store) : store, keys);

@@ -44,11 +44,10 @@ export async function backupServe(context: DaemonContext): Promise<number> {
 async function placeOf({ env, cwd }: DaemonContext): Promise<Place> {
   const settings = JSON.parse(textIn(env, SETTINGS_VARIABLE)) as BackupSettings;
   if (env['KUBERNETES_SERVICE_HOST'] !== undefined) {
-    const { podClient, podInstallation, podReporter } =
-      await import('../platform/kubernetes/backup/pod-installation.ts');
+    const { podClient, podInstallation } = await import('../platform/kubernetes/backup/pod-installation.ts');
     const client = await podClient(env);
-    const [installation, report] = [podInstallation(settings, env, client), podReporter(settings, client)];
-    return { installation, report, [Symbol.dispose]: () => client.close() };
+    const installation = podInstallation(settings, env, client);
+    return { installation, report: installation.report, [Symbol.dispose]: () => client.close() };
   }
   const [{ machineInstallation }, { backupFiles }, { stateFolder }] = await Promise.all([
     import('../platform/machine/backup/machine-installation.ts'),

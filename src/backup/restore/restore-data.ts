@@ -5,7 +5,7 @@ import { quotedName } from '../../database/accounts.ts';
 import { restoredPosition, SEQUENCES_PER_RESTORE } from '../../database/backup/restored-data.ts';
 import { erasureStatement } from '../../database/erasure.ts';
 import { entryTable, headTable } from '../../database/ledger-tables.ts';
-import { holdMigrationsSql } from '../../database/migration-hold.ts';
+import { holdMigrationsSql, holdTable } from '../../database/migration-hold.ts';
 import type { ServerSession } from '../../database/server/server-session.ts';
 import type { Archive } from '../archive/archive.ts';
 import { numberIn, restoreName } from '../archive/format.ts';
@@ -20,6 +20,8 @@ export interface RestoredData {
   readonly number: number;
   /** The size of each of the ledger's logs. */
   readonly ledger: Readonly<Record<string, number>>;
+  /** The data has a hold on its migrations, from this restore or from an earlier one. */
+  readonly isHeld?: boolean;
 }
 
 export interface DataRequest {
@@ -46,6 +48,7 @@ export async function restoreData(history: History, request: DataRequest, work: 
     const erasures = [...plan.erasures, ...(await erasuresAfter(latest, plan.readUntil, work))];
     const ledger = await repeatErasures(session, { ...plan, erasures }, work);
     if (holdsMigrations) await session.run(...holdMigrationsSql(timeText(plan.time)));
+    const isHeld = (await session.rows(`SHOW TABLES LIKE '${holdTable}'`)).length > 0;
     const number = await nextNumber(
       archive,
       Math.max(request.sequence, endOf(latest.head).sequence),
@@ -59,7 +62,7 @@ export async function restoreData(history: History, request: DataRequest, work: 
       `SET GLOBAL gtid_binlog_state = '${state.join()}'`,
       `SET GLOBAL gtid_slave_pos = '${gtid}'`,
     );
-    return { number, ledger };
+    return { number, ledger, isHeld };
   };
   const restored = await restoreAside(
     archive,

@@ -27,7 +27,7 @@ import {
 } from '../processes/process-record.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 import { backupFiles, KEY_SEED } from './backup-files.ts';
-import { readState } from './machine-state.ts';
+import { formerSeeds, readState } from './machine-state.ts';
 import { machineVolumes } from './machine-volumes.ts';
 
 /** @param env has PATH and the store's credentials */
@@ -72,6 +72,7 @@ export function machineInstallation(
     volumes: machineVolumes(state, settings.volumes),
     writer: () => writerOf(state),
     seed: () => readIfThere(join(state.generated, KEY_SEED)),
+    formerSeeds: () => formerSeeds(state),
     async withLocation(open) {
       const { to } = settings;
       if (!isBucket(to) && !existsSync(to) && (await readIfThere(files.location)) === to)
