@@ -91,6 +91,8 @@ export interface Backup {
   readonly verify?: string | undefined;
   /** The age recipients. */
   readonly encrypt: readonly string[];
+  /** False leaves the user's own secrets out of the archive. */
+  readonly userSecrets?: boolean | undefined;
   /** The size of a folder's volume, in bytes. */
   readonly storage?: number | undefined;
   readonly storageClass?: string | undefined;

@@ -1,5 +1,6 @@
 /** What commands tell the user about backups. Pure. */
 import { duration, timeText } from '../base/format.ts';
+import { shellWord } from '../base/shell-command.ts';
 import type { BackupStatus } from './report.ts';
 
 /** Says in one sentence what can be restored. */
@@ -23,3 +24,50 @@ export function stagingCopyOf(location: string): string {
 /** The hold on the migrations of an App that was deployed for a restore. */
 export const NOT_RESTORED_YET =
   'the database is empty until a restore has finished. If none is running: holdfast restore --from LOCATION. To start empty instead, remove the annotation holdfast.dev/hold from the App';
+
+/** The hold of an App that was deployed for a restore, onto the volumes of an earlier one. */
+export const NOT_REPLACED_YET =
+  'a restore is about to replace the database that is here. If none is running: holdfast restore --from LOCATION. To keep this database instead, remove the annotation holdfast.dev/hold from the App';
+
+/** Whether a location has a base backup of the application. */
+export type ArchiveFinding =
+  | { readonly state: 'empty' | 'backup' }
+  | { readonly state: 'unknown'; readonly problem: string };
+
+const NOT_STARTED = 'an empty database is not started';
+
+/**
+ * Decides whether a database that has never had data may start. While the store does not respond, it may not: users would write to
+ * it, and neither it nor the backup would then have all the data.
+ * @param flags point a command at the installation
+ * @returns why it may not
+ */
+export function emptyStartRefusal(to: string, finding: ArchiveFinding, flags = ''): string | undefined {
+  if (finding.state === 'empty') return undefined;
+  if (finding.state === 'unknown')
+    return (
+      `${NOT_STARTED}, because it is not known whether ${to} has a backup: ${finding.problem}\n` +
+      'Make the store reachable. To start empty without it, remove `backup` from the file for the first start.'
+    );
+  return (
+    `${NOT_STARTED}, because ${to} has a backup of this application.\n` +
+    `To bring the data back: holdfast restore --from ${shellWord(to)} --key FILE${flags}\n` +
+    'To start empty on purpose, set backup.to to another path. The backup then stays as it is.'
+  );
+}
+
+export function isEmptyStartRefusal(problem: string | undefined): boolean {
+  return problem?.startsWith(NOT_STARTED) === true;
+}
+
+/** Follows the problem of a database that has no usable data. */
+export function restoreAdvice(flags: string): string {
+  return `To go back to the backup instead: holdfast restore --to latest${flags}`;
+}
+
+export const UNSAVED_KEY =
+  'the backup key exists only here, and without it a restore cannot bring the secrets back';
+
+export function saveKeyAdvice(app: string, flags = ''): string {
+  return `Save it, and keep it somewhere else: holdfast backup key${flags} > ~/${app}-backup-key.txt`;
+}

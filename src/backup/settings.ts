@@ -5,7 +5,7 @@ import type { StoreSettings } from './store/open-store.ts';
 import type { BackedUpVolume } from './volumes/files/volume-files.ts';
 
 export interface BackupSettings
-  extends StoreSettings, Pick<Backup, 'keep' | 'schedule' | 'verify' | 'encrypt'> {
+  extends StoreSettings, Pick<Backup, 'keep' | 'schedule' | 'verify' | 'encrypt' | 'secret' | 'userSecrets'> {
   readonly app: string;
   readonly database: string;
   /** Both are unset if no volume is backed up. `snapshots` is their cron schedule. */
@@ -40,7 +40,7 @@ export const KEY_SEED_BYTES = 32;
 export function backupSettings(app: App): BackupSettings | undefined {
   const { name, database, backup } = app;
   if (backup === undefined || database === undefined || database.topology === 'external') return undefined;
-  const { to, endpoint, region, keep, schedule, verify, encrypt } = backup;
+  const { to, endpoint, region, keep, schedule, verify, encrypt, secret, userSecrets } = backup;
   return {
     app: name,
     database: database.name,
@@ -51,6 +51,8 @@ export function backupSettings(app: App): BackupSettings | undefined {
     schedule,
     verify,
     encrypt,
+    secret,
+    userSecrets,
     ...volumeSettings(app),
   };
 }

@@ -3,6 +3,7 @@ import { EXIT_FAILED } from '../base/errors.ts';
 import { sleep } from '../base/sleep.ts';
 import type { AppClient } from '../client/app-client.ts';
 import { connect } from '../client/connect.ts';
+import { keyReminder } from '../client/problems.ts';
 import { schemaHint } from '../client/schema-hint.ts';
 import type { AppStatus } from '../controller/control.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
@@ -54,7 +55,7 @@ async function watch(view: StatusView): Promise<number> {
 }
 
 /** Formats the status, followed by the last output of everything that is failing. */
-async function formatStatus(found: AppStatus, { client, context }: StatusView): Promise<string> {
+async function formatStatus(found: AppStatus, { client, options, context }: StatusView): Promise<string> {
   const paint = painter(context.stdout);
   const failing = found.services
     .flatMap((service) => service.instances)
@@ -74,6 +75,8 @@ async function formatStatus(found: AppStatus, { client, context }: StatusView): 
   return [
     renderStatus(found, Date.now(), paint),
     ...(await Promise.all(outputs)),
-    ...(hint === undefined ? [] : ['', paint('yellow', hint)]),
+    ...[hint, keyReminder(found, options)].flatMap((text) =>
+      text === undefined ? [] : ['', paint('yellow', text)],
+    ),
   ].join('\n');
 }

@@ -13,7 +13,7 @@ import type { Ledger } from '../ledger/client/ledger.ts';
 import type { History } from '../platform/history.ts';
 import type { JobResult } from '../platform/job-status.ts';
 import type { Status } from '../platform/status.ts';
-import type { BackupAccess } from './backup/backup-access.ts';
+import type { InstalledBackup } from './backup/backup-access.ts';
 import type { SqlAccess } from './database/sql-access.ts';
 import type { PasswordRotation } from './database/password-rotation.ts';
 
@@ -61,7 +61,7 @@ export interface AppClient extends ApplicationControl {
   database(): Promise<DatabaseClient>;
   ledger(): Promise<LedgerAccess>;
   /** @throws UserError when the application has no backups */
-  backup(): Promise<BackupAccess>;
+  backup(): Promise<InstalledBackup>;
   /** Returns the Prometheus metrics of every component that can be reached, and names the others. */
   metrics(): Promise<MetricsReport>;
   /** Opens the address that Prometheus scrapes. @throws UserError on a cluster, where it scrapes the pods */

@@ -61,7 +61,8 @@ export function connectRebuild(
 ): Promise<Rebuild | undefined> {
   return onPlatform<Promise<Rebuild | undefined>>(target, {
     machine: async () => (await import('./machine/rebuild.ts')).machineRebuild(target, request),
-    cluster: async () => (await import('./kubernetes/rebuild.ts')).clusterRebuild(target, request, progress),
+    cluster: async () =>
+      (await import('./kubernetes/restore/rebuild.ts')).clusterRebuild(target, request, progress),
   });
 }
 

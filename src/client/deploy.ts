@@ -2,6 +2,7 @@
 import { appFromData } from '../app/parse.ts';
 import { notesForCluster } from '../app/platform-keys.ts';
 import type { Environment } from '../base/environment.ts';
+import { UserError } from '../base/errors.ts';
 import { version } from '../base/own-build.ts';
 import type { Manifest } from '../platform/kubernetes/objects/manifest.ts';
 import type { Images } from '../platform/kubernetes/objects/container-settings.ts';
@@ -33,6 +34,15 @@ export interface DeployRequest {
   readonly force?: boolean;
   /** Where built images are pushed. With it, the controller, the namespace and the pull secret are set up too. */
   readonly registry?: string | undefined;
+  readonly restore?: RestoreDeployment;
+}
+
+/** How a deployment differs when it is part of a restore. That sets the missing Secrets afterwards. */
+export interface RestoreDeployment {
+  /** Why no migration may run and no first release may start. The App has it from its first moment. */
+  readonly hold: string | undefined;
+  /** The namespace whose App has the images, if there is no registry to build them for. */
+  readonly original: string;
 }
 
 export interface Deployed {
@@ -49,18 +59,43 @@ interface DeployPlan {
 }
 
 /** Changes nothing. */
-async function planDeploy(target: Target, { registry, wait }: DeployRequest): Promise<DeployPlan> {
+async function planDeploy(target: Target, { registry, wait, restore }: DeployRequest): Promise<DeployPlan> {
   const cluster = await connectCluster(target);
   const file = await loadWithNotes(target);
   for (const clash of await clusterDotenvClashes(file)) target.notify(`warning: ${clash}`);
-  await checkSecrets(cluster, file.app, target, wait !== false);
+  if (restore === undefined) await checkSecrets(cluster, file.app, target, wait !== false);
   const migrations = await migrationsForImage(file);
-  if (registry === undefined && migrations === undefined && builtServices(file).length === 0)
-    return { cluster, file, preparation: undefined };
-  const { planPreparation } = await import('./kubernetes/deploy/preparation.ts');
-  const preparation = await planPreparation({ target, cluster, file, migrations }, registry);
-  if (preparation === undefined) requireImages(file, target);
+  const needsImages = migrations !== undefined || builtServices(file).length > 0;
+  const preparation =
+    registry === undefined && !needsImages
+      ? undefined
+      : await (
+          await import('./kubernetes/deploy/preparation.ts')
+        ).planPreparation({ target, cluster, file, migrations }, registry);
+  if (preparation !== undefined) return { cluster, file, preparation };
+  if (restore !== undefined)
+    return {
+      cluster,
+      file: await asOriginal(file, { ...cluster, namespace: restore.original }),
+      preparation,
+    };
+  requireImages(file, target);
   return { cluster, file, preparation };
+}
+
+/** A restore without a registry needs a controller that is installed, and images that were built before. */
+async function asOriginal(file: ClusterFile, original: Cluster): Promise<ClusterFile> {
+  const advice = 'Add --registry REGISTRY, or name an environment that has one';
+  const deployed = await deployedSpec(original, file).catch((cause: unknown) => {
+    if (!(cause instanceof UserError)) throw cause;
+    throw new UserError(
+      `Holdfast is not installed in this cluster, and its images need a registry. ${advice}`,
+    );
+  });
+  if (deployed !== undefined) return asDeployed(file, deployed);
+  const unbuilt = file.app.services.find(({ image }) => image === undefined);
+  if (unbuilt === undefined) return file;
+  throw new UserError(`services.${unbuilt.name} has \`build\`, so its image needs a registry. ${advice}`);
 }
 
 /** Without a build, a service falls back on its `image`. @throws UserError if it has none */
@@ -105,7 +140,7 @@ export async function deployApp(target: Target, request: DeployRequest): Promise
     namespace,
   );
   await warnOfOtherVersions({ client, ref }, target);
-  const application = { ref, spec, force: request.force === true };
+  const application = { ref, spec, force: request.force === true, hold: request.restore?.hold };
   if (request.createNamespace === true) await createNamespace(cluster);
   await tryApply(client, application);
   await requireVolumes({ client, namespace, app: file.app });

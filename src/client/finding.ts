@@ -1,5 +1,5 @@
 import type { App } from '../app/model.ts';
-import { NO_BACKUP } from '../backup/messages.ts';
+import { NO_BACKUP, saveKeyAdvice, UNSAVED_KEY } from '../backup/messages.ts';
 
 /** The result of one `doctor` check. */
 export interface Finding {
@@ -26,5 +26,13 @@ export function backupFindings({ database, backup }: App): Finding[] {
       ok: true,
       ...(backup === undefined ? { warning: true, found: NO_BACKUP } : { found: backup.to }),
     },
+  ];
+}
+
+/** @param isExported undefined if there is no key yet */
+export function keyFindings({ name, backup }: App, isExported: boolean | undefined, flags = ''): Finding[] {
+  if (isExported !== false || backup?.encrypt.length !== 0) return [];
+  return [
+    { check: 'backup key', ok: true, warning: true, found: UNSAVED_KEY, remedy: saveKeyAdvice(name, flags) },
   ];
 }

@@ -36,7 +36,10 @@ export class LocalApp {
     const { app, file, folder } = await loadApp(target.app, target.cwd);
     for (const clash of await dotenvClashes(app, folder)) target.notify(`warning: ${clash}`);
     for (const note of notesForMachine(app)) target.notify(`note: ${note}`);
-    return new LocalApp({ app, file, folder, state: stateFolder(folder), shell: target.env }, target);
+    const state = stateFolder(folder);
+    const lost = app.backup && (await (await import('./machine/lost-secrets.ts')).lostSecretsWarning(state));
+    if (lost !== undefined) target.notify(lost);
+    return new LocalApp({ app, file, folder, state, shell: target.env }, target);
   }
 
   private constructor(setup: LocalVersion, target: Target) {

@@ -1,4 +1,5 @@
 /** Describes why an application is not ready. Pure. */
+import { saveKeyAdvice, UNSAVED_KEY } from '../backup/messages.ts';
 import type { AppStatus } from '../controller/control.ts';
 import type { Target } from './app-client.ts';
 
@@ -26,4 +27,10 @@ export function describeProblems(status: AppStatus, options: ClusterFlags = {}):
 export function targetFlags({ context, namespace }: ClusterFlags): string {
   if (context === undefined) return '';
   return ` --context ${context}${namespace === undefined ? '' : ` --namespace ${namespace}`}`;
+}
+
+/** Returns the reminder to save the backup key, until it has been exported. */
+export function keyReminder({ name, backup }: AppStatus, options: ClusterFlags = {}): string | undefined {
+  if (backup?.keyExported !== false) return undefined;
+  return `warning: ${UNSAVED_KEY}. ${saveKeyAdvice(name, targetFlags(options))}`;
 }

@@ -3,8 +3,9 @@
  * `kubectl wait` use to decide whether a resource is ready. Each message says what is the case and, if a person must
  * act, what to do. Pure.
  */
-import { needsOperator } from '../database/recovery/data-report.ts';
-import { isMismatchProblem } from '../database/server/data-record.ts';
+import { isEmptyStartRefusal, NOT_REPLACED_YET, NOT_RESTORED_YET } from '../backup/messages.ts';
+import { isHoldReason } from '../database/migration-hold.ts';
+import { isDataLost } from '../database/recovery/lost-data.ts';
 import type { Status } from '../platform/status.ts';
 import { healthConditions } from './health-conditions.ts';
 import type { ReconcileResult } from './reconcile.ts';
@@ -69,8 +70,8 @@ function unready(waits: string, paused: boolean): ReasonAndMessage {
 /** Returns the reason for a problem that waiting will not fix. */
 function stalledBy(result: ReconcileResult): ReasonAndMessage | undefined {
   const { problem = '' } = result.status?.database ?? {};
-  const isAboutData = isMismatchProblem(problem) || needsOperator(problem);
-  return isAboutData
+  if (isEmptyStartRefusal(problem)) return ['AwaitsRestore', `database: ${problem}`];
+  return isDataLost(problem)
     ? ['DataMismatch', `database: ${problem}`]
     : (stalledRelease(result) ?? stalledInstances(result));
 }
@@ -93,17 +94,20 @@ function stalledRelease({
   if (problem !== undefined)
     return ['InvalidSpec', `${problem}\n${remedy}; the active version keeps running.`];
   if (refused !== undefined) return ['RolledBack', rolledBack(refused)];
-  if (status?.migrations.state === 'held')
-    return [
-      'MigrationFailed',
-      `${status.migrations.problem ?? 'a migration failed'}\n` +
-        'New instances wait, and running ones keep serving. Fix the migration and deploy it, or try again: holdfast migrate run',
-    ];
+  if (status?.migrations.state === 'held') return heldMigrations(status.migrations.problem);
   if (denied !== undefined)
     return ['Denied', `${denied}\nThe cluster denied it, so it is skipped; everything else continues.`];
   if (stuck !== undefined)
     return ['NotReadyInTime', `${stuck}\nFix it and deploy it again; see: holdfast logs`];
   return undefined;
+}
+
+/** The hold of a restore has its own instruction. */
+function heldMigrations(problem = 'a migration failed'): ReasonAndMessage {
+  if ([NOT_RESTORED_YET, NOT_REPLACED_YET].includes(problem)) return ['AwaitsRestore', problem];
+  const advice =
+    '\nNew instances wait, and running ones keep serving. Fix the migration and deploy it, or try again: holdfast migrate run';
+  return ['MigrationFailed', isHoldReason(problem) ? problem : problem + advice];
 }
 
 function rolledBack(reason: string): string {

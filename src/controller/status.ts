@@ -1,7 +1,9 @@
 /** Computes an application's status from the desired state, an observation and the plan. Pure. */
 import type { App, Service } from '../app/model.ts';
+import { restoreAdvice } from '../backup/messages.ts';
 import { defined } from '../base/defined.ts';
 import { hostAndPort } from '../base/host-and-port.ts';
+import { isDataLost } from '../database/recovery/lost-data.ts';
 import { COMPONENT_NAMES, isFailedState } from '../platform/components.ts';
 import type { BackendObservation, InstanceObservation, Observation } from '../platform/observation.ts';
 import {
@@ -38,7 +40,9 @@ export function statusOf(input: StatusInput): Status {
   const { desired, observed, phases, atWork } = input;
   const { app } = desired.wanted;
 
-  const waiting = phases.flatMap((phase) => phase.waiting);
+  const waiting = phases
+    .flatMap((phase) => phase.waiting)
+    .map((wait) => ({ ...wait, reason: withRestoreAdvice(wait.reason, observed) }));
   const { inForce } = desired;
   const names = new Set([...(inForce?.app.services ?? []), ...app.services].map((s) => s.name));
   return {
@@ -56,9 +60,14 @@ export function statusOf(input: StatusInput): Status {
 /** Copies the fields that each component's schema names from its observation. */
 function componentStatuses(input: StatusInput): Pick<Status, ComponentName> {
   const { desired, observed } = input;
+  const { problem } = observed.database;
   const facts: { [Name in ComponentName]?: Status[Name] } = {
     ...observed,
-    database: { ...observed.database, topology: desired.wanted.app.database?.topology ?? 'none' },
+    database: {
+      ...observed.database,
+      ...defined({ problem: problem && withRestoreAdvice(problem, observed) }),
+      topology: desired.wanted.app.database?.topology ?? 'none',
+    },
     migrations: {
       ...given(observed.migrations, ['state', 'applied', 'pending', 'problem']),
       ...defined({ contract: contractStatus(input) }),
@@ -69,6 +78,12 @@ function componentStatuses(input: StatusInput): Pick<Status, ComponentName> {
     return own === undefined ? [] : [[name, given(own, Object.keys(COMPONENT_SCHEMAS[name].shape))]];
   });
   return Object.fromEntries(statuses) as Pick<Status, ComponentName>;
+}
+
+/** The database's servers do not know that there is a backup. Only a cluster has objects. */
+function withRestoreAdvice(problem: string, { backup, objects }: Observation): string {
+  if (backup === undefined || !isDataLost(problem)) return problem;
+  return `${problem}\n${restoreAdvice(objects === undefined ? '' : ' --context NAME')}`;
 }
 
 function redundancyWarnings({ redundancy }: Observation): Pick<Status, 'redundancy'> {

@@ -28,3 +28,7 @@ export function holdReason(time: string, files: readonly string[] = []): string 
         ];
   return `the database was restored to ${time}, so ${what} held. ${otherwise}To run ${files.length === 0 ? 'them' : 'everything that is pending'}: holdfast migrate resume`;
 }
+
+export function isHoldReason(problem: string): boolean {
+  return problem.includes('holdfast migrate resume');
+}

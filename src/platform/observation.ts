@@ -161,6 +161,8 @@ export interface LedgerObservation extends Pick<ServerState, 'state' | 'problem'
 }
 
 export interface BackupObservation extends BackupStatus {
+  /** It is absent if the user has keys of their own. */
+  readonly keyExported?: boolean;
   /** Machine only: what has to happen to the backup process. */
   readonly due?: 'start' | 'stop';
 }

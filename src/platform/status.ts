@@ -121,7 +121,16 @@ export const COMPONENT_SCHEMAS = {
     })
     .describe('The schema migrations.'),
   ledger: z.object({ state, address, pid, problem }).describe('The ledger, if the application has one.'),
-  backup: backupStatusSchema.describe('The backups, if the application has them.'),
+  backup: backupStatusSchema
+    .extend({
+      keyExported: z
+        .boolean()
+        .describe(
+          'Whether the backup key has been exported. It is absent if `backup.encrypt` names other keys.',
+        )
+        .exactOptional(),
+    })
+    .describe('The backups, if the application has them.'),
   router: z.object({ state, pid, problem }).describe('The router.'),
 } as const;
 

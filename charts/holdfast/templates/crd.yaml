@@ -1331,6 +1331,9 @@ spec:
                         pattern: ^age1[a-z0-9]+$
                         maxLength: 4000
                         description: One public key, as age-keygen prints it.
+                    userSecrets:
+                      type: boolean
+                      description: Whether the secrets from `holdfast secret set` are backed up, encrypted. By default they are.
                     storage:
                       type: string
                       pattern: ^[0-9]{1,12}(Ki|Mi|Gi|k|M|G)$
@@ -2016,6 +2019,9 @@ spec:
                     problem:
                       type: string
                       description: What is wrong.
+                    keyExported:
+                      type: boolean
+                      description: Whether the backup key has been exported. It is absent if `backup.encrypt` names other keys.
                 router:
                   type: object
                   description: The router.

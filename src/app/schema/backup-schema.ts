@@ -3,7 +3,7 @@ import { bech32 } from '@scure/base';
 import * as z from 'zod';
 import { parseDuration } from '../../base/units.ts';
 import { LOCATION_PATTERN } from '../backup-location.ts';
-import { cronSchedule, group, mapOf, objectName, sizeWithin, text } from './schema-terms.ts';
+import { cronSchedule, group, mapOf, objectName, sizeWithin, text, trueOrFalse } from './schema-terms.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -52,6 +52,11 @@ export const backup = group('to and more', {
     .default([])
     .describe(
       'The age public keys that everything is encrypted to. Without them, only the secrets are encrypted.',
+    ),
+  userSecrets: trueOrFalse
+    .optional()
+    .describe(
+      'Whether the secrets from `holdfast secret set` are backed up, encrypted. By default they are.',
     ),
   storage: sizeWithin('256Mi', '65536Gi', '20Gi')
     .optional()

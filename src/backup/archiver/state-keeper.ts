@@ -4,6 +4,7 @@ import { messageOf, OperationError } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import type { Archive } from '../archive/archive.ts';
 import { stateName } from '../archive/format.ts';
+import { archivedSecrets } from '../archived-secrets.ts';
 import type { Installation } from '../installation.ts';
 import type { LogArchiver } from './log-archiver.ts';
 
@@ -39,7 +40,9 @@ export class StateKeeper {
   async store(isForced = false): Promise<void> {
     const key = await this.#installation.seed();
     if (key === undefined) throw new OperationError("the installation's backup key is missing");
-    const state = { key, ...(await this.#installation.readState()) };
+    const { settings, env } = this.#installation;
+    const read = await this.#installation.readState();
+    const state = { key, ...read, secrets: archivedSecrets(read.secrets, settings, env) };
     const digestOf = (value: object): string =>
       shortDigest(JSON.stringify([value, this.#archive.keys.recipients]));
     const next = {

@@ -13,7 +13,7 @@ import { fileText } from '../../base/file-text.ts';
 import { counted, duration, megabytes, timeText } from '../../base/format.ts';
 import { noBackup, type BackupAccess } from '../../client/backup/backup-access.ts';
 import { connect } from '../../client/connect.ts';
-import type { CommandContext, CommonOptions } from '../command.ts';
+import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { StepProgress } from '../display/step-progress.ts';
 
@@ -163,8 +163,14 @@ export async function backupVerify(options: KeyOptions, context: CommandContext)
 }
 
 export async function backupKey(options: CommonOptions, context: CommandContext): Promise<number> {
-  const key = await withAccess(options, context, (access) => access.run('key', {}));
+  const access = await (await connect(targetOf(options, context))).backup();
+  const key = await access.run('key', {});
   if (options.json === true) printJson(context, { key });
   else print(context, key);
+  await access
+    .noteKeyExported()
+    .catch((error: unknown) =>
+      print(context, `warning: the reminder to save the key stays: ${messageOf(error)}`, 'stderr'),
+    );
   return 0;
 }

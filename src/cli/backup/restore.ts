@@ -5,7 +5,12 @@ import { parseTarget, type RestoreTarget } from '../../backup/restore/restore-ta
 import type { VolumeChoice } from '../../backup/volumes/plan-volumes.ts';
 import { UserError } from '../../base/errors.ts';
 import { counted, timeText } from '../../base/format.ts';
-import { planRestore, type FinishedRestore, type PlannedRestore } from '../../client/backup/restore.ts';
+import {
+  planRestore,
+  planSecrets,
+  type FinishedRestore,
+  type PlannedRestore,
+} from '../../client/backup/restore.ts';
 import { connect, onPlatform } from '../../client/connect.ts';
 import { targetFlags } from '../../client/problems.ts';
 import type { CommandContext } from '../command.ts';
@@ -20,6 +25,8 @@ export interface RestoreOptions extends KeyOptions {
   readonly table?: string;
   readonly as?: string;
   readonly skipVolumes?: boolean;
+  readonly secrets?: boolean;
+  readonly registry?: string;
   readonly into?: string;
   readonly from?: string;
   readonly endpoint?: string;
@@ -31,6 +38,7 @@ export async function restore(options: RestoreOptions, context: CommandContext):
   requireUsable(options);
   const to = parseTarget(options, Date.now());
   if (options.table !== undefined) return restoreTable(options.table, to, options, context);
+  if (options.secrets === true) return restoreSecrets(to, options, context);
   const say = (text: string): void => print(context, text, options.json === true ? 'stderr' : 'stdout');
   using progress = new StepProgress(context);
   const request = { ...options, identities: await readIdentities(options, context) };
@@ -58,10 +66,11 @@ function restoredVolumes({ volumes }: PlannedRestore): readonly VolumeChoice[] {
   return volumes?.restored ?? [];
 }
 
-function requireUsable({ to, before, table, as, into, from, endpoint, region }: RestoreOptions): void {
+function requireUsable(options: RestoreOptions): void {
+  const { to, before, table, as, into, from, endpoint, region, secrets, registry, context } = options;
   const mistakes: readonly (readonly [isMade: boolean, message: string])[] = [
     [
-      [to, before, from, into].every((given) => given === undefined),
+      [to, before, from, into, secrets].every((given) => given === undefined),
       'to which point? Give --to TIME, --before STATEMENT or --to latest. See: holdfast backup status',
     ],
     [as !== undefined && table === undefined, '--as needs --table'],
@@ -70,6 +79,11 @@ function requireUsable({ to, before, table, as, into, from, endpoint, region }: 
       '--table recovers into the running application from its own backup, so it takes no --into or --from',
     ],
     [(endpoint ?? region) !== undefined && from === undefined, '--endpoint and --region need --from'],
+    [
+      secrets === true && [table, into, options.skipVolumes].some((given) => given !== undefined),
+      '--secrets leaves the data as it is, so it takes no --table, --into or --skip-volumes',
+    ],
+    [registry !== undefined && context === undefined, '--registry applies to a cluster; add --context NAME'],
     [!LOCATION_PATTERN.test(from ?? '.'), '--from is a folder or s3://BUCKET/PATH'],
   ];
   const mistake = mistakes.find(([isMade]) => isMade);
@@ -90,7 +104,7 @@ async function requireConsent({ stderr: output, interrupted: signal }: CommandCo
 }
 
 function describeResult(
-  { undo, ledger }: FinishedRestore,
+  { undo, ledger, migrationsHeld }: FinishedRestore,
   planned: PlannedRestore,
   options: RestoreOptions,
 ): string[] {
@@ -105,11 +119,16 @@ function describeResult(
   const flags = `${options.skipVolumes === true ? ' --skip-volumes' : ''}${targetFlags(options)}`;
   return [
     `The database ${restoredVolumes(planned).length > 0 ? 'and the volumes are' : 'is'} restored.${from === undefined ? ` To undo this: holdfast restore --to ${timeText(undo)}${flags}` : ''}`,
+    ...(migrationsHeld ? [heldNote(options)] : []),
     ...ledger.map(
       ({ log, lost, checkpoint }) =>
         `The log ${log} continues under a new origin, and ${lost}.${checkpoint === undefined ? '' : ` Its last checkpoint was:\n\n${checkpoint}`}`,
     ),
   ];
+}
+
+function heldNote(options: RestoreOptions): string {
+  return `That may have undone a migration, so migrations are held. Correct it, and then run: holdfast migrate resume${targetFlags(options)}`;
 }
 
 /** The result has been printed, so whatever starting prints goes to stderr. */
@@ -123,6 +142,28 @@ function start(options: RestoreOptions, context: CommandContext): Promise<number
       cluster: async () => (await import('./follow-restore.ts')).followRestore(where, output),
     },
   );
+}
+
+async function restoreSecrets(
+  to: RestoreTarget,
+  options: RestoreOptions,
+  context: CommandContext,
+): Promise<number> {
+  const say = (text: string): void => print(context, text, options.json === true ? 'stderr' : 'stdout');
+  using progress = new StepProgress(context);
+  const request = { ...options, identities: await readIdentities(options, context) };
+  const planned = await planSecrets(progress.targetOf(options), to, request, progress.show);
+  progress.pause();
+  say(
+    `The generated secrets and the backup key go back to ${timeText(planned.time)}, and your own secrets are set where they are missing. The data stays as it is.`,
+  );
+  if (planned.effect !== undefined) say(planned.effect);
+  if (options.yes !== true) await requireConsent(context);
+  await planned.apply(progress.show);
+  progress.pause();
+  say('The secrets are restored.');
+  if (options.json === true) printJson(context, { time: planned.time });
+  return start(options, context);
 }
 
 async function restoreTable(

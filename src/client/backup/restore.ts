@@ -1,15 +1,22 @@
 /** Restores an application. Each kind of restore is planned first, so that the caller can show what is lost and ask. */
+import type { ApplicationState } from '../../backup/archive/application-state.ts';
+import { identityOf } from '../../backup/archive/keys.ts';
+import type { ArchiveSource } from '../../backup/installation.ts';
 import type { RequestOf } from '../../backup/operations.ts';
 import type { RestorePlan } from '../../backup/restore/plan-restore.ts';
 import type { RestoreTarget } from '../../backup/restore/restore-target.ts';
 import type { VolumesRequest } from '../../backup/volumes/restore-volumes.ts';
 import { messageOf, UserError } from '../../base/errors.ts';
 import { listed, timeText } from '../../base/format.ts';
+import { shellWord } from '../../base/shell-command.ts';
 import { holdReason } from '../../database/migration-hold.ts';
 import type { AppClient, Target } from '../app-client.ts';
 import { connect, connectRebuild } from '../connect.ts';
-import type { BackupAccess, RebuildRequest, ShowProgress } from './backup-access.ts';
+import { targetFlags } from '../problems.ts';
+import type { BackupAccess, Rebuild, RebuildRequest, ShowProgress } from './backup-access.ts';
 import { continueLedger, lostSinceCheckpoints, type LostReceipts } from './continue-ledger.ts';
+import { missingSecrets, neededValues, unsetSecretsWarning } from './saved-secrets.ts';
+import { undoesMigration } from './undone-migrations.ts';
 
 export interface PlannedRestore {
   readonly plan: RestorePlan;
@@ -27,6 +34,15 @@ export interface FinishedRestore {
   readonly undo: number;
   /** The logs of the ledger that continue under a new origin. */
   readonly ledger: readonly LostReceipts[];
+  /** The restore has undone a migration, so none runs until the user decides. */
+  readonly migrationsHeld: boolean;
+}
+
+export interface PlannedSecrets {
+  /** The time whose secrets come back. */
+  readonly time: number;
+  readonly effect: string | undefined;
+  apply(progress: ShowProgress): Promise<void>;
 }
 
 /** An installation that has written to its archive within this many ms may still be running. */
@@ -43,11 +59,11 @@ export async function planRestore(
 ): Promise<PlannedRestore> {
   const rebuild = await connectRebuild(target, request, progress);
   if (rebuild === undefined) return planInPlace(target, to, request, progress);
-  const { source, effect } = rebuild;
-  const state = await rebuild.run('state', { source }, progress);
-  const plan = await rebuild.run('plan', { source, target: to }, progress);
+  const { effect } = rebuild;
+  const { source, plan, state } = await readArchive(rebuild, { target, to, request }, progress);
   const isOwn = (request.from ?? request.into) === undefined;
   if (isOwn) requireOwn(plan);
+  const holdsMigrations = await needsHold(rebuild, { source, plan, state });
   const isUndoable = isOwn && source.isReadOnly !== true;
   const volumes = await planVolumes(rebuild, request, { source, time: plan.time, isUndoable }, progress);
   const notes = [
@@ -61,10 +77,81 @@ export async function planRestore(
     notes: notes.filter((note) => note !== undefined),
     isRebuild: true,
     async apply(show) {
-      const { undo, ledger } = await rebuild.restore({ plan, volumes }, state, show);
-      return { undo, ledger: lostSinceCheckpoints(state?.checkpoints ?? {}, ledger, plan.time) };
+      const { undo, ledger } = await rebuild.restore({ source, plan, volumes, holdsMigrations }, state, show);
+      const lost = lostSinceCheckpoints(state?.checkpoints ?? {}, ledger, plan.time);
+      return { undo, ledger: lost, migrationsHeld: holdsMigrations };
     },
   };
+}
+
+/** Plans to restore only the secrets, for an installation whose data is intact. */
+export async function planSecrets(
+  target: Target,
+  to: RestoreTarget,
+  request: RebuildRequest,
+  progress: ShowProgress,
+): Promise<PlannedSecrets> {
+  const rebuild = await connectRebuild(target, { ...request, secrets: true }, progress);
+  if (rebuild === undefined) throw new Error('a restore of the secrets is never one in place');
+  const { plan, state } = await readArchive(rebuild, { target, to, request }, progress);
+  if (state === null)
+    throw new UserError(
+      "no key opens the backup's secrets, and nothing was changed. Name the right one: --key FILE",
+    );
+  return { time: plan.time, effect: rebuild.effect, apply: (show) => rebuild.restoreSecrets(state, show) };
+}
+
+interface Found {
+  /** It has every key that is known by now. */
+  readonly source: ArchiveSource;
+  readonly plan: RestorePlan;
+  readonly state: ApplicationState | null;
+}
+
+/** The newest secrets are read first, because they have the keys of earlier installations, which the plan may need. */
+async function readArchive(
+  rebuild: Rebuild,
+  {
+    target,
+    to,
+    request,
+  }: { readonly target: Target; readonly to: RestoreTarget; readonly request: RebuildRequest },
+  progress: ShowProgress,
+): Promise<Found> {
+  const { app, source: given } = rebuild;
+  const { identities: named, into } = request;
+  progress('reading the secrets in the backup');
+  const newest = await rebuild.run('state', { source: given, named }, progress);
+  const more = newest === null ? [] : [newest.key, ...(newest.formerKeys ?? [])].map(identityOf);
+  const source = { ...given, identities: [...(given.identities ?? []), ...more] };
+  const plan = await rebuild.run('plan', { source, target: to }, progress);
+  const missing = await missingSecrets(rebuild.secrets, app);
+  const entry = keepsSecrets(request) ? undefined : plan.point.entry;
+  const query = { source, named, entry, needed: neededValues(app, missing) };
+  const state = newest && (await rebuild.run('state', query, progress));
+  const warning =
+    into === undefined
+      ? unsetSecretsWarning(missing, state?.secrets, targetFlags(target))
+      : unsetSecretsWarning(missing, undefined, flagsOfCopy(target, into));
+  if (warning !== undefined) target.notify(warning);
+  return { source, plan, state };
+}
+
+/** Going back in time keeps the present secrets, whether or not the application is running. */
+function keepsSecrets({ from, into, identities, secrets }: RebuildRequest): boolean {
+  return (from ?? into) === undefined && identities.length === 0 && secrets !== true;
+}
+
+function flagsOfCopy({ context }: Target, into: string): string {
+  return context === undefined ? ` --app ${shellWord(into)}` : targetFlags({ context, namespace: into });
+}
+
+async function needsHold(access: BackupAccess, { source, plan, state }: Found): Promise<boolean> {
+  const { migrations } = access.app;
+  if (migrations === undefined) return false;
+  const facts = await access.run('migrations', { source }).catch(() => undefined);
+  const own = plan.writer === 'this' ? facts?.migrated : undefined;
+  return undoesMigration(migrations, plan, facts && { ...facts, migrated: own ?? state?.migrated });
 }
 
 async function planVolumes(
@@ -105,6 +192,7 @@ async function planInPlace(
   requireOwn(plan);
   const volumes = await planVolumes(access, request, { source, time: plan.time, isUndoable: true }, progress);
   const { migrations, ledger } = access.app;
+  const holdsMigrations = await needsHold(access, { source, plan, state: null });
   const { stops = [] } = volumes ?? {};
   const running =
     stops.length === 0 ? 'Services' : `The swap stops ${listed(stops)} for a moment. Other services`;
@@ -116,11 +204,9 @@ async function planInPlace(
     ],
     isRebuild: false,
     async apply(show) {
-      const { undo } = await access.run(
-        'restore',
-        { source, plan, volumes, holdsMigrations: migrations !== undefined },
-        show,
-      );
+      const restored = await access.run('restore', { source, plan, volumes, holdsMigrations }, show);
+      const { undo, isHeld = holdsMigrations } = restored;
+      const result = { undo, migrationsHeld: holdsMigrations };
       const afterwards =
         (step: string) =>
         (error: unknown): never[] => {
@@ -128,20 +214,24 @@ async function planInPlace(
           return [];
         };
       if (migrations !== undefined)
-        await holdMigrations(client, plan).catch(afterwards('the migrations were not compared with it'));
-      if (ledger === undefined) return { undo, ledger: [] };
+        await holdMigrations(client, plan, isHeld).catch(
+          afterwards('the migrations were not compared with it'),
+        );
+      if (ledger === undefined) return { ...result, ledger: [] };
       show('continuing the ledger');
       const continued = continueLedger(await client.ledger(), target.interrupted);
       return {
-        undo,
+        ...result,
         ledger: await continued.catch(afterwards('the ledger still needs holdfast ledger new-origin')),
       };
     },
   };
 }
 
-async function holdMigrations(client: AppClient, { time }: RestorePlan): Promise<void> {
+/** Migrations that are applied and were not undone need no new run, so the application stays ready. */
+async function holdMigrations(client: AppClient, { time }: RestorePlan, isHeld: boolean): Promise<void> {
+  if (!isHeld && (await client.status())?.migrations.state === 'applied') return;
   const database = await client.database();
-  await database.holdMigrationCommand(holdReason(timeText(time)));
+  await database.holdMigrationCommand(isHeld ? holdReason(timeText(time)) : undefined);
   await database.rerunMigrations();
 }

@@ -9,21 +9,37 @@ import type { ResultOf } from '../../backup/operations.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { locationInPod } from '../../platform/kubernetes/objects/backup-objects.ts';
-import { ANNOTATIONS, APP_LABEL } from '../../platform/kubernetes/objects/names.ts';
-import { isConditionTrue, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import { ANNOTATIONS, APP_LABEL, namesOf } from '../../platform/kubernetes/objects/names.ts';
+import { isConditionTrue, type Pod, type Secret } from '../../platform/kubernetes/observe/kinds.ts';
+import { exportMark, isKeyExported } from '../../platform/kubernetes/observe/observe-backup.ts';
 import type { Target } from '../app-client.ts';
-import { noBackup, stagingCopy, type BackupAccess, type ShowProgress } from '../backup/backup-access.ts';
+import {
+  noBackup,
+  stagingCopy,
+  type BackupAccess,
+  type InstalledBackup,
+  type ShowProgress,
+} from '../backup/backup-access.ts';
 import { readApp } from './app-access.ts';
 import type { ClusterApp } from './connection.ts';
 import { requireExec } from './database-access.ts';
 
-export async function clusterBackup(cluster: ClusterApp, target: Target): Promise<BackupAccess> {
+export async function clusterBackup(cluster: ClusterApp, target: Target): Promise<InstalledBackup> {
   const { spec, metadata } = await readApp(cluster.client, cluster.ref);
   const app = appFromData(spec);
   if (app.backup === undefined) throw noBackup();
   if (metadata.annotations?.[ANNOTATIONS.copyOf] === locationInPod(app.backup.to))
     throw stagingCopy(app.backup.to);
-  return inBackupPod(app, cluster, target);
+  return { ...inBackupPod(app, cluster, target), noteKeyExported: () => noteKeyExported(cluster) };
+}
+
+/** The note is on the key's Secret, because both outlive the App. */
+export async function noteKeyExported({ client, ref }: ClusterApp): Promise<void> {
+  const own = { ...ref, name: namesOf(ref.name).backup };
+  const secret = await client.get<Secret>(RESOURCE_TYPES.Secret, own);
+  if (secret === undefined || isKeyExported(secret)) return;
+  const annotations = { [ANNOTATIONS.keyExported]: exportMark(secret) };
+  await client.mergePatch(RESOURCE_TYPES.Secret, own, { metadata: { annotations } });
 }
 
 export function inBackupPod(app: App, cluster: ClusterApp, target: Target): BackupAccess {
@@ -80,7 +96,7 @@ async function outcomeOf(
   return outcome;
 }
 
-async function backupPod({ client, ref }: ClusterApp): Promise<Pod> {
+export async function backupPod({ client, ref }: ClusterApp): Promise<Pod> {
   const labelSelector = `${APP_LABEL}=${ref.name},app.kubernetes.io/name=backup`;
   const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, { namespace: ref.namespace, labelSelector });
   const pod = items.find(

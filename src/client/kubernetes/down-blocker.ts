@@ -33,7 +33,8 @@ function dataAtRisk(app: ObjectMeta, data: readonly KubeObject[]): string | unde
   return `${names} would be deleted with ${name}, because of an owner reference. The controller removes that unless the App is paused or stalled; try again in a moment`;
 }
 
-function otherOwner(app: ObjectMeta): string | undefined {
+/** Returns who manages the App, if that is not `deploy`. */
+export function otherOwner(app: ObjectMeta): string | undefined {
   const { name, namespace = '', labels, annotations, ownerReferences: [owner] = [] } = app;
   const marks = { ...labels, ...annotations };
   const tool = Object.entries(GITOPS_MARKS).find(([mark]) => mark in marks)?.[1];

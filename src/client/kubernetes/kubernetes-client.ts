@@ -20,7 +20,7 @@ import type {
   RouterRequest,
   Target,
 } from '../app-client.ts';
-import type { BackupAccess } from '../backup/backup-access.ts';
+import type { InstalledBackup } from '../backup/backup-access.ts';
 import { withAgentReports } from './agent-reports.ts';
 import { readApp } from './app-access.ts';
 import { ClusterControl, PACE } from './app-control.ts';
@@ -125,7 +125,7 @@ export class KubernetesClient implements AppClient {
     return (await import('./ledger.ts')).clusterLedger(await this.app());
   }
 
-  async backup(): Promise<BackupAccess> {
+  async backup(): Promise<InstalledBackup> {
     return (await import('./backup.ts')).clusterBackup(await this.app(), this.#target);
   }
 

@@ -3,14 +3,11 @@ import { UserError } from '../../base/errors.ts';
 import { KubeApiError } from '../../kube/kube-error.ts';
 import { RESOURCE_TYPES, versionOf } from '../../kube/kube-object.ts';
 import { manifest } from '../../platform/kubernetes/objects/manifest.ts';
-import { APP_LABEL } from '../../platform/kubernetes/objects/names.ts';
+import { APP_LABEL, SECRET_LABEL } from '../../platform/kubernetes/objects/names.ts';
 import type { Secret } from '../../platform/kubernetes/observe/kinds.ts';
 import type { Cluster } from './connection.ts';
 import { createNamespace } from './deploy/create-namespace.ts';
 import type { SecretStore } from '../secrets/secrets.ts';
-
-/** Marks the Secrets that `secret set` has created, so that listing them reads no others. */
-const SECRET_LABEL = 'holdfast.dev/secret';
 
 export function clusterSecrets(cluster: Cluster): SecretStore {
   const { client, namespace } = cluster;
@@ -36,17 +33,11 @@ export function clusterSecrets(cluster: Cluster): SecretStore {
     },
     set: async (name, key, value) => {
       const data = { [key]: value.toString('base64') };
+      const labels = { [SECRET_LABEL]: 'true' };
       if ((await findOwn(name)) !== undefined)
-        return void (await client.mergePatch(type, { namespace, name }, { data }));
+        return void (await client.mergePatch(type, { namespace, name }, { metadata: { labels }, data }));
       const create = (): Promise<unknown> =>
-        client.create(
-          manifest(
-            'v1 Secret',
-            name,
-            { namespace, labels: { [SECRET_LABEL]: 'true' } },
-            { type: 'Opaque', data },
-          ),
-        );
+        client.create(manifest('v1 Secret', name, { namespace, labels }, { type: 'Opaque', data }));
       // Secrets are set before the first deployment. A user who has the namespace may not be allowed to create one.
       await create().catch(async (error: unknown) => {
         if (!(error instanceof KubeApiError) || error.details?.kind !== 'namespaces') throw error;

@@ -3,6 +3,7 @@ import { loadApp } from '../../app/load.ts';
 import { runOperation } from '../../backup/operations.ts';
 import type { BackupSettings } from '../../backup/settings.ts';
 import type { Environment } from '../../base/environment.ts';
+import { noteKeyExported } from '../../platform/machine/backup/key-files.ts';
 import { machineInstallation } from '../../platform/machine/backup/machine-installation.ts';
 import {
   isOriginalsArchive,
@@ -12,17 +13,21 @@ import {
 import { checkStateFolder } from '../../platform/machine/state/open-state-folder.ts';
 import type { StateFolder } from '../../platform/machine/state/state-folder.ts';
 import type { Target } from '../app-client.ts';
-import { noBackup, stagingCopy, type BackupAccess } from '../backup/backup-access.ts';
+import { noBackup, stagingCopy, type BackupAccess, type InstalledBackup } from '../backup/backup-access.ts';
 import type { AppFolder } from './app-folder.ts';
 
-export async function machineBackup(location: AppFolder, target: Target): Promise<BackupAccess> {
+export async function machineBackup(location: AppFolder, target: Target): Promise<InstalledBackup> {
   const { app } = await loadApp(target.app, target.cwd);
   const settings = machineSettings(app, location);
   if (settings === undefined) throw noBackup();
   await checkStateFolder(location.state);
   if (await isOriginalsArchive(location.state, settings.to)) throw stagingCopy(settings.to);
   const env = await storeVariables(app, settings, { ...location, shell: target.env });
-  return { app, run: inProcess({ state: location.state, settings, env }, target) };
+  return {
+    app,
+    run: inProcess({ state: location.state, settings, env }, target),
+    noteKeyExported: () => noteKeyExported(location.state),
+  };
 }
 
 export interface LocalBackup {

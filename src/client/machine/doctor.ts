@@ -8,13 +8,14 @@ import { messageOf, UserError } from '../../base/errors.ts';
 import { hostAndPort } from '../../base/host-and-port.ts';
 import { version } from '../../base/own-build.ts';
 import { findProgram, PACKAGES, type Program } from '../../base/programs.ts';
+import { isKeyExported } from '../../platform/machine/backup/key-files.ts';
 import { checkStateFolder } from '../../platform/machine/state/open-state-folder.ts';
 import { isFree } from '../../platform/machine/ports/ports.ts';
 import { ROUTER } from '../../platform/machine/processes/process-record.ts';
 import { stateFolder, type StateFolder } from '../../platform/machine/state/state-folder.ts';
 import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
 import type { Target } from '../app-client.ts';
-import { backupFindings, dotenvFinding, type Finding } from '../finding.ts';
+import { backupFindings, dotenvFinding, keyFindings, type Finding } from '../finding.ts';
 import { runningMismatch } from './running-version.ts';
 
 /** How long a program may take to print its version, in ms. */
@@ -72,6 +73,7 @@ async function appFindings(target: Target): Promise<Finding[]> {
       await portFinding(app, runs),
       await versionFinding(state),
       ...backupFindings(app),
+      ...keyFindings(app, await isKeyExported(state)),
       ...clashes,
     ];
   } catch (error) {

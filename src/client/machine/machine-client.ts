@@ -18,7 +18,7 @@ import type {
   RouterRequest,
   Target,
 } from '../app-client.ts';
-import type { BackupAccess } from '../backup/backup-access.ts';
+import type { InstalledBackup } from '../backup/backup-access.ts';
 import { findAppFolder, notRunning, type AppFolder } from './app-folder.ts';
 import { controlClient, NotRunning, requireStillRunning } from './control-client.ts';
 import { lastLines, readLogs } from './log-reader.ts';
@@ -124,7 +124,7 @@ export class MachineClient implements AppClient {
     return (await import('./ledger.ts')).machineLedger(this.location);
   }
 
-  async backup(): Promise<BackupAccess> {
+  async backup(): Promise<InstalledBackup> {
     return (await import('./backup.ts')).machineBackup(this.location, this.#target);
   }
 

@@ -1,6 +1,6 @@
-/** Restores a whole installation into a state folder whose application is not running. */
+/** Restores a whole installation into a state folder, whichever parts of it are left. */
 import { existsSync } from 'node:fs';
-import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { loadApp } from '../../app/load.ts';
 import { locateApp } from '../../app/locate.ts';
@@ -16,26 +16,35 @@ import {
   type BackupSettings,
 } from '../../backup/settings.ts';
 import { defined } from '../../base/defined.ts';
-import { UserError } from '../../base/errors.ts';
+import { messageOf, UserError } from '../../base/errors.ts';
 import { readIfThere, writeFileSafely } from '../../base/files.ts';
+import { isDataLost } from '../../database/recovery/lost-data.ts';
 import { serverPaths } from '../../database/server/server-config.ts';
 import { backupFiles, KEY_SEED } from '../../platform/machine/backup/backup-files.ts';
+import { hasData } from '../../platform/machine/backup/database-traces.ts';
+import { keyFiles, noteKeyExported } from '../../platform/machine/backup/key-files.ts';
+import { formerSeeds } from '../../platform/machine/backup/machine-state.ts';
 import {
   absoluteLocation,
   isOriginalsArchive,
   machineSettings,
   storeVariables,
 } from '../../platform/machine/backup/resolve-backup.ts';
+import { readCommandEnd, writeCommandEnd } from '../../platform/machine/database/command-end.ts';
 import { ledgerFiles } from '../../platform/machine/ledger/resolve-ledger.ts';
 import { refuseOrphans } from '../../platform/machine/processes/orphans.ts';
 import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
 import { generatedSecret } from '../../platform/machine/state/secret-store.ts';
-import { stateFolder, type StateFolder } from '../../platform/machine/state/state-folder.ts';
+import { controlSocket, stateFolder, type StateFolder } from '../../platform/machine/state/state-folder.ts';
 import type { Target } from '../app-client.ts';
-import { noBackup, type Rebuild, type RebuildRequest } from '../backup/backup-access.ts';
+import { noBackup, type Rebuild, type RebuildRequest, type ShowProgress } from '../backup/backup-access.ts';
+import { isKeyAtHand, keepCredentials, setMissingSecrets } from '../backup/saved-secrets.ts';
 import type { AppFolder } from './app-folder.ts';
 import { inProcess, type LocalBackup } from './backup.ts';
+import { controlClient, unlessGone } from './control-client.ts';
 import { lockMachine } from './locked-machine.ts';
+import { machineSecrets } from './secrets.ts';
+import { stopOnMachine } from './stop.ts';
 
 /** Returns undefined if the request is for the database of a running application. */
 export async function machineRebuild(target: Target, request: RebuildRequest): Promise<Rebuild | undefined> {
@@ -43,40 +52,67 @@ export async function machineRebuild(target: Target, request: RebuildRequest): P
   await bringFile(target, request);
   const { app, folder } = await loadApp(target.app, target.cwd);
   const own = { folder, state: stateFolder(folder) };
-  if ((from ?? into) === undefined && (await ownRunningProcesses(own.state)).length > 0) return undefined;
+  if ((from ?? into ?? request.secrets) === undefined && (await runsWithData(own.state))) return undefined;
   const destination = into === undefined ? own : await stagingFolder(resolve(target.cwd, into), app, folder);
-  await requireStopped(destination.state);
+  const { state } = destination;
+  await refuseOrphans(state);
+  const isRunning = await runs(state);
+  if (isRunning && into !== undefined) throw stillRunning(state);
   const backup = await sourceOf(app, own, target, request);
   const location = backup.settings.to;
   // Only an installation that continues the archive may write to it.
   const isCopy = into !== undefined || (await isOriginalsArchive(own.state, location));
   const continues = !isCopy && machineSettings(app, own)?.to === location;
-  const ownKey = await keyOf(own);
-  const source = { from: location, identities: [...request.identities, ...ownKey], isReadOnly: !continues };
-  const { state } = destination;
+  const identities = [...request.identities, ...(await keysOf(own))];
   const run = inProcess({ ...backup, state }, target);
+  const secrets = await machineSecrets({
+    ...target,
+    app: into === undefined ? target.app : destination.folder,
+  });
   const aside = join(state.root, `before-restore-${compactTime(Date.now())}`);
-  const hasData = existsSync(serverPaths(state.database).data) || existsSync(state.databaseLease);
+  const lock = async (progress: ShowProgress): Promise<AsyncDisposable> => {
+    if (isRunning) {
+      progress('stopping the application');
+      await stopOnMachine(target);
+    }
+    const machine = await lockMachine({ ...destination, shell: target.env });
+    if (machine === undefined) throw stillRunning(state);
+    return { [Symbol.asyncDispose]: () => machine.release() };
+  };
+  // A staging copy gets neither the user's secrets nor a key with which it could sign for the original.
+  const writeSecrets = async (saved: ApplicationState | null): Promise<void> => {
+    await writeGenerated(state, saved?.generated ?? {});
+    if (isCopy) return;
+    await keepCredentials(secrets, app, target);
+    await setMissingSecrets(secrets, saved?.secrets);
+    if (saved?.ledgerKey !== undefined) await writeSecret(ledgerFiles(state).seed, saved.ledgerKey);
+  };
   return {
     app,
     run,
-    source,
-    effect: hasData ? `The database that is here now is moved to ${aside}.` : undefined,
+    secrets,
+    source: { from: location, identities, isReadOnly: !continues },
+    effect: effectOf(isRunning, request.secrets !== true && hasData(state) ? aside : undefined),
+    async restoreSecrets(saved, progress) {
+      await using _ = await lock(progress);
+      if (continues) await writeKey(state, saved, request.identities);
+      // The logs need new origins under another signing key.
+      if (!isCopy && (await changesLedgerKey(state, saved)))
+        await moveAside([ledgerFiles(state).checkpoints], aside);
+      await writeSecrets(saved);
+    },
     async restore(planned, saved, progress) {
-      const machine = await lockMachine({ ...destination, shell: target.env });
-      if (machine === undefined) throw stillRunning(state);
-      await using _ = { [Symbol.asyncDispose]: () => machine.release() };
+      await using _ = await lock(progress);
       const data = join(backupFiles(state).folder, 'restored');
       await rm(data, { recursive: true, force: true });
-      if (continues) await keepAccess(app, state, saved, backup);
-      const restored = await run(
-        'restore',
-        { ...planned, source, into: data, holdsMigrations: app.migrations !== undefined },
-        progress,
-      );
-      if (hasData) await moveAside(state, aside);
-      if (saved !== null) await writeState(state, saved, isCopy);
+      if (continues) await writeKey(state, saved, request.identities);
+      const restored = await run('restore', { ...planned, into: data }, progress);
       if (isCopy) await writeFileSafely(backupFiles(state).original, location);
+      // The data goes first and the record last, so that no server starts on what a killed restore has left.
+      await moveAside([state.database, state.databaseMembers], aside);
+      await writeSecrets(saved);
+      if (!isCopy && saved !== null) await writeSettings(state, saved);
+      await moveAside([ledgerFiles(state).checkpoints, state.databaseLease, state.databaseRecord], aside);
       await mkdir(state.database, { recursive: true, mode: 0o700 });
       await rename(data, serverPaths(state.database).data);
       return restored;
@@ -84,10 +120,30 @@ export async function machineRebuild(target: Target, request: RebuildRequest): P
   };
 }
 
-/** Returns the installation's own key, if it has one. */
-async function keyOf({ state }: AppFolder): Promise<string[]> {
-  const seed = await readIfThere(join(state.generated, KEY_SEED));
-  return seed === undefined ? [] : [identityOf(seed)];
+async function runs(state: StateFolder): Promise<boolean> {
+  return (await ownRunningProcesses(state)).length > 0;
+}
+
+/** A database that has failed has no primary into which restored data could be swapped. */
+async function runsWithData(state: StateFolder): Promise<boolean> {
+  if (!(await runs(state))) return false;
+  const { database } = (await controlClient(controlSocket(state)).status().catch(unlessGone)) ?? {};
+  return database?.state !== 'failed' && !isDataLost(database?.problem);
+}
+
+/** @param aside where the present data goes, if there is any */
+function effectOf(isRunning: boolean, aside: string | undefined): string | undefined {
+  const sentences = [
+    ...(isRunning ? ['The application is stopped, and started again afterwards.'] : []),
+    ...(aside === undefined ? [] : [`The database that is here now is moved to ${aside}.`]),
+  ];
+  return sentences.length === 0 ? undefined : sentences.join(' ');
+}
+
+/** Returns the installation's own keys, if it has any. */
+async function keysOf({ state }: AppFolder): Promise<string[]> {
+  const seeds = [await readIfThere(keyFiles(state).seed), ...(await formerSeeds(state))];
+  return seeds.filter((seed) => seed !== undefined).map(identityOf);
 }
 
 /** Writes the archive's holdfast.yaml into a folder that has none. */
@@ -103,7 +159,7 @@ async function bringFile(
   if (!(missing instanceof UserError) || target.app !== undefined) return;
   const settings = { ...UNKNOWN, to: absoluteLocation(from, target.cwd), endpoint, region };
   const run = inProcess({ state: stateFolder(target.cwd), settings, env: target.env }, target);
-  const file = (await run('state', { source: { from: settings.to, identities } }))?.file;
+  const file = (await run('state', { source: { from: settings.to, identities }, named: identities }))?.file;
   if (file === undefined)
     throw new UserError(
       "there is no holdfast.yaml here. Run this in the application's folder, or add --key FILE to get the one in the backup",
@@ -130,11 +186,6 @@ async function stagingFolder(folder: string, app: App, original: string): Promis
   if (copy.folder === original)
     throw new UserError(`--into needs another folder than that of ${app.name} itself`);
   return { folder: copy.folder, state: stateFolder(copy.folder) };
-}
-
-async function requireStopped(state: StateFolder): Promise<void> {
-  await refuseOrphans(state);
-  if ((await ownRunningProcesses(state)).length > 0) throw stillRunning(state);
 }
 
 function stillRunning({ root }: StateFolder): UserError {
@@ -166,51 +217,49 @@ async function sourceOf(
     ...defined({ endpoint, region }),
   };
   const env = await storeVariables(app, settings, { ...own, shell: target.env }).catch((error: unknown) => {
-    if (CREDENTIAL_KEYS.some((key) => target.env[key] === undefined)) throw error;
+    if (CREDENTIAL_KEYS.some((key) => target.env[key] === undefined))
+      throw new UserError(`${messageOf(error)}, or export ${CREDENTIAL_KEYS.join(' and ')} in this shell`);
     return Object.fromEntries(CLOUD_VARIABLES.map((name) => [name, target.env[name]]));
   });
   return { settings, env };
 }
 
-/** Gives the installation the key and the credentials with which it continues the archive. */
-async function keepAccess(
-  { backup }: App,
+/** Gives the installation the key with which it continues the archive. Its present key is kept first. */
+async function writeKey(
   state: StateFolder,
   saved: ApplicationState | null,
-  { env }: Pick<LocalBackup, 'env'>,
+  named: readonly string[],
 ): Promise<void> {
-  if (saved === null) await generatedSecret(state, KEY_SEED, KEY_SEED_BYTES);
-  else await writeSecret(join(state.generated, KEY_SEED), saved.key);
-  if (backup?.secret !== undefined)
-    for (const key of CREDENTIAL_KEYS) {
-      const file = join(state.secrets, backup.secret, key);
-      if (!existsSync(file)) await writeSecret(file, env[key] ?? '');
-    }
+  if (saved === null) return void (await generatedSecret(state, KEY_SEED, KEY_SEED_BYTES));
+  const { seed, former } = keyFiles(state);
+  await writeSecret(former, (saved.formerKeys ?? []).join('\n'));
+  await writeSecret(seed, saved.key);
+  if (isKeyAtHand(saved, named)) await noteKeyExported(state);
 }
 
-async function moveAside(state: StateFolder, aside: string): Promise<void> {
-  await mkdir(aside, { mode: 0o700 });
-  for (const path of [
-    ledgerFiles(state).checkpoints,
-    state.databaseRecord,
-    state.databaseLease,
-    state.databaseMembers,
-    state.database,
-  ])
-    if (existsSync(path)) await rename(path, join(aside, basename(path)));
+async function changesLedgerKey(state: StateFolder, { ledgerKey }: ApplicationState): Promise<boolean> {
+  return ledgerKey !== undefined && ledgerKey !== (await readIfThere(ledgerFiles(state).seed));
 }
 
-/** A staging copy gets no key with which it could sign for the original. */
-async function writeState(
-  state: StateFolder,
-  { generated, ledgerKey, settings }: ApplicationState,
-  isCopy: boolean,
-): Promise<void> {
+/** An empty folder is only removed, so that a new machine gets nothing that it would have to clean up. */
+async function moveAside(paths: readonly string[], aside: string): Promise<void> {
+  for (const path of paths) {
+    await rmdir(path).catch(() => undefined);
+    if (!existsSync(path)) continue;
+    await mkdir(aside, { recursive: true, mode: 0o700 });
+    await rename(path, join(aside, basename(path)));
+  }
+}
+
+async function writeGenerated(state: StateFolder, generated: ApplicationState['generated']): Promise<void> {
   for (const [key, value] of Object.entries(generated))
     if (/^[a-z0-9-]+\.\w+$/.test(key)) await writeSecret(join(state.generated, key.replace('.', '/')), value);
-  if (isCopy) return;
-  if (ledgerKey !== undefined) await writeSecret(ledgerFiles(state).seed, ledgerKey);
+}
+
+async function writeSettings(state: StateFolder, { settings, migrated }: ApplicationState): Promise<void> {
   if (settings !== undefined) await writeFileSafely(state.settings, settings);
+  if (migrated !== undefined && 'sequence' in migrated && (await readCommandEnd(state)) === undefined)
+    await writeCommandEnd(state, migrated.sequence);
 }
 
 async function writeSecret(file: string, value: string): Promise<void> {

@@ -23,7 +23,7 @@ export function planClusterDatabase(input: PhaseInput): PhasePlan<ObjectStep> {
   );
   const tried = isTried ? { steps: [], waiting: [] } : planTrial(trial);
   const all = { steps: [...steps, ...tried.steps], waiting: [...waiting, ...tried.waiting, ...servers] };
-  if (state === 'none' || state === 'ready') return all;
+  if (state === 'none' || state === 'ready' || (held !== undefined && problem === held)) return all;
   return { ...all, waiting: [...all.waiting, { part: 'database', reason: problem ?? 'starting' }] };
 }
 

@@ -4,7 +4,8 @@
  * resumes later cannot overwrite newer changes.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { App } from '../../app/model.ts';
+import type { App, Service } from '../../app/model.ts';
+import { NOT_RESTORED_YET } from '../../backup/messages.ts';
 import { makeGroupCertificate } from '../../database/cluster/group-certificate.ts';
 import { requireSameName } from '../../database/same-name.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
@@ -17,6 +18,7 @@ import type { ClusterStep } from '../step.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { isNamespaceTerminating, isNotFound, KubeApiError } from '../../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import { emptyStartHold } from './backup/empty-start.ts';
 import type { AppSessions } from './handoff/app-sessions.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { ConfirmedRouters } from './routers/confirmed-routers.ts';
@@ -26,6 +28,7 @@ import { ownerOf } from './objects/manifest.ts';
 import { commandSetOf, migrationCommand } from './objects/command-job.ts';
 import { migrationSetOf } from './objects/migration-job.ts';
 import { ANNOTATIONS, namesOf } from './objects/names.ts';
+import { isScaledByLoad } from './objects/service-objects.ts';
 import type { Images } from './objects/container-settings.ts';
 import type { ClusterResolvedApp } from './objects/resolved-app.ts';
 import { NO_GATEWAY_API, routerProblem } from './observe/router-problems.ts';
@@ -121,7 +124,7 @@ export class ClusterPlatform {
       app,
       ...this.#input.computed.rendered(app, context),
       ...migrationsOf(app),
-      ...(this.#hold === undefined
+      ...((this.#hold ?? this.#emptyStart(app)) === undefined
         ? {}
         : { migrationSet: migrationsOf(app).migrationSet ?? 'held', startsAfterMigrations: true }),
     };
@@ -165,8 +168,13 @@ export class ClusterPlatform {
     return {
       ...observed,
       migrations: { ...observed.migrations, ...held },
-      database: databaseTurns.seen(key, observed.database, now()),
+      database: { ...databaseTurns.seen(key, observed.database, now()), ...this.#emptyStart(wanted.app) },
     };
+  }
+
+  #emptyStart(app: App): ReturnType<typeof emptyStartHold> {
+    const { view, object, now } = this.#input;
+    return emptyStartHold(app, { view, object, now: now() });
   }
 
   get #hold(): string | undefined {
@@ -243,6 +251,9 @@ export class ClusterPlatform {
     const namespace = this.#namespace;
     const memory = view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(this.#name).memory });
     const stopped = stoppedServices(view, this.#ref(), this.#input.now());
+    // Nobody must use the empty database that waits for its restore. An autoscaler cannot go down to zero.
+    const isStopped = (service: Service): boolean =>
+      stopped.includes(service.name) || (this.#hold === NOT_RESTORED_YET && !isScaledByLoad(service));
     return {
       namespace,
       owner: ownerOf(this.#input.object),
@@ -259,7 +270,7 @@ export class ClusterPlatform {
       isInForce: memory?.data?.['inForce'] !== undefined,
       isIsolatedByDefault: isIsolatedByDefault(memory),
       controllerNamespace: this.#input.controllerNamespace,
-      count: (service) => (stopped.includes(service.name) ? 0 : instanceCount(service, scale)),
+      count: (service) => (isStopped(service) ? 0 : instanceCount(service, scale)),
       secret: (name) => view.get<Secret>('Secret', { namespace, name }) ?? userSecrets.get(name),
       configMap: (name) => this.#input.userConfigMaps?.get(name),
       deployed: (service) => {

@@ -5,6 +5,7 @@ import type { App } from '../../app/model.ts';
 import { tlsSecrets } from '../../app/tls-secrets.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import { noteCommandEnd } from './backup/command-end.ts';
 import { ClusterPlatform } from './cluster-platform.ts';
 import type { ClusterSessions } from './handoff/cluster-sessions.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -30,7 +31,7 @@ export interface ReconcileInputs {
   readonly platform: ClusterPlatform;
   readonly store: ConfigMapStateStore;
   readonly wanted: App | UserError;
-  /** Makes the writes outside the plan: the database's data record, the owners of claims, and volume agents. */
+  /** Makes the writes outside the plan: the database's data record, the owners of claims, volume agents, and the backup's notes. */
   readonly keepRecord: () => Promise<void>;
 }
 
@@ -115,6 +116,7 @@ export async function reconcileInputs(
     async keepRecord() {
       if (hasOwnDatabase(current)) await syncDataRecord(client, record);
       await syncVolumes(client, { view, object, app: current, images: shared.images, now: shared.now() });
+      await noteCommandEnd(client, view, { namespace, name }, current);
     },
   };
 }

@@ -23,7 +23,7 @@ import { resolveCertificates } from './routing/machine-certificate.ts';
 import type { ResolvedDatabase } from './database/machine-database.ts';
 import { migrationCommand, type MigrationCommand } from './database/migration-command.ts';
 import { resolveDatabase } from './database/resolve-database.ts';
-import { resolveBackup, type ResolvedBackup } from './backup/resolve-backup.ts';
+import { refuseEmptyStart, resolveBackup, type ResolvedBackup } from './backup/resolve-backup.ts';
 import { ROUTER } from './processes/process-record.ts';
 import { resolveLedger, type ResolvedLedger } from './ledger/resolve-ledger.ts';
 import type { ProcessView } from './processes/process-table.ts';
@@ -89,6 +89,7 @@ export async function resolveMachineApp(preparation: ResolveAppInput): Promise<M
     replicas = [],
   } = await resolveDatabase({ ...preparation, searchPath, isArchived: backup !== undefined });
   if (preparation.standing === undefined) {
+    await refuseEmptyStart(backup, context.state);
     await machinePreflight(app, context.state, searchPath);
     await requireSafeTables(app, context);
   }

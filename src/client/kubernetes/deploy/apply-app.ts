@@ -6,6 +6,7 @@ import { UserError } from '../../../base/errors.ts';
 import type { KubeClient } from '../../../kube/kube-client.ts';
 import { isConflict, parseObject, apiError, type KubeApiError } from '../../../kube/kube-error.ts';
 import { objectPath, RESOURCE_TYPES } from '../../../kube/kube-object.ts';
+import { ANNOTATIONS } from '../../../platform/kubernetes/objects/names.ts';
 import type { AppObject } from '../../../platform/kubernetes/observe/kinds.ts';
 import { requireAppType, type AppRef } from '../app-access.ts';
 import { differences, mayShowOfSpec } from './differences.ts';
@@ -20,6 +21,8 @@ export interface AppToApply {
   readonly spec: unknown;
   /** Overrides fields that other managers have set in the spec. */
   readonly force: boolean;
+  /** The hold of a restore. One that the App has stays, so that a deploy cannot release an empty database. */
+  readonly hold?: string | undefined;
 }
 
 /**
@@ -34,7 +37,7 @@ export async function tryApply(client: KubeClient, application: AppToApply): Pro
   const foreign = foreignManagers(fields);
   const result = await send(
     client,
-    { ...application, spec },
+    { ...application, hold: undefined, spec },
     { force: force || foreign.length === 0, dryRun: true },
   );
   const added = differences(spec, result.spec, mayShowOfSpec).map(({ path }) => path);
@@ -49,9 +52,10 @@ export async function tryApply(client: KubeClient, application: AppToApply): Pro
 export async function applyApp(client: KubeClient, application: AppToApply): Promise<AppObject> {
   const { force } = application;
   const live = await adoptFields(client, application);
+  const { hold = live?.metadata.annotations?.[ANNOTATIONS.hold] } = application;
   return send(
     client,
-    { ...application, spec: withoutEmptiedMaps(application.spec, live?.spec) },
+    { ...application, hold, spec: withoutEmptiedMaps(application.spec, live?.spec) },
     {
       force: force || foreignManagers(live?.metadata.managedFields ?? []).length === 0,
       dryRun: false,
@@ -88,10 +92,11 @@ async function managedApp(client: KubeClient, ref: AppRef): Promise<ManagedApp |
 
 async function send(
   client: KubeClient,
-  { ref, spec }: AppToApply,
+  { ref, spec, hold }: AppToApply,
   { force, dryRun }: { force: boolean; dryRun: boolean },
 ): Promise<AppObject> {
   const { apiVersion, kind } = RESOURCE_TYPES.App;
+  const metadata = hold === undefined ? ref : { ...ref, annotations: { [ANNOTATIONS.hold]: hold } };
   const query = new URLSearchParams({
     fieldManager: MANAGER,
     force: String(force),
@@ -103,7 +108,7 @@ async function send(
     `${objectPath(RESOURCE_TYPES.App, ref)}?${query.toString()}`,
     {
       headers: { 'content-type': 'application/apply-patch+yaml' },
-      body: JSON.stringify({ apiVersion, kind, metadata: ref, spec }),
+      body: JSON.stringify({ apiVersion, kind, metadata, spec }),
     },
   );
   if (status < 300) return parseObject(body.toString()) as unknown as AppObject;

@@ -2,9 +2,14 @@
 import { locateApp } from '../../../app/locate.ts';
 import type { App } from '../../../app/model.ts';
 import { UserError } from '../../../base/errors.ts';
+import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
+import { namesOf } from '../../../platform/kubernetes/objects/names.ts';
+import type { Secret } from '../../../platform/kubernetes/observe/kinds.ts';
+import { isKeyExported } from '../../../platform/kubernetes/observe/observe-backup.ts';
 import type { Target } from '../../app-client.ts';
-import { backupFindings, dotenvFinding, type Finding } from '../../finding.ts';
-import { connectCluster } from '../connection.ts';
+import { backupFindings, dotenvFinding, keyFindings, type Finding } from '../../finding.ts';
+import { targetFlags } from '../../problems.ts';
+import { connectCluster, type Cluster } from '../connection.ts';
 import { clusterDotenvClashes, loadClusterFile } from '../deploy/cluster-file.ts';
 import { checkCluster } from './cluster-checks.ts';
 
@@ -15,9 +20,19 @@ export async function clusterFindings(target: Target): Promise<Finding[]> {
   return [
     ...(await checkCluster({ client, namespace, app })),
     finding,
-    ...(app === undefined ? [] : backupFindings(app)),
+    ...(app === undefined
+      ? []
+      : [...backupFindings(app), ...(await keyFinding({ client, namespace }, app, target))]),
     ...clashes.map(dotenvFinding),
   ];
+}
+
+/** A user who may not read Secrets gets the reminder from `status`. */
+async function keyFinding({ client, namespace }: Cluster, app: App, target: Target): Promise<Finding[]> {
+  if (app.backup === undefined) return [];
+  const ref = { namespace, name: namesOf(app.name).backup };
+  const secret = await client.get<Secret>(RESOURCE_TYPES.Secret, ref).catch(() => undefined);
+  return keyFindings(app, secret && isKeyExported(secret), targetFlags(target));
 }
 
 async function fileFinding({

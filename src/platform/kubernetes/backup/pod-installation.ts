@@ -1,6 +1,8 @@
 /** An application on a cluster as its backup pod sees it. */
+import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { UserSecrets } from '../../../backup/archive/application-state.ts';
 import type { Installation } from '../../../backup/installation.ts';
 import type { BackupSettings } from '../../../backup/settings.ts';
 import { textIn, type Environment } from '../../../base/environment.ts';
@@ -10,10 +12,10 @@ import type { BackupServer } from '../../../database/backup/backup-server.ts';
 import { remoteServer } from '../../../database/backup/remote-server.ts';
 import { inClusterConnection } from '../../../kube/config/connection.ts';
 import { KubeClient } from '../../../kube/kube-client.ts';
-import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
-import { BACKUP_FOLDERS, REPORT_KEY, SERVERS_VARIABLE, WRITER_VARIABLE } from '../objects/backup-objects.ts';
+import { BACKUP_FOLDERS, FORMER_KEYS, SERVERS_VARIABLE, WRITER_VARIABLE } from '../objects/backup-objects.ts';
 import { namesOf, PORTS } from '../objects/names.ts';
 import { stateEntryText } from '../state/state-encoding.ts';
+import { PodReports } from './pod-reports.ts';
 import { PodVolumes } from './pod-volumes.ts';
 
 export async function podClient(env: Environment): Promise<KubeClient> {
@@ -23,18 +25,28 @@ export async function podClient(env: Environment): Promise<KubeClient> {
   });
 }
 
+export interface PodInstallation extends Installation {
+  /** Writes a report into the ConfigMap that the controller watches. */
+  readonly report: (text: string) => Promise<void>;
+}
+
 export function podInstallation(
   settings: BackupSettings,
   env: Environment,
   client: KubeClient,
-): Installation {
+): PodInstallation {
   const mounted = (name: string): string => join(BACKUP_FOLDERS.mounts, name);
   const { database } = namesOf(settings.app);
   const certificate = (): Promise<string | undefined> => groupCertificate(mounted('certificate'));
   const servers: BackupServer[] = textIn(env, SERVERS_VARIABLE)
     .split(' ')
     .map((id) => remoteServer({ id, host: `${id}.${database}`, agentPort: PORTS.state }, certificate));
+  const reports = new PodReports(client, { settings, env, servers: () => Promise.resolve(servers) });
+  const formerSeeds = async (): Promise<string[]> =>
+    (await readIfThere(mounted(`backup/${FORMER_KEYS}`)))?.split('\n').filter(Boolean) ?? [];
   return {
+    report: (text) => reports.report(text),
+    formerSeeds,
     settings,
     env,
     scratch: join(BACKUP_FOLDERS.scratch, 'restores'),
@@ -49,7 +61,11 @@ export function podInstallation(
     migratorUrl: () => Promise.resolve(textIn(env, 'DATABASE_URL')),
     async readState() {
       const active = await readIfThere(mounted('releases/inForce'));
+      const time = await reports.migrated();
       return {
+        formerKeys: await formerSeeds(),
+        secrets: await userSecrets(),
+        migrated: time === undefined ? undefined : { time },
         generated: await filesIn(mounted('generated')),
         ledgerKey: await readIfThere(mounted('ledger/key')),
         checkpoints: await filesIn(mounted('checkpoints')),
@@ -60,16 +76,21 @@ export function podInstallation(
 }
 
 /** The kubelet's own entries in a mount begin with two dots. */
-async function filesIn(folder: string): Promise<Record<string, string>> {
+async function filesIn(folder: string, encoding: BufferEncoding = 'utf8'): Promise<Record<string, string>> {
   const names = (await readdir(folder)).filter((name) => !name.startsWith('..')).toSorted();
   return Object.fromEntries(
-    await Promise.all(names.map(async (name) => [name, await readFile(join(folder, name), 'utf8')] as const)),
+    await Promise.all(
+      names.map(async (name) => [name, await readFile(join(folder, name), encoding)] as const),
+    ),
   );
 }
 
-/** Returns a function that writes a report into the ConfigMap that the controller watches. */
-export function podReporter({ app }: BackupSettings, client: KubeClient): (report: string) => Promise<void> {
-  const ref = { namespace: client.namespace, name: namesOf(app).backup };
-  return async (report) =>
-    void (await client.mergePatch(RESOURCE_TYPES.ConfigMap, ref, { data: { [REPORT_KEY]: report } }));
+async function userSecrets(): Promise<UserSecrets> {
+  const { secrets } = BACKUP_FOLDERS;
+  const names = existsSync(secrets) ? (await readdir(secrets)).toSorted() : [];
+  return Object.fromEntries(
+    await Promise.all(
+      names.map(async (name) => [name, await filesIn(join(secrets, name), 'base64')] as const),
+    ),
+  );
 }

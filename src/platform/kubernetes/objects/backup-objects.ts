@@ -4,6 +4,7 @@ import type { PodSpec, Volume } from 'kubernetes-types/core/v1.js';
 import { isBucket } from '../../../app/backup-location.ts';
 import type { App, Backup } from '../../../app/model.ts';
 import { NOT_RESTORED_YET, stagingCopyOf } from '../../../backup/messages.ts';
+import { neededSecrets } from '../../../backup/needed-secrets.ts';
 import {
   backupSettings,
   CREDENTIAL_KEYS,
@@ -30,7 +31,7 @@ import {
   type Manifest,
   type ManifestMeta,
 } from './manifest.ts';
-import { ANNOTATIONS, databaseServers, labelsOf, namesOf, selectorOf } from './names.ts';
+import { ANNOTATIONS, databaseServers, labelsOf, namesOf, SECRET_LABEL, selectorOf } from './names.ts';
 import { podMetadata, podSpec } from './pod.ts';
 import { databaseUrl, MIGRATOR_KEY } from './service-environment.ts';
 
@@ -47,6 +48,8 @@ export interface BackupInput {
 export const BACKUP_FOLDERS = {
   archive: '/var/lib/holdfast-backup',
   mounts: '/var/run/holdfast-backup',
+  /** It has a folder for each of the user's Secrets. */
+  secrets: '/var/run/holdfast-secrets',
   scratch: '/tmp',
 } as const;
 export const WRITER_VARIABLE = 'HOLDFAST_BACKUP_WRITER';
@@ -54,6 +57,12 @@ export const WRITER_VARIABLE = 'HOLDFAST_BACKUP_WRITER';
 export const SERVERS_VARIABLE = 'HOLDFAST_BACKUP_SERVERS';
 /** The key of the report in the ConfigMap. */
 export const REPORT_KEY = 'report.json';
+/** The key under which the pod reports whether the archive has a backup. */
+export const FINDING_KEY = 'finding.json';
+/** The key under which the controller notes when `migrations.run` last ended, in ms since the epoch. */
+export const MIGRATED_KEY = 'migrated';
+/** The key of the seeds of earlier backup keys in the Secret, one on each line. A restore writes it. */
+export const FORMER_KEYS = 'former';
 
 const GRACE_SECONDS = 15;
 const MEBIBYTE = 1024 ** 2;
@@ -130,7 +139,7 @@ function volumeClaim(name: string, about: ManifestMeta, backup: Backup, usualSiz
 function revision({ app, secret }: BackupInput): string {
   const { backup, urls } = namesOf(app.name);
   const credentials = app.backup?.secret === undefined ? undefined : secret(app.backup.secret)?.data;
-  return digest([secret(backup)?.data, secret(urls)?.data?.[MIGRATOR_KEY], credentials]);
+  return digest([secret(backup)?.data?.['key'], secret(urls)?.data?.[MIGRATOR_KEY], credentials]);
 }
 
 /** An App that waits for its restore would otherwise archive its empty database, which could then be restored. */
@@ -139,11 +148,24 @@ function pauseOf({ to }: Backup, restore: BackupInput['restore']): string | unde
   return restore?.hold === NOT_RESTORED_YET ? NOT_RESTORED_YET : undefined;
 }
 
-function pod(
-  { app, images, secret, restore }: BackupInput,
-  backup: Backup,
-  settings: BackupSettings,
-): PodSpec {
+/**
+ * The pod mounts only the Secrets that the file refers to and that `secret set` has written, and has no permission to read any
+ * other. A paused pod gets none, so that a restore which sets them does not restart it.
+ */
+function backedUpSecrets({ app, secret, restore }: BackupInput, backup: Backup): string[] {
+  if (backup.userSecrets === false || pauseOf(backup, restore) !== undefined) return [];
+  const used = neededSecrets(app).filter(({ usedBy }) => usedBy !== 'backup.secret');
+  return [...new Set(used.map((one) => one.secret))]
+    .filter((name) => secret(name)?.metadata.labels?.[SECRET_LABEL] !== undefined)
+    .toSorted();
+}
+
+function pod(input: BackupInput, backup: Backup, settings: BackupSettings): PodSpec {
+  const { app, images, secret, restore } = input;
+  const ofUser = backedUpSecrets(input, backup).map((secretName, index) => ({
+    name: `secret-${index}`,
+    secret: { secretName, defaultMode: 0o440, optional: true },
+  }));
   const names = namesOf(app.name);
   const mounted: Volume[] = [
     ...(['backup', 'certificate', 'generated', 'ledger'] as const).map((name) => ({
@@ -199,6 +221,11 @@ function pod(
             mountPath: `${BACKUP_FOLDERS.mounts}/${name}`,
             readOnly: true,
           })),
+          ...ofUser.map(({ name, secret: { secretName } }) => ({
+            name,
+            mountPath: `${BACKUP_FOLDERS.secrets}/${secretName}`,
+            readOnly: true,
+          })),
           ...(hasVolume ? [{ name: 'archive', mountPath: BACKUP_FOLDERS.archive }] : []),
           { name: 'scratch', mountPath: BACKUP_FOLDERS.scratch },
         ],
@@ -207,6 +234,7 @@ function pod(
     ],
     volumes: [
       ...mounted,
+      ...ofUser,
       ...(hasVolume ? [{ name: 'archive', persistentVolumeClaim: { claimName: names.backup } }] : []),
       { name: 'scratch', emptyDir: {} },
     ],

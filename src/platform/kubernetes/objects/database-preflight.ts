@@ -95,8 +95,9 @@ export function databasePreflightJob(
       volumes: [{ name: 'scratch', emptyDir: {} }],
     },
   });
-  // A result holds only for the image that ran when it was reached.
-  const name = namesOf(app.name).trial(digest([container, change.live && containerOf(change.live)?.image]));
+  // A result holds only for the image that ran when it was reached. A Job that could not pull is replaced with its pull secrets.
+  const inputs = [container, change.live && containerOf(change.live)?.image, ...app.imagePullSecrets];
+  const name = namesOf(app.name).trial(digest(inputs));
   return manifest('batch/v1 Job', name, { ...about, labels }, { spec });
 }
 

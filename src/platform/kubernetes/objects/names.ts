@@ -8,6 +8,8 @@ import { migratorUser } from '../../../database/accounts.ts';
 export const APP_LABEL = 'holdfast.dev/app';
 /** The label on a service's objects and pods. */
 export const SERVICE_LABEL = 'holdfast.dev/service';
+/** The label on the Secrets that `secret set` has written. Only those are listed and backed up. */
+export const SECRET_LABEL = 'holdfast.dev/secret';
 /** The label that holds a node's zone. */
 export const ZONE_LABEL = 'topology.kubernetes.io/zone';
 
@@ -48,6 +50,8 @@ export const ANNOTATIONS = {
   hold: 'holdfast.dev/hold',
   /** On an App: the location of the archive that this staging copy was restored from, and must never write to. */
   copyOf: 'holdfast.dev/copy-of',
+  /** On the backup's Secret: a digest of the key that was last exported. */
+  keyExported: 'holdfast.dev/key-exported',
   /** On an App: `true` deletes the data and passwords together with the App. */
   deleteData: 'holdfast.dev/delete-data',
 } as const;

@@ -1,11 +1,12 @@
 /** Converts the backup pod and its report into an observation. Pure. */
 import type { App } from '../../../app/model.ts';
 import { observedBackup } from '../../../backup/report.ts';
+import { shortDigest } from '../../../base/digest.ts';
 import type { BackupObservation } from '../../observation.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { REPORT_KEY } from '../objects/backup-objects.ts';
-import { namesOf } from '../objects/names.ts';
-import { time, type ConfigMap, type Pod } from './kinds.ts';
+import { ANNOTATIONS, namesOf } from '../objects/names.ts';
+import { time, type ConfigMap, type Pod, type Secret } from './kinds.ts';
 import { podProblem } from './pod-problem.ts';
 
 /** How long a pod may wait for a node, a volume or its image before that counts as a failure, in ms. */
@@ -26,11 +27,24 @@ export function observeBackup(
         metadata.labels?.['app.kubernetes.io/name'] === 'backup' && metadata.deletionTimestamp === undefined,
     );
   const createdAt = time((pod ?? map)?.metadata.creationTimestamp);
-  return observedBackup(
+  const observed = observedBackup(
     map?.data?.[REPORT_KEY],
     { to: backup.to, startedAt: createdAt, problem: problemOf(pod, now - (createdAt ?? now)) },
     now,
   );
+  const secret = view.get<Secret>('Secret', { ...ref, name: namesOf(ref.name).backup });
+  return secret === undefined || backup.encrypt.length > 0
+    ? observed
+    : { ...observed, keyExported: isKeyExported(secret) };
+}
+
+/** The annotation names its key, so a new key has to be exported again. */
+export function exportMark({ data }: Secret): string {
+  return shortDigest(data?.['key'] ?? '');
+}
+
+export function isKeyExported(secret: Secret): boolean {
+  return secret.metadata.annotations?.[ANNOTATIONS.keyExported] === exportMark(secret);
 }
 
 function problemOf(pod: Pod | undefined, age: number): string | undefined {

@@ -12,6 +12,7 @@ import { logFile } from '../instances/machine-instances.ts';
 import { BACKUP, type ProcessRecord } from '../processes/process-record.ts';
 import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';
 import { backupFiles } from './backup-files.ts';
+import { isKeyExported } from './key-files.ts';
 import type { ResolvedBackup } from './resolve-backup.ts';
 import { stoppedServices } from './stopped-services.ts';
 
@@ -30,6 +31,12 @@ export class MachineBackup {
 
   /** @param prepared undefined for an application without backups */
   async observe(prepared: ResolvedBackup | undefined): Promise<BackupObservation | undefined> {
+    const observed = await this.#observeProcess(prepared);
+    if (observed === undefined || prepared?.settings.encrypt.length !== 0) return observed;
+    return { ...observed, ...defined({ keyExported: await isKeyExported(this.#deps.state) }) };
+  }
+
+  async #observeProcess(prepared: ResolvedBackup | undefined): Promise<BackupObservation | undefined> {
     const { table, state } = this.#deps;
     const record = table.get(BACKUP);
     if (prepared === undefined) return record && { state: 'stopping', to: '', due: 'stop' };

@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import { isBucket } from '../../../app/backup-location.ts';
 import type { App } from '../../../app/model.ts';
 import { requireZstd } from '../../../backup/archive/sealing.ts';
+import { emptyStartRefusal } from '../../../backup/messages.ts';
 import {
   backupSettings,
   CLOUD_VARIABLES,
@@ -10,13 +11,14 @@ import {
   KEY_SEED_BYTES,
   type BackupSettings,
 } from '../../../backup/settings.ts';
-import { UserError } from '../../../base/errors.ts';
+import { OperationError, UserError } from '../../../base/errors.ts';
 import { readIfThere } from '../../../base/files.ts';
 import { requireProgram } from '../../../base/programs.ts';
 import type { MachineContext } from '../instances/environment.ts';
 import { generatedSecret, userSecret } from '../state/secret-store.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 import { backupFiles, KEY_SEED } from './backup-files.ts';
+import { hasHadData } from './database-traces.ts';
 
 export interface ResolvedBackup {
   readonly settings: BackupSettings;
@@ -36,6 +38,18 @@ export async function resolveBackup(app: App, context: MachineContext): Promise<
     requireProgram(program, context.shell['PATH'] ?? '');
   await generatedSecret(context.state, KEY_SEED, KEY_SEED_BYTES);
   return { settings, env: await storeVariables(app, settings, context) };
+}
+
+/** Keeps a database that has never had data from starting beside a backup. Any other never waits for its store. */
+export async function refuseEmptyStart(
+  backup: ResolvedBackup | undefined,
+  state: StateFolder,
+): Promise<void> {
+  if (backup === undefined || hasHadData(state)) return;
+  const { settings, env } = backup;
+  const finding = await (await import('../../../backup/inspect-archive.ts')).inspectArchive(settings, env);
+  const refusal = emptyStartRefusal(settings.to, finding);
+  if (refusal !== undefined) throw new (finding.state === 'unknown' ? OperationError : UserError)(refusal);
 }
 
 /** Returns whether this is a staging copy that was restored from that location. */

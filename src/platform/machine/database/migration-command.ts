@@ -16,6 +16,8 @@ import type { ProcessTable } from '../processes/process-table.ts';
 import { workingFolder } from '../instances/working-folder.ts';
 import { serviceEnvironment, type Endpoints } from '../instances/service-environment.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
+import type { StateFolder } from '../state/state-folder.ts';
+import { notingCommandEnd } from './command-end.ts';
 
 /** The id of its process and the name of its log. */
 export const MIGRATIONS = 'migrations';
@@ -33,6 +35,8 @@ export interface MigrationCommand {
   readonly env: Readonly<Record<string, string>>;
   /** The migrator's database URL. */
   readonly url: string;
+  /** Where the end of each run is noted. It is unset without backups. */
+  readonly notedIn?: StateFolder;
 }
 
 /** @param endpoints must use the migrator's account */
@@ -50,7 +54,8 @@ export async function migrationCommand(
   const id = shortDigest(
     JSON.stringify([run, entries, ...(service.workingDir === undefined ? [] : [service.workingDir])]),
   );
-  return { id, run, folder: workingFolder(service, context.folder), env, url };
+  const noted = app.backup && { notedIn: context.state };
+  return { id, run, folder: workingFolder(service, context.folder), env, url, ...noted };
 }
 
 export interface MigrationCommandContext {
@@ -94,12 +99,15 @@ export async function runMigrationCommand(
   const before = await sizeOf(output);
   const text = await withMigrationLocks({ url: command.url, signal, progress }, async ({ connection }) => {
     await requireNoHold(connection);
-    const { env, folder } = command;
-    await table.start(
-      { id: MIGRATIONS, host: '', port: 0 },
-      { ...shellCommand(command.run), env, cwd: folder, output },
-    );
-    await supervise(table, run, () => outputSince(output, before));
+    const { env, folder, notedIn } = command;
+    const start = async (): Promise<void> => {
+      await table.start(
+        { id: MIGRATIONS, host: '', port: 0 },
+        { ...shellCommand(command.run), env, cwd: folder, output },
+      );
+      await supervise(table, run, () => outputSince(output, before));
+    };
+    await (notedIn === undefined ? start() : notingCommandEnd(notedIn, connection, start));
     return table.get(MIGRATIONS)?.exit;
   });
   signal.throwIfAborted();

@@ -1,0 +1,116 @@
+/** The part of `restore --from` and `--into` that is a deployment. It goes through `deploy`'s own steps. */
+import type { App } from '../../../app/model.ts';
+import { appFromData } from '../../../app/parse.ts';
+import { NOT_RESTORED_YET } from '../../../backup/messages.ts';
+import { CREDENTIAL_KEYS } from '../../../backup/settings.ts';
+import { UserError } from '../../../base/errors.ts';
+import { valueAt } from '../../../base/raw-value.ts';
+import { isNotFound } from '../../../kube/kube-error.ts';
+import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
+import { ANNOTATIONS, APP_LABEL } from '../../../platform/kubernetes/objects/names.ts';
+import type { AppObject } from '../../../platform/kubernetes/observe/kinds.ts';
+import type { Target } from '../../app-client.ts';
+import type { RebuildRequest } from '../../backup/backup-access.ts';
+import { keepCredentials } from '../../backup/saved-secrets.ts';
+import { deployApp } from '../../deploy.ts';
+import { targetFlags } from '../../problems.ts';
+import { changeApp } from '../app-access.ts';
+import type { ClusterApp } from '../connection.ts';
+import { loadClusterFile } from '../deploy/cluster-file.ts';
+import { otherOwner } from '../down-blocker.ts';
+import { clusterSecrets } from '../secrets.ts';
+import { holdToDeployWith, lacksDatabase } from './starting-point.ts';
+
+/** Returns undefined also where Holdfast is not installed yet. */
+export function findApp({ client, ref }: ClusterApp): Promise<AppObject | undefined> {
+  return client.get<AppObject>(RESOURCE_TYPES.App, ref).catch((error: unknown) => {
+    if (isNotFound(error)) return undefined;
+    throw error;
+  });
+}
+
+/** An App that Helm or a GitOps tool manages keeps its spec. */
+export async function desiredApp(live: AppObject | undefined, target: Target): Promise<App> {
+  return isManagedElsewhere(live) ? appFromData(live?.spec) : (await loadClusterFile(target)).app;
+}
+
+function isManagedElsewhere(live: AppObject | undefined): boolean {
+  return live !== undefined && otherOwner(live.metadata) !== undefined;
+}
+
+export interface Destination {
+  readonly cluster: ClusterApp;
+  readonly app: App;
+  readonly live: AppObject | undefined;
+  /** The namespace of the installation whose backup this is. */
+  readonly original: string;
+  /** The archive of which the App is a staging copy. */
+  readonly copyOf: string | undefined;
+}
+
+/**
+ * Makes sure that there is a backup pod which can read the archive.
+ * @returns what is left to do once the data is restored
+ */
+export async function deployForRestore(
+  destination: Destination,
+  { registry }: RebuildRequest,
+  given: Target,
+): Promise<() => Promise<void>> {
+  const { cluster, live, original, copyOf } = destination;
+  const { client, ref } = cluster;
+  const target = { ...given, namespace: ref.namespace };
+  const hold = holdToDeployWith(live, await hasDatabaseVolumes(cluster));
+  if (copyOf !== undefined) requireCopy(destination, hold);
+  await requireCredentials(destination, target);
+  const deploy = async (): Promise<void> => {
+    if (isManagedElsewhere(live))
+      return target.notify(`Another tool manages ${ref.name}, so its spec stays as it is.`);
+    await deployApp(target, { registry, createNamespace: live === undefined, restore: { hold, original } });
+  };
+  if (hold === undefined && copyOf === undefined && valueAt(live?.spec, 'backup') !== undefined)
+    return deploy;
+  if (live !== undefined && hold !== undefined) await annotate(cluster, ANNOTATIONS.hold, hold);
+  await deploy();
+  // This is a patch, because the next deploy would remove what has been applied.
+  if (copyOf !== undefined) await annotate({ client, ref }, ANNOTATIONS.copyOf, copyOf);
+  return () => Promise.resolve();
+}
+
+export async function annotate({ client, ref }: ClusterApp, name: string, value: string): Promise<void> {
+  await changeApp(client, ref, ({ metadata }) =>
+    metadata.annotations?.[name] === value ? undefined : { annotations: { [name]: value } },
+  );
+}
+
+async function hasDatabaseVolumes({ client, ref }: ClusterApp): Promise<boolean> {
+  const selector = {
+    namespace: ref.namespace,
+    labelSelector: `${APP_LABEL}=${ref.name},app.kubernetes.io/name=database`,
+  };
+  return (await client.list(RESOURCE_TYPES.PersistentVolumeClaim, selector)).items.length > 0;
+}
+
+function requireCopy({ cluster: { ref }, live, copyOf }: Destination, hold: string | undefined): void {
+  const isNew = hold === NOT_RESTORED_YET && (live === undefined || lacksDatabase(live));
+  if (isNew || live?.metadata.annotations?.[ANNOTATIONS.copyOf] === copyOf) return;
+  throw new UserError(
+    `${ref.name} in ${ref.namespace} is not a staging copy of this backup. Choose another namespace for --into`,
+  );
+}
+
+/** The backup pod does not start without them, and only it can read the other secrets. */
+export async function requireCredentials(
+  { cluster: { client, ref }, app }: Pick<Destination, 'cluster' | 'app'>,
+  target: Target,
+): Promise<void> {
+  if (await keepCredentials(clusterSecrets({ client, namespace: ref.namespace }), app, target)) return;
+  throw new UserError(
+    [
+      `the namespace ${ref.namespace} lacks the store's credentials, so nothing was changed. Export ${CREDENTIAL_KEYS.join(' and ')} in this shell, or set them:`,
+      ...CREDENTIAL_KEYS.map(
+        (key) => `  holdfast secret set ${app.backup?.secret} ${key}${targetFlags(target)}`,
+      ),
+    ].join('\n'),
+  );
+}

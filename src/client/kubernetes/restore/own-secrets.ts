@@ -1,0 +1,45 @@
+/** Writes an archive's values into the Secrets that the controller has generated. */
+import type { ApplicationState } from '../../../backup/archive/application-state.ts';
+import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
+import { clusterCheckpoints } from '../../../platform/kubernetes/ledger-checkpoints.ts';
+import { FORMER_KEYS } from '../../../platform/kubernetes/objects/backup-objects.ts';
+import { APP_LABEL, namesOf } from '../../../platform/kubernetes/objects/names.ts';
+import type { Secret } from '../../../platform/kubernetes/observe/kinds.ts';
+import type { ClusterApp } from '../connection.ts';
+
+/** A new key restarts the backup pod. */
+export async function writeKey(
+  { client, ref }: ClusterApp,
+  { key, formerKeys = [] }: ApplicationState,
+): Promise<void> {
+  const stringData = { key, [FORMER_KEYS]: formerKeys.join('\n') };
+  await client.mergePatch(RESOURCE_TYPES.Secret, { ...ref, name: namesOf(ref.name).backup }, { stringData });
+}
+
+/**
+ * Only the keys that the Secret has are set.
+ * @returns whether a value has changed
+ */
+export async function writeValues(
+  { client, ref }: ClusterApp,
+  name: string,
+  values: Readonly<Record<string, string>>,
+): Promise<boolean> {
+  const present = (await client.get<Secret>(RESOURCE_TYPES.Secret, { ...ref, name }))?.data ?? {};
+  const changed = Object.entries(values)
+    .map(([key, value]) => [key, Buffer.from(value).toString('base64')] as const)
+    .filter(([key, value]) => (present[key] ?? value) !== value);
+  if (changed.length > 0)
+    await client.mergePatch(RESOURCE_TYPES.Secret, { ...ref, name }, { data: Object.fromEntries(changed) });
+  return changed.length > 0;
+}
+
+/** Its processes read their key once. Without checkpoints, each log gets a new origin. */
+export async function restartLedger({ client, ref }: ClusterApp): Promise<void> {
+  const { namespace, name } = ref;
+  const store = clusterCheckpoints(client, { namespace, name: namesOf(name).ledger });
+  const labelSelector = `${APP_LABEL}=${name},app.kubernetes.io/name=ledger`;
+  for (const { metadata } of (await client.list(RESOURCE_TYPES.Pod, { namespace, labelSelector })).items)
+    await client.remove(RESOURCE_TYPES.Pod, metadata, { gracePeriodSeconds: 1 });
+  await store.replace([...(await store.load())].map(([log, before]) => ({ log, before, after: undefined })));
+}

@@ -1,0 +1,236 @@
+/**
+ * Restores a whole installation on a cluster. A missing App is deployed with a hold, which keeps the services from starting on the
+ * empty database. Its backup pod then reads the archive, and the data is swapped in as in any other restore. The hold ends last, so
+ * a restore that was killed is resumed by running it again.
+ */
+import { isBucket } from '../../../app/backup-location.ts';
+import type { App } from '../../../app/model.ts';
+import { appFromData } from '../../../app/parse.ts';
+import type { ApplicationState } from '../../../backup/archive/application-state.ts';
+import { NOT_RESTORED_YET } from '../../../backup/messages.ts';
+import { defined } from '../../../base/defined.ts';
+import { UserError } from '../../../base/errors.ts';
+import { timeText } from '../../../base/format.ts';
+import { isMap } from '../../../base/raw-value.ts';
+import { shellWord } from '../../../base/shell-command.ts';
+import { holdReason } from '../../../database/migration-hold.ts';
+import { locationInPod } from '../../../platform/kubernetes/objects/backup-objects.ts';
+import { ANNOTATIONS, namesOf } from '../../../platform/kubernetes/objects/names.ts';
+import type { AppObject } from '../../../platform/kubernetes/observe/kinds.ts';
+import type { Target } from '../../app-client.ts';
+import {
+  noBackup,
+  type BackupAccess,
+  type Rebuild,
+  type RebuildRequest,
+  type ShowProgress,
+} from '../../backup/backup-access.ts';
+import { isKeyAtHand, setMissingSecrets } from '../../backup/saved-secrets.ts';
+import { acceptData } from '../../database/accept-data.ts';
+import { switchPrimary } from '../../database/switchover.ts';
+import { targetFlags } from '../../problems.ts';
+import { changeApp, readApp } from '../app-access.ts';
+import { clusterBackup, inBackupPod, noteKeyExported } from '../backup.ts';
+import { findClusterApp, type ClusterApp } from '../connection.ts';
+import { clusterDatabase } from '../database.ts';
+import { connectKubernetes } from '../kubernetes-client.ts';
+import { clusterSecrets } from '../secrets.ts';
+import { annotate, deployForRestore, desiredApp, findApp, requireCredentials } from './deploy-for-restore.ts';
+import { restartLedger, writeKey, writeValues } from './own-secrets.ts';
+import { untilBackupPod, untilDatabase, untilReleased, type Waiter } from './restore-waits.ts';
+import { lacksDatabase, restoreHold } from './starting-point.ts';
+
+type Source = Rebuild['source'] & { readonly isReadOnly: boolean };
+
+interface Prepared {
+  readonly cluster: ClusterApp;
+  readonly app: App;
+  readonly source: Source;
+  /** Applies the file, if that has to wait for the data. */
+  readonly finishDeploy: () => Promise<void>;
+}
+
+/** Returns undefined if the request is for the database of a running application. */
+export async function clusterRebuild(
+  target: Target,
+  request: RebuildRequest,
+  progress: ShowProgress,
+): Promise<Rebuild | undefined> {
+  const own = await findClusterApp(target);
+  const isDeployment = (request.from ?? request.into) !== undefined && request.secrets !== true;
+  const prepared = await (isDeployment ? deployed : asItIs)(own, request, target);
+  if (prepared === undefined) return undefined;
+  const { cluster, app, source } = prepared;
+  const { client, ref } = cluster;
+  const access =
+    request.into === undefined ? await clusterBackup(cluster, target) : inBackupPod(app, cluster, target);
+  const restorer = new Restorer(prepared, access, request, { ...target, namespace: ref.namespace });
+  await untilBackupPod({ cluster, target, progress }, access);
+  const isEmpty = restoreHold(await readApp(client, ref)) === NOT_RESTORED_YET;
+  return {
+    app,
+    run: access.run.bind(access),
+    source,
+    secrets: clusterSecrets({ client, namespace: ref.namespace }),
+    effect:
+      isEmpty || request.secrets === true
+        ? undefined
+        : `The database and the generated secrets of ${app.name} in ${ref.namespace} are replaced.`,
+    restore: (planned, state, show) => restorer.restore(planned, state, show),
+    restoreSecrets: (state, show) => restorer.restoreSecrets(state, show),
+  };
+}
+
+async function deployed(own: ClusterApp, request: RebuildRequest, target: Target): Promise<Prepared> {
+  const { into } = request;
+  const original = own.ref.namespace;
+  const cluster = { ...own, ref: { ...own.ref, namespace: into ?? original } };
+  const live = await findApp(cluster);
+  const app = await desiredApp(live, target);
+  const source = await sourceOf(app, request, own, target);
+  const destination = { cluster, app, live, original, copyOf: into && source.from };
+  return { cluster, app, source, finishDeploy: await deployForRestore(destination, request, target) };
+}
+
+/** Returns undefined for an App whose database can take the restored data while it runs. */
+async function asItIs(
+  cluster: ClusterApp,
+  request: RebuildRequest,
+  target: Target,
+): Promise<Prepared | undefined> {
+  const live = await findApp(cluster);
+  if (live === undefined) {
+    const [{ name, namespace }, flags] = [cluster.ref, targetFlags(target)];
+    throw new UserError(
+      `there is no App "${name}" in the namespace "${namespace}". If its volumes are still there: holdfast deploy${flags}\n` +
+        `If they are lost too: holdfast restore --from LOCATION --key FILE${flags}`,
+    );
+  }
+  if (request.secrets !== true && !lacksDatabase(live)) return undefined;
+  const app = appFromData(live.spec);
+  const source = await sourceOf(app, request, cluster, target);
+  await requireCredentials({ cluster, app }, target);
+  return { cluster, app, source, finishDeploy: () => Promise.resolve() };
+}
+
+class Restorer {
+  readonly #prepared: Prepared;
+  readonly #access: BackupAccess;
+  readonly #request: RebuildRequest;
+  readonly #target: Target;
+
+  constructor(prepared: Prepared, access: BackupAccess, request: RebuildRequest, target: Target) {
+    [this.#prepared, this.#access, this.#request, this.#target] = [prepared, access, request, target];
+  }
+
+  async restore(
+    ...[planned, state, progress]: Parameters<Rebuild['restore']>
+  ): ReturnType<Rebuild['restore']> {
+    const { cluster, app, finishDeploy } = this.#prepared;
+    const waiter = { cluster, target: this.#target, progress };
+    // The key is needed to continue the archive. The other secrets wait for the swap.
+    const seed = await this.#writeKey(state);
+    await this.#startDatabase(waiter);
+    await untilBackupPod(waiter, this.#access, seed);
+    const restored = await this.#access.run('restore', planned, progress);
+    if (state !== null) await this.#writeSecrets(state);
+    if (app.ledger !== undefined) await restartLedger(cluster);
+    const { isHeld = planned.holdsMigrations } = restored;
+    const hold = isHeld ? holdReason(timeText(planned.plan.time)) : undefined;
+    const database = clusterDatabase(cluster, this.#target);
+    // A Job that was deleted while no hold stands would run again at once.
+    if (isHeld) await database.holdMigrationCommand(hold);
+    await database.rerunMigrations();
+    if (this.#request.into !== undefined) await changeApp(cluster.client, cluster.ref, withoutBackup);
+    await database.holdMigrationCommand(hold);
+    await finishDeploy();
+    await untilReleased(waiter);
+    return restored;
+  }
+
+  async restoreSecrets(state: ApplicationState, progress: ShowProgress): Promise<void> {
+    const { cluster } = this.#prepared;
+    const seed = await this.#writeKey(state);
+    if (await this.#writeSecrets(state)) await restartLedger(cluster);
+    await untilBackupPod({ cluster, target: this.#target, progress }, this.#access, seed);
+  }
+
+  /** @returns the seed that the backup pod is about to have */
+  async #writeKey(state: ApplicationState | null): Promise<string | undefined> {
+    const { cluster, source } = this.#prepared;
+    if (state === null || source.isReadOnly) return undefined;
+    await writeKey(cluster, state);
+    if (isKeyAtHand(state, this.#request.identities)) await noteKeyExported(cluster);
+    return state.key;
+  }
+
+  /** @returns whether the ledger has another key now */
+  async #writeSecrets({ generated, secrets, ledgerKey }: ApplicationState): Promise<boolean> {
+    const { cluster } = this.#prepared;
+    const { client, ref } = cluster;
+    const names = namesOf(ref.name);
+    await writeValues(cluster, names.generated, generated);
+    // A staging copy gets neither the user's secrets nor a key with which it could sign for the original.
+    if (this.#request.into !== undefined) return false;
+    await setMissingSecrets(clusterSecrets({ client, namespace: ref.namespace }), secrets);
+    return writeValues(cluster, names.ledger, defined({ key: ledgerKey }));
+  }
+
+  /**
+   * Restored data is swapped into a running primary, so servers that refuse their volumes are made to start on what they have. The
+   * hold keeps that out of the archive and away from the services, and the swap keeps it beside the restored data.
+   */
+  async #startDatabase(waiter: Waiter): Promise<void> {
+    const { cluster, target, progress } = waiter;
+    const server = await untilDatabase(waiter, true);
+    if (server === undefined) return;
+    await annotate(cluster, ANNOTATIONS.hold, NOT_RESTORED_YET);
+    await untilBackupPod(waiter, this.#access);
+    progress(`starting ${server} for the restored data`);
+    const client = await connectKubernetes(target);
+    if (!(await acceptData(client, server, target))) await switchPrimary(client, server, target);
+    await untilDatabase(waiter, false);
+  }
+}
+
+async function sourceOf(
+  { backup }: App,
+  request: RebuildRequest,
+  original: ClusterApp,
+  target: Target,
+): Promise<Source> {
+  if (backup === undefined) throw noBackup();
+  const { from = backup.to, into, identities, endpoint, region } = request;
+  if ((endpoint ?? region) !== undefined)
+    throw new UserError(
+      'on a cluster the backup pod reads the archive, so set backup.endpoint and backup.region in the file',
+    );
+  if (!isBucket(from) && isBucket(backup.to))
+    throw new UserError(
+      `a cluster cannot read the folder ${from}. Copy it to the bucket first, such as: aws s3 sync ${shellWord(from)} ${backup.to}`,
+    );
+  if (into === undefined)
+    return {
+      from: locationInPod(from),
+      identities,
+      isReadOnly: locationInPod(from) !== locationInPod(backup.to),
+    };
+  if (into === original.ref.namespace)
+    throw new UserError("--into needs another namespace than the application's own");
+  if (!isBucket(from))
+    throw new UserError('--into needs a backup in S3, because another namespace cannot mount its volume');
+  // The original may be gone, and the user may have named a key instead.
+  const key = await clusterBackup(original, target)
+    .then((access) => access.run('key', {}))
+    .catch(() => undefined);
+  return {
+    from: locationInPod(from),
+    identities: [...identities, ...(key === undefined ? [] : [key])],
+    isReadOnly: true,
+  };
+}
+
+function withoutBackup({ spec }: AppObject): { spec: object } {
+  const { backup: _, ...rest } = isMap(spec) ? spec : {};
+  return { spec: rest };
+}

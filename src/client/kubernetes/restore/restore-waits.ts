@@ -1,0 +1,108 @@
+/** What a restore waits for on a cluster. Each wait says what is in its way. */
+import { identityOf } from '../../../backup/archive/keys.ts';
+import { NOT_REPLACED_YET, NOT_RESTORED_YET } from '../../../backup/messages.ts';
+import { SETTINGS_VARIABLE } from '../../../backup/settings.ts';
+import { messageOf, OperationError, UserError } from '../../../base/errors.ts';
+import { pollUntil } from '../../../base/poll.ts';
+import { isDataLost } from '../../../database/recovery/lost-data.ts';
+import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
+import { APP_LABEL } from '../../../platform/kubernetes/objects/names.ts';
+import type { AppObject, Pod } from '../../../platform/kubernetes/observe/kinds.ts';
+import { podProblem } from '../../../platform/kubernetes/observe/pod-problem.ts';
+import { appCondition } from '../../../platform/kubernetes/observe/readiness.ts';
+import type { Target } from '../../app-client.ts';
+import type { BackupAccess, ShowProgress } from '../../backup/backup-access.ts';
+import { readApp } from '../app-access.ts';
+import { statusOfApp } from '../app-status.ts';
+import { backupPod } from '../backup.ts';
+import type { ClusterApp } from '../connection.ts';
+import { restoreHold } from './starting-point.ts';
+
+/** How long a pod may take to start, in ms. */
+const START = { interval: 500, timeout: 600_000 };
+
+export interface Waiter {
+  readonly cluster: ClusterApp;
+  readonly target: Target;
+  readonly progress: ShowProgress;
+}
+
+/** @param obstacle returns what is still in the way */
+async function until(
+  { cluster: { client, ref }, target, progress }: Waiter,
+  obstacle: (object: AppObject) => Promise<string | undefined> | string | undefined,
+): Promise<void> {
+  let waitsFor: string | undefined;
+  const isOver = async (): Promise<boolean> => {
+    const object = await readApp(client, ref);
+    const unseen = statusOfApp(object).waiting.find(({ part }) => part === 'application');
+    const stalled = appCondition(object, 'Stalled');
+    if (unseen === undefined && stalled?.reason === 'InvalidSpec')
+      throw new UserError(`${stalled.message}\nThen run the command again to resume.`);
+    waitsFor = unseen === undefined ? await obstacle(object) : `the controller: ${unseen.reason}`;
+    if (waitsFor !== undefined) progress(`waiting for ${waitsFor}`);
+    return waitsFor === undefined;
+  };
+  if (!(await pollUntil(isOver, { ...START, signal: target.interrupted })))
+    throw new OperationError(`the restore still waits for ${waitsFor}\nRun the command again to resume.`);
+}
+
+/** A pod that cannot start explains more than the state of its component does. */
+async function podTrouble({ client, ref }: ClusterApp, components: string): Promise<string | undefined> {
+  const labelSelector = `${APP_LABEL}=${ref.name},app.kubernetes.io/name in (${components})`;
+  const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, { namespace: ref.namespace, labelSelector });
+  return items
+    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+    .flatMap((pod) => {
+      const problem = podProblem(pod, new Set());
+      return problem === undefined ? [] : [`pod ${pod.metadata.name}: ${problem.text}`];
+    })[0];
+}
+
+/**
+ * Waits for the pod that will not be replaced in the middle of an operation.
+ * @param seed the backup key that it must have
+ */
+export function untilBackupPod(waiter: Waiter, access: BackupAccess, seed?: string): Promise<void> {
+  const { cluster } = waiter;
+  return until(waiter, async (object) => {
+    const pod = await backupPod(cluster).catch(unlessStarting);
+    if (pod instanceof Error) return `the backup pod: ${(await podTrouble(cluster, 'backup')) ?? 'starting'}`;
+    if (restoreHold(object) === NOT_RESTORED_YET && !isPaused(pod)) return 'the backup pod: being replaced';
+    const key = await access.run('key', {}).catch(unlessStarting);
+    if (key instanceof Error) return `the backup pod: ${messageOf(key)}`;
+    return seed === undefined || key === identityOf(seed) ? undefined : 'the backup pod: getting its key';
+  });
+}
+
+function isPaused({ spec }: Pod): boolean {
+  const settings = spec.containers?.[0]?.env?.find(({ name }) => name === SETTINGS_VARIABLE);
+  return settings?.value?.includes('"pause":') === true;
+}
+
+function unlessStarting(error: unknown): Error {
+  if (error instanceof UserError || !(error instanceof Error)) throw error;
+  return error;
+}
+
+/** @returns the first server's id if the database refuses the data that it has, and undefined once it is ready */
+export async function untilDatabase(waiter: Waiter, mayBeLost: boolean): Promise<string | undefined> {
+  let lost: string | undefined;
+  await until(waiter, async (object) => {
+    const { database, waiting } = statusOfApp(object);
+    lost = mayBeLost && isDataLost(database.problem) ? database.members?.[0]?.id : undefined;
+    if (database.state === 'ready' || lost !== undefined) return undefined;
+    const reasons = waiting.filter(({ part }) => part === 'database').map(({ reason }) => reason);
+    const trouble = await podTrouble(waiter.cluster, 'database,database-trial');
+    return `the database: ${trouble ?? (reasons.join('; ') || 'starting')}`;
+  });
+  return lost;
+}
+
+/** Until then, the App's status says that it is failing. */
+export function untilReleased(waiter: Waiter): Promise<void> {
+  return until(waiter, (object) => {
+    const { problem } = statusOfApp(object).migrations;
+    return problem === NOT_RESTORED_YET || problem === NOT_REPLACED_YET ? 'the controller' : undefined;
+  });
+}

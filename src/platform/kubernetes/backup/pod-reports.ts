@@ -1,0 +1,58 @@
+/** What the backup pod and the controller tell each other through the backup's ConfigMap. */
+import { inspectArchive } from '../../../backup/inspect-archive.ts';
+import type { Installation } from '../../../backup/installation.ts';
+import type { KubeClient } from '../../../kube/kube-client.ts';
+import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
+import { FINDING_KEY, MIGRATED_KEY, REPORT_KEY } from '../objects/backup-objects.ts';
+import { namesOf } from '../objects/names.ts';
+import type { ConfigMap } from '../observe/kinds.ts';
+import { subjectOf, type PodFinding } from './empty-start.ts';
+
+type Dependencies = Pick<Installation, 'settings' | 'env' | 'servers'>;
+
+export class PodReports {
+  readonly #client: KubeClient;
+  readonly #deps: Dependencies;
+  /** The pod may only patch the ConfigMap, so it knows it from the last response. */
+  #known: ConfigMap | undefined;
+  #finding: PodFinding = { state: 'pending' };
+  #inspection: Promise<void> | undefined;
+  #hasDatabase = false;
+
+  constructor(client: KubeClient, deps: Dependencies) {
+    [this.#client, this.#deps] = [client, deps];
+  }
+
+  async report(text: string): Promise<void> {
+    await this.#write({ [REPORT_KEY]: text, [FINDING_KEY]: JSON.stringify(this.#finding) });
+    // The next report repeats what has failed.
+    this.#inspection ??= this.#inspect()
+      .catch(() => undefined)
+      .finally(() => (this.#inspection = undefined));
+  }
+
+  /** Returns when `migrations.run` last ended, in ms since the epoch, if that is known. */
+  async migrated(): Promise<number | undefined> {
+    if (this.#known === undefined) await this.#write({}).catch(() => undefined);
+    const text = this.#known?.data?.[MIGRATED_KEY];
+    return text === undefined ? undefined : Number(text);
+  }
+
+  /** Only a new database waits for the finding, so the store is left alone once a server has responded. */
+  async #inspect(): Promise<void> {
+    const { settings, env, servers } = this.#deps;
+    if (this.#finding.state === 'empty' || this.#hasDatabase) return;
+    if (this.#finding.state !== 'pending') {
+      const asked = (await servers()).map((server) => server.describe());
+      this.#hasDatabase = await Promise.any(asked).then(Boolean, () => false);
+      if (this.#hasDatabase) return;
+    }
+    this.#finding = { ...(await inspectArchive(settings, env)), subject: subjectOf(settings) };
+    await this.#write({ [FINDING_KEY]: JSON.stringify(this.#finding) });
+  }
+
+  async #write(data: Readonly<Record<string, string>>): Promise<void> {
+    const ref = { namespace: this.#client.namespace, name: namesOf(this.#deps.settings.app).backup };
+    this.#known = await this.#client.mergePatch<ConfigMap>(RESOURCE_TYPES.ConfigMap, ref, { data });
+  }
+}
