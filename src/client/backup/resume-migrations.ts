@@ -1,9 +1,12 @@
+import { NOT_RESTORED_YET } from '../../backup/messages.ts';
+import { UserError } from '../../base/errors.ts';
 import { RELEASE_HOLD } from '../../database/migration-hold.ts';
 import { connect, disconnect } from '../../migration/connection/connect.ts';
 import type { AppClient } from '../app-client.ts';
 
 /** Ends the hold that a restore has put on the migrations. The caller then has them run. */
 export async function releaseMigrations(client: AppClient, signal: AbortSignal): Promise<void> {
+  if ((await client.status())?.migrations.problem === NOT_RESTORED_YET) throw new UserError(NOT_RESTORED_YET);
   const database = await client.database();
   await using access = await database.access();
   const target = await connect(access.url, signal);

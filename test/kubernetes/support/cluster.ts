@@ -57,6 +57,8 @@ export interface TestCluster extends AsyncDisposable {
   stopApiServer(): Promise<void>;
   /** Returns when it is ready. */
   startApiServer(): Promise<void>;
+  /** Destroys the cluster with its volumes and images, and starts an empty one at the same address. */
+  replace(nodes: number): Promise<void>;
   /** Ends the cluster and removes every trace of it, unless somebody else holds it. */
   end(): Promise<void>;
 }
@@ -175,6 +177,10 @@ function ownCluster(env: NodeJS.ProcessEnv, keeper: ChildProcess | undefined): T
     thawControllers: async () => void (await run(env, ['thaw-controllers'])),
     stopApiServer: async () => void (await run(env, ['stop-apiserver'])),
     startApiServer: async () => void (await run(env, ['start-apiserver'])),
+    async replace(nodes) {
+      await run(env, ['down']);
+      await run(env, ['up', '--nodes', String(nodes)]);
+    },
     end,
     [Symbol.asyncDispose]: end,
   };
@@ -213,6 +219,7 @@ async function foreignCluster(context: string): Promise<TestCluster> {
     thawControllers: refuse,
     stopApiServer: refuse,
     startApiServer: refuse,
+    replace: refuse,
     end,
     [Symbol.asyncDispose]: end,
   };

@@ -1,0 +1,43 @@
+/** Loses a machine twice, and follows docs/disaster-recovery.md: onto another machine, and then onto a cluster. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { loseMachine } from '../backup/shop.ts';
+import { MAIL_PASSWORD, pagesOf, RecoveringUser, type WikiContent } from './support/recovering-user.ts';
+
+describe('a lost machine', () => {
+  const resources = new AsyncDisposableStack();
+  let user: RecoveringUser;
+  let content: WikiContent;
+  before(async () => {
+    user = await RecoveringUser.start(resources);
+    user.place = 'machine';
+    await user.setSecrets();
+    await user.must('holdfast up --detach');
+    await user.untilBackedUp();
+    await user.follow('Before a disaster');
+    await user.write('a', 'b');
+    content = await user.content();
+  });
+  after(() => resources.disposeAsync());
+
+  it('comes back with one command', async () => {
+    await loseMachine(user.app);
+    await user.follow('The machine is lost');
+    assert.deepEqual(await user.content(), {
+      pages: pagesOf('a', 'b'),
+      token: content.token,
+      mail: MAIL_PASSWORD,
+    });
+    await user.untilBackedUp();
+    await user.follow('Afterwards');
+  });
+
+  it('comes back with one command on an empty cluster and an empty registry', async () => {
+    await user.write('c');
+    await loseMachine(user.app);
+    user.place = 'cluster';
+    await user.follow('The cluster or the namespace is lost');
+    assert.deepEqual(await user.content(), { ...content, pages: pagesOf('a', 'b', 'c') });
+    await user.untilBackedUp();
+  });
+});

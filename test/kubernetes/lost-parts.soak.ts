@@ -1,0 +1,76 @@
+/** Loses one part of an installation on a cluster at a time, and follows docs/disaster-recovery.md and the messages. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { until } from '../cluster/until.ts';
+import { pagesOf, PRODUCTION, RecoveringUser, type WikiContent } from './support/recovering-user.ts';
+
+const WITHIN = 300_000;
+const DATABASE = '--selector=app.kubernetes.io/name=database';
+
+describe('an installation on a cluster that loses', () => {
+  const resources = new AsyncDisposableStack();
+  let user: RecoveringUser;
+  let content: WikiContent;
+  const untilStatus = (pattern: RegExp): Promise<void> =>
+    until(`the status says ${pattern.source}`, WITHIN, async () =>
+      pattern.test((await user.run(`holdfast status ${PRODUCTION}`)).output),
+    );
+
+  before(async () => {
+    user = await RecoveringUser.start(resources);
+    await user.setSecrets();
+    await user.must('holdfast deploy production');
+    await user.untilBackedUp();
+    await user.follow('Before a disaster');
+    await user.write('a');
+    content = await user.content();
+    assert.deepEqual(content.pages, pagesOf('a'));
+  });
+  after(() => resources.disposeAsync());
+
+  it("the database's claims is told to restore, which works", async () => {
+    await user.kubectl('delete', 'pvc', DATABASE, '--wait=false');
+    await user.kubectl('delete', 'pod', DATABASE, '--grace-period=1');
+    await untilStatus(/holdfast restore --to latest/);
+    await user.follow("The database's data is lost");
+    assert.deepEqual(await user.content(), content);
+    await user.untilBackedUp();
+  });
+
+  it('its Secrets gets them back, and keeps its data', async () => {
+    await user.kubectl('delete', 'secret', 'mail', 'shop-generated', 'shop-backup');
+    await user.kubectl('wait', 'secret/shop-generated', 'secret/shop-backup', '--for=create');
+    await untilStatus(/another installation/);
+    await user.follow('A secret is lost, or the key has turned up');
+    assert.deepEqual(await user.content(), content);
+    await user.must(`holdfast backup now --take-over ${PRODUCTION}`);
+    await user.untilBackedUp();
+  });
+
+  it('its namespace is not deployed empty, and a restore that was killed resumes', async () => {
+    await user.kubectl('delete', 'namespace', 'shop');
+    await user.setCredentials();
+    await user.must(`holdfast secret set mail password ${PRODUCTION}`, 'newer');
+    const refused = await user.run('holdfast deploy production');
+    assert.equal(refused.code, 1, refused.output);
+    assert.match(refused.output, /an empty database is not started.*restore --from s3:.*another path/s);
+    assert.doesNotMatch(
+      await user.kubectl('get', 'statefulsets,deployments', '-o=name'),
+      /shop-database|shop-web/,
+    );
+
+    const restore = user.commandsOf('The cluster or the namespace is lost');
+    const isReading = Promise.withResolvers<void>();
+    user.s3.onRequest = (line) => void (/^GET .*mbstream/.test(line) && isReading.resolve());
+    const killed = user.run(restore.replace('holdfast restore', 'echo $$ > ~/pid; exec holdfast restore'));
+    await Promise.race([isReading.promise, killed]);
+    await user.must('kill -KILL "$(< ~/pid)"');
+    assert.equal((await killed).code, null);
+    assert.match(
+      (await user.run('holdfast deploy production')).output,
+      /is empty until a restore has finished/,
+    );
+    await user.must(restore);
+    assert.deepEqual(await user.content(), { ...content, mail: 'newer' });
+  });
+});
