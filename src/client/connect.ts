@@ -3,7 +3,8 @@
  * machine never loads the Kubernetes client.
  */
 import type { AppClient, LedgerAccess, Target } from './app-client.ts';
-import type { Rebuild, RebuildRequest, ShowProgress } from './backup/backup-access.ts';
+import type { ShowProgress } from './backup/backup-access.ts';
+import type { Rebuild, RebuildRequest } from './backup/rebuild.ts';
 import type { Finding } from './finding.ts';
 import type { OneOffCommand } from './one-off-command.ts';
 import type { SecretStore } from './secrets/secrets.ts';

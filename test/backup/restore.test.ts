@@ -49,6 +49,7 @@ describe('an application with backups in S3', () => {
       env: s3.env,
       files: { 'key.txt': identity },
     });
+    await app.pipe('5eCret', ['secret', 'set', 'mail', 'password']);
     await start(app);
   });
   after(async () => {
@@ -167,6 +168,11 @@ describe('an application with backups in S3', () => {
     const [greeting, key] = [await greetingOf(app), await signingKeyOf(app)];
     await loseMachine(app);
     const from = ['restore', '--from', `s3://${BUCKET}/shop`];
+    assertRefused(
+      await app.run(['up', '--detach']),
+      2,
+      /an empty database is not started[^]*restore --from s3:/,
+    );
     await app.write('other.txt', ageKey().identity);
     assertRefused(
       await app.run([...from, '--key', 'other.txt']),
@@ -182,6 +188,7 @@ describe('an application with backups in S3', () => {
     assert.equal(await idsIn(app), '1,2,3,4,5');
     assert.deepEqual([await greetingOf(app), await signingKeyOf(app)], [greeting, key]);
     assert.equal(await payloads(), 'kept,erased,new');
+    assert.equal(readFileSync(join(app.state.secrets, 'mail/password'), 'utf8'), '5eCret');
   });
 
   it('is backed up again afterwards, which the drill proves', async () => {

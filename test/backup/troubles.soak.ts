@@ -166,7 +166,10 @@ test('a second installation cannot write to the archive, unless it takes it over
   await start(first);
   await order(first, 1);
   const time = await mark(first);
-  await using second = await createShop({ backup: `to: ${archiveOf(first)}` });
+  // A database without data would not start beside the archive.
+  await using second = await createShop({ backup: false });
+  await must(second, 'up', '--detach');
+  await second.edit('migrations: {}', `migrations: {}\nbackup: { to: ${archiveOf(first)} }`);
   await second.run(['up', '--detach']);
   assert.match(
     (await untilBackup(second, 'failed')).problem ?? '',

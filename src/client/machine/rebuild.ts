@@ -37,49 +37,69 @@ import { ownRunningProcesses } from '../../platform/machine/processes/own-proces
 import { generatedSecret } from '../../platform/machine/state/secret-store.ts';
 import { controlSocket, stateFolder, type StateFolder } from '../../platform/machine/state/state-folder.ts';
 import type { Target } from '../app-client.ts';
-import { noBackup, type Rebuild, type RebuildRequest, type ShowProgress } from '../backup/backup-access.ts';
+import { noBackup, type ShowProgress } from '../backup/backup-access.ts';
+import type { Rebuild, RebuildRequest } from '../backup/rebuild.ts';
 import { isKeyAtHand, keepCredentials, setMissingSecrets } from '../backup/saved-secrets.ts';
 import type { AppFolder } from './app-folder.ts';
 import { inProcess, type LocalBackup } from './backup.ts';
 import { controlClient, unlessGone } from './control-client.ts';
 import { lockMachine } from './locked-machine.ts';
-import { machineSecrets } from './secrets.ts';
+import { secretsIn } from './secrets.ts';
 import { stopOnMachine } from './stop.ts';
+
+interface Destination extends AppFolder {
+  readonly isRunning: boolean;
+  /** It is a staging copy, which gets neither the user's secrets nor a key with which it could sign for the original. */
+  readonly isCopy: boolean;
+  /** It goes on writing to the archive. */
+  readonly continues: boolean;
+}
 
 /** Returns undefined if the request is for the database of a running application. */
 export async function machineRebuild(target: Target, request: RebuildRequest): Promise<Rebuild | undefined> {
-  const { from, into } = request;
+  const { from, into, secrets } = request;
   await bringFile(target, request);
   const { app, folder } = await loadApp(target.app, target.cwd);
   const own = { folder, state: stateFolder(folder) };
-  if ((from ?? into ?? request.secrets) === undefined && (await runsWithData(own.state))) return undefined;
-  const destination = into === undefined ? own : await stagingFolder(resolve(target.cwd, into), app, folder);
-  const { state } = destination;
-  await refuseOrphans(state);
-  const isRunning = await runs(state);
-  if (isRunning && into !== undefined) throw stillRunning(state);
+  if ((from ?? into ?? secrets) === undefined && (await runsWithData(own.state))) return undefined;
+  const place = into === undefined ? own : await stagingFolder(resolve(target.cwd, into), app, folder);
+  await refuseOrphans(place.state);
   const backup = await sourceOf(app, own, target, request);
   const location = backup.settings.to;
-  // Only an installation that continues the archive may write to it.
   const isCopy = into !== undefined || (await isOriginalsArchive(own.state, location));
   const continues = !isCopy && machineSettings(app, own)?.to === location;
-  const identities = [...request.identities, ...(await keysOf(own))];
-  const run = inProcess({ ...backup, state }, target);
-  const secrets = await machineSecrets({
-    ...target,
-    app: into === undefined ? target.app : destination.folder,
-  });
+  const destination = { ...place, isRunning: await runs(place.state), isCopy, continues };
+  const source = {
+    from: location,
+    identities: [...request.identities, ...(await keysOf(own))],
+    isReadOnly: !continues,
+  };
+  const access = {
+    app,
+    source,
+    run: inProcess({ ...backup, state: place.state }, target),
+    secrets: secretsIn(place.state),
+  };
+  return { ...access, ...changesOf(destination, access, request, target) };
+}
+
+function changesOf(
+  destination: Destination,
+  { app, source, run, secrets }: Pick<Rebuild, 'app' | 'source' | 'run' | 'secrets'>,
+  request: RebuildRequest,
+  target: Target,
+): Pick<Rebuild, 'effect' | 'restore' | 'restoreSecrets'> {
+  const { folder, state, isRunning, isCopy, continues } = destination;
   const aside = join(state.root, `before-restore-${compactTime(Date.now())}`);
   const lock = async (progress: ShowProgress): Promise<AsyncDisposable> => {
     if (isRunning) {
       progress('stopping the application');
       await stopOnMachine(target);
     }
-    const machine = await lockMachine({ ...destination, shell: target.env });
+    const machine = await lockMachine({ folder, state, shell: target.env });
     if (machine === undefined) throw stillRunning(state);
     return { [Symbol.asyncDispose]: () => machine.release() };
   };
-  // A staging copy gets neither the user's secrets nor a key with which it could sign for the original.
   const writeSecrets = async (saved: ApplicationState | null): Promise<void> => {
     await writeGenerated(state, saved?.generated ?? {});
     if (isCopy) return;
@@ -88,10 +108,6 @@ export async function machineRebuild(target: Target, request: RebuildRequest): P
     if (saved?.ledgerKey !== undefined) await writeSecret(ledgerFiles(state).seed, saved.ledgerKey);
   };
   return {
-    app,
-    run,
-    secrets,
-    source: { from: location, identities, isReadOnly: !continues },
     effect: effectOf(isRunning, request.secrets !== true && hasData(state) ? aside : undefined),
     async restoreSecrets(saved, progress) {
       await using _ = await lock(progress);
@@ -107,7 +123,7 @@ export async function machineRebuild(target: Target, request: RebuildRequest): P
       await rm(data, { recursive: true, force: true });
       if (continues) await writeKey(state, saved, request.identities);
       const restored = await run('restore', { ...planned, into: data }, progress);
-      if (isCopy) await writeFileSafely(backupFiles(state).original, location);
+      if (isCopy) await writeFileSafely(backupFiles(state).original, source.from ?? '');
       // The data goes first and the record last, so that no server starts on what a killed restore has left.
       await moveAside([state.database, state.databaseMembers], aside);
       await writeSecrets(saved);
@@ -185,7 +201,9 @@ async function stagingFolder(folder: string, app: App, original: string): Promis
   });
   if (copy.folder === original)
     throw new UserError(`--into needs another folder than that of ${app.name} itself`);
-  return { folder: copy.folder, state: stateFolder(copy.folder) };
+  const state = stateFolder(copy.folder);
+  if (await runs(state)) throw stillRunning(state);
+  return { folder: copy.folder, state };
 }
 
 function stillRunning({ root }: StateFolder): UserError {

@@ -5,13 +5,17 @@ import { join } from 'node:path';
 import { locateApp } from '../../app/locate.ts';
 import { isMissing, syncFolder } from '../../base/files.ts';
 import { checkStateFolder } from '../../platform/machine/state/open-state-folder.ts';
-import { stateFolder } from '../../platform/machine/state/state-folder.ts';
+import { stateFolder, type StateFolder } from '../../platform/machine/state/state-folder.ts';
 import type { Target } from '../app-client.ts';
 import type { SecretStore } from '../secrets/secrets.ts';
 
 export async function machineSecrets({ app, cwd }: Target): Promise<SecretStore> {
   const state = stateFolder((await locateApp(app, cwd)).folder);
   await checkStateFolder(state);
+  return secretsIn(state);
+}
+
+export function secretsIn(state: StateFolder): SecretStore {
   return {
     whenApplied: 'A running application gets it with the next `holdfast up`.',
     names: async () => (await namesIn(state.secrets)) ?? [],

@@ -10,7 +10,7 @@ import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import { ANNOTATIONS, APP_LABEL } from '../../../platform/kubernetes/objects/names.ts';
 import type { AppObject } from '../../../platform/kubernetes/observe/kinds.ts';
 import type { Target } from '../../app-client.ts';
-import type { RebuildRequest } from '../../backup/backup-access.ts';
+import type { RebuildRequest } from '../../backup/rebuild.ts';
 import { keepCredentials } from '../../backup/saved-secrets.ts';
 import { deployApp } from '../../deploy.ts';
 import { targetFlags } from '../../problems.ts';

@@ -12,19 +12,13 @@ import { defined } from '../../../base/defined.ts';
 import { UserError } from '../../../base/errors.ts';
 import { timeText } from '../../../base/format.ts';
 import { isMap } from '../../../base/raw-value.ts';
-import { shellWord } from '../../../base/shell-command.ts';
 import { holdReason } from '../../../database/migration-hold.ts';
 import { locationInPod } from '../../../platform/kubernetes/objects/backup-objects.ts';
 import { ANNOTATIONS, namesOf } from '../../../platform/kubernetes/objects/names.ts';
 import type { AppObject } from '../../../platform/kubernetes/observe/kinds.ts';
 import type { Target } from '../../app-client.ts';
-import {
-  noBackup,
-  type BackupAccess,
-  type Rebuild,
-  type RebuildRequest,
-  type ShowProgress,
-} from '../../backup/backup-access.ts';
+import { noBackup, type BackupAccess, type ShowProgress } from '../../backup/backup-access.ts';
+import type { Rebuild, RebuildRequest } from '../../backup/rebuild.ts';
 import { isKeyAtHand, setMissingSecrets } from '../../backup/saved-secrets.ts';
 import { acceptData } from '../../database/accept-data.ts';
 import { switchPrimary } from '../../database/switchover.ts';
@@ -39,8 +33,13 @@ import { annotate, deployForRestore, desiredApp, findApp, requireCredentials } f
 import { restartLedger, writeKey, writeValues } from './own-secrets.ts';
 import { untilBackupPod, untilDatabase, untilReleased, type Waiter } from './restore-waits.ts';
 import { lacksDatabase, restoreHold } from './starting-point.ts';
+import { uploadArchive } from './upload-archive.ts';
 
-type Source = Rebuild['source'] & { readonly isReadOnly: boolean };
+interface Source {
+  readonly from: string;
+  readonly identities: readonly string[];
+  readonly isReadOnly: boolean;
+}
 
 interface Prepared {
   readonly cluster: ClusterApp;
@@ -66,6 +65,8 @@ export async function clusterRebuild(
     request.into === undefined ? await clusterBackup(cluster, target) : inBackupPod(app, cluster, target);
   const restorer = new Restorer(prepared, access, request, { ...target, namespace: ref.namespace });
   await untilBackupPod({ cluster, target, progress }, access);
+  if (isDeployment && request.from !== undefined)
+    await uploadArchive(request.from, { cluster, target, progress });
   const isEmpty = restoreHold(await readApp(client, ref)) === NOT_RESTORED_YET;
   return {
     app,
@@ -87,7 +88,8 @@ async function deployed(own: ClusterApp, request: RebuildRequest, target: Target
   const cluster = { ...own, ref: { ...own.ref, namespace: into ?? original } };
   const live = await findApp(cluster);
   const app = await desiredApp(live, target);
-  const source = await sourceOf(app, request, own, target);
+  const given = sourceOf(app, request);
+  const source = into === undefined ? given : await sourceOfCopy(given, into, own, target);
   const destination = { cluster, app, live, original, copyOf: into && source.from };
   return { cluster, app, source, finishDeploy: await deployForRestore(destination, request, target) };
 }
@@ -108,7 +110,7 @@ async function asItIs(
   }
   if (request.secrets !== true && !lacksDatabase(live)) return undefined;
   const app = appFromData(live.spec);
-  const source = await sourceOf(app, request, cluster, target);
+  const source = sourceOf(app, request);
   await requireCredentials({ cluster, app }, target);
   return { cluster, app, source, finishDeploy: () => Promise.resolve() };
 }
@@ -193,39 +195,41 @@ class Restorer {
   }
 }
 
-async function sourceOf(
-  { backup }: App,
-  request: RebuildRequest,
-  original: ClusterApp,
-  target: Target,
-): Promise<Source> {
+function sourceOf({ backup }: App, request: RebuildRequest): Source {
   if (backup === undefined) throw noBackup();
-  const { from = backup.to, into, identities, endpoint, region } = request;
+  const { from = backup.to, identities, endpoint, region } = request;
   if ((endpoint ?? region) !== undefined)
     throw new UserError(
       'on a cluster the backup pod reads the archive, so set backup.endpoint and backup.region in the file',
     );
   if (!isBucket(from) && isBucket(backup.to))
     throw new UserError(
-      `a cluster cannot read the folder ${from}. Copy it to the bucket first, such as: aws s3 sync ${shellWord(from)} ${backup.to}`,
+      `a cluster whose backups go to S3 cannot read the folder ${from}. Copy its files to ${backup.to}, and restore from there`,
     );
-  if (into === undefined)
-    return {
-      from: locationInPod(from),
-      identities,
-      isReadOnly: locationInPod(from) !== locationInPod(backup.to),
-    };
+  return {
+    from: locationInPod(from),
+    identities,
+    isReadOnly: locationInPod(from) !== locationInPod(backup.to),
+  };
+}
+
+async function sourceOfCopy(
+  source: Source,
+  into: string,
+  original: ClusterApp,
+  target: Target,
+): Promise<Source> {
   if (into === original.ref.namespace)
     throw new UserError("--into needs another namespace than the application's own");
-  if (!isBucket(from))
+  if (!isBucket(source.from))
     throw new UserError('--into needs a backup in S3, because another namespace cannot mount its volume');
   // The original may be gone, and the user may have named a key instead.
   const key = await clusterBackup(original, target)
     .then((access) => access.run('key', {}))
     .catch(() => undefined);
   return {
-    from: locationInPod(from),
-    identities: [...identities, ...(key === undefined ? [] : [key])],
+    ...source,
+    identities: [...source.identities, ...(key === undefined ? [] : [key])],
     isReadOnly: true,
   };
 }

@@ -16,7 +16,7 @@ export class PodReports {
   /** The pod may only patch the ConfigMap, so it knows it from the last response. */
   #known: ConfigMap | undefined;
   #finding: PodFinding = { state: 'pending' };
-  #inspection: Promise<void> | undefined;
+  #isInspecting = false;
   #hasDatabase = false;
 
   constructor(client: KubeClient, deps: Dependencies) {
@@ -25,10 +25,12 @@ export class PodReports {
 
   async report(text: string): Promise<void> {
     await this.#write({ [REPORT_KEY]: text, [FINDING_KEY]: JSON.stringify(this.#finding) });
+    if (this.#isInspecting) return;
+    this.#isInspecting = true;
     // The next report repeats what has failed.
-    this.#inspection ??= this.#inspect()
+    void this.#inspect()
       .catch(() => undefined)
-      .finally(() => (this.#inspection = undefined));
+      .finally(() => (this.#isInspecting = false));
   }
 
   /** Returns when `migrations.run` last ended, in ms since the epoch, if that is known. */

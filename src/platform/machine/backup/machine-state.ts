@@ -57,7 +57,7 @@ async function userSecrets({ secrets }: StateFolder): Promise<UserSecrets> {
 }
 
 async function namesIn(folder: string): Promise<string[]> {
-  return (await readdir(folder).catch(() => [])).toSorted();
+  return (await readdir(folder).catch((): string[] => [])).toSorted();
 }
 
 function namesBelow(folder: string): Promise<string[]> {

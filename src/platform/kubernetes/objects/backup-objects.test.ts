@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { surroundings } from '../../../../test/simulation/rendered.ts';
+import { appFromData } from '../../../app/parse.ts';
+import { NOT_RESTORED_YET } from '../../../backup/messages.ts';
+import type { Secret } from '../observe/kinds.ts';
+import { backupObjects, type BackupInput } from './backup-objects.ts';
+import { SECRET_LABEL } from './names.ts';
+
+/** Returns the names of the user's Secrets that the pod mounts. `secret set` has written all but `vault`. */
+function mounted(backup: object = {}, more: Partial<BackupInput> = {}): string[] {
+  const env = { MAIL: { secret: 'mail', key: 'password' }, OTHER: { secret: 'vault', key: 'token' } };
+  const app = appFromData({
+    name: 'shop',
+    services: { web: { image: 'web:1', env } },
+    database: { topology: 'single' },
+    backup: { to: 's3://backups/shop', secret: 's3', ...backup },
+  });
+  const secret = (name: string): Secret => ({
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name, labels: name === 'vault' ? {} : { [SECRET_LABEL]: 'true' } },
+  });
+  const text = JSON.stringify(backupObjects({ ...surroundings(), app, secret, ...more }));
+  return [...text.matchAll(/holdfast-secrets\/([\w-]+)/g)].map(([, name = '']) => name);
+}
+
+test('the backup pod mounts only the Secrets that the services use and `secret set` has written', () => {
+  assert.deepEqual(mounted(), ['mail']);
+  assert.deepEqual(mounted({ userSecrets: false }), []);
+  assert.deepEqual(mounted({}, { restore: { hold: NOT_RESTORED_YET, copyOf: undefined } }), []);
+});

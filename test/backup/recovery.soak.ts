@@ -1,0 +1,259 @@
+/** An installation on a machine loses one part at a time. The messages name a command, and that command leads out. */
+import assert from 'node:assert/strict';
+import { existsSync, readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import type { AppFolder, Result } from '../support/app-folder.ts';
+import { write } from '../support/database-sql.ts';
+import { S3Server } from './s3-server.ts';
+import {
+  assertRefused,
+  createShop,
+  filesBelow,
+  greetingOf,
+  idsIn,
+  inBucket,
+  loseMachine,
+  mark,
+  must,
+  order,
+  start,
+  untilBackup,
+} from './shop.ts';
+
+const FROM = ['restore', '--from', '../backups', '--yes'];
+const WITH_KEY = ['--key', 'key.txt'];
+const REMINDER = /the backup key exists only here/;
+
+const archiveOf = (app: AppFolder): string => join(app.path, '../backups');
+const secretOf = (app: AppFolder, name: string): string =>
+  readFileSync(join(app.state.secrets, name), 'utf8');
+const remove = (...paths: string[]): void => paths.forEach((path) => rmSync(path, { recursive: true }));
+
+async function saveKey(app: AppFolder): Promise<void> {
+  await app.write('key.txt', await must(app, 'backup', 'key'));
+}
+
+/** Runs the last `holdfast restore` that a command has recommended. */
+async function followAdvice(app: AppFolder, { stdout, stderr }: Result): Promise<Result> {
+  const advice = [...(stdout + stderr).matchAll(/holdfast (restore .*)/g)].at(-1)?.[1];
+  assert.ok(advice !== undefined, stdout + stderr);
+  const result = await app.run([...advice.replace('FILE', 'key.txt').split(' '), '--yes'], 300_000);
+  assert.equal(result.code, 0, result.stdout + result.stderr);
+  return result;
+}
+
+test('an empty database is not started beside a backup, or while the store does not respond', async () => {
+  await using s3 = await S3Server.start();
+  await using app = await createShop({ backup: inBucket(s3), env: s3.env });
+  assert.match((await app.must('up', '--detach')).stderr, REMINDER);
+  await untilBackup(app);
+  for (const command of ['status', 'doctor']) assert.match((await app.run([command])).stdout, REMINDER);
+  await saveKey(app);
+  for (const command of ['status', 'doctor'])
+    assert.doesNotMatch((await app.run([command])).stdout, REMINDER);
+  await order(app, 1);
+  await must(app, 'down');
+
+  // A database that has data never waits for its store.
+  s3.behaviour = 'away';
+  await must(app, 'up', '--detach');
+  await loseMachine(app);
+  assertRefused(await app.run(['up', '--detach']), 1, /not known whether s3:.* has a backup/);
+  s3.behaviour = 'correct';
+  s3.requests.length = 0;
+  const refused = await app.run(['up', '--detach']);
+  assertRefused(refused, 2, /an empty database is not started[^]*set backup.to to another path/);
+  assert.deepEqual(new Set(s3.requests.map((line) => line.split(' ')[0])), new Set(['GET']));
+  assert.doesNotMatch((await followAdvice(app, refused)).stderr, REMINDER);
+  assert.equal(await idsIn(app), '1');
+
+  await loseMachine(app);
+  await app.edit('backups/shop', 'backups/again');
+  await must(app, 'up', '--detach');
+  assert.equal(await idsIn(app), '');
+});
+
+test("a single server's data directory is lost", async () => {
+  await using app = await createShop();
+  await start(app);
+  await order(app, 1);
+  await must(app, 'down');
+  remove(join(app.state.database, 'data'));
+  await followAdvice(app, await app.run(['up', '--detach']));
+  assert.equal(await idsIn(app), '1');
+
+  // Without the record, only the archive shows that the database has existed.
+  await untilBackup(app);
+  await saveKey(app);
+  await must(app, 'down');
+  remove(app.state.database, app.state.databaseRecord);
+  await followAdvice(app, await app.run(['up', '--detach']));
+  assert.equal(await idsIn(app), '1');
+});
+
+test("all members' folders are lost, and then the lease", async () => {
+  await using app = await createShop({ database: 'topology: replication' });
+  await start(app);
+  await order(app, 1);
+  await must(app, 'down');
+  remove(app.state.database, app.state.databaseMembers);
+  await followAdvice(app, await app.run(['up', '--detach'], 300_000));
+  await order(app, 2);
+  await mark(app);
+  await must(app, 'down');
+  remove(app.state.databaseLease);
+  await must(app, 'restore', '--to', 'latest', '--yes');
+  assert.equal(await idsIn(app), '1,2');
+});
+
+test('generated secrets and the backup key are lost, and come back without touching the data', async () => {
+  await using app = await createShop({ more: 'ledger: { store: database }' });
+  await start(app);
+  await saveKey(app);
+  const greeting = await greetingOf(app);
+  for (const [id, lost] of [app.state.generated, join(app.state.generated, 'web')].entries()) {
+    await must(app, 'down');
+    remove(lost);
+    const warned = await app.run(['up', '--detach']);
+    assert.notEqual(await greetingOf(app), greeting);
+    await order(app, id);
+    await mark(app);
+    await followAdvice(app, warned);
+    assert.equal(await greetingOf(app), greeting);
+  }
+  assert.equal(await idsIn(app), '0,1');
+  assert.equal(await must(app, 'backup', 'key'), readFileSync(join(app.path, 'key.txt'), 'utf8'));
+  await must(app, 'ledger', 'append', 'notes', '--key', 'a');
+});
+
+test('a key that turns up later recovers the secrets, and the installation opens those of both', async () => {
+  await using app = await createShop();
+  await start(app);
+  await saveKey(app);
+  const original = await greetingOf(app);
+  await loseMachine(app);
+  await must(app, ...FROM);
+  await untilBackup(app);
+  await order(app, 1);
+  const [interim, time] = [await greetingOf(app), await mark(app)];
+  await must(app, 'restore', '--secrets', ...WITH_KEY, '--yes');
+  assert.deepEqual([await greetingOf(app), await idsIn(app)], [original, '1']);
+  await mark(app);
+  await loseMachine(app);
+  await must(app, ...FROM, ...WITH_KEY, '--to', time);
+  assert.equal(await greetingOf(app), interim);
+});
+
+test("the user's secrets come back, except the store's and those that are set already", async () => {
+  await using s3 = await S3Server.start();
+  await using app = await createShop({ backup: `${inBucket(s3)}, secret: s3`, env: s3.env });
+  const set = async (name: string, value: string): Promise<void> =>
+    assert.equal((await app.pipe(value, ['secret', 'set', ...name.split('/')])).code, 0);
+  for (const key of ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'] as const)
+    await set(`s3/${key}`, s3.env[key]);
+  await set('mail/user', 'old');
+  await set('mail/password', 'kept');
+  await set('uploads/url', `s3://tester:${s3.env.AWS_SECRET_ACCESS_KEY}@uploads`);
+  await start(app);
+  await saveKey(app);
+  const from = ['restore', '--from', 's3://backups/shop', ...WITH_KEY, '--yes'];
+  await loseMachine(app);
+  await set('mail/user', 'new');
+  await must(app, ...from);
+  assert.deepEqual([secretOf(app, 'mail/user'), secretOf(app, 'mail/password')], ['new', 'kept']);
+  assert.deepEqual(readdirSync(app.state.secrets), ['mail', 's3']);
+
+  await app.edit('secret: s3', 'secret: s3, userSecrets: false');
+  await start(app);
+  await mark(app);
+  await loseMachine(app);
+  await must(app, ...from);
+  assert.deepEqual(readdirSync(app.state.secrets), ['s3']);
+});
+
+test('a damaged or missing object with the secrets is replaced by another one, with a warning', async () => {
+  await using app = await createShop();
+  await start(app);
+  await saveKey(app);
+  const greeting = await greetingOf(app);
+  for (const harm of [(path: string) => truncateSync(path, 300), remove]) {
+    await app.edit('name: shop', `# ${harm.name}\nname: shop`);
+    await mark(app);
+    await loseMachine(app);
+    harm(filesBelow(join(archiveOf(app), 'state')).at(-1) ?? '');
+    const { code, stderr } = await app.run([...FROM, ...WITH_KEY], 300_000);
+    assert.match(stderr, /warning: .*state\/\d+-\w+ is (truncated|missing).*left out/);
+    assert.deepEqual([code, await greetingOf(app)], [0, greeting]);
+    await untilBackup(app);
+  }
+});
+
+test('a rebuild that is killed at any step resumes when it is run again', async () => {
+  await using app = await createShop();
+  await start(app);
+  await order(app, 1);
+  await saveKey(app);
+  const greeting = await greetingOf(app);
+  await mark(app);
+  const inState = (path: string) => (): boolean => existsSync(join(app.state.root, path));
+  const steps = [
+    'generated/backup/key',
+    'backup/restored',
+    'generated/web',
+    'database/data',
+    'logs/controller.log',
+  ];
+  for (const step of steps) {
+    await loseMachine(app);
+    const restoring = app.start([...FROM, ...WITH_KEY], 300_000);
+    const watch = setInterval(() => inState(step)() && restoring.signal('SIGKILL'), 1);
+    const { code } = await restoring.result.finally(() => clearInterval(watch));
+    assert.equal(code, null, step);
+    await must(app, ...FROM, ...WITH_KEY);
+    assert.deepEqual([await idsIn(app), await greetingOf(app)], ['1', greeting], step);
+    await untilBackup(app);
+  }
+});
+
+test('a migration command is held only if the restore has undone what it wrote', async () => {
+  const script = `eval "$(echo "$DATABASE_URL" | sed -E 's|mysql://([^:]*):([^@]*)@[^:]*:([0-9]*)/.*|USER=\\1 MYSQL_PWD=\\2 PORT=\\3|')"
+[ ! -f pending.sql ] || MYSQL_PWD=$MYSQL_PWD mariadb --no-defaults -h127.0.0.1 -P$PORT -u$USER shop < pending.sql\n`;
+  const files = {
+    'migrate.sh': script,
+    'pending.sql': 'CREATE TABLE orders (id INT PRIMARY KEY, note TEXT);',
+  };
+  await using app = await createShop({ files });
+  await app.edit('migrations: {}', 'migrations: { run: sh migrate.sh }');
+  await start(app);
+  await saveKey(app);
+  remove(join(app.path, 'pending.sql'));
+  await order(app, 1);
+  await write(app, 'DROP TABLE orders');
+  await must(app, 'up', '--detach');
+  assert.doesNotMatch(await must(app, 'restore', '--before', 'DROP TABLE orders', '--yes'), /held/);
+  await must(app, 'status');
+
+  await app.write('pending.sql', 'DELETE FROM orders;');
+  await must(app, 'up', '--detach');
+  assert.match(
+    await must(app, 'restore', '--before', 'DELETE FROM orders', '--yes'),
+    /held.*holdfast migrate resume/,
+  );
+  assertRefused(await app.run(['up', '--detach']), 1, /the migrations are held/);
+  remove(join(app.path, 'pending.sql'));
+  await must(app, 'migrate', 'resume');
+  await mark(app);
+  await loseMachine(app);
+  await must(app, ...FROM, ...WITH_KEY);
+  assert.equal(await idsIn(app), '1');
+});
+
+test('a migration that has never run is not held after a lost machine', async () => {
+  await using app = await createShop();
+  await start(app);
+  await loseMachine(app);
+  await app.write('migrations/V2__more.sql', 'CREATE TABLE more (id INT PRIMARY KEY);\n');
+  await must(app, ...FROM);
+  assert.equal(await idsIn(app, 'more'), '');
+});
