@@ -4,7 +4,7 @@ import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { BUCKET, S3Server } from '../backup/s3-server.ts';
-import { assertRefused, inBucket } from '../backup/shop.ts';
+import { assertRefused, createShop, inBucket, must, order, start } from '../backup/shop.ts';
 import { until } from '../cluster/until.ts';
 import type { AppFolder } from '../support/app-folder.ts';
 import { startHoldfast, type Holdfast, type TestNamespace } from './support/holdfast.ts';
@@ -202,5 +202,37 @@ describe('backups on a cluster', () => {
     await shop.must('restore', '--from', './backups', '--yes');
     assert.equal(await shop.ids(), '1,2');
     await shop.untilExit(0, 'status');
+
+    // An App that is deleted keeps its volume, whose data is not replaced unasked.
+    await shop.untilExit(0, 'backup', 'status');
+    await shop.kubectl('delete', 'app/community', '--cascade=foreground');
+    for (let attempt = 0; attempt < 2; attempt += 1)
+      assertRefused(await shop.run('restore', '--from', './backups'), 2, /are replaced[^]*add --yes/);
+    await shop.must('restore', '--from', './backups', '--yes');
+
+    await shop.untilExit(0, 'backup', 'status');
+    await shop.kubectl('delete', 'pvc/data-community-database-0', '--wait=false');
+    await shop.kubectl('delete', 'pod/community-database-0');
+    await until('the status names the restore', WITHIN, async () =>
+      (await shop.run('status')).stdout.includes('holdfast restore --to latest'),
+    );
+    await shop.must('restore', '--to', 'latest', '--yes');
+    assert.equal(await shop.ids(), '1,2');
+  });
+
+  it("from a machine's folder: the archive is copied into the volume", async () => {
+    await using namespace = await holdfast.namespace('from-a-machine');
+    await using folder = await createShop({ env: { KUBECONFIG: holdfast.cluster.kubeconfig } });
+    await start(folder);
+    await order(folder, 1);
+    await must(folder, 'down');
+    await folder.write(
+      'holdfast.yaml',
+      'name: shop\nservices: { web: { image: localhost/community/login:1 } }\ndatabase: { topology: single, memory: 32Mi }\nbackup: { to: ../backups }\n',
+    );
+    const shop = new Shop(holdfast, folder, namespace.name);
+    await shop.must('restore', '--from', '../backups', '--yes');
+    assert.equal(await shop.ids(), '1');
+    await shop.untilExit(0, 'backup', 'status');
   });
 });
