@@ -3,7 +3,7 @@ import { EXIT_FAILED } from '../base/errors.ts';
 import { sleep } from '../base/sleep.ts';
 import type { AppClient } from '../client/app-client.ts';
 import { connect } from '../client/connect.ts';
-import { keyReminder } from '../client/problems.ts';
+import { backupWarnings } from '../client/problems.ts';
 import { schemaHint } from '../client/schema-hint.ts';
 import type { AppStatus } from '../controller/control.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
@@ -75,7 +75,7 @@ async function formatStatus(found: AppStatus, { client, options, context }: Stat
   return [
     renderStatus(found, Date.now(), paint),
     ...(await Promise.all(outputs)),
-    ...[hint, keyReminder(found, options)].flatMap((text) =>
+    ...[hint, ...backupWarnings(found, options)].flatMap((text) =>
       text === undefined ? [] : ['', paint('yellow', text)],
     ),
   ].join('\n');

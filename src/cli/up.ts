@@ -14,7 +14,7 @@ import { follow } from './display/follow.ts';
 import { print, printJson } from './display/output.ts';
 import { Progress } from './display/progress.ts';
 import { renderPlan } from './display/render-plan.ts';
-import { remindOfKey } from './display/key-reminder.ts';
+import { printBackupWarnings } from './display/backup-warnings.ts';
 import { painter } from './display/render-status.ts';
 import { showOutput } from './display/show-output.ts';
 
@@ -139,7 +139,7 @@ async function report(status: Status | undefined, { local, options, context }: U
   if (options.json === true) printJson(context, status);
   else print(context, `\n${painter(context.stdout)('bold', status.url ?? 'no routes')}\n`);
   if (options.json !== true && status.state === 'ready') print(context, dashboardHint(options), 'stderr');
-  remindOfKey(status, options, context);
+  printBackupWarnings(status, options, context);
   if (status.state === 'ready') {
     if (status.router.problem !== undefined) print(context, `router: ${status.router.problem}`, 'stderr');
     return 0;

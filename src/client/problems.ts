@@ -1,5 +1,6 @@
 /** Describes why an application is not ready. Pure. */
 import { saveKeyAdvice, UNSAVED_KEY } from '../backup/messages.ts';
+import { timeText } from '../base/format.ts';
 import type { AppStatus } from '../controller/control.ts';
 import type { Target } from './app-client.ts';
 
@@ -29,8 +30,16 @@ export function targetFlags({ context, namespace }: ClusterFlags): string {
   return ` --context ${context}${namespace === undefined ? '' : ` --namespace ${namespace}`}`;
 }
 
-/** Returns the reminder to save the backup key, until it has been exported. */
-export function keyReminder({ name, backup }: AppStatus, options: ClusterFlags = {}): string | undefined {
-  if (backup?.keyExported !== false) return undefined;
-  return `warning: ${UNSAVED_KEY}. ${saveKeyAdvice(name, targetFlags(options))}`;
+/** Returns what the user has to do about the secrets and the backup key. None of it keeps the application from being ready. */
+export function backupWarnings({ name, backup }: AppStatus, options: ClusterFlags = {}): string[] {
+  const [{ keyExported, secretsLost }, flags] = [backup ?? {}, targetFlags(options)];
+  return [
+    ...(secretsLost === undefined
+      ? []
+      : [
+          `warning: the Secret ${name}-generated was missing, so the services have new values. To get the former ones back: ` +
+            `holdfast restore --secrets --to ${timeText(secretsLost)}${flags}`,
+        ]),
+    ...(keyExported === false ? [`warning: ${UNSAVED_KEY}. ${saveKeyAdvice(name, flags)}`] : []),
+  ];
 }

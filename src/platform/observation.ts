@@ -163,6 +163,8 @@ export interface LedgerObservation extends Pick<ServerState, 'state' | 'problem'
 export interface BackupObservation extends BackupStatus {
   /** It is absent if the user has keys of their own. */
   readonly keyExported?: boolean;
+  /** Kubernetes only: when the services' generated secrets were found missing, and were generated again. */
+  readonly secretsLost?: number;
   /** Machine only: what has to happen to the backup process. */
   readonly due?: 'start' | 'stop';
 }

@@ -123,6 +123,9 @@ export const COMPONENT_SCHEMAS = {
   ledger: z.object({ state, address, pid, problem }).describe('The ledger, if the application has one.'),
   backup: backupStatusSchema
     .extend({
+      secretsLost: integer(
+        'When generated secrets were found missing and generated again, in ms since the epoch.',
+      ).exactOptional(),
       keyExported: z
         .boolean()
         .describe(

@@ -226,9 +226,13 @@ describe('backups on a cluster', () => {
     await start(folder);
     await order(folder, 1);
     await must(folder, 'down');
+    const server =
+      "require('node:http').createServer((_, response) => response.end()).listen(process.env.PORT)";
+    const services = { web: { image: 'localhost/community/login:1', command: ['node', '-e', server] } };
+    const database = { topology: 'single', memory: '32Mi' };
     await folder.write(
       'holdfast.yaml',
-      'name: shop\nservices: { web: { image: localhost/community/login:1 } }\ndatabase: { topology: single, memory: 32Mi }\nbackup: { to: ../backups }\n',
+      JSON.stringify({ name: 'shop', services, database, backup: { to: '../backups' } }),
     );
     const shop = new Shop(holdfast, folder, namespace.name);
     await shop.must('restore', '--from', '../backups', '--yes');

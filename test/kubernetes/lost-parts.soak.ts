@@ -1,6 +1,7 @@
 /** Loses one part of an installation on a cluster at a time, and follows docs/disaster-recovery.md and the messages. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import { until } from '../cluster/until.ts';
 import { pagesOf, PRODUCTION, RecoveringUser, type WikiContent } from './support/recovering-user.ts';
 
@@ -14,6 +15,11 @@ describe('an installation on a cluster that loses', () => {
   const untilStatus = (pattern: RegExp): Promise<void> =>
     until(`the status says ${pattern.source}`, WITHIN, async () =>
       pattern.test((await user.run(`holdfast status ${PRODUCTION}`)).output),
+    );
+  /** An instance with other values may still be draining. */
+  const untilOriginal = (): Promise<void> =>
+    until('the application has its content', WITHIN, async () =>
+      isDeepStrictEqual(await user.content(), content),
     );
 
   before(async () => {
@@ -37,12 +43,22 @@ describe('an installation on a cluster that loses', () => {
     await user.untilBackedUp();
   });
 
-  it('its Secrets gets them back, and keeps its data', async () => {
-    await user.kubectl('delete', 'secret', 'mail', 'shop-generated', 'shop-backup');
-    await user.kubectl('wait', 'secret/shop-generated', 'secret/shop-backup', '--for=create');
+  it('its generated Secret is warned, and the command in the warning brings it back', async () => {
+    await user.kubectl('delete', 'secret', 'shop-generated');
+    await untilStatus(/holdfast restore --secrets/);
+    const [advice] =
+      /holdfast restore --secrets.*/.exec((await user.run(`holdfast status ${PRODUCTION}`)).output) ?? [];
+    assert.doesNotMatch(await user.must(`${advice} --yes`), /was missing/);
+    await untilOriginal();
+  });
+
+  it('its other Secrets gets them back, and keeps its data', async () => {
+    await user.kubectl('delete', 'secret', 'mail', 'shop-backup');
+    await user.kubectl('wait', 'secret/shop-backup', '--for=create');
     await untilStatus(/another installation/);
     await user.follow('A secret is lost, or the key has turned up');
-    assert.deepEqual(await user.content(), content);
+    assert.match(await user.must(`holdfast secret list ${PRODUCTION}`), /mail password +set/);
+    await untilOriginal();
     await user.must(`holdfast backup now --take-over ${PRODUCTION}`);
     await user.untilBackedUp();
   });

@@ -2019,6 +2019,10 @@ spec:
                     problem:
                       type: string
                       description: What is wrong.
+                    secretsLost:
+                      type: integer
+                      format: int64
+                      description: When generated secrets were found missing and generated again, in ms since the epoch.
                     keyExported:
                       type: boolean
                       description: Whether the backup key has been exported. It is absent if `backup.encrypt` names other keys.

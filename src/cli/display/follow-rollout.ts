@@ -7,7 +7,7 @@ import type { AppStatus } from '../../controller/control.ts';
 import type { CommandContext, CommonOptions } from '../command.ts';
 import { durationOf } from '../duration-option.ts';
 import { follow } from './follow.ts';
-import { remindOfKey } from './key-reminder.ts';
+import { printBackupWarnings } from './backup-warnings.ts';
 import { print, printJson } from './output.ts';
 import { Progress } from './progress.ts';
 import { painter } from './render-status.ts';
@@ -57,7 +57,7 @@ function report(status: AppStatus | undefined, options: FollowOptions, context: 
   if (options.json === true && status !== undefined) printJson(context, status);
   if (status?.state === 'ready') {
     if (options.json !== true) print(context, `\n${painter(context.stdout)('bold', status.url ?? 'ready')}`);
-    remindOfKey(status, options, context);
+    printBackupWarnings(status, options, context);
     return 0;
   }
   if (context.interrupted.aborted) {

@@ -94,6 +94,8 @@ export async function planSecrets(
 ): Promise<PlannedSecrets> {
   const rebuild = await connectRebuild(target, { ...request, secrets: true }, progress);
   if (rebuild === undefined) throw new Error('a restore of the secrets is never one in place');
+  // The target may be a moment ago, which an idle archive has not reached. The plan reports it if it still has not.
+  await rebuild.run('flush', {}).catch(() => undefined);
   const { plan, state } = await readArchive(rebuild, { target, to, request }, progress);
   if (state === null)
     throw new UserError(

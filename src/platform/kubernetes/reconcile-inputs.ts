@@ -5,7 +5,7 @@ import type { App } from '../../app/model.ts';
 import { tlsSecrets } from '../../app/tls-secrets.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
-import { noteCommandEnd } from './backup/command-end.ts';
+import { syncBackupNotes } from './backup/backup-notes.ts';
 import { ClusterPlatform } from './cluster-platform.ts';
 import type { ClusterSessions } from './handoff/cluster-sessions.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -116,7 +116,7 @@ export async function reconcileInputs(
     async keepRecord() {
       if (hasOwnDatabase(current)) await syncDataRecord(client, record);
       await syncVolumes(client, { view, object, app: current, images: shared.images, now: shared.now() });
-      await noteCommandEnd(client, view, { namespace, name }, current);
+      await syncBackupNotes(client, { view, namespace, name, app: current, accepted, now: shared.now() });
     },
   };
 }

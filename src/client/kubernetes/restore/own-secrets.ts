@@ -2,7 +2,7 @@
 import type { ApplicationState } from '../../../backup/archive/application-state.ts';
 import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import { clusterCheckpoints } from '../../../platform/kubernetes/ledger-checkpoints.ts';
-import { FORMER_KEYS } from '../../../platform/kubernetes/objects/backup-objects.ts';
+import { FORMER_KEYS, SECRETS_LOST_KEY } from '../../../platform/kubernetes/objects/backup-objects.ts';
 import { APP_LABEL, namesOf } from '../../../platform/kubernetes/objects/names.ts';
 import type { Secret } from '../../../platform/kubernetes/observe/kinds.ts';
 import type { ClusterApp } from '../connection.ts';
@@ -32,6 +32,11 @@ export async function writeValues(
   if (changed.length > 0)
     await client.mergePatch(RESOURCE_TYPES.Secret, { ...ref, name }, { data: Object.fromEntries(changed) });
   return changed.length > 0;
+}
+
+export async function endLossWarning({ client, ref }: ClusterApp): Promise<void> {
+  const data = { [SECRETS_LOST_KEY]: null };
+  await client.mergePatch(RESOURCE_TYPES.ConfigMap, { ...ref, name: namesOf(ref.name).backup }, { data });
 }
 
 /** Its processes read their key once. Without checkpoints, each log gets a new origin. */

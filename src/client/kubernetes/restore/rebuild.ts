@@ -30,7 +30,7 @@ import { clusterDatabase } from '../database.ts';
 import { connectKubernetes } from '../kubernetes-client.ts';
 import { clusterSecrets } from '../secrets.ts';
 import { annotate, deployForRestore, desiredApp, findApp, requireCredentials } from './deploy-for-restore.ts';
-import { restartLedger, writeKey, writeValues } from './own-secrets.ts';
+import { endLossWarning, restartLedger, writeKey, writeValues } from './own-secrets.ts';
 import { untilBackupPod, untilDatabase, untilReleased, type Waiter } from './restore-waits.ts';
 import { lacksDatabase, restoreHold } from './starting-point.ts';
 import { uploadArchive } from './upload-archive.ts';
@@ -172,6 +172,7 @@ class Restorer {
     const { client, ref } = cluster;
     const names = namesOf(ref.name);
     await writeValues(cluster, names.generated, generated);
+    await endLossWarning(cluster);
     // A staging copy gets neither the user's secrets nor a key with which it could sign for the original.
     if (this.#request.into !== undefined) return false;
     await setMissingSecrets(clusterSecrets({ client, namespace: ref.namespace }), secrets);

@@ -61,6 +61,8 @@ export const REPORT_KEY = 'report.json';
 export const FINDING_KEY = 'finding.json';
 /** The key under which the controller notes when `migrations.run` last ended, in ms since the epoch. */
 export const MIGRATED_KEY = 'migrated';
+/** The key under which it notes when the services' generated Secret was found missing. A restore removes it. */
+export const SECRETS_LOST_KEY = 'secrets-lost';
 /** The key of the seeds of earlier backup keys in the Secret, one on each line. A restore writes it. */
 export const FORMER_KEYS = 'former';
 

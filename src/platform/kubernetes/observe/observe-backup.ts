@@ -1,16 +1,19 @@
 /** Converts the backup pod and its report into an observation. Pure. */
 import type { App } from '../../../app/model.ts';
 import { observedBackup } from '../../../backup/report.ts';
+import { defined } from '../../../base/defined.ts';
 import { shortDigest } from '../../../base/digest.ts';
 import type { BackupObservation } from '../../observation.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
-import { REPORT_KEY } from '../objects/backup-objects.ts';
+import { REPORT_KEY, SECRETS_LOST_KEY } from '../objects/backup-objects.ts';
 import { ANNOTATIONS, namesOf } from '../objects/names.ts';
 import { time, type ConfigMap, type Pod, type Secret } from './kinds.ts';
 import { podProblem } from './pod-problem.ts';
 
 /** How long a pod may wait for a node, a volume or its image before that counts as a failure, in ms. */
 const START_TIMEOUT = 45_000;
+/** How long lost secrets stay in the status, in ms. */
+const LOSS_REPORTED_FOR = 24 * 3_600_000;
 
 export function observeBackup(
   { backup }: App,
@@ -33,9 +36,14 @@ export function observeBackup(
     now,
   );
   const secret = view.get<Secret>('Secret', { ...ref, name: namesOf(ref.name).backup });
-  return secret === undefined || backup.encrypt.length > 0
-    ? observed
-    : { ...observed, keyExported: isKeyExported(secret) };
+  const keyExported = secret === undefined || backup.encrypt.length > 0 ? undefined : isKeyExported(secret);
+  return { ...observed, ...defined({ keyExported, secretsLost: secretsLostAt(map, now) }) };
+}
+
+/** The warning ends by itself, because deleting the Secret is also the way to get new values. */
+export function secretsLostAt(map: ConfigMap | undefined, now: number): number | undefined {
+  const at = Number(map?.data?.[SECRETS_LOST_KEY]);
+  return now - at < LOSS_REPORTED_FOR ? at : undefined;
 }
 
 /** The annotation names its key, so a new key has to be exported again. */

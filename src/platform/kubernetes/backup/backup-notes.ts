@@ -1,0 +1,57 @@
+/** What the controller notes in the backup's ConfigMap, outside the plan, because a restore needs it after the evidence is gone. */
+import type { App } from '../../../app/model.ts';
+import { NOT_ENDED } from '../../../backup/archive/application-state.ts';
+import { defined } from '../../../base/defined.ts';
+import type { KubeClient } from '../../../kube/kube-client.ts';
+import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
+import type { AppRef, ClusterView } from '../cluster-view.ts';
+import { MIGRATED_KEY, SECRETS_LOST_KEY } from '../objects/backup-objects.ts';
+import { migrationCommand } from '../objects/command-job.ts';
+import { namesOf } from '../objects/names.ts';
+import { generatedValues } from '../objects/service-environment.ts';
+import { conditionOf, time, type ConfigMap, type Job } from '../observe/kinds.ts';
+import { secretsLostAt } from '../observe/observe-backup.ts';
+
+export interface NotesInput extends AppRef {
+  readonly view: ClusterView;
+  /** The desired spec, and the last known good one. */
+  readonly app: App | undefined;
+  readonly accepted: App | undefined;
+  readonly now: number;
+}
+
+/** Call this before the steps of a reconciliation, which generate a missing Secret again. */
+export async function syncBackupNotes(client: KubeClient, input: NotesInput): Promise<void> {
+  const { view, namespace, name, app, now } = input;
+  const map = view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(name).backup });
+  if (app?.backup === undefined || map === undefined) return;
+  const notes = defined({
+    [MIGRATED_KEY]: migrationCommand(app) && commandEnd(input),
+    [SECRETS_LOST_KEY]: hasLostSecrets(input) && secretsLostAt(map, now) === undefined ? now : undefined,
+  });
+  const changed = Object.entries(notes)
+    .map(([key, value]) => [key, String(value)] as const)
+    .filter(([key, text]) => map.data?.[key] !== text);
+  if (changed.length > 0)
+    await client.mergePatch(RESOURCE_TYPES.ConfigMap, map.metadata, { data: Object.fromEntries(changed) });
+}
+
+/** Returns when `migrations.run` last ended, or undefined if none of its Jobs is left. */
+function commandEnd({ view, namespace, name }: NotesInput): number | undefined {
+  const ends = view
+    .of<Job>('Job', { namespace, name })
+    .filter(({ metadata }) => metadata.labels?.['app.kubernetes.io/name'] === 'migrations')
+    .map((job) =>
+      [conditionOf(job, 'Complete'), conditionOf(job, 'Failed')].find((one) => one?.status === 'True'),
+    )
+    .map((ended) => time(ended?.lastTransitionTime) ?? NOT_ENDED);
+  return ends.length === 0 ? undefined : Math.max(...ends);
+}
+
+function hasLostSecrets({ view, namespace, name, accepted }: NotesInput): boolean {
+  return (
+    accepted !== undefined &&
+    generatedValues(accepted).length > 0 &&
+    view.get('Secret', { namespace, name: namesOf(name).generated }) === undefined
+  );
+}
