@@ -41,7 +41,7 @@ function fileOf(s3: S3Server, registry: string): string {
   return `name: shop
 services:
   web:
-    build: .
+    build: { context: . }
     run: node server.cjs
     instances: { min: 1 }
     env: { TOKEN: { generate: 16 }, MAIL: { secret: mail, key: password } }
