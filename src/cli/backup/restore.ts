@@ -128,7 +128,7 @@ function describeResult(
 }
 
 function heldNote(options: RestoreOptions): string {
-  return `That may have undone a migration, so migrations are held. Correct it, and then run: holdfast migrate resume${targetFlags(options)}`;
+  return `That may have undone a migration, so pending migrations are held. Once they are correct, run: holdfast migrate resume${targetFlags(options)}`;
 }
 
 /** The result has been printed, so whatever starting prints goes to stderr. */

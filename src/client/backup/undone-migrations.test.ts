@@ -17,6 +17,7 @@ test('files are held if their journal goes back, or if an earlier restore may ha
   assert.equal(undoesMigration({}, PLAN, facts), false);
   assert.equal(undoesMigration({}, { ...PLAN, tables: { holdfast_migration: 1 } }, facts), true);
   assert.equal(undoesMigration({}, PLAN, { ...facts, segment: 9 }), true);
+  assert.equal(undoesMigration({}, { ...PLAN, isAllRead: false }, facts), true);
   assert.equal(undoesMigration({}, LATEST, undefined), true);
   assert.equal(undoesMigration(undefined, PLAN, undefined), false);
 });

@@ -4,7 +4,10 @@ import type { MigrationFacts } from '../../backup/installation-operations.ts';
 import type { RestorePlan } from '../../backup/restore/plan-restore.ts';
 import { journalTable } from '../../migration/own-tables.ts';
 
-type Plan = Pick<RestorePlan, 'point' | 'time' | 'transactions' | 'tables' | 'schemaChanges'>;
+type Plan = Pick<RestorePlan, 'point' | 'time' | 'transactions' | 'tables' | 'schemaChanges'> & {
+  /** False if its tables and schema changes are only those of some of the transactions. */
+  readonly isAllRead?: boolean;
+};
 
 /** Kubernetes rounds a Job's end down to the second, and a write gets its time a little after its commit, in ms. */
 const END_MARGIN = 1_500;
@@ -18,7 +21,7 @@ export function undoesMigration(
   if (migrations === undefined) return false;
   if (facts === undefined || journalTable in plan.tables) return true;
   // The plan lists neither what an earlier restore has undone, nor what a gap hides.
-  const isIncomplete = plan.point.segment !== facts.segment;
+  const isIncomplete = plan.point.segment !== facts.segment || plan.isAllRead === false;
   if (migrations.run === undefined) return isIncomplete;
   return (isIncomplete || plan.transactions > 0) && hasRunSince(plan, facts, isIncomplete);
 }
