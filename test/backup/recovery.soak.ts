@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { until } from '../database/command.ts';
 import type { AppFolder, Result } from '../support/app-folder.ts';
 import { write } from '../support/database-sql.ts';
 import { S3Server } from './s3-server.ts';
@@ -89,6 +90,20 @@ test("a single server's data directory is lost", async () => {
   await must(app, 'down');
   remove(app.state.database, app.state.databaseRecord);
   await followAdvice(app, await app.run(['up', '--detach']));
+  assert.equal(await idsIn(app), '1');
+});
+
+test('the data directory is lost under a running server', async () => {
+  await using app = await createShop();
+  await start(app);
+  await order(app, 1);
+  await mark(app);
+  remove(join(app.state.database, 'data'));
+  await until(
+    () => 'the status names the restore',
+    async () => (await app.run(['status'])).stdout.includes('holdfast restore'),
+  );
+  await followAdvice(app, await app.run(['status']));
   assert.equal(await idsIn(app), '1');
 });
 

@@ -1,6 +1,7 @@
 /** Loses a machine twice, and follows docs/disaster-recovery.md: onto another machine, and then onto a cluster. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import { loseMachine } from '../backup/shop.ts';
 import { MAIL_PASSWORD, pagesOf, RecoveringUser, type WikiContent } from './support/recovering-user.ts';
 
@@ -39,5 +40,25 @@ describe('a lost machine', () => {
     await user.follow('The cluster or the namespace is lost');
     assert.deepEqual(await user.content(), { ...content, pages: pagesOf('a', 'b', 'c') });
     await user.untilBackedUp();
+  });
+
+  it('waits for its restore when a GitOps tool creates its App again, and leaves the spec to that tool', async () => {
+    const { spec } = JSON.parse(await user.kubectl('get', 'app/shop', '-o=json')) as { spec: object };
+    await user.kubectl('delete', 'app/shop', '--cascade=foreground');
+    await user.kubectl('delete', 'pvc,secret,configmap', '--selector=holdfast.dev/app=shop');
+    const metadata = {
+      name: 'shop',
+      namespace: 'shop',
+      labels: { 'kustomize.toolkit.fluxcd.io/name': 'shop' },
+    };
+    const { apiVersion, kind } = RESOURCE_TYPES.App;
+    await user.user.cluster.kubectl(
+      ['create', '-f', '-'],
+      JSON.stringify({ apiVersion, kind, metadata, spec }),
+    );
+    const reason = '{.status.conditions[?(@.type=="Stalled")].reason}';
+    await user.kubectl('wait', 'app/shop', `--for=jsonpath=${reason}=AwaitsRestore`, '--timeout=200s');
+    assert.match(await user.follow('The cluster or the namespace is lost'), /Another tool manages shop/);
+    assert.deepEqual(await user.content(), { ...content, pages: pagesOf('a', 'b', 'c') });
   });
 });
