@@ -1,4 +1,6 @@
 /** Describes why an application is not ready. Pure. */
+import { saveKeyAdvice, UNSAVED_KEY } from '../backup/messages.ts';
+import { timeText } from '../base/format.ts';
 import type { AppStatus } from '../controller/control.ts';
 import type { Target } from './app-client.ts';
 
@@ -26,4 +28,18 @@ export function describeProblems(status: AppStatus, options: ClusterFlags = {}):
 export function targetFlags({ context, namespace }: ClusterFlags): string {
   if (context === undefined) return '';
   return ` --context ${context}${namespace === undefined ? '' : ` --namespace ${namespace}`}`;
+}
+
+/** Returns what the user has to do about the secrets and the backup key. None of it keeps the application from being ready. */
+export function backupWarnings({ name, backup }: AppStatus, options: ClusterFlags = {}): string[] {
+  const [{ keyExported, secretsLost }, flags] = [backup ?? {}, targetFlags(options)];
+  return [
+    ...(secretsLost === undefined
+      ? []
+      : [
+          `warning: the Secret ${name}-generated was missing, so the services have new values. To get the former ones back: ` +
+            `holdfast restore --secrets --to ${timeText(secretsLost)}${flags}`,
+        ]),
+    ...(keyExported === false ? [`warning: ${UNSAVED_KEY}. ${saveKeyAdvice(name, flags)}`] : []),
+  ];
 }

@@ -21,12 +21,12 @@ export async function takeOver(archive: Archive, own: Writer, isForced: boolean)
     if (head === undefined) return;
     const isOwn = authorOf(head, writer, await readClaim(own.claim)) === 'this';
     if (isOwn && !isForced) return;
-    const { time, position, state, clock, totals, digest: previous } = head;
+    const { time, position, state, clock, totals, volumes, digest: previous } = head;
     const number = Math.max(last, head.number) + 1;
     // A new segment leads around damaged entries at the end.
     const place = last > head.number ? { segment: number, from: endOf(head) } : { segment: head.segment };
     const token = await newToken(own.claim, isOwn ? head : undefined);
-    const header = { number, previous, writer, token, time, position, state, clock, totals, ...place };
+    const header = { number, previous, writer, token, time, position, state, clock, totals, volumes, ...place };
     if (await archive.append({ ...header, ...(isForced ? { forced: true } : {}) })) return;
   }
 }

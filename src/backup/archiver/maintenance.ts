@@ -181,21 +181,16 @@ export class Maintenance {
   /** A new base backup also makes the present independent of whatever has been found damaged. */
   #isBaseDue({ lastBase, segment, isCurrent, verification }: Known): boolean {
     if (lastBase?.segment !== segment || !isCurrent) return true;
+    const { archive, installation, now } = this.#deps;
     const isInDoubt = verification?.problem !== undefined && verification.time > lastBase.startedAt;
-    return isInDoubt || this.#hasTicked(this.#deps.installation.settings.schedule, lastBase.startedAt);
-  }
-
-  /** A schedule is in the time of the machine's clock. */
-  #hasTicked(schedule: string, since: number): boolean {
-    const { archive, now } = this.#deps;
-    return hasTicked(schedule, since + archive.clock.skew, now() + archive.clock.skew);
+    return isInDoubt || hasTicked(installation.settings.schedule, lastBase.startedAt, now(), archive.clock.skew);
   }
 
   #isVerificationDue({ verification, firstBase }: Known): boolean {
-    const { installation, now } = this.#deps;
+    const { archive, installation, now } = this.#deps;
     const { verify } = installation.settings;
     const last = Math.max(verification?.time ?? firstBase?.time ?? now(), this.#verifiedAt);
-    return verify !== undefined && this.#hasTicked(verify, last);
+    return verify !== undefined && hasTicked(verify, last, now(), archive.clock.skew);
   }
 
   async #verify(signal: AbortSignal): Promise<void> {
@@ -214,7 +209,8 @@ export class Maintenance {
   }
 }
 
-export function hasTicked(schedule: string, since: number, now: number): boolean {
-  const next = new Cron(schedule, { utcOffset: 0 }).nextRun(new Date(since));
-  return next !== null && next.getTime() <= now;
+/** @param skew how far the machine's clock, by which schedules go, is ahead of the two archive times */
+export function hasTicked(schedule: string, since: number, now: number, skew: number): boolean {
+  const next = new Cron(schedule, { utcOffset: 0 }).nextRun(new Date(since + skew));
+  return next !== null && next.getTime() <= now + skew;
 }

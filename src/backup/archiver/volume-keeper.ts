@@ -195,12 +195,12 @@ export class VolumeKeeper {
   }
 
   #dueKind(one: Followed): Round['kind'] | undefined {
-    const { installation, now } = this.#deps;
+    const { archive, installation, now } = this.#deps;
     const { snapshots } = installation.settings;
     const isUrgent =
       one.failure === undefined ? one.isSuspect || this.#isInDoubt(one) : isRetryDue(one, now());
     if (snapshots !== undefined) {
-      const isDue = one.triedAt === -Infinity || hasTicked(snapshots, one.triedAt, now());
+      const isDue = one.triedAt === -Infinity || hasTicked(snapshots, one.triedAt, now(), archive.clock.skew);
       return isUrgent || isDue ? 'full' : undefined;
     }
     const names = this.#all.reduce((sum, { follower }) => sum + follower.names, 0);

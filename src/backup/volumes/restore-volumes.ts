@@ -172,7 +172,7 @@ export class VolumeRestore implements AsyncDisposable {
     const { volume, sources } = staged;
     const stored = await writeListing(this.#archive, inPlace(staged));
     const keys = [...new Set(sources.map((source) => source.keys))].join();
-    const time = Date.now();
+    const time = this.#archive.clock.now();
     const about = { volume, startedAt: time, time, keys, changing: 0, restored: true } as const;
     await writeSnapshot(this.#archive, { ...about, ...stored });
   }
@@ -198,7 +198,7 @@ export class VolumeRestore implements AsyncDisposable {
       return isTwin && twin.sha256 === known.sha256;
     };
     const source = { tree: 'replaced', previous: await previousOf(archive, last), isUnchanged } as const;
-    const request = { archive, volume, repairs: true, now: Date.now, progress, signal };
+    const request = { archive, volume, repairs: true, now: () => archive.clock.now(), progress, signal };
     const { problem, snapshot } = await storeTree(files, source, request);
     await writeSnapshot(archive, { ...snapshot, startedAt: undo, time: undo });
     return problem === undefined && snapshot.changing === 0;

@@ -1,14 +1,6 @@
 /** How commands reach an application's backups, wherever it runs. */
 import type { App } from '../../app/model.ts';
-import type { ApplicationState } from '../../backup/archive/application-state.ts';
-import type { ArchiveSource } from '../../backup/installation.ts';
-import type {
-  OperationName,
-  RequestOf,
-  RestoreRequest,
-  RestoreResult,
-  ResultOf,
-} from '../../backup/operations.ts';
+import type { OperationName, RequestOf, ResultOf } from '../../backup/operations.ts';
 import { NO_BACKUP, stagingCopyOf } from '../../backup/messages.ts';
 import { UserError } from '../../base/errors.ts';
 
@@ -24,29 +16,9 @@ export interface BackupAccess {
   ): Promise<ResultOf<Name>>;
 }
 
-export interface RebuildRequest {
-  /** The archive's location. The default is `backup.to`. */
-  readonly from?: string | undefined;
-  /** A folder on a machine, or a namespace, for a staging copy. */
-  readonly into?: string | undefined;
-  readonly identities: readonly string[];
-  readonly skipVolumes?: boolean | undefined;
-  /** These override the file's settings. */
-  readonly endpoint?: string | undefined;
-  readonly region?: string | undefined;
-}
-
-/** A restore that brings back a whole installation, and not only the data of one that is running. */
-export interface Rebuild extends BackupAccess {
-  readonly source: ArchiveSource;
-  /** What happens to that which is there now, as a sentence. */
-  readonly effect: string | undefined;
-  /** @param state null if the secrets cannot be opened, so that new ones are generated */
-  restore(
-    planned: Pick<RestoreRequest, 'plan' | 'volumes'>,
-    state: ApplicationState | null,
-    progress: ShowProgress,
-  ): Promise<RestoreResult>;
+export interface InstalledBackup extends BackupAccess {
+  /** Ends the reminders to save the installation's present key. */
+  noteKeyExported(): Promise<void>;
 }
 
 export function noBackup(): UserError {

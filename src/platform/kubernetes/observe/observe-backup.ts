@@ -1,15 +1,19 @@
 /** Converts the backup pod and its report into an observation. Pure. */
 import type { App } from '../../../app/model.ts';
 import { observedBackup } from '../../../backup/report.ts';
+import { defined } from '../../../base/defined.ts';
+import { shortDigest } from '../../../base/digest.ts';
 import type { BackupObservation } from '../../observation.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
-import { REPORT_KEY } from '../objects/backup-objects.ts';
-import { namesOf } from '../objects/names.ts';
-import { time, type ConfigMap, type Pod } from './kinds.ts';
+import { REPORT_KEY, SECRETS_LOST_KEY } from '../objects/backup-objects.ts';
+import { ANNOTATIONS, namesOf } from '../objects/names.ts';
+import { time, type ConfigMap, type Pod, type Secret } from './kinds.ts';
 import { podProblem } from './pod-problem.ts';
 
 /** How long a pod may wait for a node, a volume or its image before that counts as a failure, in ms. */
 const START_TIMEOUT = 45_000;
+/** How long lost secrets stay in the status, in ms. */
+const LOSS_REPORTED_FOR = 24 * 3_600_000;
 
 export function observeBackup(
   { backup }: App,
@@ -26,11 +30,29 @@ export function observeBackup(
         metadata.labels?.['app.kubernetes.io/name'] === 'backup' && metadata.deletionTimestamp === undefined,
     );
   const createdAt = time((pod ?? map)?.metadata.creationTimestamp);
-  return observedBackup(
+  const observed = observedBackup(
     map?.data?.[REPORT_KEY],
     { to: backup.to, startedAt: createdAt, problem: problemOf(pod, now - (createdAt ?? now)) },
     now,
   );
+  const secret = view.get<Secret>('Secret', { ...ref, name: namesOf(ref.name).backup });
+  const keyExported = secret === undefined || backup.encrypt.length > 0 ? undefined : isKeyExported(secret);
+  return { ...observed, ...defined({ keyExported, secretsLost: secretsLostAt(map, now) }) };
+}
+
+/** The warning ends by itself, because deleting the Secret is also the way to get new values. */
+export function secretsLostAt(map: ConfigMap | undefined, now: number): number | undefined {
+  const at = Number(map?.data?.[SECRETS_LOST_KEY]);
+  return now - at < LOSS_REPORTED_FOR ? at : undefined;
+}
+
+/** The annotation names its key, so a new key has to be exported again. */
+export function exportMark({ data }: Secret): string {
+  return shortDigest(data?.['key'] ?? '');
+}
+
+export function isKeyExported(secret: Secret): boolean {
+  return secret.metadata.annotations?.[ANNOTATIONS.keyExported] === exportMark(secret);
 }
 
 function problemOf(pod: Pod | undefined, age: number): string | undefined {

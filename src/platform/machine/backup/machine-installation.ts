@@ -28,7 +28,7 @@ import {
 } from '../processes/process-record.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 import { backupFiles, KEY_SEED } from './backup-files.ts';
-import { readState } from './machine-state.ts';
+import { formerSeeds, readState } from './machine-state.ts';
 import { machineVolumes } from './machine-volumes.ts';
 
 /** @param env has PATH and the store's credentials */
@@ -78,6 +78,7 @@ export function machineInstallation(
       host: async () => ({ boot: bootId(), device: String((await stat(state.root)).dev) }),
     },
     seed: () => readIfThere(join(state.generated, KEY_SEED)),
+    formerSeeds: () => formerSeeds(state),
     async withLocation(open) {
       const { to } = settings;
       if (!isBucket(to) && !existsSync(to) && (await readIfThere(files.location)) === to)
