@@ -4,6 +4,9 @@
  */
 import { hexText } from './accounts.ts';
 
+/** The migrations' journal. A restore that undoes a write to it has undone a migration. */
+export const journalTable = 'holdfast_migration';
+
 export const holdTable = 'holdfast_migration_hold';
 
 /** @param time the time that the database was restored to */

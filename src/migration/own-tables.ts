@@ -1,9 +1,9 @@
 /** The tables that Holdfast keeps for itself in the application's database. */
 import { ledgerTables } from '../database/ledger-tables.ts';
-import { holdTable } from '../database/migration-hold.ts';
+import { holdTable, journalTable } from '../database/migration-hold.ts';
 
 /** The applied statements. See journal.ts. */
-export const journalTable = 'holdfast_migration';
+export { journalTable };
 
 /** The migration lease. See lease.ts. */
 export const leaseTable = 'holdfast_migration_lease';

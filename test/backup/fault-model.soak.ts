@@ -80,13 +80,32 @@ test('a restore reads few of the later entries, and still counts their writes an
   }
   const later = entries().slice(needed);
   s3.requests.length = 0;
-  const { undone } = await json<{ undone: number }>(app, 'restore', '--to', time, '--yes');
+  const { undone, migrationsHeld } = await json<{ undone: number; migrationsHeld: boolean }>(
+    app,
+    'restore',
+    '--to',
+    time,
+    '--yes',
+  );
   const read = later.filter((name) =>
     s3.requests.some((line) => line.startsWith('GET') && line.endsWith(name)),
   );
   assert.ok(read.length < 50, `${read.length} of ${later.length} were read`);
-  assert.equal(undone, written);
+  assert.deepEqual([undone, migrationsHeld], [written, false]);
   assert.equal(await write(app, 'SELECT COUNT(*), COUNT(payload) FROM holdfast_ledger_item'), '1 0');
+});
+
+test('a migration among the later entries that are not read is held all the same', async () => {
+  await using app = await createShop();
+  await start(app);
+  const time = await mark(app);
+  const entries = (): number => filesBelow(join(archiveOf(app), 'log')).length;
+  for (let id = 1, end = entries() + 30; entries() < end; id += 1) await order(app, id);
+  await app.write('migrations/V2__drop.sql', 'DROP TABLE orders;\n');
+  await must(app, 'up', '--detach');
+  await mark(app);
+  await must(app, 'restore', '--to', time, '--yes');
+  assertRefused(await app.run(['up', '--detach']), 1, /V2__drop.sql is held/);
 });
 
 test('later damage blocks neither a restore nor its undo, and replaced data stays until the archive has a copy', async () => {

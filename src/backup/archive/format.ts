@@ -42,10 +42,12 @@ export const headerSchema = z.object({
     })
     .optional(),
   /**
-   * Of all entries so far: the application's transactions, the ms in which nothing was archived, and the last entry that may have
-   * a ledger erasure. They spare a restore the later entries.
+   * Of all entries so far: the application's transactions, those in the migrations' journal, the ms in which nothing was
+   * archived, and the last entry that may have a ledger erasure. They spare a restore the later entries.
    */
-  totals: z.object({ writes: z.int(), downtime: z.number(), erased: z.int() }).optional(),
+  totals: z
+    .object({ writes: z.int(), migrations: z.int(), downtime: z.number(), erased: z.int() })
+    .optional(),
   /** The last transaction so far. */
   position,
   /** The object with the application's secrets and spec. */

@@ -26,7 +26,19 @@ export async function takeOver(archive: Archive, own: Writer, isForced: boolean)
     // A new segment leads around damaged entries at the end.
     const place = last > head.number ? { segment: number, from: endOf(head) } : { segment: head.segment };
     const token = await newToken(own.claim, isOwn ? head : undefined);
-    const header = { number, previous, writer, token, time, position, state, clock, totals, volumes, ...place };
+    const header = {
+      number,
+      previous,
+      writer,
+      token,
+      time,
+      position,
+      state,
+      clock,
+      totals,
+      volumes,
+      ...place,
+    };
     if (await archive.append({ ...header, ...(isForced ? { forced: true } : {}) })) return;
   }
 }

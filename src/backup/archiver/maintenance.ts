@@ -183,7 +183,9 @@ export class Maintenance {
     if (lastBase?.segment !== segment || !isCurrent) return true;
     const { archive, installation, now } = this.#deps;
     const isInDoubt = verification?.problem !== undefined && verification.time > lastBase.startedAt;
-    return isInDoubt || hasTicked(installation.settings.schedule, lastBase.startedAt, now(), archive.clock.skew);
+    return (
+      isInDoubt || hasTicked(installation.settings.schedule, lastBase.startedAt, now(), archive.clock.skew)
+    );
   }
 
   #isVerificationDue({ verification, firstBase }: Known): boolean {

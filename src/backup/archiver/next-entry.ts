@@ -41,7 +41,15 @@ export function nextEntry({
 }: EntryInput): { readonly header: EntryHeader; readonly items: readonly Followed[] } | undefined {
   const [first] = pending;
   const number = (head?.number ?? 0) + 1;
-  const common = { number, previous: head?.digest ?? '', writer, token, clock, state: state ?? head?.state, volumes };
+  const common = {
+    number,
+    previous: head?.digest ?? '',
+    writer,
+    token,
+    clock,
+    state: state ?? head?.state,
+    volumes,
+  };
   if (first?.kind === 'segment') {
     const { kind: _, ...begin } = first;
     const totals = totalsOf(head, number, begin.time, []);
@@ -72,17 +80,23 @@ function untimedPeriod(items: readonly FollowedBatch[]): EntryHeader['untimed'] 
   return since === undefined || until === undefined ? undefined : [since, until];
 }
 
-/** Holdfast 0.3 counts neither in entries nor in batches, so any of those may have an erasure. */
+/** Holdfast 0.3 counts neither in entries nor in batches, so any of those may have anything. */
 function totalsOf(
   head: Entry | undefined,
   number: number,
   time: number,
   items: readonly FollowedBatch[],
 ): EntryHeader['totals'] {
-  const { writes, downtime, erased } = head?.totals ?? { writes: 0, downtime: 0, erased: number - 1 };
+  const { writes, migrations, downtime, erased } = head?.totals ?? {
+    writes: 0,
+    migrations: 0,
+    downtime: 0,
+    erased: number - 1,
+  };
   const pause = time - (head?.time ?? time);
   return {
     writes: items.reduce((sum, item) => sum + (item.writes ?? Number(!item.isIdle)), writes),
+    migrations: items.reduce((sum, item) => sum + (item.migrations ?? Number(!item.isIdle)), migrations),
     downtime: downtime + (pause > MAX_INTERVAL ? pause : 0),
     erased: items.some((item) => !item.isIdle && item.erasures !== 0) ? number : erased,
   };

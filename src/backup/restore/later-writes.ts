@@ -5,6 +5,7 @@
 import { timeText } from '../../base/format.ts';
 import { erasuresOf, isHousekeeping, type Transaction } from '../../database/backup/binlog-events.ts';
 import type { Erasure } from '../../database/erasure.ts';
+import { journalTable } from '../../database/migration-hold.ts';
 import { DamagedArchive } from '../archive/archive.ts';
 import type { Point } from '../archive/format.ts';
 import { endOf, type History } from '../archive/history.ts';
@@ -15,7 +16,7 @@ import type { Work } from './work.ts';
 export interface UndoneWrites {
   /** How many of the present database's transactions the restored one lacks. */
   readonly transactions: number;
-  /** How many of those were read. The tables and the schema changes are only theirs. */
+  /** How many of those were read. The schema changes are only theirs, as are the tables besides the migrations' journal. */
   readonly inspected: number;
   /** Every later entry of the present database was read. */
   readonly isAllRead: boolean;
@@ -49,7 +50,8 @@ export async function undoneWrites(history: History, point: Point, work: Work): 
     if (previewed === to.entry) continue;
     // The point can be in the middle of its entry, which is therefore read.
     const between = await writesBetween(history, previewed, to.entry - 1);
-    skipped += between ?? 0;
+    skipped += between?.writes ?? 0;
+    undone.count(journalTable, between?.migrations ?? 0);
     isAllRead &&= between === undefined;
     await readEntries(history, [between === undefined ? previewed + 1 : to.entry, to.entry], add, work);
   }
@@ -63,9 +65,15 @@ export async function undoneWrites(history: History, point: Point, work: Work): 
   };
 }
 
-async function writesBetween(history: History, after: number, last: number): Promise<number | undefined> {
-  const [before, total] = await Promise.all([history.intact(after), history.intact(last)]);
-  return before?.totals && total?.totals && total.totals.writes - before.totals.writes;
+async function writesBetween(
+  history: History,
+  after: number,
+  last: number,
+): Promise<Record<'writes' | 'migrations', number> | undefined> {
+  const [from, to] = (await Promise.all([history.intact(after), history.intact(last)])).map(
+    (entry) => entry?.totals,
+  );
+  return from && to && { writes: to.writes - from.writes, migrations: to.migrations - from.migrations };
 }
 
 class Tally {
@@ -78,12 +86,16 @@ class Tally {
     this.#prefix = `${database}.`;
   }
 
+  count(table: string, transactions: number): void {
+    if (transactions > 0) this.tables.set(table, (this.tables.get(table) ?? 0) + transactions);
+  }
+
   add(transaction: Transaction): void {
     if (isHousekeeping(transaction) || erasuresOf(transaction).length > 0) return;
     this.transactions += 1;
     for (const table of transaction.tables) {
       const name = table.startsWith(this.#prefix) ? table.slice(this.#prefix.length) : table;
-      this.tables.set(name, (this.tables.get(name) ?? 0) + 1);
+      this.count(name, 1);
     }
     if (transaction.hasQuery && this.schemaChanges.length < SCHEMA_CHANGES_SHOWN)
       this.schemaChanges.push(transaction.statements[0] ?? '');

@@ -149,7 +149,14 @@ export async function snapshotPresent(archive: Archive, work: Work): Promise<voi
     throw new OperationError(`${messageOf(error)}. To restore only the database, add --skip-volumes`);
   });
   for (const volume of ids) {
-    const request = { archive, volume, previous: known.get(volume)?.at(-1), now: () => archive.clock.now(), progress, signal };
+    const request = {
+      archive,
+      volume,
+      previous: known.get(volume)?.at(-1),
+      now: () => archive.clock.now(),
+      progress,
+      signal,
+    };
     const problem = await takeSnapshot(installation.volumes, request).then(
       (taken) => taken.problem,
       messageOf,

@@ -81,7 +81,11 @@ export async function planRestore(
     notes: notes.filter((note) => note !== undefined),
     isRebuild: true,
     async apply(show) {
-      const { undo, undoTarget, ledger } = await rebuild.restore({ source, plan, volumes, holdsMigrations }, state, show);
+      const { undo, undoTarget, ledger } = await rebuild.restore(
+        { source, plan, volumes, holdsMigrations },
+        state,
+        show,
+      );
       const lost = lostSinceCheckpoints(state?.checkpoints ?? {}, ledger, plan.time);
       return { undo, undoTarget, ledger: lost, migrationsHeld: holdsMigrations };
     },

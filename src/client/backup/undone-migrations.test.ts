@@ -7,6 +7,7 @@ const PLAN = {
   point: { segment: 1, entry: 5, sequence: 100 },
   time: 60_000,
   transactions: 3,
+  isAllRead: true,
   tables: { orders: 2 },
   schemaChanges: ['DROP TABLE orders'],
 };
@@ -17,7 +18,7 @@ test('files are held if their journal goes back, or if an earlier restore may ha
   assert.equal(undoesMigration({}, PLAN, facts), false);
   assert.equal(undoesMigration({}, { ...PLAN, tables: { holdfast_migration: 1 } }, facts), true);
   assert.equal(undoesMigration({}, PLAN, { ...facts, segment: 9 }), true);
-  assert.equal(undoesMigration({}, { ...PLAN, isAllRead: false }, facts), true);
+  assert.equal(undoesMigration({}, { ...PLAN, isAllRead: false }, facts), false);
   assert.equal(undoesMigration({}, LATEST, undefined), true);
   assert.equal(undoesMigration(undefined, PLAN, undefined), false);
 });
@@ -28,6 +29,7 @@ test('a command is held if it ended after the restored point', () => {
   assert.deepEqual([isHeld({ sequence: 100 }), isHeld({ sequence: 101 })], [false, true]);
   assert.deepEqual([isHeld({ time: 58_000 }), isHeld({ time: 59_000 })], [false, true]);
   assert.deepEqual([isHeld(undefined, { ...PLAN, schemaChanges: [] }), isHeld(undefined)], [false, true]);
+  assert.equal(isHeld(undefined, { ...PLAN, schemaChanges: [], isAllRead: false }), true);
   assert.equal(
     undoesMigration({ run: 'migrate' }, LATEST, { segment: 1, migrated: { time: NOT_ENDED } }),
     false,

@@ -4,10 +4,7 @@ import type { MigrationFacts } from '../../backup/installation-operations.ts';
 import type { RestorePlan } from '../../backup/restore/plan-restore.ts';
 import { journalTable } from '../../migration/own-tables.ts';
 
-type Plan = Pick<RestorePlan, 'point' | 'time' | 'transactions' | 'tables' | 'schemaChanges'> & {
-  /** False if its tables and schema changes are only those of some of the transactions. */
-  readonly isAllRead?: boolean;
-};
+type Plan = Pick<RestorePlan, 'point' | 'time' | 'transactions' | 'tables' | 'schemaChanges' | 'isAllRead'>;
 
 /** Kubernetes rounds a Job's end down to the second, and a write gets its time a little after its commit, in ms. */
 const END_MARGIN = 1_500;
@@ -21,14 +18,14 @@ export function undoesMigration(
   if (migrations === undefined) return false;
   if (facts === undefined || journalTable in plan.tables) return true;
   // The plan lists neither what an earlier restore has undone, nor what a gap hides.
-  const isIncomplete = plan.point.segment !== facts.segment || plan.isAllRead === false;
+  const isIncomplete = plan.point.segment !== facts.segment;
   if (migrations.run === undefined) return isIncomplete;
   return (isIncomplete || plan.transactions > 0) && hasRunSince(plan, facts, isIncomplete);
 }
 
 /** An archive of an earlier release does not know when the command ran, so any schema change may be its work. */
 function hasRunSince(plan: Plan, { migrated }: MigrationFacts, isIncomplete: boolean): boolean {
-  if (migrated === undefined) return isIncomplete || plan.schemaChanges.length > 0;
+  if (migrated === undefined) return isIncomplete || !plan.isAllRead || plan.schemaChanges.length > 0;
   return 'sequence' in migrated
     ? migrated.sequence > plan.point.sequence
     : migrated.time + END_MARGIN > plan.time;

@@ -220,10 +220,14 @@ export function isHeartbeat({ tables, hasQuery }: Transaction): boolean {
   return !hasQuery && tables.size === 1 && tables.has('holdfast_heartbeat.beat');
 }
 
+/** @param name a table of any database */
+export function changesTable({ tables }: Transaction, name: string): boolean {
+  return [...tables].some((table) => table.endsWith(`.${name}`));
+}
+
 export function erasuresOf(transaction: Transaction): Erasure[] {
-  const { hasQuery, tables } = transaction;
   // Decoding the statements of every transaction would slow the archiver down.
-  if (!hasQuery && ![...tables].some((table) => table.endsWith(`.${entryTable}`))) return [];
+  if (!transaction.hasQuery && !changesTable(transaction, entryTable)) return [];
   return transaction.statements.flatMap((statement) => erasureIn(statement) ?? []);
 }
 

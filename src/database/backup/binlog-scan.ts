@@ -3,8 +3,9 @@
  * together with a fingerprint of that transaction.
  */
 import { join } from 'node:path';
+import { journalTable } from '../migration-hold.ts';
 import { sequenceOf } from '../replication/gtid.ts';
-import { erasuresOf, isHousekeeping, MAGIC, type Transaction } from './binlog-events.ts';
+import { changesTable, erasuresOf, isHousekeeping, MAGIC, type Transaction } from './binlog-events.ts';
 import {
   continuousLogs,
   fileNumber,
@@ -31,8 +32,12 @@ export interface LogBatch {
   readonly stamp: number;
   /** It has nothing that the application wrote. */
   readonly isIdle: boolean;
-  /** How many transactions the application wrote, and how many more are ledger erasures. An agent of Holdfast 0.3 omits both. */
+  /**
+   * How many transactions the application wrote, how many of those are in the migrations' journal, and how many more are
+   * ledger erasures. An agent of Holdfast 0.3 omits them.
+   */
   readonly writes?: number;
+  readonly migrations?: number;
   readonly erasures?: number;
   /** The file's format event, in base64. */
   readonly format: string;
@@ -213,6 +218,7 @@ function batchOf({ file, format, transactions }: Group): LogBatch {
     stamp: first.transaction.stamp,
     isIdle: written.length === 0,
     writes: written.length - erasures,
+    migrations: written.filter(({ transaction }) => changesTable(transaction, journalTable)).length,
     erasures,
     format: format.toString('base64'),
     size: transactions.reduce((sum, { start, end }) => sum + end - start, 0),
