@@ -128,6 +128,8 @@ test('a missing, truncated or altered object is named, and fails the verificatio
     objects.findLast((path) => path.includes('/log/') && readFileSync(path, 'latin1').includes('"marks"')) ??
     assert.fail();
   const base = objects.find((path) => path.endsWith('.mbstream')) ?? assert.fail();
+  // A base backup that a failed restore causes then lies after the time.
+  await order(app, 4);
   const damages: Record<string, (path: string) => void> = {
     missing: (path) => rmSync(path),
     truncated: (path) => truncateSync(path, statSync(path).size - 20),
@@ -142,7 +144,7 @@ test('a missing, truncated or altered object is named, and fails the verificatio
       const intact = readFileSync(path);
       damage(path);
       assertRefused(await app.run(['restore', '--to', time, '--yes']), 1, new RegExp(`${path} is .*${kind}`));
-      assert.equal(await idsIn(app), '1,2,3');
+      assert.equal(await idsIn(app), '1,2,3,4');
       writeFileSync(path, intact);
     }
   // The objects are back, which a verification notices.
@@ -150,9 +152,9 @@ test('a missing, truncated or altered object is named, and fails the verificatio
   await untilBackup(app);
   await must(app, 'backup', 'verify');
   assert.doesNotMatch(await must(app, 'backup', 'list'), /Damage:|gap/);
-  await order(app, 4);
-  const inHole = await mark(app);
   await order(app, 5);
+  const inHole = await mark(app);
+  await order(app, 6);
   await mark(app);
   const { bases } = await listing(app);
   rmSync(
@@ -191,14 +193,14 @@ test('a second installation cannot write to the archive, unless it takes it over
   await must(second, 'up', '--detach');
   await second.edit('migrations: {}', `migrations: {}\nbackup: { to: ${archiveOf(first)} }`);
   await second.run(['up', '--detach']);
-  assert.match(
-    (await untilBackup(second, 'failed')).problem ?? '',
-    /another installation writes to .*--take-over/,
-  );
+  const { problem = '' } = await untilBackup(second, 'failed');
+  assert.match(problem, /another installation writes to .*restore --from/);
+  assert.doesNotMatch(problem, /--take-over/, 'that would bury the data of the first');
   await must(first, 'backup', 'verify');
 
   await order(second, 7);
   await must(second, 'backup', 'now', '--take-over');
+  assertRefused(await first.run(['backup', 'status']), 1, /another installation writes to/);
   await order(first, 2);
   assert.match((await untilBackup(first, 'failed')).problem ?? '', /another installation writes to/);
   for (const [to, as, ids] of [
