@@ -45,6 +45,8 @@ export class ArchiveClock {
     // After a reboot, or on another machine, a jump forwards cannot be told from downtime.
     const isSameBoot = clock?.boot === this.#clocks.boot() && clock.origin + steady > time - MIN_JUMP;
     this.#origin = isSameBoot ? clock.origin : Math.max(time, wall - this.skew) - steady;
+    // A jump since that entry counts for every conversion that follows.
+    this.now();
   }
 
   /** Call this when the archive is opened again, because another installation may have written to it. */
