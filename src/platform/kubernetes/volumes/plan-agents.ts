@@ -118,7 +118,7 @@ function agentFor(key: string, request: AgentRequest, input: AgentsInput): Decis
   const agent = { ...input, ...found, request, name, node: user?.spec.nodeName };
   const job = view.get<Job>('Job', { namespace, name });
   if (job === undefined) return newAgent(agent, user, view);
-  const pod = view.of<Pod>('Pod', input).find(({ metadata }) => metadata.labels?.[AGENT_LABEL] === name);
+  const pod = view.of<Pod>('Pod', input).find((one) => isPodOf(job, one));
   if (isLost(job, pod, view)) return waiting('its pod was evicted, or its node is lost');
   if (pod === undefined)
     return { ...waiting(`its Job has no pod. See: kubectl describe job ${name}`), keep: name };
@@ -136,6 +136,11 @@ function newAgent(agent: AgentInput, user: Pod | undefined, view: ClusterView): 
     return waiting('the volume moves to another node');
   const job = agentJob({ ...agent, owner: asOwner(followed) ?? agent.owner });
   return { ...waiting('its Job is being created'), create: [...missingClaims(agent, view), job] };
+}
+
+/** A Job that has replaced another has the same name, and must not be taken for lost while the pod of that one ends. */
+function isPodOf({ metadata: { uid } }: Job, { metadata: { ownerReferences = [] } }: Pod): boolean {
+  return ownerReferences.some((owner) => owner.uid === uid);
 }
 
 /** Such a Job is replaced. One whose process has failed stays, so that the backup pod can report why. */

@@ -122,7 +122,21 @@ function podOn(nodeName: string, name: string, labels: Record<string, string>): 
 
 const instanceOn = (node: string): KubeObject => podOn(node, 'web-1', labelsOf('blog', 'web', 'web'));
 const agentLabels = { ...labelsOf('blog', 'volume-agent'), [AGENT_LABEL]: AGENT };
-const RUNNING = [object('Job', AGENT, {}, agentLabels), podOn('node-1', 'agent', agentLabels)];
+const withMetadata = (one: KubeObject, more: Partial<KubeObject['metadata']>): KubeObject => ({
+  ...one,
+  metadata: { ...one.metadata, ...more },
+});
+const jobWith = (uid: string): KubeObject => withMetadata(object('Job', AGENT, {}, agentLabels), { uid });
+const AGENT_POD = withMetadata(podOn('node-1', 'agent', agentLabels), {
+  ownerReferences: [{ apiVersion: 'batch/v1', kind: 'Job', name: AGENT, uid: 'first' }],
+});
+const RUNNING = [jobWith('first'), AGENT_POD];
+const LEAVING = withMetadata(AGENT_POD, { deletionTimestamp: '2026-01-01T00:00:00Z' });
+
+test('a Job whose pod is evicted is replaced once, and not again while that pod ends', () => {
+  const removed = (uid: string): number => planFor(blog(), viewOf({}, jobWith(uid), LEAVING)).remove.length;
+  assert.deepEqual([removed('first'), removed('second')], [1, 0]);
+});
 
 test('an agent starts on the node that its volume is attached to, and gives way when the instance moves', () => {
   assert.equal(podOf(planFor(blog(ALONE), viewOf({}, instanceOn('node-1')))).nodeName, 'node-1');
@@ -139,10 +153,8 @@ test("a snapshot's agent is deleted with the pod that holds its volume to a node
     planFor(app, viewOf({}, ...objects))
       .create.get('request.a')
       ?.at(-1)?.metadata.ownerReferences?.[0]?.kind;
-  const other = podOn('node-1', 'other', { ...agentLabels, [AGENT_LABEL]: 'other' });
-  const leaving = { ...other, metadata: { ...other.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } };
   assert.deepEqual(
-    [instanceOn('node-1'), other, leaving].map((pod) => ownerOf(blog(ALONE), pod)),
+    [instanceOn('node-1'), AGENT_POD, LEAVING].map((pod) => ownerOf(blog(ALONE), pod)),
     ['Pod', 'App', undefined],
   );
 });
