@@ -1,6 +1,9 @@
-/** Measures how soon a file is in the archive in S3, and what following 100,000 files costs while none of them changes. */
-import { execFileSync } from 'node:child_process';
-import { appendFileSync, linkSync, mkdirSync, renameSync, statSync, writeFileSync } from 'node:fs';
+/** Measures how soon a file is in the archive in S3, and what following 100,000 files costs while none of them changes. It needs no database. */
+import { execFileSync, fork, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { appendFileSync, linkSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Archive } from '../src/backup/archive/archive.ts';
@@ -8,11 +11,7 @@ import { FolderStore } from '../src/backup/store/folder-store.ts';
 import { snapshotName } from '../src/backup/volumes/snapshots/snapshot-format.ts';
 import { listSnapshots, readPiece, readSnapshot } from '../src/backup/volumes/snapshots/snapshots.ts';
 import { pollUntil } from '../src/base/poll.ts';
-import { volumeFolder } from '../src/platform/machine/state/state-folder.ts';
-import { S3Server } from '../test/backup/s3-server.ts';
-import { inBucket, ORDERS, start } from '../test/backup/shop.ts';
-import { AppFolder } from '../test/support/app-folder.ts';
-import { services } from '../test/support/services.ts';
+import { BUCKET, S3Server } from '../test/backup/s3-server.ts';
 import type { Bench } from './bench.ts';
 import { format, median, type Measurement } from './measurement.ts';
 import { childrenCpuSeconds, cpuSeconds } from './process-cost.ts';
@@ -20,7 +19,7 @@ import { childrenCpuSeconds, cpuSeconds } from './process-cost.ts';
 const [FOLDERS, FILES_PER_FOLDER] = [1_000, 100];
 const WRITES = 200;
 /** All values are in ms. `scan` is Holdfast's interval for so many files that it cannot watch. */
-const TIMING = { scan: 25_000, empty: 20_000, write: 250, patience: 300_000 } as const;
+const TIMING = { scan: 25_000, write: 250, patience: 300_000 } as const;
 /** Each way is measured at rest for one or three of the periods between its scans, in ms. */
 const WAYS = [
   { name: 'watched', rest: 130_000 },
@@ -34,32 +33,30 @@ export const volumes: Bench = {
   title: 'the backup of a volume with 100,000 files',
   async run(progress) {
     await using s3 = await S3Server.start();
-    const yaml = `name: shop
-services:
-  web: { run: ${JSON.stringify(services.counter)}, instances: { min: 1 }, volumes: { uploads: { path: /uploads } } }
-database: { topology: single, memory: 32Mi }
-migrations: {}
-backup: { ${inBucket(s3)} }
-`;
-    await using app = await AppFolder.create(yaml, { env: s3.env, files: ORDERS });
-    await start(app);
-    const [pid, root] = [app.pids()['backup'] ?? Number.NaN, volumeFolder(app.state, 'uploads')];
-    const archive = new Archive(new FolderStore(join(s3.folder, 'shop')), { identities: [], recipients: [] });
+    await using resources = new AsyncDisposableStack();
+    const root = await mkdtemp(join(tmpdir(), 'holdfast-volume-'));
+    resources.defer(() => rm(root, { recursive: true }));
     progress('creating the files');
-    const tree = createTree(join(app.path, 'tree'));
-    const empty = await percentOver(TIMING.empty, pid);
-    renameSync(tree, join(root, 'tree'));
+    createTree(root);
+    const keeper = fork(
+      join(import.meta.dirname, 'volume-keeper.ts'),
+      [root, `s3://${BUCKET}/shop`, s3.endpoint],
+      {
+        env: s3.env,
+        execArgv: ['--max-semi-space-size=2'],
+      },
+    );
+    resources.defer(() => void keeper.kill());
     const measurements: Measurement[] = [];
     for (const way of WAYS) {
       // A file with two links ends the watch, as a network file system does.
-      if (way.name === 'scanned')
-        linkSync(join(root, 'tree', pathOf(0, 'picture-1.jpg')), join(root, 'link'));
+      if (way.name === 'scanned') linkSync(join(root, pathOf(0, 'picture-1.jpg')), join(root, 'link'));
       progress(`${way.name}: waiting for a snapshot`);
-      await untilArchived(app, Date.now());
+      await untilArchived(keeper);
       progress(`${way.name}: at rest`);
-      measurements.push(...(await atRest(way, { s3, pid, root, empty })));
+      measurements.push(...(await atRest(way, { s3, keeper, root })));
       progress(`${way.name}: writing`);
-      measurements.push(lagMeasurement(way, await lagsOf(app, way, archive)));
+      measurements.push(lagMeasurement(way, await lagsOf(way, { s3, keeper, root })));
     }
     return measurements;
   },
@@ -69,45 +66,41 @@ type Way = (typeof WAYS)[number];
 
 interface Subject {
   readonly s3: S3Server;
-  readonly pid: number;
+  readonly keeper: ChildProcess;
   readonly root: string;
-  /** The percent of a core that the backup process takes with an empty volume. */
-  readonly empty: number;
 }
 
-async function atRest({ name, rest }: Way, { s3, pid, root, empty }: Subject): Promise<Measurement[]> {
+async function atRest({ name, rest }: Way, { s3, keeper, root }: Subject): Promise<Measurement[]> {
   s3.requests.length = 0;
   const finds: number[] = [];
   const timer = setInterval(() => finds.push(findSeconds(root)), rest / 5 - 1_000);
-  const total = await percentOver(rest, pid).finally(() => clearInterval(timer));
-  const requests = s3.requests.filter((line) => !/\/log\/|prefix=shop%2Fbase|\/base\//.test(line));
+  const total = await percentOver(rest, keeper.pid ?? Number.NaN).finally(() => clearInterval(timer));
   return [
     {
       name: `volumes.${name}.cpu`,
-      value: total - empty,
+      value: total,
       unit: '%',
       goal: GOALS.cpu,
       peer: (100 * 1_000 * median(finds)) / TIMING.scan,
-      about: `of one core at rest: the backup process takes ${format(total)} %, and ${format(empty)} % with an empty volume; against find -printf every 25 s`,
+      about: `of one core, over ${rest / 1_000} s at rest; against find -printf every 25 s`,
     },
     {
       name: `volumes.${name}.requests`,
-      value: requests.length,
+      value: s3.requests.length,
       unit: 'requests',
       goal: 0,
-      about: `to S3 in ${rest / 1_000} s at rest, besides ${s3.requests.length - requests.length} for the database`,
+      about: `to S3 in ${rest / 1_000} s at rest`,
     },
   ];
 }
 
 /** The files are empty, because a scan reads none of them, and their first snapshot then takes no request for each. */
-function createTree(tree: string): string {
+function createTree(tree: string): void {
   for (let folder = 0; folder < FOLDERS; folder += 1) {
     mkdirSync(join(tree, pathOf(folder, '')), { recursive: true });
     for (let file = 0; file < FILES_PER_FOLDER; file += 1)
       writeFileSync(join(tree, pathOf(folder, `picture-${file}.jpg`)), '');
   }
-  return tree;
 }
 
 async function percentOver(duration: number, pid: number): Promise<number> {
@@ -122,15 +115,22 @@ function findSeconds(root: string): number {
   return childrenCpuSeconds() - before;
 }
 
-async function untilArchived(app: AppFolder, time: number): Promise<void> {
-  const isArchived = async (): Promise<boolean> => ((await app.status()).backup?.lastSnapshot ?? 0) > time;
-  if (!(await pollUntil(isArchived, { interval: 3_000, timeout: TIMING.patience })))
+async function untilArchived(keeper: ChildProcess): Promise<void> {
+  const time = Date.now();
+  const isArchived = async (): Promise<boolean> => {
+    keeper.send('?');
+    const [until] = (await once(keeper, 'message', { signal: AbortSignal.timeout(TIMING.patience) })) as [
+      number,
+    ];
+    return until > time;
+  };
+  if (!(await pollUntil(isArchived, { interval: 500, timeout: TIMING.patience })))
     throw new Error('the files were not archived');
 }
 
 /** Half of the writes create a file, and half change one in place. A lag ends when S3 has the note of a snapshot with that write. */
-async function lagsOf(app: AppFolder, way: Way, archive: Archive): Promise<number[]> {
-  const tree = join(volumeFolder(app.state, 'uploads'), 'tree');
+async function lagsOf(way: Way, { s3, keeper, root }: Subject): Promise<number[]> {
+  const archive = new Archive(new FolderStore(join(s3.folder, 'shop')), { identities: [], recipients: [] });
   const written = new Map<string, number>();
   const began = Date.now();
   for (let count = 0; count < WRITES; count += 1) {
@@ -138,11 +138,11 @@ async function lagsOf(app: AppFolder, way: Way, archive: Archive): Promise<numbe
       (count * 337) % FOLDERS,
       count % 2 === 0 ? `${way.name}.jpg` : `picture-${10 + WAYS.indexOf(way)}.jpg`,
     );
-    written.set(`tree/${path}`, Date.now());
-    appendFileSync(join(tree, path), `${count}`.repeat(20_000));
+    written.set(path, Date.now());
+    appendFileSync(join(root, path), `${count}`.repeat(20_000));
     await delay(TIMING.write);
   }
-  await untilArchived(app, Date.now());
+  await untilArchived(keeper);
   const lags: number[] = [];
   for await (const { path, storedAt } of storedFiles(archive, began)) {
     const at = written.get(path);

@@ -1,4 +1,5 @@
 /** Stores the files of a volume. What the previous snapshot has is neither read nor written again. */
+import { sha256 } from '../../../base/digest.ts';
 import { OperationError } from '../../../base/errors.ts';
 import { counted, megabytes } from '../../../base/format.ts';
 import type { Archive } from '../../archive/archive.ts';
@@ -24,6 +25,7 @@ export interface TakenSnapshot extends Snapshot {
   readonly problem?: string | undefined;
 }
 
+const EMPTY_SHA256 = sha256('');
 const PIECES_AT_ONCE = 8;
 /** Volumes are stored side by side, so this bounds the memory of all of them. One that hangs cannot take every turn. */
 const ALL_VOLUMES = new Turns(FILES_AT_ONCE + 4);
@@ -237,6 +239,7 @@ class TreeReader {
 
   async #withoutReading(found: FileEntry, known: FileEntry | undefined): Promise<FileEntry | undefined> {
     const { isUnchanged = isUntouched, large } = this.#source;
+    if (found.size === 0) return { ...found, sha256: EMPTY_SHA256, chunks: [] };
     if (known?.sha256 !== undefined && (await isUnchanged(found, known))) return { ...known, ...found };
     // A snapshot must not lose a large file that the one before may have had.
     return large?.takes(found) === true && this.#previous.isComplete
