@@ -192,7 +192,9 @@ export class LocalServer implements BackupServer {
 
   async #unpack(tar: Readable, folder: string, signal: AbortSignal): Promise<void> {
     await mkdir(folder, { mode: 0o700 });
-    const { child, done } = startTool(['tar', '-x', '--no-overwrite-dir', '-C', folder], this.#tools, signal);
+    // Without --ignore-zeros, tar exits at the archive's end marker, which may be before the stream has ended.
+    const command = ['tar', '-x', '--ignore-zeros', '--no-overwrite-dir', '-C', folder] as const;
+    const { child, done } = startTool(command, this.#tools, signal);
     if (child.stdin === null) throw new OperationError('tar has no input');
     await Promise.all([pipeline(tar, child.stdin), done]);
   }
