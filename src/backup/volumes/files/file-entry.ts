@@ -44,9 +44,9 @@ export function parseEntry(line: string): FileEntry | undefined {
   const [sha256 = NONE, name = '', content = NONE] = fields.slice(6);
   const path = unescaped(name.slice(2));
   if (name !== '.' && !(name.startsWith('./') && isSafePath(path))) return undefined;
-  const [uid, gid, modified, changed, created, size] = fields.map(Number);
+  const [uid, gid, modified, changed, created, size] = fields.slice(0, 6).map(Number);
   const entry = { kind, path, mode: Number.parseInt(mode, 8), uid, gid, modified, changed, created, size };
-  return { ...entry, ...contentOf(kind, sha256, content) } as FileEntry;
+  return Object.assign(entry, contentOf(kind, sha256, content)) as FileEntry;
 }
 
 function contentOf(kind: string | undefined, sha256: string, content: string): Partial<FileEntry> {
@@ -83,6 +83,7 @@ export function parentOf(path: string): string {
 
 /** Listings are in this order, in which a folder is directly followed by everything in it. */
 export function comparePaths(a: string, b: string): number {
+  if (a === b) return 0;
   const [first, second] = [a.replaceAll('/', '\0'), b.replaceAll('/', '\0')];
   return Number(first > second) - Number(first < second);
 }

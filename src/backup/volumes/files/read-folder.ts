@@ -21,8 +21,8 @@ const READ_BYTES = 256 * 1024;
 const BATCH = 64;
 /** A scan lets other work run after `slice` ms. A batch that takes `slow` ms has waited for a disk or a network. */
 const TIMING = { slice: 20, slow: 12 } as const;
-/** After a slow batch, this many are looked at in parallel. */
-const PARALLEL_BATCHES = 8;
+/** After two slow batches, this many are looked at in parallel. */
+const PARALLEL_BATCHES = 16;
 /** Linux allows 4,096 bytes, which must include the folder in which a restore works. */
 const MAX_PATH_BYTES = 3_500;
 const NOT_ASCII = /[\x80-\xff]/;
@@ -97,7 +97,7 @@ class Scan {
     const ended = performance.now();
     // On a busy machine, one batch may be slow only because this process had to wait for a CPU.
     this.#slowBatches = ended - began > TIMING.slow ? this.#slowBatches + 1 : 0;
-    if (this.#slowBatches > 1) this.#parallelBatches = PARALLEL_BATCHES;
+    if (this.#slowBatches > 1) [this.#parallelBatches, this.#slowBatches] = [PARALLEL_BATCHES, 0];
     if (ended - this.#pausedAt > TIMING.slice) {
       await setImmediate();
       this.#pausedAt = performance.now();
