@@ -16,6 +16,6 @@ export async function withMigrationLocks<Result>(
   return withTarget(options, async (target) => {
     await using locks = await holdLocks(target, lockOptions(options));
     if (locks.isCluster) await locks.takeLease();
-    return work(target);
+    return await work(target);
   });
 }
