@@ -24,6 +24,7 @@ describe('an installation on a cluster that loses', () => {
 
   before(async () => {
     user = await RecoveringUser.start(resources);
+    await user.installController();
     await user.setSecrets();
     await user.must('holdfast deploy production');
     await user.untilBackedUp();

@@ -13,7 +13,7 @@ import { repository } from '../../cluster/run-script.ts';
 import { until } from '../../cluster/until.ts';
 import { AppFolder } from '../../support/app-folder.ts';
 import { PASSWORD, startDistribution, USER } from './distribution.ts';
-import { newUser, NODE, runProgram, succeeded, type NewUser, type Result } from './new-user.ts';
+import { CACHE, newUser, NODE, runProgram, succeeded, type NewUser, type Result } from './new-user.ts';
 
 export const PRODUCTION = '--environment production';
 export const MAIL_PASSWORD = 'mail-5eCret';
@@ -96,6 +96,19 @@ export class RecoveringUser {
     await this.#registry?.[Symbol.asyncDispose]();
     await rm(join(this.user.folder, 'registry'), { recursive: true, force: true });
     this.#registry = await startDistribution(this.user.host, this.user.folder);
+  }
+
+  /** Installs the controller from the images that the nodes have, which spares `deploy` two builds. */
+  async installController(): Promise<void> {
+    const chart = join(this.user.folder, 'node_modules/holdfast/charts/holdfast');
+    const images = [
+      'image.repository=localhost/holdfast',
+      'databaseImage.repository=localhost/holdfast-database',
+    ];
+    const values = [...images, 'image.tag=test', 'databaseImage.tag=test', 'replicas=1'].join();
+    await this.must(
+      `${CACHE}/helm4 install holdfast ${chart} -n holdfast-system --create-namespace --wait --set ${values}`,
+    );
   }
 
   async loseClusterAndRegistry(): Promise<void> {
