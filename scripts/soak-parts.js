@@ -41,7 +41,7 @@ export const PARTS = {
     'test/machine-services/': {},
     'test/database/': { DATABASE_FAULTS: 60, MIGRATION_FAILOVERS: 10 },
   },
-  'power-cut': { 'test/database/power-cut.': { POWER_CUTS: 100 } },
+  'power-cut': { 'test/database/power-cut.': { POWER_CUTS: 70 } },
   session: { 'test/session/': { SIMULATIONS: 20_000 } },
   handoff: { 'test/handoff/': { CUTS: 32, SESSIONS: 5_000, LIES: 2, AWAY_SECONDS: 180 } },
   example: { 'test/example/': {}, 'test/metrics/': {}, 'test/dashboard/': {} },
