@@ -169,8 +169,9 @@ async function blobs(progress: Progress): Promise<Measurement[]> {
     progress(`storing blob ${id} of ${BLOBS.count}`);
     // ENCODE makes the content incompressible.
     await write(app, `INSERT INTO scan VALUES (${id}, ENCODE(REPEAT('x', ${BLOBS.bytes}), '${id}'))`);
-    await must(app, 'backup', id === BLOBS.count / 2 ? 'now' : 'list');
+    if (id === BLOBS.count / 2) await must(app, 'backup', 'now');
   }
+  while ((await app.run(['backup', 'list'])).stderr !== '') progress('waiting for the archive');
   const checksum = (): Promise<string> => write(app, 'SELECT COUNT(*), SUM(CRC32(content)) FROM scan');
   const [expected, archiver] = [await checksum(), await peakOf(app.pids()['backup'])];
   await loseMachine(app);

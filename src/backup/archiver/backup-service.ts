@@ -26,6 +26,8 @@ const FLUSH_ATTEMPTS = 3;
 
 const WATCHING = 'waiting about a minute for another writer, in case this machine is a clone';
 
+class CatchingUp extends OperationError {}
+
 interface Session {
   readonly archive: Archive;
   readonly archiver: LogArchiver;
@@ -183,11 +185,15 @@ export class BackupService {
       archiver.refusal !== undefined || archiver.failedWrites >= failedBefore + FLUSH_ATTEMPTS;
     await pollUntil(() => isDone() || isHopeless(), { interval: TIMING.poll, timeout });
     if (isDone()) return time + this.#clock.skew;
-    throw new OperationError(archiver.problem ?? 'the archive has not caught up with the database');
+    if (archiver.problem !== undefined) throw new OperationError(archiver.problem);
+    throw new CatchingUp('the archive has not caught up with the database');
   }
 
   async takeBase(): Promise<Base> {
-    await this.flush();
+    // A base backup waits much longer for a large transaction than a flush does.
+    await this.flush().catch((error: unknown) => {
+      if (!(error instanceof CatchingUp)) throw error;
+    });
     const { archive, maintenance } = await this.#current(TIMING.flush);
     return shownBase(await maintenance.requestBase(), archive.clock);
   }
