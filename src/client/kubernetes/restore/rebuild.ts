@@ -152,8 +152,9 @@ class Restorer {
 
   async restoreSecrets(state: ApplicationState, progress: ShowProgress): Promise<void> {
     const { cluster } = this.#prepared;
-    const seed = await this.#writeKey(state);
     if (await this.#writeSecrets(state)) await restartLedger(cluster);
+    // The controller watches the key's Secret but not the user's, so this also makes it read those.
+    const seed = await this.#writeKey(state);
     await untilBackupPod({ cluster, target: this.#target, progress }, this.#access, seed);
   }
 
