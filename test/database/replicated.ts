@@ -242,6 +242,6 @@ export class ReplicatedDatabase {
     this.#said.forEach((agent, n) => keepLog(`agent ${n + 1}`, agent.output()));
     for (const agent of this.agents.values()) agent.kill('SIGKILL');
     await Promise.all([...this.agents.values()].map((agent) => agent.ended));
-    await rm(this.folder, { recursive: true, force: true });
+    await rm(this.folder, { recursive: true, force: true, maxRetries: 5 });
   }
 }
