@@ -167,13 +167,19 @@ export class RecoveringUser {
       : `http://${this.user.host.replace(/:.*/, '1')}:${NODE_PORT}`;
   }
 
-  /** Writes pages, and returns once they are old enough to be in the archive. */
+  /** Writes pages, and returns once the status says that the archive has them. Nothing prompts it. */
   async write(...names: string[]): Promise<void> {
     await this.content();
     for (const name of names)
       assert.equal((await fetch(`${await this.#url()}/${name}`, { method: 'POST' })).status, 200);
-    // FORCED SNAPSHOT: this stands in for waiting 30 s, until files are archived that soon by default.
-    await this.must(`holdfast backup now ${PRODUCTION}`);
+    const written = Date.now();
+    await until('the files are archived', WITHIN, async () => {
+      const { output } = await this.run(`holdfast backup status --json ${PRODUCTION}`);
+      const [files = 0, rows = 0] = ['lastSnapshot', 'until'].map((field) =>
+        Number(new RegExp(`"${field}": ?(\\d+)`).exec(output)?.[1]),
+      );
+      return Math.min(files, rows) > written;
+    });
   }
 
   /** A NodePort may follow its router's readiness a moment later. */
