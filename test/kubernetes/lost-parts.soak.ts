@@ -79,7 +79,9 @@ describe('an installation on a cluster that loses', () => {
     const restore = user.commandsOf('The cluster or the namespace is lost');
     const isReading = Promise.withResolvers<void>();
     user.s3.onRequest = (line) => void (/^GET .*mbstream/.test(line) && isReading.resolve());
-    const killed = user.run(restore.replace('holdfast restore', 'echo $$ > ~/pid; exec holdfast restore'));
+    const killed = user.run(
+      restore.replace('holdfast restore', () => 'echo $$ > ~/pid; exec holdfast restore'),
+    );
     await Promise.race([isReading.promise, killed]);
     await user.must('kill -KILL "$(< ~/pid)"');
     assert.equal((await killed).code, null);
