@@ -228,7 +228,7 @@ describe('backups on a cluster', () => {
     await must(folder, 'down');
     const server =
       "require('node:http').createServer((_, response) => response.end()).listen(process.env.PORT)";
-    const services = { web: { image: 'localhost/community/login:1', command: ['node', '-e', server] } };
+    const services = { web: { image: 'localhost/community/login:1', command: `node -e "${server}"` } };
     const database = { topology: 'single', memory: '32Mi' };
     await folder.write(
       'holdfast.yaml',
