@@ -10,7 +10,11 @@ const CLAIM_KEY = 'claim.json';
 export function podClaim(client: KubeClient, app: string): ClaimStore {
   const ref = { namespace: client.namespace, name: namesOf(app).backup };
   return {
-    read: async () => (await client.get<ConfigMap>(RESOURCE_TYPES.ConfigMap, ref))?.data?.[CLAIM_KEY],
+    // The controller can grant only permissions that it has, and it gets no single objects.
+    async read() {
+      const selector = { namespace: ref.namespace, fieldSelector: `metadata.name=${ref.name}` };
+      return (await client.list<ConfigMap>(RESOURCE_TYPES.ConfigMap, selector)).items[0]?.data?.[CLAIM_KEY];
+    },
     write: async (text) =>
       void (await client.mergePatch(RESOURCE_TYPES.ConfigMap, ref, { data: { [CLAIM_KEY]: text } })),
     // Pods move between nodes all the time.

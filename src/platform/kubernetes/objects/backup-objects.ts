@@ -90,7 +90,7 @@ export function backupObjects(input: BackupInput): DesiredObject[] {
   const name = namesOf(app.name).backup;
   const kept = { namespace, labels: labelsOf(app.name, 'backup') };
   const about: ManifestMeta = { ...kept, ...defined({ owner }) };
-  const verbs = settings.volumes === undefined ? ['get', 'patch'] : ['get', 'patch', 'list'];
+  const verbs = ['patch', 'list'];
   const rules = [{ apiGroups: [''], resources: ['configmaps'], resourceNames: [name], verbs }];
   const annotations = backup.serviceAccountAnnotations;
   const objects = [
