@@ -36,7 +36,7 @@ export async function undoneWrites(history: History, point: Point, work: Work): 
     await lineageOf(history, point),
   ];
   const undone = new Tally(work.installation.settings.database);
-  let [budget, skipped, isAllRead] = [PREVIEW_ENTRIES, 0, true];
+  let budget = PREVIEW_ENTRIES;
   for (const to of [...present.values()].toReversed()) {
     const from = restored.get(to.segment) ?? { entry: Math.max(to.segment, history.first), sequence: 0 };
     if (from.entry >= to.entry && from.sequence >= to.sequence) continue;
@@ -50,12 +50,10 @@ export async function undoneWrites(history: History, point: Point, work: Work): 
     if (previewed === to.entry) continue;
     // The point can be in the middle of its entry, which is therefore read.
     const between = await writesBetween(history, previewed, to.entry - 1);
-    skipped += between?.writes ?? 0;
-    undone.count(journalTable, between?.migrations ?? 0);
-    isAllRead &&= between === undefined;
+    if (between !== undefined) undone.skip(between);
     await readEntries(history, [between === undefined ? previewed + 1 : to.entry, to.entry], add, work);
   }
-  const { transactions: inspected, tables, schemaChanges } = undone;
+  const { transactions: inspected, skipped, isAllRead, tables, schemaChanges } = undone;
   return {
     transactions: inspected + skipped,
     inspected,
@@ -78,6 +76,8 @@ async function writesBetween(
 
 class Tally {
   transactions = 0;
+  skipped = 0;
+  isAllRead = true;
   readonly tables = new Map<string, number>();
   readonly schemaChanges: string[] = [];
   readonly #prefix: string;
@@ -86,7 +86,12 @@ class Tally {
     this.#prefix = `${database}.`;
   }
 
-  count(table: string, transactions: number): void {
+  skip({ writes, migrations }: Record<'writes' | 'migrations', number>): void {
+    [this.skipped, this.isAllRead] = [this.skipped + writes, false];
+    this.#count(journalTable, migrations);
+  }
+
+  #count(table: string, transactions: number): void {
     if (transactions > 0) this.tables.set(table, (this.tables.get(table) ?? 0) + transactions);
   }
 
@@ -95,7 +100,7 @@ class Tally {
     this.transactions += 1;
     for (const table of transaction.tables) {
       const name = table.startsWith(this.#prefix) ? table.slice(this.#prefix.length) : table;
-      this.count(name, 1);
+      this.#count(name, 1);
     }
     if (transaction.hasQuery && this.schemaChanges.length < SCHEMA_CHANGES_SHOWN)
       this.schemaChanges.push(transaction.statements[0] ?? '');
