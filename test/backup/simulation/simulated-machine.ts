@@ -57,6 +57,7 @@ export class SimulatedMachine {
         schedule: '*/2 * * * *',
         encrypt: [],
       },
+      env: {},
       isLocal: true,
       writer: async () => this.writer,
       claim: {
