@@ -10,6 +10,7 @@ import type { ParticipantState } from '../routing/handoff/participant-client.ts'
 import type { Member } from '../protocol/handoff-table.ts';
 import type { LoadSample } from '../scaling/load.ts';
 import type { JobObservation } from './job-status.ts';
+import type { ComparisonStatus } from '../database/verify/comparison-status.ts';
 
 /**
  * The lifecycle of an instance:
@@ -131,6 +132,8 @@ export interface DatabaseObservation extends Omit<DatabaseMember, 'id' | 'role' 
   readonly state: 'none' | ServerState['state'];
   /** Absent for an external database. */
   readonly members?: readonly DatabaseMember[];
+  /** With several servers: whether they have the same data. */
+  readonly comparison?: ComparisonStatus;
   /** Kubernetes only: since when a managed database has been continuously ready. */
   readonly readySince?: number;
   /** The ids of other database processes that must be started or restarted. */

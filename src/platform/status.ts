@@ -6,6 +6,7 @@
 import * as z from 'zod';
 import { backupStatusSchema } from '../backup/report.ts';
 import { jobStatusSchema } from './job-status.ts';
+import { comparisonStatusSchema } from '../database/verify/comparison-status.ts';
 
 const text = (description: string): z.ZodString => z.string().describe(description);
 const integer = (description: string): z.ZodInt => z.int().describe(description);
@@ -109,6 +110,7 @@ export const COMPONENT_SCHEMAS = {
       pid,
       problem,
       members: list(member).exactOptional(),
+      comparison: comparisonStatusSchema.exactOptional(),
     })
     .describe('The database, as the services see it.'),
   migrations: z

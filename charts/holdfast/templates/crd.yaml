@@ -1928,6 +1928,100 @@ spec:
                               description: Something that works for now but needs attention.
                             x-kubernetes-list-type: atomic
                       x-kubernetes-list-type: atomic
+                    comparison:
+                      type: object
+                      description: "With several servers: whether they have the same definitions and rows."
+                      properties:
+                        state:
+                          type: string
+                          description: equal, comparing, differs, repairing or failed.
+                        comparedAt:
+                          type: integer
+                          format: int64
+                          description: When all tables were last compared, in ms since the epoch.
+                        progress:
+                          type: object
+                          description: The comparison that is running.
+                          properties:
+                            reason:
+                              type: string
+                              description: schema-change, first, schedule or request.
+                            done:
+                              type: integer
+                              format: int64
+                              description: How many tables are compared.
+                            total:
+                              type: integer
+                              format: int64
+                              description: How many tables are to be compared.
+                            table:
+                              type: string
+                              description: The table that is being compared.
+                            rows:
+                              type: integer
+                              format: int64
+                              description: How many of its rows are compared.
+                        unverified:
+                          type: array
+                          items:
+                            type: string
+                            description: A server with tables that have yet to be compared.
+                          x-kubernetes-list-type: atomic
+                        differences:
+                          type: array
+                          items:
+                            type: object
+                            description: One difference between a server and the primary.
+                            properties:
+                              server:
+                                type: string
+                                description: The server that differs from the primary.
+                              table:
+                                type: string
+                                description: The table, or the view, routine, trigger or event, as schema.name.
+                              kind:
+                                type: string
+                                description: rows or definition.
+                              range:
+                                type: string
+                                description: The keys of the differing rows. It is absent for a table without a key.
+                          x-kubernetes-list-type: atomic
+                        repairing:
+                          type: string
+                          description: The server that is being re-cloned.
+                        repaired:
+                          type: array
+                          items:
+                            type: object
+                            description: The last repair of one server.
+                            properties:
+                              server:
+                                type: string
+                                description: The server that was re-cloned from the primary.
+                              kept:
+                                type: string
+                                description: The folder on that server with the data that it had before.
+                              at:
+                                type: integer
+                                format: int64
+                                description: When it happened, in ms since the epoch.
+                          x-kubernetes-list-type: atomic
+                        skipped:
+                          type: array
+                          items:
+                            type: object
+                            description: A table whose rows were not compared.
+                            properties:
+                              table:
+                                type: string
+                                description: The table, as schema.name.
+                              reason:
+                                type: string
+                                description: Why its rows were not compared.
+                          x-kubernetes-list-type: atomic
+                        problem:
+                          type: string
+                          description: Why the last comparison or repair did not finish.
                 migrations:
                   type: object
                   description: The schema migrations.

@@ -7,6 +7,12 @@ import * as z from 'zod';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import { memberSchema, type MemberSettings } from './member-settings.ts';
 import type { FailoverTimeouts } from './timeouts.ts';
+import {
+  comparisonRecordSchema,
+  verifyRequestSchema,
+  type ComparisonRecord,
+  type VerifyRequest,
+} from '../verify/comparison-record.ts';
 
 /** The point at which an elected primary's writes begin. See branches.ts. */
 export interface HistoryBranch {
@@ -82,6 +88,10 @@ export interface DatabaseLease {
   readonly members: readonly MemberSettings[] | null;
   /** The number of the last restore from a backup. When it changes, all members restart from the primary's restored data. */
   readonly restore: number;
+  /** Whether the servers have the same data. It is null until a primary has begun to compare them. */
+  readonly comparison: ComparisonRecord | null;
+  /** The last request of `holdfast database verify`. */
+  readonly verify: VerifyRequest | null;
 }
 
 /** The stored form of the lease. */
@@ -108,6 +118,9 @@ const leaseSchema: z.ZodType<DatabaseLease> = z.object({
   flushed: z.record(z.string(), z.string()).default({}),
   members: z.array(memberSchema).nullable().default(null),
   restore: z.int().default(0),
+  // A record that another release cannot read must not make the whole lease count as lost.
+  comparison: comparisonRecordSchema.nullable().catch(null),
+  verify: verifyRequestSchema.nullable().catch(null),
 });
 
 /** Only the restore of a lost lease sets `version`. Otherwise the store increments it. */
@@ -146,6 +159,8 @@ export const NO_LEASE: DatabaseLease = {
   flushed: {},
   members: null,
   restore: 0,
+  comparison: null,
+  verify: null,
 };
 
 /** Returns the change that makes a member the primary. */

@@ -113,5 +113,5 @@ export class ReconcilePace {
 
 /** Leaves out what a healthy primary updates all the time. */
 function roles(lease: DatabaseLease): DatabaseLease {
-  return { ...lease, version: 0, position: null, lag: 0, flushed: {}, activity: 'busy' };
+  return { ...lease, version: 0, position: null, lag: 0, flushed: {}, activity: 'busy', comparison: null };
 }

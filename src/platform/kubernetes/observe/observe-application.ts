@@ -62,6 +62,8 @@ import { hasNewSettings } from './observe-settings.ts';
 import { observeUsers } from './observe-users.ts';
 import { expectedRouting, servingRouters } from '../routers/routing-lag.ts';
 import { changeProblems, storageIn } from '../volumes/volume-problems.ts';
+import { comparisonStatus } from '../../../database/verify/comparison-record.ts';
+import { hasSeveralServers } from '../../../app/several-servers.ts';
 
 export interface ApplicationInput extends AppRef {
   readonly view: ClusterView;
@@ -260,6 +262,7 @@ function databaseObservation(
     ...defined({
       volumeProblem: problems.find(Boolean),
       trial,
+      comparison: hasSeveralServers(wanted.app.database) ? comparisonStatus(lease) : undefined,
       outlook: failoverReadinessOf(wanted.app, view, input),
     }),
   };

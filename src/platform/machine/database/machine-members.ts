@@ -42,6 +42,7 @@ import {
 } from './member-processes.ts';
 import { DATABASE, DATABASE_PROXY } from '../processes/process-record.ts';
 import { leaseFolder } from '../state/state-folder.ts';
+import { comparisonStatus } from '../../../database/verify/comparison-record.ts';
 
 /** The timeouts for an agent's response, a server's shutdown, and the switchover to the first server, in ms. */
 const PROBE_TIMEOUT = 1_000;
@@ -82,7 +83,9 @@ export class MachineMembers {
     ];
     // Without a primary, a replica's problem is the likely cause.
     const problem = members.find((member) => member.problem !== undefined)?.problem;
+    const comparison = comparisonStatus(await new FileLeaseStore(leaseFolder(this.#deps.state)).read());
     return {
+      ...defined({ comparison }),
       ...defined({ problem: members.some(({ role }) => role === 'primary') ? undefined : problem }),
       ...databaseOf(members),
       ...blockedDatabase(members.find((member) => needsOperator(member.problem))?.problem),

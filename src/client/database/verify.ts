@@ -1,0 +1,108 @@
+/** Asks the primary's agent to compare all servers, and follows it. The request is in the lease, so it outlives a failover. */
+import { randomUUID } from 'node:crypto';
+import { hasSeveralServers } from '../../app/several-servers.ts';
+import { OperationError, UserError } from '../../base/errors.ts';
+import { sleepOrThrow } from '../../base/sleep.ts';
+import type { LeaseStore } from '../../database/cluster/lease-store.ts';
+import type { DatabaseLease } from '../../database/cluster/lease.ts';
+import { comparisonStatus, type VerifyRequest } from '../../database/verify/comparison-record.ts';
+import type { ComparisonStatus, Difference } from '../../database/verify/comparison-status.ts';
+import type { AppClient } from '../app-client.ts';
+import { databaseStatusOf } from './health.ts';
+
+/** All values are in ms. */
+const TIMING = {
+  poll: 200,
+  /** How long no primary may work on the request, which covers a failover. */
+  unattended: 60_000,
+  withdrawal: 5_000,
+} as const;
+
+export interface VerifyOptions {
+  /** Re-clones every server that differs from the primary. */
+  readonly repair: boolean;
+  /** Receives the status at each poll. */
+  readonly onProgress?: (status: ComparisonStatus) => void;
+}
+
+/** Its state is `equal`, `differs` or `failed`, and `repaired` has only the repairs since the request. */
+export interface VerifyResult extends ComparisonStatus {
+  /** Every difference that was seen, including those that are repaired now. */
+  readonly found: readonly Difference[];
+}
+
+/** @throws UserError when the database has only one server, and OperationError when no primary takes the request */
+export async function verifyServers(
+  client: AppClient,
+  options: VerifyOptions,
+  signal: AbortSignal,
+): Promise<VerifyResult> {
+  const database = await databaseStatusOf(client);
+  if (!hasSeveralServers(database))
+    throw new UserError(
+      `there is nothing to compare with topology ${database.topology}: only replication and galera have several servers that Holdfast runs`,
+    );
+  return requestComparison(await (await client.database()).leaseStore(), options, signal);
+}
+
+export async function requestComparison(
+  store: LeaseStore,
+  { repair, onProgress }: VerifyOptions,
+  signal: AbortSignal,
+): Promise<VerifyResult> {
+  const request = { id: randomUUID(), repair };
+  const earlier = new Set((await store.read(signal)).comparison?.repaired.map(({ at }) => at));
+  const found = new Map<string, Difference>();
+  let [attendedAt, isAnswered] = [performance.now(), false];
+  try {
+    for (; ; await sleepOrThrow(TIMING.poll, signal)) {
+      const lease = await store.read(signal);
+      const status = comparisonStatus(lease);
+      isAnswered ||= lease.comparison?.answered === request.id;
+      if (!isAnswered && isFree(lease)) await store.change(lease, { verify: request }, signal);
+      if (status !== undefined && lease.state === 'active' && lease.blocked === null)
+        attendedAt = performance.now();
+      else if (performance.now() - attendedAt > TIMING.unattended) throw unattended(lease);
+      if (status === undefined) continue;
+      if (isAnswered) for (const one of status.differences) found.set(JSON.stringify(one), one);
+      if (isAnswered && isFinal(status, repair)) {
+        const repaired = (status.repaired ?? []).filter(({ at }) => !earlier.has(at));
+        return { ...status, state: verdictOf(status), repaired, found: [...found.values()] };
+      }
+      onProgress?.(status);
+    }
+  } catch (error) {
+    await withdraw(store, request).catch(() => undefined);
+    throw error;
+  }
+}
+
+/** Requests take turns. */
+function isFree({ verify, comparison }: DatabaseLease): boolean {
+  return verify === null || verify.id === comparison?.answered;
+}
+
+function isFinal({ state }: ComparisonStatus, repair: boolean): boolean {
+  return !repair || state !== 'repairing';
+}
+
+/** A schema change after the comparison does not change its result. */
+function verdictOf({ differences, problem }: ComparisonStatus): VerifyResult['state'] {
+  if (differences.length > 0) return 'differs';
+  return problem === undefined ? 'equal' : 'failed';
+}
+
+function unattended({ comparison }: DatabaseLease): OperationError {
+  return new OperationError(
+    comparison === null
+      ? 'the primary does not compare servers: it is not running, or runs an earlier release. See: holdfast database status'
+      : 'the servers cannot be compared without a primary. See: holdfast database status',
+  );
+}
+
+/** A request that stayed in the lease could repair a server later, when that is no longer expected. */
+async function withdraw(store: LeaseStore, { id }: VerifyRequest): Promise<void> {
+  const limit = AbortSignal.timeout(TIMING.withdrawal);
+  for (let lease = await store.read(limit); lease.verify?.id === id; lease = await store.read(limit))
+    await store.change(lease, { verify: null }, limit);
+}
