@@ -9,38 +9,29 @@
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { sha256 } from '../../base/digest.ts';
+import {
+  DATABASE_QUERY,
+  eventQuery,
+  ROUTINE_QUERIES,
+  TRIGGER_QUERY,
+  VIEW_QUERY,
+} from '../../database/compare/object-queries.ts';
+import { stableDefinition } from '../../database/compare/stable-definition.ts';
 import { readMigrators, userOf } from '../journal/migrators.ts';
-import { stableDefinition } from './stable-definition.ts';
 import { ownTables, quoted } from '../own-tables.ts';
 import { isForeignHistory } from '../adopt/history-layout.ts';
 
 /** Maps each object, such as `table member`, to its multi-line definition. */
 export type Schema = ReadonlyMap<string, string>;
 
-/** Each row of these queries is one object. `object` names it, and the other columns define it. */
-const viewQuery = `SELECT CONCAT('view ', TABLE_NAME) AS object, VIEW_DEFINITION, CHECK_OPTION, DEFINER, SECURITY_TYPE,
-     ALGORITHM, CHARACTER_SET_CLIENT, COLLATION_CONNECTION FROM information_schema.VIEWS WHERE TABLE_SCHEMA = ?`;
-const triggerQuery = `SELECT CONCAT('trigger ', TRIGGER_NAME) AS object, EVENT_MANIPULATION, EVENT_OBJECT_TABLE, ACTION_ORDER,
-     ACTION_STATEMENT, ACTION_TIMING, SQL_MODE, DEFINER, CHARACTER_SET_CLIENT, COLLATION_CONNECTION,
-     DATABASE_COLLATION FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = ?`;
-const routineQueries = [
-  `SELECT CONCAT(LOWER(ROUTINE_TYPE), ' ', ROUTINE_NAME) AS object, DTD_IDENTIFIER, ROUTINE_DEFINITION,
-     IS_DETERMINISTIC, SQL_DATA_ACCESS, SECURITY_TYPE, SQL_MODE, ROUTINE_COMMENT, DEFINER, CHARACTER_SET_CLIENT,
-     COLLATION_CONNECTION, DATABASE_COLLATION FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = ?`,
-  `SELECT CONCAT('parameter ', ORDINAL_POSITION, ' of ', LOWER(ROUTINE_TYPE), ' ', SPECIFIC_NAME) AS object,
-     PARAMETER_MODE, PARAMETER_NAME, DTD_IDENTIFIER FROM information_schema.PARAMETERS WHERE SPECIFIC_SCHEMA = ?`,
-];
+/** The server disables an event when it expires, so that change is left out. */
+const EVENT_STATUS = "IF(EVENT_TYPE = 'ONE TIME' OR ENDS IS NOT NULL, NULL, STATUS) AS STATUS";
 const objectQueries = [
-  viewQuery,
-  ...routineQueries,
-  triggerQuery,
-  // The server drops or disables an event when it expires, so those changes are left out.
-  `SELECT CONCAT('event ', EVENT_NAME) AS object, DEFINER, TIME_ZONE, EVENT_DEFINITION, EVENT_TYPE, INTERVAL_VALUE,
-     INTERVAL_FIELD, SQL_MODE, IF(EVENT_TYPE = 'ONE TIME' OR ENDS IS NOT NULL, NULL, STATUS) AS STATUS, ON_COMPLETION,
-     EVENT_COMMENT, CHARACTER_SET_CLIENT, COLLATION_CONNECTION, DATABASE_COLLATION FROM information_schema.EVENTS
-   WHERE EVENT_SCHEMA = ? AND (ON_COMPLETION = 'PRESERVE' OR (EVENT_TYPE <> 'ONE TIME' AND ENDS IS NULL))`,
-  `SELECT 'database' AS object, DEFAULT_CHARACTER_SET_NAME, DEFAULT_COLLATION_NAME
-     FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ?`,
+  VIEW_QUERY,
+  ...ROUTINE_QUERIES,
+  TRIGGER_QUERY,
+  eventQuery(EVENT_STATUS),
+  DATABASE_QUERY,
 ];
 
 /** Replaces the definer of objects that were created by this account or by an earlier migrator of the database. */
@@ -101,7 +92,7 @@ export async function readTouched(
   if (touched.kind === 'routines') {
     for (const object of known.keys())
       if (/^(?:procedure|function|parameter) /.test(object)) schema.delete(object);
-    const queries = routineQueries.map((sql) => ({ sql, values: [database] }));
+    const queries = ROUTINE_QUERIES.map((sql) => ({ sql, values: [database] }));
     await readObjects(connection, schema, queries, { database, migrators, found: [] });
     return schema;
   }
@@ -113,9 +104,9 @@ export async function readTouched(
   const { found, views } = await tables(connection, database, [...names]);
   const triggered = touched.addsTrigger || triggers.length > 0 ? found : [];
   const queries = [
-    ...views.map((name) => ({ sql: `${viewQuery} AND TABLE_NAME = ?`, values: [database, name] })),
+    ...views.map((name) => ({ sql: `${VIEW_QUERY} AND TABLE_NAME = ?`, values: [database, name] })),
     ...triggered.map(({ name }) => ({
-      sql: `${triggerQuery} AND EVENT_OBJECT_TABLE = ?`,
+      sql: `${TRIGGER_QUERY} AND EVENT_OBJECT_TABLE = ?`,
       values: [database, name],
     })),
   ];
