@@ -180,13 +180,16 @@ export class Sessions<Value> {
       const isLast = this.#server !== undefined && this.#instance.hasOnlyCopy();
       return now() < told + (isLast ? Math.max(drainMs, LAST_MS) : drainMs);
     };
-    const isNeeded = (): boolean =>
-      (this.#server !== undefined && this.#instance.isNamed()) ||
-      this.#guard.running > 0 ||
-      now() - this.#guard.lastAt < QUIET_MS;
-    while (isNeeded() && isInTime()) {
-      await new Promise((resolve) => setTimeout(resolve, LEAVING_MS));
-    }
+    const isNamed = (): boolean => this.#server !== undefined && this.#instance.isNamed();
+    const waitWhile = async (isNeeded: () => boolean): Promise<void> => {
+      while (isNeeded() && isInTime()) await new Promise((resolve) => setTimeout(resolve, LEAVING_MS));
+    };
+    const wasNamed = isNamed();
+    await waitWhile(isNamed);
+    // Routers get a table after the instances do, so a silence from before the last table proves nothing.
+    const releasedAt = wasNamed ? now() : -Infinity;
+    const isQuiet = (): boolean => now() - Math.max(this.#guard.lastAt, releasedAt) >= QUIET_MS;
+    await waitWhile(() => isNamed() || this.#guard.running > 0 || !isQuiet());
     this.#server?.unref();
   }
 

@@ -57,6 +57,18 @@ soak(
   },
 );
 
+test('an idle instance that gets SIGTERM outlasts its last table, which the routers get after it', async () => {
+  await using cluster = await TestCluster.start(IDS.slice(0, 2));
+  const [leaving, other] = [cluster.at(0), cluster.at(1)];
+  const ended = once(leaving.child, 'exit');
+  leaving.child.kill('SIGTERM');
+  await cluster.publish(() => ({ owner: other.member.incarnation, second: undefined }), [leaving]);
+  const toldAt = performance.now();
+  await cluster.tell([other]);
+  assert.deepEqual(await ended, [0, null]);
+  assert.ok(performance.now() - toldAt >= 500);
+});
+
 soak('an instance is killed under load, and then another: no acknowledged write is lost', async () => {
   await using cluster = await TestCluster.start(IDS);
   await using load = new Load(cluster, USERS, 0);
