@@ -8,7 +8,7 @@ import { statementRefusal } from '../sql/allowed-statement.ts';
 import { readUpSections } from './dbmate-file.ts';
 import type { FileName } from './file-names.ts';
 import { findDownSection } from './down-sections.ts';
-import { tokenAt, usualEscapes } from '../sql/lexer.ts';
+import { tokenAt, usualEscapes } from '../../database/sql/lexer.ts';
 import { readDirectives } from './directives.ts';
 import type { MigrationFile, Statement } from './migration-set.ts';
 import { missingValue, replacePlaceholders, type Placeholders } from './placeholders.ts';

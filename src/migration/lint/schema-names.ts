@@ -1,7 +1,7 @@
 /** Lists the names that a schema exposes to applications, and finds those that a change removes. Pure. */
 
 import type { Schema } from '../schema/fingerprint.ts';
-import { tokenAt } from '../sql/lexer.ts';
+import { tokenAt } from '../../database/sql/lexer.ts';
 
 /** The column definitions of a table or view, by lower-case name. */
 type Columns = ReadonlyMap<string, string>;

@@ -8,7 +8,7 @@ import { OperationError, UserError } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import { parseConnectionUrl, redacted } from '../../database/connection-url.ts';
 import { reasonOf } from '../connection/connect.ts';
-import { usualEscapes } from '../sql/lexer.ts';
+import { usualEscapes } from '../../database/sql/lexer.ts';
 import type { RecordedStatement } from '../lint/recording.ts';
 import { StatementCollection, type RecordingCounts } from './collection.ts';
 import { LogFollower } from './log-follower.ts';

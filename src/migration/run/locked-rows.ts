@@ -7,7 +7,7 @@ import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { isDataChange, leadingWords } from '../sql/allowed-statement.ts';
 import { bareStatement } from '../sql/altered-table.ts';
 import type { LargeTables } from './copy-guard.ts';
-import { tokenAt } from '../sql/lexer.ts';
+import { tokenAt } from '../../database/sql/lexer.ts';
 import type { MigrationFile, Statement } from '../files/migration-set.ts';
 import type { ReportProgress } from '../progress.ts';
 import { hasLarge, megabyte, type TableSize } from '../schema/table-sizes.ts';

@@ -4,7 +4,7 @@
  */
 
 import { leadingWords } from './allowed-statement.ts';
-import { tokenAt } from './lexer.ts';
+import { tokenAt } from '../../database/sql/lexer.ts';
 
 const alterations =
   /^(?:ALTER (?:IGNORE |ONLINE )*TABLE|CREATE (?:OR REPLACE )?(?:UNIQUE |FULLTEXT |SPATIAL )?INDEX|DROP INDEX)\b/;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { usualEscapes } from './lexer.ts';
+import { usualEscapes } from '../../database/sql/lexer.ts';
 import { choosesEscapes, escapesAfter } from './sql-mode.ts';
 
 const none = { single: false, double: false };

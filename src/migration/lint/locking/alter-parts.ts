@@ -1,6 +1,6 @@
 /** Splits an ALTER TABLE into its individual changes, so that each can be examined alone. Pure. */
 
-import { leadingTokens } from '../../sql/allowed-statement.ts';
+import { leadingTokens } from '../../../database/sql/tokens.ts';
 import { bareStatement } from '../../sql/altered-table.ts';
 
 export interface AlterParts {
