@@ -62,7 +62,7 @@ const wrapping = fc.constantFrom<(sql: string) => string>(
   (sql) => sql,
   (sql) => `/* holdfast 1 */ ${sql}`,
   (sql) => `SET STATEMENT lock_wait_timeout = 1, sql_mode = 'FOR' FOR ${sql}`,
-  (sql) => `/*M!100100 ${sql} */`,
+  (sql) => `/*!100100 ${sql} */`,
 );
 const disguise = fc.record({ gaps: fc.array(gap, { minLength: 1 }), wrap: wrapping, isLower: fc.boolean() });
 const others = fc.array(fc.constantFrom(...ordinary), { maxLength: 3 });
