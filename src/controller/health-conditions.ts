@@ -4,6 +4,7 @@
  */
 import type { Observation } from '../platform/observation.ts';
 import type { ContractStatus, Status } from '../platform/status.ts';
+import { comparisonCondition } from './comparison-condition.ts';
 import type { StatusCondition } from './status-condition.ts';
 
 /** The parts of an observation that these conditions are derived from. */
@@ -35,6 +36,7 @@ export function healthConditions({
     ...volume,
     ...databaseReady(database),
     ...redundant(outlook),
+    ...(database?.comparison === undefined ? [] : [comparisonCondition(database.comparison)]),
     ...backedUp(backup),
     ...replicated(redundancy),
     ...spread(redundancy?.sharedNodes),

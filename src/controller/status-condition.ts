@@ -7,12 +7,13 @@ export interface StatusCondition {
     | 'VolumeAsWanted'
     | 'DatabaseReady'
     | 'DatabaseRedundant'
+    | 'DatabaseConsistent'
     | 'BackedUp'
     | 'FullyReplicated'
     | 'SpreadOverNodes'
     | 'ScaledByLoad'
     | 'SchemaContracted';
-  readonly status: 'True' | 'False';
+  readonly status: 'True' | 'False' | 'Unknown';
   readonly reason: string;
   readonly message: string;
 }

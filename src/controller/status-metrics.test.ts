@@ -92,3 +92,19 @@ test('a drain, a loss, a dead primary, a held migration and a failed backup all 
   );
   assert.doesNotMatch(lines.join('\n'), /alice|last_verified/);
 });
+
+test('a comparison shows which server differs, without table names or keys', () => {
+  const members = ['a', 'b', 'c'].map((id) => ({ id, role: 'replica', state: 'ready' }));
+  const differences = [{ server: 'b', table: 'shop.users', kind: 'rows' as const, range: 'alice' }];
+  const comparison = { state: 'differs' as const, comparedAt: 9_000, unverified: ['c'], differences };
+  const lines = linesOf({ ...BARE, database: { topology: 'galera', state: 'ready', members, comparison } });
+  assert.deepEqual(
+    lines.filter((line) => /(differs|unverified) . 1|compar|alice|users/.test(line)),
+    [
+      'database_member_differs b 1',
+      'database_member_unverified c 1',
+      'database_comparison_failed 0',
+      'database_last_compared_timestamp_seconds 9',
+    ],
+  );
+});

@@ -23,6 +23,10 @@ const samples = defineMetrics({
   holdfast_migrations_failed: 'Whether a migration has failed or is held, in either phase.',
   holdfast_database_member_ready: 'Whether a database server is ready.',
   holdfast_database_member_primary: 'Whether a database server is the primary, and ready.',
+  holdfast_database_member_differs: 'Whether a database server is known to have other data than the primary.',
+  holdfast_database_member_unverified: 'Whether a database server has tables that have yet to be compared.',
+  holdfast_database_comparison_failed: 'Whether the last comparison or repair of the servers did not finish.',
+  holdfast_database_last_compared_timestamp_seconds: 'When all tables of all servers were last compared.',
   holdfast_backup_newest_restorable_timestamp_seconds: 'The latest time that can be restored.',
   holdfast_backup_oldest_restorable_timestamp_seconds:
     'The earliest time that can be restored without a gap since.',
@@ -54,6 +58,7 @@ export function statusMetrics(status: Status): Sample[] {
         { member: id },
       ),
     ),
+    ...comparisonMetrics(database),
     ...samples({
       holdfast_backup_newest_restorable_timestamp_seconds: seconds(backup?.until),
       holdfast_backup_oldest_restorable_timestamp_seconds: seconds(backup?.from),
@@ -112,6 +117,26 @@ function sessionMetrics({ name, stateful, epoch, copies, lost }: ServiceStatus):
     },
     { service: name },
   );
+}
+
+function comparisonMetrics({ comparison, members = [] }: Status['database']): Sample[] {
+  if (comparison === undefined) return [];
+  const { differences, unverified = [], problem, comparedAt } = comparison;
+  return [
+    ...members.flatMap(({ id }) =>
+      samples(
+        {
+          holdfast_database_member_differs: differences.some(({ server }) => server === id),
+          holdfast_database_member_unverified: unverified.includes(id),
+        },
+        { member: id },
+      ),
+    ),
+    ...samples({
+      holdfast_database_comparison_failed: problem !== undefined,
+      holdfast_database_last_compared_timestamp_seconds: seconds(comparedAt),
+    }),
+  ];
 }
 
 function migrationMetrics({ state, applied, pending, contract }: Status['migrations']): Sample[] {

@@ -1,5 +1,6 @@
 /** Lists what is wrong with an application, worst first, each with the command that helps. Pure. */
 import { counted, duration } from '../base/format.ts';
+import { comparisonCondition } from '../controller/comparison-condition.ts';
 import type { AppStatus } from '../controller/control.ts';
 import { componentsOf, isFailedState, type Component } from '../platform/components.ts';
 import type { JobStatus } from '../platform/job-status.ts';
@@ -13,6 +14,7 @@ export function problemsOf(status: AppStatus, flags: string, now: number): Probl
   const found = [
     ...problem('failing', status.name, status.problem, 'status'),
     ...componentsOf(status).flatMap(ofComponent),
+    ...ofComparison(status.database),
     ...status.services.flatMap((service) => ofService(service, now)),
     ...(status.jobs ?? []).flatMap(ofJob),
     ...problem(
@@ -55,6 +57,14 @@ function ofMember({ id, state, problem: reason, warnings = [] }: MemberStatus): 
     ...problem(isFailedState(state) ? 'failing' : 'warning', id, reason, 'database status'),
     ...warnings.flatMap((text) => problem('warning', id, text, 'database status')),
   ];
+}
+
+function ofComparison({ comparison }: AppStatus['database']): Problem[] {
+  if (comparison === undefined) return [];
+  const { reason, message } = comparisonCondition(comparison);
+  if (reason === 'Differs') return problem('failing', 'database', message, 'database verify --repair');
+  if (reason === 'Repairing') return problem('warning', 'database', message, 'database status');
+  return reason === 'Failed' ? problem('warning', 'database', message, 'database verify') : [];
 }
 
 function ofService({ name, instances, lost, copies }: ServiceStatus, now: number): Problem[] {

@@ -65,6 +65,18 @@ test('problems come worst first, once each, with a command for the same target',
   );
 });
 
+test('a server that differs is a problem, and a comparison that is running is none', () => {
+  const differences = [{ server: 'database-2', table: 'shop.orders', kind: 'rows' as const }];
+  const shown = (comparison: NonNullable<Status['database']['comparison']>): string[] =>
+    problemsOf({ ...status, database: { ...status.database, comparison } }, '', 0).map((one) =>
+      Object.values(one).join(' | '),
+    );
+  assert.deepEqual(shown({ state: 'differs', differences }), [
+    'failing | database | database-2 differs from the primary in shop.orders | holdfast database verify --repair',
+  ]);
+  assert.deepEqual(shown({ state: 'comparing', differences: [] }), []);
+});
+
 test('a preview says what is at stake, and refuses what the command would refuse', () => {
   const preview = (action: Action, standby?: string) =>
     previewOf(action, app, { status, standby, flags: '' });

@@ -9,6 +9,7 @@ import { definedTable } from '../../src/database/tables/table-safety.ts';
 import { readSchema } from '../../src/migration/schema/fingerprint.ts';
 import { lintMigrations } from '../../src/migration/lint/lint-migrations.ts';
 import { describeProgress } from '../../src/migration/progress.ts';
+import { verifySchema } from '../../src/migration/verify.ts';
 import { startVerb } from '../database/command.ts';
 import { startMariadb, type TestServer } from '../support/mariadb.ts';
 import { lintFolder } from './lint-folder.ts';
@@ -57,6 +58,33 @@ ALTER TABLE early ENGINE=InnoDB, ADD PRIMARY KEY (id);`,
   assert.deepEqual(await found('galera'), expected('error'));
   assert.deepEqual(await found('replication'), expected('warning'));
   assert.deepEqual(await found(), []);
+});
+
+test('statements that depend on the server get a warning from lint, and run and verify as any other', async () => {
+  const files = {
+    'V1__orders.sql': 'CREATE TABLE orders (id INT PRIMARY KEY); INSERT INTO orders VALUES (1), (2);',
+    'V2__tokens.sql': `ALTER TABLE orders ADD token CHAR(36) NOT NULL DEFAULT UUID();
+ALTER TABLE orders ADD created TIMESTAMP DEFAULT CURRENT_TIMESTAMP;
+EXECUTE IMMEDIATE 'ALTER TABLE orders ADD luck DOUBLE DEFAULT RAND()';
+ALTER TABLE orders ADD host TEXT DEFAULT @@port, ADD seen DATETIME(6) DEFAULT SYSDATE(6);
+ALTER IGNORE TABLE orders ADD n INT AUTO_INCREMENT UNIQUE;
+ALTER TABLE orders ADD SYSTEM VERSIONING;`,
+  };
+  const set = setOf(files);
+  const { findings } = await lintMigrations({ set, shadow, from: '1', signal });
+  assert.deepEqual(
+    findings.filter(({ severity }) => severity === 'error'),
+    [],
+  );
+  assert.deepEqual(
+    findings.filter(({ rule }) => rule === 'server-dependent').map(({ line }) => line),
+    [1, 3, 4, 5, 6],
+  );
+  await withDatabase(server, async ({ run, rows, url }) => {
+    await run(set, { shadow });
+    assert.equal((await rows('SELECT DISTINCT token FROM orders')).length, 2);
+    assert.deepEqual((await verifySchema({ url, set, shadow, signal })).drift, []);
+  });
 });
 
 test('a run is refused before its first statement, unless a later file fixes the table', async () => {

@@ -13,9 +13,15 @@ export interface ReplicatedServers {
   close(): Promise<void>;
 }
 
-export async function startReplicated(): Promise<ReplicatedServers> {
-  const primary = await startMariadb(testAccounts, ['--server-id=1', '--log-bin', '--sync-binlog=0']);
-  const replica = await startMariadb(testAccounts, ['--server-id=2']);
+/** @param options further arguments of both servers */
+export async function startReplicated(options: readonly string[] = []): Promise<ReplicatedServers> {
+  const primary = await startMariadb(testAccounts, [
+    '--server-id=1',
+    '--log-bin',
+    '--sync-binlog=0',
+    ...options,
+  ]);
+  const replica = await startMariadb(testAccounts, ['--server-id=2', ...options]);
   const onPrimary = await createConnection(connectionOptions(primary.url()));
   const onReplica = await createConnection(connectionOptions(replica.url()));
   await onPrimary.query("CREATE USER copier@'127.0.0.1' IDENTIFIED BY 'copied'");

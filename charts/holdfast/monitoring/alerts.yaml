@@ -86,6 +86,22 @@ groups:
           summary: A database server is more than 30 seconds behind, or is not ready.
           runbook_url: docs/operations.md#holdfastreplicabehind
 
+      - alert: HoldfastDatabaseDiverged
+        expr: max by (namespace, app, member) (holdfast_database_member_differs) == 1
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: A database server has other data than the primary.
+          runbook_url: docs/operations.md#holdfastdatabasediverged
+
+      - alert: HoldfastDatabaseComparisonFailing
+        expr: max by (namespace, app) (holdfast_database_comparison_failed) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The database's servers could not be compared or repaired.
+          runbook_url: docs/operations.md#holdfastdatabasecomparisonfailing
+
       - alert: HoldfastDatabaseDiskFilling
         expr: >-
           max by (namespace, app, member) (holdfast_database_volume_used_bytes

@@ -4,9 +4,9 @@ import type { ComponentChildren, VNode } from 'preact';
 export type Tone = 'good' | 'busy' | 'warn' | 'bad';
 
 const TONES: Readonly<Record<Exclude<Tone, 'busy'>, readonly string[]>> = {
-  good: ['ready', 'applied', 'none', 'safe', 'scheduled'],
-  warn: ['unready', 'warning', 'retry', 'at risk'],
-  bad: ['dead', 'failed', 'failing', 'held', 'disconnected'],
+  good: ['ready', 'applied', 'none', 'safe', 'scheduled', 'equal'],
+  warn: ['unready', 'warning', 'retry', 'at risk', 'repairing'],
+  bad: ['dead', 'failed', 'failing', 'held', 'disconnected', 'differs'],
 };
 
 export function toneOf(state: string): Tone {

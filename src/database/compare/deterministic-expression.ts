@@ -7,7 +7,7 @@ import { nameOf, type Term } from './terms.ts';
 
 const setOf = (words: string): ReadonlySet<string> => new Set(words.trim().split(/\s+/));
 
-/** The time at which a statement started is replicated and logged with it. */
+/** The time at which a statement started is sent with it. unsent-context.ts has the exceptions. */
 const statementTime = `NOW CURRENT_TIMESTAMP LOCALTIME LOCALTIMESTAMP CURDATE CURRENT_DATE CURTIME CURRENT_TIME
   UTC_DATE UTC_TIME UTC_TIMESTAMP`;
 
@@ -40,7 +40,7 @@ const number = /^(?:\d+(?:E\d*)?|0X[\dA-F]+|0B[01]+)$/;
 const introducer = /^(?:_\w+|[BNX])$/;
 
 export interface Reading {
-  /** Otherwise a column counts as dependent, because it may be a virtual one that calls RAND(). */
+  /** Otherwise any unknown word counts as dependent, because it may be a function without parentheses or a sequence. */
   readonly mayReadColumns: boolean;
 }
 

@@ -149,3 +149,31 @@ test('a clause is found whatever a backslash means, and whichever server runs a 
     assert.equal(whyServerDependent(sql)?.cause, 'default', sql);
   }
 });
+
+test('fractions of a second count only on Galera', () => {
+  const causes = (clause: string): unknown[] =>
+    [false, true].map((isGalera) => whyServerDependent(`ALTER TABLE t ${clause}`, { isGalera })?.cause);
+  for (const clause of [
+    'ADD a DATETIME(6) DEFAULT NOW()',
+    'ADD a TEXT DEFAULT (CURTIME(3))',
+    'MODIFY a TIMESTAMP(3) NOT NULL',
+  ])
+    assert.deepEqual(causes(clause), [undefined, 'fraction'], clause);
+  for (const clause of [
+    ...ordinary,
+    'ADD a DATETIME(6) ON UPDATE NOW(6)',
+    'MODIFY a DATETIME(6) DEFAULT NOW(6)',
+  ])
+    assert.deepEqual(causes(clause), [undefined, undefined], clause);
+});
+
+test('a changed setting counts if it is not sent and the statement may read it', () => {
+  const counts = (setting: string, sql: string, isGalera = false): boolean =>
+    whyServerDependent(sql, { isGalera, changedSettings: ['sql_mode', setting] })?.cause === 'setting';
+  assert.ok(counts('time_zone', 'ALTER TABLE t MODIFY a DATETIME', true));
+  assert.ok(!counts('time_zone', 'ALTER TABLE t MODIFY a DATETIME'));
+  assert.ok(!counts('time_zone', 'CREATE TABLE t (a TIMESTAMP DEFAULT NOW())', true));
+  assert.ok(counts('default_storage_engine', 'CREATE TABLE IF NOT EXISTS t (a INT)'));
+  assert.ok(!counts('default_storage_engine', 'CREATE TABLE t (a INT) ENGINE = InnoDB'));
+  assert.ok(!counts('constructor', 'CREATE TABLE t (a INT)'));
+});

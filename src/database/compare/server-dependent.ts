@@ -1,7 +1,7 @@
 /**
  * Decides from its text whether a statement can store other values on each server that runs it. MariaDB replicates and
  * logs schema changes as text, and everything else as rows, so only an ALTER TABLE that computes values for existing
- * rows can. When in doubt, a statement counts as dependent. `test/database/server-dependent.soak.ts` checks the answers
+ * rows can. When in doubt, a statement counts as dependent. `test/database/server-dependent/` checks the answers
  * against real servers. Pure.
  */
 
@@ -9,6 +9,7 @@ import { usualEscapes, type Escapes } from '../sql/lexer.ts';
 import { leadingTokens, newestServer, oldestServer } from '../sql/tokens.ts';
 import { dependentPart } from './deterministic-expression.ts';
 import { grouped, nameOf, splitAtCommas, type Term } from './terms.ts';
+import { storesFractions, unsentSetting } from './unsent-context.ts';
 
 export interface ServerDependence {
   /** The table as the statement names it, without quotes. */
@@ -18,7 +19,23 @@ export interface ServerDependence {
   readonly reason: string;
 }
 
-export type Cause = 'default' | 'generated' | 'auto-increment' | 'ignore' | 'versioning' | 'tablespace';
+export type Cause =
+  | 'default'
+  | 'generated'
+  | 'auto-increment'
+  | 'ignore'
+  | 'versioning'
+  | 'tablespace'
+  | 'fraction'
+  | 'setting';
+
+/** What the text does not show. Without it, the answer holds for a replica and for a replay of the binary log. */
+export interface Circumstances {
+  /** The other servers are Galera members, which get less of the session than the binary log has. */
+  readonly isGalera?: boolean;
+  /** The system variables that the session has changed, in lower case. */
+  readonly changedSettings?: readonly string[];
+}
 
 type Why = Pick<ServerDependence, 'cause' | 'reason'>;
 
@@ -33,13 +50,14 @@ const allEscapes: readonly Escapes[] = [
  * Returns why the statement's result can depend on the server, or undefined if it cannot.
  * @example whyServerDependent('ALTER TABLE orders ADD token CHAR(36) DEFAULT UUID()')?.table // { name: 'orders' }
  */
-export function whyServerDependent(sql: string): ServerDependence | undefined {
-  // Most statements end here, so megabytes of data are not split into tokens.
-  if (!/ALTER/i.test(sql)) return undefined;
+export function whyServerDependent(
+  sql: string,
+  circumstances: Circumstances = {},
+): ServerDependence | undefined {
   const servers = /\/\*M?!/.test(sql) ? [newestServer, oldestServer] : [newestServer];
   for (const escapes of sql.includes('\\') ? allEscapes : [usualEscapes]) {
     for (const server of servers) {
-      const found = dependenceOf(termsOf(sql, server, escapes));
+      const found = dependenceOf(termsOf(sql, server, escapes), circumstances);
       if (found) return found;
     }
   }
@@ -47,11 +65,10 @@ export function whyServerDependent(sql: string): ServerDependence | undefined {
 }
 
 function termsOf(sql: string, server: number, escapes: Escapes): readonly Term[] {
-  const start = leadingTokens(sql, 2, server, escapes).map(({ text }) => text.toUpperCase());
-  const hasPrefix = start.join(' ') === 'SET STATEMENT';
-  if (start[0] !== 'ALTER' && !hasPrefix) return [];
-  const terms = grouped(leadingTokens(sql, Number.POSITIVE_INFINITY, server, escapes));
-  return hasPrefix ? withoutPrefix(terms) : terms;
+  const start = leadingTokens(sql, 4, server, escapes).map(({ text }) => text.toUpperCase());
+  // Most statements end here, so megabytes of data are not split into tokens.
+  if (!/^(?:ALTER|CREATE (?:OR REPLACE )?TABLE|SET STATEMENT) /.test(start.join(' '))) return [];
+  return withoutPrefix(grouped(leadingTokens(sql, Number.POSITIVE_INFINITY, server, escapes)));
 }
 
 function withoutPrefix(terms: readonly Term[]): readonly Term[] {
@@ -59,15 +76,28 @@ function withoutPrefix(terms: readonly Term[]): readonly Term[] {
   return end === -1 ? terms : withoutPrefix(terms.slice(end + 1));
 }
 
-function dependenceOf(terms: readonly Term[]): ServerDependence | undefined {
-  const [start] =
-    /^ALTER (?:ONLINE |IGNORE )*TABLE(?: IF EXISTS)?(?= )/.exec(keysOf(terms.slice(0, 8))) ?? [];
+const tableStatement =
+  /^(?:ALTER (?:ONLINE |IGNORE )*|CREATE (?:OR REPLACE )?)TABLE(?: IF(?: NOT)? EXISTS)?(?= )/;
+
+function dependenceOf(
+  terms: readonly Term[],
+  { isGalera = false, changedSettings = [] }: Circumstances,
+): ServerDependence | undefined {
+  const [start] = tableStatement.exec(keysOf(terms.slice(0, 9))) ?? [];
   if (start === undefined) return undefined;
   const { table, rest } = takeTable(terms.slice(start.split(' ').length));
-  const why: Why | undefined = start.includes('IGNORE')
-    ? { cause: 'ignore', reason: 'ALTER IGNORE keeps whichever of two duplicate rows a server reads first' }
-    : whyOfClauses(splitAtCommas(rest));
-  return why && { table, ...why };
+  if (start.includes('IGNORE'))
+    return {
+      table,
+      cause: 'ignore',
+      reason: 'ALTER IGNORE keeps whichever of two duplicate rows a server reads first',
+    };
+  const why = start.startsWith('ALTER') ? whyOfClauses(splitAtCommas(rest), isGalera) : undefined;
+  if (why) return { table, ...why };
+  const setting = unsentSetting(terms, changedSettings, isGalera);
+  return setting === undefined
+    ? undefined
+    : { table, cause: 'setting', reason: `the session's ${setting} is not sent with the statement` };
 }
 
 function takeTable(terms: readonly Term[]): Pick<ServerDependence, 'table'> & { rest: readonly Term[] } {
@@ -85,16 +115,21 @@ function takeTable(terms: readonly Term[]): Pick<ServerDependence, 'table'> & { 
 const notColumn =
   /^ADD (?:INDEX|KEY|UNIQUE|PRIMARY|FULLTEXT|SPATIAL|VECTOR (?:INDEX|KEY|\()|FOREIGN|CONSTRAINT|CHECK|PARTITION|PERIOD (?:IF|FOR)|SYSTEM VERSIONING)(?!\S)/;
 
-function whyOfClauses(clauses: readonly (readonly Term[])[]): Why | undefined {
+function whyOfClauses(clauses: readonly (readonly Term[])[], isGalera: boolean): Why | undefined {
   // A later clause can give a new column its default, so then every default counts.
   const addsColumn = clauses.some((clause) => clause[0]?.key === 'ADD' && !notColumn.test(keysOf(clause)));
-  return clauses
-    .flatMap(definitionsOf)
+  const definitions = clauses.flatMap(definitionsOf);
+  const found = definitions
     .map(
       (terms) =>
         whyOfWords(keysOf(terms)) ?? whyGenerated(terms) ?? (addsColumn ? whyDefault(terms) : undefined),
     )
     .find((why) => why !== undefined);
+  if (found || !isGalera || !definitions.some((terms) => storesFractions(terms, addsColumn))) return found;
+  return {
+    cause: 'fraction',
+    reason: 'Galera sends the time of a statement without its fractions of a second',
+  };
 }
 
 /** Splits `ADD (a INT, b INT)` into one clause for each column. */

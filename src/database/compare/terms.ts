@@ -11,6 +11,9 @@ export interface Term {
   readonly inner: readonly Term[];
 }
 
+/** `flatText` leaves out deeper groups, so that no text can overflow the stack. */
+const MOST_DEPTH = 50;
+
 export function grouped(tokens: readonly LeadingToken[]): Term[] {
   const top: Term[] = [];
   const open: Term[][] = [];
@@ -61,4 +64,11 @@ export function splitAtCommas(terms: readonly Term[]): Term[][] {
     else parts.at(-1)?.push(term);
   }
   return parts;
+}
+
+/** Returns the keys of the terms, and of the groups in them, separated by spaces. */
+export function flatText(terms: readonly Term[], depth = MOST_DEPTH): string {
+  return terms
+    .map(({ key, inner }) => (key === '(' && depth > 0 ? `( ${flatText(inner, depth - 1)} )` : key))
+    .join(' ');
 }

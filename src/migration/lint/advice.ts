@@ -77,6 +77,7 @@ const byRule: Readonly<Record<LintRule, string>> = {
     'add a new column at the end, which is instant, and fill it with a backfill; or allow it and run it when there are no writes',
   'unsafe-engine': 'use ENGINE=InnoDB',
   'no-primary-key': 'give the table a primary key',
+  'server-dependent': 'compute the values with UPDATE or a backfill, whose rows are replicated',
   'changes-others': 'leave it to the application that owns it',
   'rebuilds-table':
     'add a new column at the end instead, which is instant; or allow it where the table is small',

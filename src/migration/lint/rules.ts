@@ -22,6 +22,7 @@ export const rules = {
   'rebuilds-table': 'the table is rebuilt, which takes time, disk and replication',
   'unsafe-engine': 'the rows of a table with this engine can differ between servers',
   'no-primary-key': 'other servers may scan the table for each changed row',
+  'server-dependent': 'other servers and a replay of the binary log can get other values',
   'changes-others': 'a baseline assigned this object to another application',
 } as const;
 

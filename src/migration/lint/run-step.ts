@@ -14,6 +14,7 @@ import { lockAdvice } from './locking/lock-advice.ts';
 import { lockFinding, lockRule } from './locking/lock-finding.ts';
 import { tryStatement, type AlterTrial } from './locking/lock-trial.ts';
 import { readSequences, restarted } from './sequences.ts';
+import { serverDependentFinding } from './server-dependent-finding.ts';
 import { followSizes } from './locking/table-ids.ts';
 
 /** The schema and table sizes at one point of a migration. */
@@ -51,7 +52,17 @@ export async function runStep(
     message: `the sequence ${name} goes back`,
   }));
   const lock = await lockCost(context, step, { trial, before: known.schema, changed, sizes });
-  return { schema, sizes, changed, found: [...back, ...lock, ...locked] };
+  const dependent = serverDependentFinding(step.statement.sql, {
+    changed,
+    sizes,
+    topology: context.topology,
+    earlier: changed.length === 0 ? [] : earlierIn(step),
+  });
+  return { schema, sizes, changed, found: [...back, ...lock, ...locked, ...dependent] };
+}
+
+function earlierIn({ file: { statements }, statement }: MigrationStep): string[] {
+  return statements.slice(0, statements.indexOf(statement)).map(({ sql }) => sql);
 }
 
 interface Cost {

@@ -6,6 +6,7 @@ import type { Snapshot } from '../../view.ts';
 import { dateAndTime } from '../format.ts';
 import { Bar, Card, Empty, Failure, State } from '../parts.tsx';
 import type { ViewProps } from '../view-props.ts';
+import { Comparison } from './comparison.tsx';
 
 export function Database({ snapshot, propose }: ViewProps): VNode {
   const { failover, standby, status } = snapshot;
@@ -37,6 +38,7 @@ export function Database({ snapshot, propose }: ViewProps): VNode {
         <Failure error={status.database.problem} />
         <Members snapshot={snapshot} />
       </Card>
+      {status.database.comparison && <Comparison comparison={status.database.comparison} now={snapshot.at} />}
       <Card title="Restorable window" aside={status.backup && <State state={status.backup.state} />}>
         <Failure error={status.backup?.problem} />
         <Restorable backup={status.backup} now={snapshot.at} />
