@@ -34,6 +34,7 @@ import { session } from './session.ts';
 import { settings } from './settings.ts';
 import { size } from './size.ts';
 import { up } from './up.ts';
+import { verify } from './verify.ts';
 import { volumes } from './volumes.ts';
 import { writers } from './writers.ts';
 
@@ -61,6 +62,7 @@ const benches: Readonly<Record<string, Bench>> = {
   writers,
   settings,
   import: importBench,
+  verify,
   backup,
   volumes,
   overload,

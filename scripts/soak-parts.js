@@ -53,6 +53,7 @@ export const PARTS = {
     'test/database/': { DATABASE_FAULTS: 60, MIGRATION_FAILOVERS: 10 },
   },
   'power-cut': { 'test/database/power-cut.': { POWER_CUTS: 70 } },
+  divergence: { 'test/database/server-dependent/': { RANDOM_CHANGE_ROUNDS: 5 } },
   session: { 'test/session/': { SIMULATIONS: 20_000 } },
   handoff: { 'test/handoff/': { CUTS: 32, SESSIONS: 5_000, LIES: 2, AWAY_SECONDS: 180 } },
   example: { 'test/example/': {}, 'test/metrics/': {}, 'test/dashboard/': {} },

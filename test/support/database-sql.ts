@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { adminUser, migratorUser } from '../../src/database/accounts.ts';
+import { connectionUrl } from '../../src/database/connection-url.ts';
 import type { MemberStatus } from '../../src/platform/status.ts';
 import { until } from '../database/command.ts';
 import type { AppFolder } from './app-folder.ts';
@@ -39,6 +40,15 @@ export async function write(app: AppFolder, ...statements: string[]): Promise<st
 /** Returns each server's response to the administrator. */
 export async function readAll(app: AppFolder, sql: string): Promise<string[]> {
   return Promise.all((await membersOf(app)).map(({ address }) => run(app, address, adminUser, [sql])));
+}
+
+/** Returns the administrator's URL for each server, starting with the primary's. */
+export async function adminUrls(app: AppFolder): Promise<string[]> {
+  const password = await readFile(join(app.state.generated, 'database', adminUser), 'utf8');
+  const login = { user: adminUser, password, host: '127.0.0.1', database: 'shop' };
+  return (await membersOf(app))
+    .toSorted((a, b) => Number(b.role === 'primary') - Number(a.role === 'primary'))
+    .map(({ address }) => connectionUrl({ ...login, port: Number(address?.split(':').at(-1)) }));
 }
 
 export async function untilAll(app: AppFolder, sql: string, expected: string): Promise<void> {

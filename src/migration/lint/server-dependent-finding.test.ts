@@ -16,7 +16,7 @@ test('the finding is a warning that names the cause, the cost and the cheaper wa
     found.message ?? '',
     /^orders can differ .*UUID\(\)\. Holdfast .*900 rows.*3 MB.*switchovers wait.*base backup/,
   );
-  assert.match(found.rewrite ?? '', /without that default, fill it with UPDATE/);
+  assert.match(found.rewrite ?? '', /without that default, .*with UPDATE/);
   assert.match(serverDependentFinding(token, unknown)[0]?.message ?? '', /Where it runs several servers/);
   assert.deepEqual(serverDependentFinding('ALTER TABLE orders ALTER token SET DEFAULT UUID()', unknown), []);
 });

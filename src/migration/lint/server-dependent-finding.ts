@@ -27,7 +27,7 @@ export interface ChangeContext {
 
 const advice: Readonly<Record<Cause, string>> = {
   default:
-    'add the column without that default, fill it with UPDATE or a backfill, and then set the default with ALTER COLUMN … SET DEFAULT in a statement of its own; fill it once more if rows were inserted meanwhile',
+    'add the column without that default, set the default in a statement of its own (ALTER COLUMN … SET DEFAULT), and fill the existing rows with UPDATE or a backfill',
   generated: 'make the column VIRTUAL, or add a plain column and fill it with UPDATE or a backfill',
   'auto-increment':
     'create a new table with that column, fill it with INSERT … SELECT, and swap the two with RENAME TABLE; or allow it',
