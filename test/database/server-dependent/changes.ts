@@ -83,7 +83,6 @@ export const CHANGES: readonly Change[] = [
   alter('PARTITION BY HASH (id) PARTITIONS 2'),
   alter('MODIFY ts DATETIME'),
   alter('MODIFY ts DATETIME', inZone),
-  { sql: "SET STATEMENT time_zone = '+05:00' FOR ALTER TABLE $t MODIFY ts DATETIME" },
   { sql: "SET STATEMENT old_mode = '' FOR ALTER TABLE $t CONVERT TO CHARACTER SET utf8" },
   alter('ADD c DATETIME(6) DEFAULT NOW()'),
   alter('ADD c DATETIME DEFAULT NOW(), MODIFY dt DATETIME(6) NOT NULL DEFAULT NOW(6)', {
@@ -109,6 +108,7 @@ export const CHANGES: readonly Change[] = [
   { sql: 'ALTER SEQUENCE $t_s INCREMENT 2', before: ['CREATE SEQUENCE $t_s NOCACHE', 'DO NEXTVAL($t_s)'] },
   { sql: 'UPDATE $t SET s = UUID(), n = RAND() * 1000, dt = SYSDATE()' },
   { sql: 'OPTIMIZE TABLE $t', isUnordered },
-  // Galera does send this one's zone, and the other members then keep it for later changes, so it comes last.
   { sql: "CREATE TABLE $t_2 (c TIMESTAMP DEFAULT '2023-01-01 10:00:00' PRIMARY KEY)", ...inZone },
+  // Galera does send this one's zone, and the other members then keep it for later changes, so it comes last.
+  { sql: "SET STATEMENT time_zone = '+05:00' FOR ALTER TABLE $t MODIFY ts DATETIME" },
 ];

@@ -28,7 +28,7 @@ export async function onReplication(): Promise<
     await delay(LAG_MS);
     await servers.catchUp();
     const position = await valueOf(primary.url(), 'SELECT @@gtid_binlog_pos');
-    const waited = await valueOf(replica.url(), `SELECT MASTER_GTID_WAIT('${position}', 120)`);
+    const waited = await valueOf(replica.url(), `SELECT MASTER_GTID_WAIT('${position}', 30)`);
     if (waited !== '0') throw new Error(`the replica did not catch up: ${replica.log()}`);
     const original = await independentDump(primary.url());
     const outcomes = (copy: Dump): Outcomes => outcomesOf(differingTables(original, copy), refused);
