@@ -22,6 +22,8 @@ export interface ManagedDatabase {
   readonly isMultiPrimary?: true;
   /** How long the primary may be unresponsive before a failover, in ms, if the file sets it. */
   readonly failoverTimeout?: number;
+  /** When the servers are compared, as a cron schedule or `never`, if the file sets it. */
+  readonly verify?: string;
   /** The schema's name on the server. */
   readonly name: string;
   /** The size of the InnoDB buffer pool, in bytes. */

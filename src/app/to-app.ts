@@ -75,6 +75,7 @@ function toDatabase(database: NonNullable<AppFile['database']>, file: AppFile): 
     ...(Object.keys(settings).length === 0 ? {} : { settings: toSettings(settings) }),
     ...defined({
       failoverTimeout,
+      verify: server.verify,
       image,
       storageClass,
       existingSecret,

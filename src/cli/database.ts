@@ -13,6 +13,8 @@ import type { MemberStatus } from '../platform/status.ts';
 import { change } from './change.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
+import { targetFlags } from '../client/problems.ts';
+import { comparisonLines, isDiffering } from '../database/verify/comparison-text.ts';
 
 export type UrlOptions = CommonOptions & UrlRequest;
 
@@ -20,7 +22,7 @@ export interface SwitchoverOptions extends CommonOptions {
   readonly to?: string;
 }
 
-/** @returns 0 when a failover would be quick and lose nothing if the primary failed now */
+/** @returns 0 when a failover would be quick and lose nothing if the primary failed now, and no server is known to differ */
 export async function databaseStatus(options: CommonOptions, context: CommandContext): Promise<number> {
   const client = await connect(targetOf(options, context));
   const { database, lease, failover } = await databaseHealth(client, context.interrupted);
@@ -28,8 +30,12 @@ export async function databaseStatus(options: CommonOptions, context: CommandCon
   if (options.json === true) {
     const standby = lease && { standby: lease.standby?.id ?? null };
     printJson(context, { ...database, ...standby, isSafe, failoverSeconds, outlook: sentence });
-  } else for (const line of [...(database.members ?? []).map(memberLine), sentence]) print(context, line);
-  return isSafe ? 0 : EXIT_FAILED;
+  } else {
+    const comparison = database.comparison ? comparisonLines(database.comparison, targetFlags(options)) : [];
+    for (const line of [...(database.members ?? []).map(memberLine), ...comparison, sentence])
+      print(context, line);
+  }
+  return isSafe && !isDiffering(database.comparison) ? 0 : EXIT_FAILED;
 }
 
 function memberLine(member: MemberStatus): string {

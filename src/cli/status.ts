@@ -3,13 +3,14 @@ import { EXIT_FAILED } from '../base/errors.ts';
 import { sleep } from '../base/sleep.ts';
 import type { AppClient } from '../client/app-client.ts';
 import { connect } from '../client/connect.ts';
-import { backupWarnings } from '../client/problems.ts';
+import { backupWarnings, targetFlags } from '../client/problems.ts';
 import { schemaHint } from '../client/schema-hint.ts';
 import type { AppStatus } from '../controller/control.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { LiveDisplay } from './display/live-display.ts';
 import { print, printJson } from './display/output.ts';
 import { painter, renderStatus } from './display/render-status.ts';
+import { comparisonLines, isDiffering } from '../database/verify/comparison-text.ts';
 
 export interface StatusOptions extends CommonOptions {
   readonly watch?: boolean;
@@ -20,14 +21,15 @@ const WATCH_INTERVAL = 1_000;
 /** This many lines of a failing instance's output are shown. */
 const LAST_LINES = 5;
 
-/** @returns 0 when everything is ready and no backup is failing, 1 otherwise */
+/** @returns 0 when everything is ready, no backup is failing and no database server differs, 1 otherwise */
 export async function status(options: StatusOptions, context: CommandContext): Promise<number> {
   const client = await connect(targetOf(options, context));
   const view = { client, options, context };
   if (options.watch === true) return watch(view);
   const found = await client.inspect();
   await show(found, view);
-  return found.state === 'ready' && found.backup?.state !== 'failed' ? 0 : EXIT_FAILED;
+  const isHealthy = found.backup?.state !== 'failed' && !isDiffering(found.database.comparison);
+  return found.state === 'ready' && isHealthy ? 0 : EXIT_FAILED;
 }
 
 interface StatusView {
@@ -75,8 +77,14 @@ async function formatStatus(found: AppStatus, { client, options, context }: Stat
   return [
     renderStatus(found, Date.now(), paint),
     ...(await Promise.all(outputs)),
-    ...[hint, ...backupWarnings(found, options)].flatMap((text) =>
+    ...[hint, comparisonNote(found, options), ...backupWarnings(found, options)].flatMap((text) =>
       text === undefined ? [] : ['', paint('yellow', text)],
     ),
   ].join('\n');
+}
+
+/** Servers that are equal need no mention. */
+function comparisonNote({ database: { comparison } }: AppStatus, options: StatusOptions): string | undefined {
+  if (comparison === undefined || comparison.state === 'equal') return undefined;
+  return comparisonLines({ ...comparison, skipped: [] }, targetFlags(options)).join('\n');
 }

@@ -4,6 +4,7 @@ import type { SettingInFile } from '../database-settings.ts';
 import { placementShape } from './placement-schema.ts';
 import { resources } from './resources-schema.ts';
 import {
+  cronScheduleOrNever,
   durationWithin,
   filePath,
   group,
@@ -67,6 +68,11 @@ export const database = group('topology and more', {
   failoverTimeout: durationWithin('1s', '60s', '2s')
     .optional()
     .describe('How long the primary may be unresponsive before a failover, by default 2s.'),
+  verify: cronScheduleOrNever('a cron schedule in UTC such as "0 3 * * 0", or never')
+    .optional()
+    .describe(
+      'When all servers are compared, as a cron schedule in UTC or never. By default, Sundays at 03:00.',
+    ),
   name: text('a name of at most 64 letters, digits and _, other than a system database', {
     pattern: /^[A-Za-z0-9_]+$/,
     longest: 64,

@@ -194,6 +194,15 @@ export function kubernetesMap(error: string): z.ZodRecord<z.ZodString, z.ZodUnkn
 export function cronSchedule(error: string): z.ZodString {
   return text(error, { pattern: /^(@[a-z]+|\S+( +\S+){4})$/, longest: 100 }).refine(isSchedule, { error });
 }
+
+/** Like `cronSchedule`, or `never`. Helm would read `off` as a boolean. */
+export function cronScheduleOrNever(error: string): z.ZodString {
+  return text(error, { pattern: /^(never|@[a-z]+|\S+( +\S+){4})$/, longest: 100 }).refine(
+    (value) => value === 'never' || isSchedule(value),
+    { error },
+  );
+}
+
 function isSchedule(pattern: string): boolean {
   try {
     return new Cron(pattern, { utcOffset: 0 }).nextRun() !== null;

@@ -217,7 +217,7 @@ function checkGalera(data: unknown): ValidationFinding[] {
   return [...findings, { path: ['database', 'instances'], part: 'value', message, expected }];
 }
 
-const SEVERAL_SERVER_KEYS = ['instances', 'withoutReplicas', 'failoverTimeout'];
+const SEVERAL_SERVER_KEYS = ['instances', 'withoutReplicas', 'failoverTimeout', 'verify'];
 
 /** The keys that apply only to a server that Holdfast manages. */
 const MANAGED_SERVER_KEYS = [

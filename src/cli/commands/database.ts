@@ -2,6 +2,7 @@
 import type { AddCommand } from '../command.ts';
 import type { ImportOptions, ShellOptions } from '../database-data.ts';
 import type { SwitchoverOptions, UrlOptions } from '../database.ts';
+import type { VerifyCommandOptions } from '../database-verify.ts';
 import { onCluster } from './define.ts';
 
 export function addDatabase(addCommand: AddCommand): void {
@@ -27,6 +28,12 @@ export function addDatabase(addCommand: AddCommand): void {
     '--to <id>',
     'the new primary (default: the standby); for a blocked database, the server whose data counts',
   );
+  add<VerifyCommandOptions>(
+    'verify',
+    'compare the definitions and rows of all servers, while the application writes',
+    async (c, o) => (await import('../database-verify.ts')).databaseVerify(o, c),
+    { examples: ['database verify', 'database verify --repair'] },
+  ).option('--repair', 're-clone each server that differs from the primary, and keep the data that it had');
   add(
     'rotate',
     "rotate the accounts' passwords and the servers' certificate, without downtime",

@@ -6,6 +6,8 @@ import { failoverReadiness, type FailoverReadiness } from '../../database/cluste
 import type { Status } from '../../platform/status.ts';
 import type { AppClient } from '../app-client.ts';
 import { unreplicatedRows } from './members.ts';
+import { comparisonStatus } from '../../database/verify/comparison-record.ts';
+import { defined } from '../../base/defined.ts';
 
 export interface DatabaseHealth {
   readonly database: Status['database'];
@@ -17,7 +19,9 @@ export interface DatabaseHealth {
 export async function databaseHealth(client: AppClient, signal: AbortSignal): Promise<DatabaseHealth> {
   const database = await databaseStatusOf(client);
   const lease = hasSeveralServers(database) ? await readLease(client, signal) : undefined;
-  return { database, lease, failover: failoverOf(database, lease) };
+  // The lease is newer than the controller's status.
+  const comparison = defined({ comparison: comparisonStatus(lease) });
+  return { database: { ...database, ...comparison }, lease, failover: failoverOf(database, lease) };
 }
 
 /** @throws UserError when the application has no database */

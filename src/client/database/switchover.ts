@@ -7,8 +7,12 @@ import type { MemberStatus } from '../../platform/status.ts';
 import type { AppClient, Target } from '../app-client.ts';
 import { databaseStatusOf } from './health.ts';
 import { unreplicatedRows } from './members.ts';
+import { comparisonStatus, mayDiffer } from '../../database/verify/comparison-record.ts';
+import { differenceText, repairAdvice } from '../../database/verify/comparison-text.ts';
+import { targetFlags } from '../problems.ts';
+import { pollUntil } from '../../base/poll.ts';
 
-/** A switchover may have to wait for long writes and for the replica to catch up, in ms. */
+/** A switchover may have to wait for long writes and for the replica to catch up, in ms. A comparison or a repair has no limit. */
 const SWITCHOVER_TIMEOUT = 60_000;
 
 const POLL_INTERVAL = 50;
@@ -28,7 +32,7 @@ export async function switchPrimary(
   target: Target,
 ): Promise<SwitchoverResult> {
   const store = await (await client.database()).leaseStore();
-  const before = await store.read(target.interrupted);
+  const before = await afterStandbyChange(store, target.interrupted);
   const to = newPrimary(server, before);
   const wasChoice = isChoice(before);
   // The agents switch over without the controller, so an unavailable status does not block the switchover.
@@ -36,9 +40,30 @@ export async function switchPrimary(
   requireMember(to, members);
   const lost = wasChoice ? [] : unreplicatedRows(members);
   if (lost.length > 0) throw new UserError(['a switchover would lose rows:', ...lost].join('\n  '));
+  if (!wasChoice) refuseDiffering(before, to, target);
   await request(store, { to, isChoice: wasChoice }, target.interrupted);
   const { epoch } = await untilPromoted(store, { to, epoch: before.epoch }, target);
   return { primary: to, epoch, formerPrimary: before.primary, wasChoice };
+}
+
+/** A repair replaces or restarts the standby, so there is none for a moment. */
+async function afterStandbyChange(store: LeaseStore, signal: AbortSignal): Promise<DatabaseLease> {
+  const settled = async (): Promise<DatabaseLease | false> => {
+    const lease = await store.read(signal);
+    return (
+      (lease.standby !== null || isChoice(lease) || comparisonStatus(lease)?.state !== 'repairing') && lease
+    );
+  };
+  const lease = await pollUntil(settled, { interval: POLL_INTERVAL, timeout: SWITCHOVER_TIMEOUT, signal });
+  return lease ?? store.read(signal);
+}
+
+/** @throws OperationError if the server differs from the primary, and nothing is repairing it */
+function refuseDiffering({ comparison }: DatabaseLease, to: string, target: Target): void {
+  const own = comparison?.differences.filter(({ server }) => server === to) ?? [];
+  if (own.length === 0 || own.some(({ isToRepair }) => isToRepair)) return;
+  const lines = ['a switchover would change values:', ...own.map((one) => `  ${differenceText(one)}`)];
+  throw new OperationError([...lines, repairAdvice(targetFlags(target))].join('\n'));
 }
 
 /** Whether no server accepts writes until the operator chooses the one whose data counts. */
@@ -81,15 +106,17 @@ async function untilPromoted(
   { to, epoch }: { readonly to: string; readonly epoch: number },
   target: Target,
 ): Promise<DatabaseLease> {
-  const limit = AbortSignal.timeout(SWITCHOVER_TIMEOUT);
+  let deadline = performance.now() + SWITCHOVER_TIMEOUT;
   let said: string | null = null;
   try {
     for (;;) {
       const lease = await store.read(target.interrupted);
-      if (lease.primary === to && lease.state === 'active' && lease.epoch > epoch) return lease;
-      const failure = failureOf(lease, to, limit.aborted);
+      if (isPromoted(lease, to, epoch)) return lease;
+      if (isComparing(lease, to)) deadline = performance.now() + SWITCHOVER_TIMEOUT;
+      if (lease.primary !== to && !isChoice(lease)) refuseDiffering(lease, to, target);
+      const failure = failureOf(lease, to, performance.now() > deadline);
       if (failure !== undefined) throw new OperationError(failure);
-      if (lease.obstacle !== null && lease.obstacle !== said) target.notify(`waiting: ${lease.obstacle}`);
+      if (![null, said].includes(lease.obstacle)) target.notify(`waiting: ${lease.obstacle ?? ''}`);
       said = lease.obstacle;
       await sleepOrThrow(POLL_INTERVAL, target.interrupted);
     }
@@ -97,6 +124,14 @@ async function untilPromoted(
     await withdraw(store, to);
     throw error;
   }
+}
+
+function isPromoted({ primary, state, epoch }: DatabaseLease, to: string, before: number): boolean {
+  return primary === to && state === 'active' && epoch > before;
+}
+
+function isComparing(lease: DatabaseLease, to: string): boolean {
+  return lease.state === 'active' && lease.blocked === null && mayDiffer(lease, to);
 }
 
 function failureOf(

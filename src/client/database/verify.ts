@@ -25,7 +25,7 @@ export interface VerifyOptions {
   readonly onProgress?: (status: ComparisonStatus) => void;
 }
 
-/** Its state is `equal`, `differs` or `failed`, and `repaired` has only the repairs since the request. */
+/** Its state is never `comparing`, and `repaired` has only the repairs since the request. */
 export interface VerifyResult extends ComparisonStatus {
   /** Every difference that was seen, including those that are repaired now. */
   readonly found: readonly Difference[];
@@ -87,8 +87,8 @@ function isFinal({ state }: ComparisonStatus, repair: boolean): boolean {
 }
 
 /** A schema change after the comparison does not change its result. */
-function verdictOf({ differences, problem }: ComparisonStatus): VerifyResult['state'] {
-  if (differences.length > 0) return 'differs';
+function verdictOf({ state, differences, problem }: ComparisonStatus): VerifyResult['state'] {
+  if (differences.length > 0) return state;
   return problem === undefined ? 'equal' : 'failed';
 }
 

@@ -27,6 +27,7 @@ import {
   type CheckResult,
   type ProxyCheck,
 } from './proxy-checks.ts';
+import { COMPARE_PATH, questionSchema, replyText } from '../verify/questions.ts';
 
 const ONLY_MEMBERS = 'only for members of this database';
 
@@ -44,6 +45,7 @@ export type AgentApi = Hono<{ Bindings: HttpBindings }>;
  * - `/exit`, which responds only when its server has exited.
  * - `/member` (a MemberState), `/logged` (the last GTID of each writer), `/events` (its scheduled events) and `/copy` (a clone of
  *   its data). Other members request these with the shared certificate.
+ * - `POST /compare`, which answers the primary's questions about its data, and needs that certificate too.
  *
  * With backups, `/backup` serves a BackupServer to clients that have the shared certificate.
  *
@@ -88,6 +90,13 @@ export function agentApi(
     if (!hasCertificate(c)) return c.text(ONLY_MEMBERS, 403);
     const events = await agent.member?.events.read().catch(() => undefined);
     return events === undefined ? c.text('its server does not respond', 503) : c.json(events);
+  });
+  api.post(COMPARE_PATH, async (c) => {
+    const { member } = agent;
+    if (member === undefined || !hasCertificate(c)) return c.text(ONLY_MEMBERS, 403);
+    const question = questionSchema.safeParse(await c.req.json().catch(() => undefined));
+    if (!question.success) return c.text('this release does not know that question', 400);
+    return c.text(await replyText(member.comparison.own.ask(question.data)));
   });
   api.get('/copy', async (c) => {
     const { member } = agent;

@@ -16,7 +16,7 @@ import { memberRole } from '../backup/member-role.ts';
 import { abandonRestore, pendingRestore, swapInRestore } from '../backup/restored-data.ts';
 import { unblockClone } from '../cluster/unblock-clone.ts';
 import { AgentServer, type ServerStart } from '../cluster/agent-server.ts';
-import { sendClone, type CloneTarget } from '../cluster/clone.ts';
+import { nextReplaced, sendClone, stageClone, type CloneTarget } from '../cluster/clone.ts';
 import { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { Coordination } from '../cluster/lease-store.ts';
 import type { DatabaseLease } from '../cluster/lease.ts';
@@ -47,8 +47,13 @@ import { Peers } from './peers.ts';
 import { ProxyRoutes } from './proxy-routes.ts';
 import { recordServer } from './recorded-server.ts';
 import { allWantTopology, commitTopologyChange } from './topology-change.ts';
+import { differs, mayDiffer } from '../verify/comparison-record.ts';
+import { MemberComparison } from '../verify/member-comparison.ts';
+import { OwnRepair } from '../verify/own-repair.ts';
 
 const SESSION_TIMEOUT = 10_000;
+/** A comparison reads a table without a key in one statement, which may take this many ms. */
+const COMPARISON_TIMEOUT = 6 * 3_600_000;
 /** The interval between checks for a topology change or a restore, and that of a member that can lead neither, in ms. */
 const CHANGE_POLL = 200;
 const FOLLOWER_POLL = 2_000;
@@ -79,6 +84,8 @@ export class AgentMember {
   readonly proxies = new ProxyRoutes(clock);
   readonly logins: MemberAuth;
   readonly events: EventKeeper;
+  readonly comparison: MemberComparison;
+  readonly #repair: OwnRepair;
   readonly #deps: AgentMemberDependencies;
   readonly #members: Peers;
   /** The roles keep these two lists, so they are updated in place. */
@@ -154,9 +161,52 @@ export class AgentMember {
         (await Promise.all(this.#others.map(({ id }) => this.#members.events(id)))).flat(),
       clock,
     });
+    this.#repair = this.#newRepair();
+    this.comparison = this.#newComparison();
     this.#topology = membership.topology;
     this.#keeper = this.#newKeeper();
     this.#member = this.#newMember();
+  }
+
+  #newComparison(): MemberComparison {
+    const { membership, settings, log } = this.#deps;
+    return new MemberComparison({
+      self: membership.self,
+      schedule: membership.verify,
+      folder: settings.dataFolder,
+      database: settings.database,
+      connect: () => this.#server.connect(this.#accounts.admin, COMPARISON_TIMEOUT),
+      topology: () => this.#topology,
+      lastRepair: () => this.#repair.outcome,
+      keeper: () => this.#keeper,
+      isPrimary: () => this.acceptsWrites,
+      others: () => this.#others.map(({ id }) => id),
+      stateOf: (id) => this.#stateOf(this.#members.of(id)),
+      send: (id, question, signal) => this.#members.ask(id, question, signal),
+      log,
+      clock,
+    });
+  }
+
+  #newRepair(): OwnRepair {
+    const { membership, settings, log } = this.#deps;
+    return new OwnRepair({
+      self: membership.self,
+      life: () => (this.#server.isRunning ? this.#start?.life : undefined),
+      untilExit: (signal) => this.untilExit(signal),
+      stage: (donor, signal) => stageClone(this.#members.of(donor), this.#copyPlace(), signal),
+      install: async (donor, staged, { history }) => {
+        const kept = nextReplaced(settings.dataFolder);
+        await (this.#galera ?? this.#server).cloneFrom(this.#members.of(donor), {
+          isRedundant: false,
+          staged,
+        });
+        if (this.#galera === undefined) await this.#server.noteHistory(history, 0);
+        return kept;
+      },
+      isPrimary: async (id) => (await this.#stateOf(this.#members.of(id)))?.role === 'primary',
+      log,
+    });
   }
 
   #otherStates(): Promise<(MemberState | undefined)[]> {
@@ -242,6 +292,7 @@ export class AgentMember {
       keeper: this.#keeper,
       hasEnded: (member) => this.#members.hasEnded(member),
       watchExit: ({ id }, signal) => watchExit(this.#members.of(id), signal),
+      agreement: (id) => this.comparison.agreement(id),
       withdrawn: () => this.proxies.withdrawn(),
       clock,
       log,
@@ -297,11 +348,18 @@ export class AgentMember {
   }
 
   get coWriter(): CoWriterHealth {
-    return this.#member.coWriter ?? 'down';
+    const health = this.#member.coWriter ?? 'down';
+    return health === 'up' && this.differs ? 'draining' : health;
+  }
+
+  /** Its data is known to differ from the primary's, so it gets no new connections and gives no clones. */
+  get differs(): boolean {
+    const [{ lease }, { self }] = [this.#keeper, this.#deps.membership];
+    return lease?.primary !== self && differs(lease, self);
   }
 
   get mayDonate(): boolean {
-    return this.#member.mayDonate;
+    return this.#member.mayDonate && !this.differs;
   }
 
   /** Resolves when this member accepts writes, or shortly before the proxy's health check would time out. */
@@ -317,12 +375,15 @@ export class AgentMember {
   /** Runs until the agent stops. A primary then switches over first, if there is a standby. */
   async run(): Promise<void> {
     const { signal } = this.#deps;
+    await this.comparison.own.lineage();
     void this.#disk.run(signal);
     void this.#tables.run(signal);
-    // The scheduler has to stop during the switchover that follows the signal.
+    // The scheduler has to stop during the switchover that follows the signal, and that may need a comparison.
     const stopped = new AbortController();
     void this.events.run(stopped.signal);
+    void this.comparison.run(stopped.signal);
     await this.#runTopologies().finally(() => stopped.abort());
+    this.#repair.abandon('its agent stops');
   }
 
   async #runTopologies(): Promise<void> {
@@ -344,22 +405,26 @@ export class AgentMember {
   }
 
   /**
-   * Resolves when the topology has to change, the data is restored, or the agent stops.
+   * Resolves when the topology has to change, the data is restored or repaired, or the agent stops.
    * @returns the change, if this member has to write it to the lease
    */
   async #untilChange(): Promise<Restart | undefined> {
-    const { signal, membership, settings } = this.#deps;
-    while (!signal.aborted && !this.#isSuperseded) {
+    const { signal, membership } = this.#deps;
+    while (!signal.aborted && !this.#isSuperseded && !this.#repair.reconcile(this.#keeper.lease)) {
       const restore = await this.#dueRestore();
       if (restore !== undefined) return { topology: this.#topology, restore };
       if (await this.#mayLead()) return { topology: membership.topology };
       // The lease may have changed during these checks.
       if (this.#isSuperseded) break;
-      const mayLead = settings.isArchived || membership.topology !== this.#topology;
-      const isPrimary = this.#keeper.lease?.primary === membership.self;
-      await this.#keeper.nextChange(mayLead && isPrimary ? CHANGE_POLL : FOLLOWER_POLL, signal);
+      await this.#keeper.nextChange(this.#expectsChange ? CHANGE_POLL : FOLLOWER_POLL, signal);
     }
     return undefined;
+  }
+
+  get #expectsChange(): boolean {
+    const { membership, settings } = this.#deps;
+    const mayLead = settings.isArchived || membership.topology !== this.#topology;
+    return this.#repair.isActive || (mayLead && this.#keeper.lease?.primary === membership.self);
   }
 
   /** The lease names another topology or restore than this member runs. */
@@ -394,7 +459,7 @@ export class AgentMember {
   }
 
   async #change(running: Promise<void>, lead: Restart | undefined): Promise<void> {
-    const { log } = this.#deps;
+    const { meeting, log } = this.#deps;
     const [server, keeper, { admin }] = [this.#server, this.#keeper, this.#accounts];
     if (lead !== undefined) {
       await running;
@@ -411,6 +476,7 @@ export class AgentMember {
     await running;
     // The old member may have started a server in the meantime.
     await this.#stopServer();
+    await this.#repair.install(() => meeting.store.read(AbortSignal.timeout(SESSION_TIMEOUT)));
     const { topology = this.#topology } = keeper;
     if (topology !== this.#topology) log(`switches to the ${topology} topology`);
     this.#topology = topology;
@@ -479,6 +545,7 @@ export class AgentMember {
       wanted,
       restore: this.#restore || undefined,
       knows: this.#order,
+      compares: true,
     };
   }
 
@@ -549,17 +616,22 @@ export class AgentMember {
 
 /** How long the switchover before a shutdown may take, in ms. */
 const SWITCHOVER_TIMEOUT = 10_000;
+/** It may take this long if the standby has to be compared or repaired first, which stays within the usual grace period. */
+const REPAIR_TIMEOUT = 35_000;
 const SWITCHOVER_POLL = 10;
 
 /** Switches over before a primary stops, so that writes barely pause. Resolves when that is done or impossible. */
 async function switchOverBeforeStop(keeper: LeaseKeeper, self: string): Promise<void> {
-  const limit = AbortSignal.timeout(SWITCHOVER_TIMEOUT);
+  const began = clock();
   const { lease } = keeper;
   if (lease === undefined || lease.standby === null) return;
-  if (!(await keeper.change({ wanted: lease.standby.id }, lease))) return;
+  const change = { wanted: lease.standby.id };
+  // The member's own updates of the lease can get in between.
+  if (!(await keeper.change(change, lease)) && !(await keeper.change(change, lease))) return;
   const isOver = (): boolean => {
     const { primary, state, wanted } = keeper.lease ?? {};
     return primary === self ? wanted === null : state === 'active';
   };
-  while (!isOver() && !limit.aborted) await sleep(SWITCHOVER_POLL);
+  for (let limit = SWITCHOVER_TIMEOUT; !isOver() && clock() - began < limit; await sleep(SWITCHOVER_POLL))
+    if (mayDiffer(keeper.lease, change.wanted)) limit = REPAIR_TIMEOUT;
 }

@@ -52,6 +52,8 @@ export interface Membership {
   readonly isMultiPrimary: boolean;
   /** How long the primary may be unresponsive before a failover, in ms. Overload can raise it (see timeouts.ts). */
   readonly failoverTimeout: number;
+  /** `database.verify`, if the file sets it. */
+  readonly verify?: string;
   /** The Kubernetes node that this member runs on. */
   readonly node?: string;
   /** The ports of this member's own proxy, if it has one. */
@@ -97,7 +99,11 @@ function membershipIn(env: Environment): Membership | undefined {
   const self = textIn(env, 'HOLDFAST_MEMBER');
   if (!members.some(({ id }) => id === self))
     throw new UserError(`HOLDFAST_MEMBER is ${self}, which is not one of HOLDFAST_MEMBERS`);
-  const optional = defined({ proxy: proxyIn(env), node: env['HOLDFAST_NODE'] });
+  const optional = defined({
+    proxy: proxyIn(env),
+    node: env['HOLDFAST_NODE'],
+    verify: env['HOLDFAST_DATABASE_VERIFY'],
+  });
   const writesAlone = env['HOLDFAST_WITHOUT_REPLICAS'] === 'write';
   const failoverTimeout = durationIn(env, 'HOLDFAST_FAILOVER_TIMEOUT', '2s');
   return {

@@ -30,6 +30,10 @@ export interface MemberRequest {
   readonly timeout: number;
   /** Without it the request is plain HTTP. There is never a fallback from one to the other. */
   readonly certificate: string | undefined;
+  /** Makes it a POST request. */
+  readonly body?: string;
+  /** Ends the request, in place of the timeout. */
+  readonly signal?: AbortSignal;
 }
 
 export interface MemberResponse {
@@ -50,12 +54,13 @@ export class MemberClient {
    * @throws WrongPeer, among other errors
    */
   get(member: MemberSettings, how: MemberRequest): Promise<MemberResponse> {
+    if (how.signal !== undefined) return this.#exchange(member, how);
     return abortable(this.#exchange(member, how), AbortSignal.timeout(how.timeout));
   }
 
   async #exchange(
     { id, host, agentPort: port }: MemberSettings,
-    { path, timeout, certificate }: MemberRequest,
+    { path, timeout, certificate, body: sentBody, signal }: MemberRequest,
   ): Promise<MemberResponse> {
     const agent = certificate === undefined ? this.#plain : this.#secureAgent(certificate);
     const protocol = certificate === undefined ? 'http:' : 'https:';
@@ -65,9 +70,10 @@ export class MemberClient {
       port,
       path,
       agent,
-      signal: AbortSignal.timeout(timeout + LINGER),
+      method: sentBody === undefined ? 'GET' : 'POST',
+      signal: signal ?? AbortSignal.timeout(timeout + LINGER),
     });
-    const [response] = (await once(sent.end(), 'response').catch((cause: NodeJS.ErrnoException) => {
+    const [response] = (await once(sent.end(sentBody), 'response').catch((cause: NodeJS.ErrnoException) => {
       if (!/CERT|SSL/.test(cause.code ?? '')) throw cause;
       throw new WrongPeer(`can't reach ${id}: its certificate differs from this server's`, { cause });
     })) as [IncomingMessage];

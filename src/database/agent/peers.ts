@@ -8,8 +8,9 @@ import type { DatabaseLease } from '../cluster/lease.ts';
 import type { MemberAddress, MemberState } from '../cluster/member.ts';
 import type { StoredEvent } from '../events/event-plan.ts';
 import type { MemberSettings } from '../cluster/member-settings.ts';
-import { MemberClient, WrongPeer, type MemberResponse } from './member-client.ts';
+import { MemberClient, WrongPeer, type MemberRequest, type MemberResponse } from './member-client.ts';
 import { hasServerExited, startedWithoutTls } from './recorded-server.ts';
+import { COMPARE_PATH } from '../verify/questions.ts';
 
 /** How long another agent may take to respond, in ms. */
 const RESPONSE_TIMEOUT = 300;
@@ -85,6 +86,11 @@ export class Peers {
     }
   }
 
+  /** Sends a question about a member's data, and returns the reply. */
+  async ask(id: string, body: string, signal: AbortSignal): Promise<string> {
+    return (await this.#get(id, COMPARE_PATH, Infinity, { body, signal })).body;
+  }
+
   /**
    * Returns whether any member currently makes its requests over plain HTTP. Only a real member can make this true, so
    * an outsider cannot force a downgrade.
@@ -99,10 +105,15 @@ export class Peers {
     return Promise.race([promise, Promise.allSettled(checks).then(() => false)]);
   }
 
-  async #get(id: string, path: string, timeout: number): Promise<MemberResponse> {
+  async #get(
+    id: string,
+    path: string,
+    timeout: number,
+    more: Pick<MemberRequest, 'body' | 'signal'> = {},
+  ): Promise<MemberResponse> {
     const certificate = (await this.lacksCertificate(id)) ? undefined : await this.#deps.certificate();
     try {
-      const response = await this.#client.get(this.of(id), { path, timeout, certificate });
+      const response = await this.#client.get(this.of(id), { path, timeout, certificate, ...more });
       this.#wrongPeers.delete(id);
       return response;
     } catch (error) {

@@ -23,7 +23,7 @@ export type CheckResult = readonly [text: string, status: 200 | 404 | 503];
 
 export type CheckedMember = Pick<
   AgentMember,
-  'untilPrimary' | 'acceptsWrites' | 'proxies' | 'coWriter' | 'recentState'
+  'untilPrimary' | 'acceptsWrites' | 'proxies' | 'coWriter' | 'differs' | 'recentState'
 >;
 
 const NO: CheckResult = ['no', 503];
@@ -58,6 +58,7 @@ async function checkPrimary(member: CheckedMember, { serverState, proxy }: Proxy
 async function checkReplica(member: CheckedMember, check: ProxyCheck): Promise<CheckResult> {
   const { role, applies, behind = Infinity } = await member.recentState();
   if (role !== 'replica') return NO;
+  if (member.differs) return ['differs', 404];
   const most = Number(check.behind ?? Number.MAX_VALUE);
   return applies === true && behind <= most ? ['replica', 200] : ['behind', 404];
 }

@@ -18,7 +18,7 @@ import type { ServerSupervisor } from '../server/server-supervisor.ts';
 import { ToolFailure } from '../server/tools.ts';
 import { GROUP_CERTIFICATE } from './group-certificate.ts';
 import { serverPaths } from '../server/server-config.ts';
-import { clonedPosition, receiveClone, settleSwap, type CloneTarget } from './clone.ts';
+import { clonedPosition, receiveClone, settleSwap, type CloneChoice, type CloneTarget } from './clone.ts';
 import type { MemberAddress, MemberServer } from './member.ts';
 import { relayLogs, replayRelayLog } from '../recovery/relay-replay.ts';
 import { ServerSession } from '../server/server-session.ts';
@@ -159,6 +159,8 @@ export class AgentServer implements MemberServer {
     if (history === null) return;
     await writeFileSafely(this.#history, history);
     await this.#noteBoot();
+    // A clone is stamped with an epoch once it follows a primary.
+    if (epoch > 0) await rm(this.#outrun, { force: true });
     await this.stamp(history, epoch);
   }
 
@@ -274,6 +276,8 @@ export class AgentServer implements MemberServer {
   async replay(server: ServerSession): Promise<void> {
     const { place, socketPath, admin } = this.#deps;
     await replayRelayLog(server, { ...place, socketPath, admin: await admin() });
+    if (existsSync(this.#outrun))
+      throw new OperationError('it went on acknowledging writes while its clone was taken');
     const before = await readIfThere(this.#boot);
     // MariaDB acknowledges a write before it syncs the relay log, so the tail of that log is lost if the host crashes.
     if (before !== undefined && before !== bootId())
@@ -281,14 +285,15 @@ export class AgentServer implements MemberServer {
     await this.#noteBoot();
   }
 
-  async cloneFrom(member: MemberAddress, { isRedundant }: { readonly isRedundant: boolean }): Promise<void> {
+  async cloneFrom(member: MemberAddress, choice: CloneChoice): Promise<void> {
     const { place, onReplace, signal } = this.#deps;
     const inspect = async (copy: string): Promise<string> => {
       const position = await clonedPosition(copy);
       if (![undefined, GALERA].includes(await readIfThere(this.#history))) await onReplace(member);
+      if (choice.staged !== undefined) await writeFileSafely(this.#outrun, '');
       return position;
     };
-    const position = await receiveClone(member, place, { inspect, isRedundant }, signal);
+    const position = await receiveClone(member, place, { inspect, ...choice }, signal);
     this.acceptDamage();
     await writeFile(this.#copied, position, { mode: 0o600 });
   }
@@ -308,6 +313,11 @@ export class AgentServer implements MemberServer {
   /** The file with the host's boot id from when the relay log was last known to be complete. */
   get #boot(): string {
     return join(this.#deps.place.folder, 'relay-boot-id');
+  }
+
+  /** This file says that the data is a clone which may lack writes that the former data had, so it is no witness in an election. */
+  get #outrun(): string {
+    return join(this.#deps.place.folder, 'clone-is-older');
   }
 
   get #copied(): string {

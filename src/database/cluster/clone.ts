@@ -65,15 +65,39 @@ export interface CloneOptions<T> {
   readonly inspect: (folder: string) => Promise<T>;
   /** The donor is known to have every transaction of the former data. */
   readonly isRedundant: boolean;
+  /** The result of `stageClone`, if the clone has been fetched already. */
+  readonly staged?: string | undefined;
 }
 
 /** Receives a clone and installs it as this member's data. */
 export async function receiveClone<T>(
   member: MemberAddress,
   target: CloneTarget,
-  { inspect, isRedundant }: CloneOptions<T>,
+  { inspect, isRedundant, staged }: CloneOptions<T>,
   signal: AbortSignal,
 ): Promise<T> {
+  const { data } = serverPaths(target.folder);
+  const unfinished = staged ?? (await stageClone(member, target, signal));
+  try {
+    const seen = await inspect(unfinished);
+    if (existsSync(data)) await rename(data, `${data}${REPLACING}`);
+    await rename(unfinished, data);
+    await settleSwap(target.folder, { isRedundant });
+    return seen;
+  } finally {
+    await rm(unfinished, { recursive: true, force: true });
+  }
+}
+
+/**
+ * Receives a clone beside this member's data, which its server may still be using.
+ * @returns the clone's folder
+ */
+export async function stageClone(
+  member: MemberAddress,
+  target: CloneTarget,
+  signal: AbortSignal,
+): Promise<string> {
   const { folder, openCloneStream } = target;
   await mkdir(folder, { recursive: true, mode: 0o700 });
   const { data } = serverPaths(folder);
@@ -93,13 +117,10 @@ export async function receiveClone<T>(
     const version = await programVersion(requireProgram('mariadbd', target.searchPath));
     refuseDowngrade(`the data of ${member.id}`, dataVersion(unfinished), version);
     await startTool(['mariadb-backup', '--prepare', `--target-dir=${unfinished}`], target, signal).done;
-    const seen = await inspect(unfinished);
-    if (existsSync(data)) await rename(data, `${data}${REPLACING}`);
-    await rename(unfinished, data);
-    await settleSwap(folder, { isRedundant });
-    return seen;
-  } finally {
+    return unfinished;
+  } catch (error) {
     await rm(unfinished, { recursive: true, force: true });
+    throw error;
   }
 }
 
@@ -116,12 +137,22 @@ export async function settleSwap(folder: string, { isRedundant = false } = {}): 
   const former = `${data}${REPLACING}`;
   if (!existsSync(former)) return;
   if (!existsSync(data)) return rename(former, data);
-  let kept = `${data}.replaced`;
-  for (let number = 2; existsSync(kept); number += 1) kept = `${data}.replaced-${number}`;
+  const kept = nextReplaced(folder);
   await rename(former, kept);
   // Deleting takes long, and the caller has yet to record the clone's position.
   if (isRedundant && kept !== `${data}.replaced`) void rm(kept, { recursive: true }).catch(() => undefined);
 }
+
+/** Returns where the next clone will keep the former data. */
+export function nextReplaced(folder: string): string {
+  const { data } = serverPaths(folder);
+  let kept = `${data}.replaced`;
+  for (let number = 2; existsSync(kept); number += 1) kept = `${data}.replaced-${number}`;
+  return kept;
+}
+
+/** The part of `CloneOptions` that a member decides. */
+export type CloneChoice = Omit<CloneOptions<unknown>, 'inspect'>;
 
 /** Returns the GTID position of a clone. */
 export async function clonedPosition(folder: string): Promise<string> {

@@ -1,6 +1,7 @@
 /** Failover readiness: describes what would happen if the primary failed now. Pure. */
 import type { DatabaseLease } from './lease.ts';
 import { backoffNote, DEFAULT_TIMEOUT } from './timeouts.ts';
+import { differs } from '../verify/comparison-record.ts';
 
 export interface FailoverReadiness {
   readonly sentence: string;
@@ -58,7 +59,20 @@ function ofMembers(topology: string, lease: DatabaseLease, lag: number): Failove
       isSafe: false,
     };
   }
-  const takesOver = `If ${primary} failed now, ${standby.id} would take over: it has every write that was acknowledged.`;
+  return withStandby(lease, { primary, standby: standby.id }, lag);
+}
+
+function withStandby(
+  lease: DatabaseLease,
+  { primary, standby }: Record<'primary' | 'standby', string>,
+  lag: number,
+): FailoverReadiness {
+  if (differs(lease, standby))
+    return {
+      sentence: `If ${primary} failed now, ${standby} would take over, although its data differs.`,
+      isSafe: false,
+    };
+  const takesOver = `If ${primary} failed now, ${standby} would take over: it has every write that was acknowledged.`;
   const shared = lease.writers === 'all' ? 'Every synced server accepts writes. ' : '';
   return withFailoverTime(shared + takesOver, lease, lag);
 }

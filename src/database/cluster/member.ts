@@ -66,6 +66,8 @@ export interface MemberState {
   readonly restore?: number | undefined;
   /** The ids of the members that it knows. */
   readonly knows?: readonly string[];
+  /** It answers the primary's questions about its data, which a member of an earlier release does not. */
+  readonly compares?: boolean;
 }
 
 export interface GaleraState {

@@ -1,5 +1,6 @@
 /** The order of a rolling restart of the database's servers, on a machine and on Kubernetes. Pure. */
 import type { DatabaseLease } from './lease.ts';
+import { mayDiffer } from '../verify/comparison-record.ts';
 
 export interface RestartCandidate {
   readonly id: string;
@@ -14,7 +15,7 @@ export interface RestartCandidate {
 
 /**
  * Returns the next server to restart. Servers restart one at a time, while all are healthy and a standby could take
- * over. The standby and the primary go last.
+ * over. The standby and the primary go last, and the primary only once the standby is known to have its values.
  *
  * An unready replica restarts at once, since the change may fix it. So does an unready primary that has no standby, and
  * a former single server, whose data the others are waiting for.
@@ -22,14 +23,26 @@ export interface RestartCandidate {
  */
 export function nextToRestart(
   members: readonly RestartCandidate[],
-  { primary, standby, state }: DatabaseLease,
+  lease: DatabaseLease,
   isComplete = true,
 ): string | undefined {
+  const { primary, standby, state } = lease;
   const outdated = members.filter(({ isOutdated }) => isOutdated);
   const useless = outdated.find(({ id, isReady }) => !isReady && (id !== primary || standby === null));
   if (useless !== undefined) return useless.id;
   const areWell = isComplete && members.every(({ isReady, isNew = false }) => isReady || isNew);
   if (primary !== null && !(areWell && state === 'active' && standby !== null)) return undefined;
   const last = [standby?.id, primary];
-  return outdated.map(({ id }) => id).toSorted((one, other) => last.indexOf(one) - last.indexOf(other))[0];
+  const [next] = outdated
+    .map(({ id }) => id)
+    .toSorted((one, other) => last.indexOf(one) - last.indexOf(other));
+  return next === primary && whyRestartWaits(lease) !== undefined ? undefined : next;
+}
+
+/** Returns why the primary must not be restarted yet, although all servers are healthy. */
+export function whyRestartWaits(lease: DatabaseLease): string | undefined {
+  const { primary, standby } = lease;
+  return mayDiffer(lease, standby?.id)
+    ? `the restart of ${primary ?? ''} waits until ${standby?.id ?? ''} has the same data`
+    : undefined;
 }

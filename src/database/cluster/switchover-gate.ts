@@ -1,6 +1,7 @@
 /**
  * Makes a primary read-only for a switchover. Setting `read_only` waits for every running write and blocks all new ones
- * meanwhile. So the switchover first waits for long writes to finish, while other writes continue.
+ * meanwhile. So the switchover first waits for long writes to finish, while other writes continue. It also waits until its target
+ * is known to have the primary's values.
  */
 import { errorNumber } from '../server-error.ts';
 import type { DatabaseLease } from './lease.ts';
@@ -24,13 +25,27 @@ export async function longWrite(session: ServerSession): Promise<string | undefi
   return row && `a long write is running (connection ${row['id']} of ${row['user']})`;
 }
 
+/** Whether a server has the primary's values. While it is `pending`, the primary is finding that out or repairing the server. */
+export type Agreement =
+  | { readonly kind: 'agrees' | 'absent' }
+  | { readonly kind: 'pending'; readonly obstacle?: string }
+  | { readonly kind: 'differs'; readonly obstacle: string };
+
+export interface GateDependencies {
+  readonly keeper: LeaseKeeper;
+  readonly agreement: (server: string) => Promise<Agreement>;
+  readonly clock: () => number;
+}
+
 export class SwitchoverGate {
+  readonly #agreement: GateDependencies['agreement'];
   readonly #keeper: LeaseKeeper;
   readonly #clock: () => number;
   #since: number | undefined;
   #nextTry = 0;
 
-  constructor(keeper: LeaseKeeper, clock: () => number) {
+  constructor({ keeper, agreement, clock }: GateDependencies) {
+    this.#agreement = agreement;
     this.#keeper = keeper;
     this.#clock = clock;
   }
@@ -38,6 +53,32 @@ export class SwitchoverGate {
   /** Called when no switchover is requested. */
   reset(): void {
     this.#since = undefined;
+  }
+
+  /**
+   * Returns whether the switchover has to wait for a comparison or a repair of its target, and records that in the lease. Those end
+   * by themselves, so only a difference that nobody repairs makes it give up.
+   */
+  async isHeld(target: string, lease: DatabaseLease): Promise<boolean> {
+    const agreement = await this.#agreement(target);
+    if (agreement.kind === 'differs') await this.#wait(agreement.obstacle, lease);
+    if (agreement.kind !== 'pending') return agreement.kind === 'differs';
+    const { obstacle = lease.obstacle } = agreement;
+    if (agreement.obstacle !== undefined) this.reset();
+    if (obstacle !== lease.obstacle) await this.#keeper.change({ obstacle }, lease);
+    return true;
+  }
+
+  /**
+   * Like `close`, but only if the target has the values of every schema change, including one that `read_only` had to wait for.
+   * @returns whether the server now rejects writes
+   */
+  async closeFor(target: string, session: ServerSession, lease: DatabaseLease): Promise<boolean> {
+    const agrees = async (): Promise<boolean> => (await this.#agreement(target)).kind === 'agrees';
+    if (!(await agrees()) || !(await this.close(session, lease))) return false;
+    if (await agrees().catch(() => false)) return true;
+    await session.run('SET GLOBAL read_only = 0');
+    return false;
   }
 
   /**

@@ -5,6 +5,7 @@ import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { MemberAddress, MemberState } from '../cluster/member.ts';
 import type { PaceDependencies } from '../cluster/reconcile-pace.ts';
 import type { GaleraServer } from './galera-server.ts';
+import type { GateDependencies } from '../cluster/switchover-gate.ts';
 
 export interface GaleraDependencies {
   readonly self: MemberAddress;
@@ -20,6 +21,8 @@ export interface GaleraDependencies {
   readonly fetchState: (member: MemberAddress) => Promise<MemberState | undefined>;
   /** Returns whether a member's server has certainly exited. */
   readonly hasEnded: (member: MemberAddress) => Promise<boolean>;
+  /** Returns whether another member has this primary's values. */
+  readonly agreement: GateDependencies['agreement'];
   readonly watchExit: PaceDependencies['watchExit'];
   /** Resolves when no proxy routes writes here any more. Call it after this member has stopped accepting them. */
   readonly withdrawn: () => Promise<void>;

@@ -3,7 +3,7 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeFileSafely } from '../../base/files.ts';
 import type { AgentServer } from '../cluster/agent-server.ts';
-import { receiveClone, type CloneTarget } from '../cluster/clone.ts';
+import { receiveClone, type CloneChoice, type CloneTarget } from '../cluster/clone.ts';
 import type { MemberAddress } from '../cluster/member.ts';
 import { GALERA } from '../recovery/data-report.ts';
 import { wasNotClosed } from '../server/binlog-recovery.ts';
@@ -97,9 +97,9 @@ export class GaleraServer {
   }
 
   /** Replaces the data with a clone of another member's. */
-  async cloneFrom(member: MemberAddress, { isRedundant }: { readonly isRedundant: boolean }): Promise<void> {
+  async cloneFrom(member: MemberAddress, choice: CloneChoice): Promise<void> {
     const { place, signal } = this.#deps;
-    await receiveClone(member, place, { inspect: async () => undefined, isRedundant }, signal);
+    await receiveClone(member, place, { inspect: async () => undefined, ...choice }, signal);
     this.process.acceptDamage();
     await this.process.noteGalera();
   }

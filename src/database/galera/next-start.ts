@@ -8,6 +8,7 @@ import type { DataReport, MemberReport, Undecided } from '../recovery/data-repor
 import { chosenByOperator, firstStart, isRolledBack, type NewHistory } from '../recovery/first-start.ts';
 import { lastWriters } from './last-writers.ts';
 import { parsePosition, type GaleraPosition } from './position.ts';
+import { differs, mayDiffer } from '../verify/comparison-record.ts';
 
 /** What is known about a member. */
 export interface GaleraPeer {
@@ -91,7 +92,7 @@ function joining(view: GaleraView, parts: readonly GaleraPeer[]): NextStart {
 }
 
 /**
- * Chooses a donor, preferably not the writer. Members clone one at a time, because a donor can hang forever if another
+ * Chooses a donor, preferably not the writer, and one that has its values. Members clone one at a time, because a donor can hang forever if another
  * server joins during the clone (see hung-donor.ts).
  */
 function chooseDonor(view: GaleraView, parts: readonly GaleraPeer[]): NextStart {
@@ -101,9 +102,14 @@ function chooseDonor(view: GaleraView, parts: readonly GaleraPeer[]): NextStart 
   );
   if (busy !== undefined) return { kind: 'wait', for: busy.id };
   const intact = parts.filter(({ data }) => data?.damage === undefined);
-  const from = intact.find(({ id }) => id !== lease.primary) ?? intact[0] ?? parts[0];
+  const agreeing = intact.filter(({ id }) => !mayDiffer(lease, id));
+  const from = agreeing.find(({ id }) => id !== lease.primary) ?? agreeing[0] ?? intact[0] ?? parts[0];
   if (from === undefined) return { kind: 'wait', for: self.id };
-  return { kind: 'copy', from: from.id, isRedundant: hasReached(from, self.position) };
+  return {
+    kind: 'copy',
+    from: from.id,
+    isRedundant: hasReached(from, self.position) && !mayDiffer(lease, self.id),
+  };
 }
 
 /** Returns whether the other member is joining, is about to join, or is ahead in the queue for a clone. */
@@ -129,7 +135,10 @@ function restartCluster({ self, others, order, lease }: GaleraView): NextStart {
   if (silent.length > 0) return awaited(silent);
   // Without a position in the lease, all members must belong to the same cluster.
   const least = parsePosition(lease.position) ?? { uuid: self.position?.uuid ?? '', seqno: 0 };
-  const best = latest(all, [lease.primary, ...order], least);
+  const preferred = order.toSorted(
+    (one, other) => Number(differs(lease, one)) - Number(differs(lease, other)),
+  );
+  const best = latest(all, [lease.primary, ...preferred], least);
   if (best === undefined || !isComplete(all, lease, least))
     return { kind: 'ask', why: whyNot(lease, best === undefined) };
   // Two partitioned servers could reconnect and form a second cluster beside the one being bootstrapped.

@@ -17,6 +17,7 @@ import type { GaleraDependencies } from './dependencies.ts';
 import { flushedPositions } from './last-writers.ts';
 import { positionText } from './position.ts';
 import { durablePosition, type WsrepStatus } from './wsrep-status.ts';
+import { differs } from '../verify/comparison-record.ts';
 
 /** All values are in ms. */
 const TIMING = {
@@ -25,6 +26,8 @@ const TIMING = {
   behind: 5_000,
   /** The head start of the standby that the lease names. */
   turn: 200,
+  /** The head start of all others over a member whose data differs. */
+  lastTurn: 1_500,
   /** How often the writer records its position and the standby in the lease. */
   note: 1_000,
   /**
@@ -68,7 +71,7 @@ export class WriterRole {
   constructor(deps: GaleraDependencies, staysWritable: () => boolean) {
     this.#deps = deps;
     this.#staysWritable = staysWritable;
-    this.#gate = new SwitchoverGate(deps.keeper, deps.clock);
+    this.#gate = new SwitchoverGate(deps);
   }
 
   /** Another member is the writer, and was synced at the last poll. */
@@ -172,8 +175,9 @@ export class WriterRole {
   }
 
   /** Returns whether the writer is gone and this member may claim the lease. */
-  async #isFree({ primary, state, standby }: DatabaseLease): Promise<boolean> {
-    const { others, self, fetchState, hasEnded, clock } = this.#deps;
+  async #isFree(lease: DatabaseLease): Promise<boolean> {
+    const { primary, state } = lease;
+    const { others, fetchState, hasEnded, clock } = this.#deps;
     const writer = others.find(({ id }) => id === primary);
     const now = clock();
     const hasLeft = writer === undefined || state === 'released' || (await hasEnded(writer));
@@ -184,7 +188,14 @@ export class WriterRole {
       return false;
     }
     this.#missingSince ??= now;
-    return standby?.id === self.id || now - this.#missingSince >= TIMING.turn;
+    return now - this.#missingSince >= this.#turn(lease);
+  }
+
+  /** Returns how many ms this member leaves to the others. */
+  #turn(lease: DatabaseLease): number {
+    const { self, keeper } = this.#deps;
+    if (lease.standby?.id === self.id) return 0;
+    return differs(lease, self.id) ? keeper.stretch(TIMING.lastTurn) : TIMING.turn;
   }
 
   #isLost(state: MemberState | undefined): boolean {
@@ -285,26 +296,32 @@ export class WriterRole {
 
   async #switchOver(lease: DatabaseLease, running: RunningServer): Promise<boolean> {
     const { wanted, epoch, blocked } = lease;
-    const { self, others, fetchState, keeper, log } = this.#deps;
+    const { self, keeper } = this.#deps;
     // The request is fulfilled. If it stayed, it would move the writer back here after the next failover.
     if (wanted === self.id) await keeper.change({ wanted: null }, { epoch });
     if (wanted === null) this.#gate.reset();
     if (wanted === null || wanted === self.id || blocked !== null) return false;
+    return !(await this.#gate.isHeld(wanted, lease)) && this.#handOver(wanted, lease, running);
+  }
+
+  async #handOver(wanted: string, lease: DatabaseLease, running: RunningServer): Promise<boolean> {
+    const [{ epoch }, { others, fetchState, keeper, log }] = [lease, this.#deps];
     const states = await Promise.all(others.filter(({ id }) => id === wanted).map(fetchState));
     if (!states.some((state) => state?.galera?.isSynced)) {
       if (await keeper.change({ wanted: null }, { epoch }))
         log(`can't switch over to ${wanted}: it is not synced`, 'warn');
       return false;
     }
-    if (!(await this.#closeForSwitchover(lease, running))) return false;
+    if (!(await this.#closeForSwitchover(wanted, lease, running))) return false;
     if (await keeper.insist(claimOf(wanted, epoch + 1), { epoch })) log(`switches over to ${wanted}`);
     return true;
   }
 
-  async #closeForSwitchover(lease: DatabaseLease, running: RunningServer): Promise<boolean> {
+  async #closeForSwitchover(wanted: string, lease: DatabaseLease, running: RunningServer): Promise<boolean> {
     const { session } = running;
     const mayClose = !(await this.#isAnotherJoining()) && (await this.#gate.isClear(session, lease));
-    if (!mayClose || !(this.#staysWritable() || (await this.#gate.close(session, lease)))) return false;
+    if (!mayClose || !(this.#staysWritable() || (await this.#gate.closeFor(wanted, session, lease))))
+      return false;
     await this.#close(running);
     return true;
   }
@@ -339,7 +356,7 @@ export class WriterRole {
       const { life = '', galera } = states[index] ?? {};
       return galera?.isSynced === true ? [{ id, life }] : [];
     });
-    const standby = synced.find(({ id }) => id === lease.standby?.id) ?? synced[0] ?? null;
+    const standby = standbyAmong(synced, lease);
     await pollStatus();
     const position = await durablePosition(session, status);
     await pollStatus();
@@ -355,4 +372,14 @@ export class WriterRole {
     } as const;
     if (!isDeepStrictEqual({ ...lease, ...next }, lease)) await keeper.change(next, lease);
   }
+}
+
+/** Keeps the standby, unless it differs from the primary and another synced member does not. */
+function standbyAmong(
+  synced: readonly NonNullable<DatabaseLease['standby']>[],
+  lease: DatabaseLease,
+): DatabaseLease['standby'] {
+  const agreeing = synced.filter(({ id }) => !differs(lease, id));
+  const choice = agreeing.length > 0 ? agreeing : synced;
+  return choice.find(({ id }) => id === lease.standby?.id) ?? choice[0] ?? null;
 }

@@ -9,6 +9,7 @@ import type { DatabaseLease } from '../cluster/lease.ts';
 import type { MemberAddress, MemberState, RunningServer } from '../cluster/member.ts';
 import { appliedPosition } from './replication-sql.ts';
 import { isErrant } from './errant-transactions.ts';
+import { mayDiffer } from '../verify/comparison-record.ts';
 
 /** A failure within this many ms of a clone shows that cloning does not fix it. */
 const FRESH = 600_000;
@@ -81,7 +82,8 @@ export class CloneRole {
     const failure = comparison === 'errant' ? undefined : cause.replaceAll(/\d+/g, '');
     if (this.#isRepeatedFailure(failure, lease)) return this.#refuse(cause, lease);
     this.#deps.log(`its data needs a re-clone (${cause}): it is copied anew`, 'warn');
-    this.#due = { failure, isRedundant: comparison === 'behind' && cause.startsWith(PURGED) };
+    const isBehind = comparison === 'behind' && cause.startsWith(PURGED);
+    this.#due = { failure, isRedundant: isBehind && !mayDiffer(lease, this.#deps.self.id) };
     return true;
   }
 
@@ -113,9 +115,11 @@ export class CloneRole {
     return false;
   }
 
-  #isRepeatedFailure(failure: string | undefined, { epoch }: DatabaseLease): boolean {
-    const last = this.#last;
+  /** A schema change since the last clone is a new cause, even if the error is the same. */
+  #isRepeatedFailure(failure: string | undefined, lease: DatabaseLease): boolean {
+    const [last, { epoch }] = [this.#last, lease];
     return (
+      !mayDiffer(lease, this.#deps.self.id) &&
       last !== undefined &&
       last.failure === failure &&
       last.epoch === epoch &&
@@ -135,12 +139,13 @@ export class CloneRole {
 
   /**
    * Clones a donor. The server must not be running. The standby is the preferred donor, because that spares the primary
-   * and the standby keeps running through a failover.
+   * and the standby keeps running through a failover. It is not if it may have other values.
    */
   async clone(): Promise<void> {
     const { keeper, others, server, log, clock } = this.#deps;
     const { primary, standby, history = null } = keeper.lease ?? {};
-    const donors = this.#prefersPrimary ? [primary] : [standby?.id, primary];
+    const isSuspect = this.#prefersPrimary || mayDiffer(keeper.lease, standby?.id);
+    const donors = isSuspect ? [primary] : [standby?.id, primary];
     const [donor] = donors.flatMap((wanted) => others.filter(({ id }) => id === wanted));
     if (donor === undefined) return;
     const { failure, isRedundant } = this.#due;

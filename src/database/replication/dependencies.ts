@@ -4,6 +4,7 @@ import type { Account } from '../accounts.ts';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { MemberAddress, Upstream, MemberState, MemberServer } from '../cluster/member.ts';
 import type { PaceDependencies } from '../cluster/reconcile-pace.ts';
+import type { GateDependencies } from '../cluster/switchover-gate.ts';
 
 export interface ReplicationDependencies {
   readonly self: MemberAddress;
@@ -33,6 +34,8 @@ export interface ReplicationDependencies {
   readonly logged: (member: MemberAddress) => Promise<string>;
   /** Returns whether a member's server has certainly exited, where that can be detected. */
   readonly hasEnded: (member: MemberAddress) => Promise<boolean>;
+  /** Returns whether another member has this primary's values. */
+  readonly agreement: GateDependencies['agreement'];
   readonly watchExit: PaceDependencies['watchExit'];
   /** Resolves when no proxy routes writes here any more. Call it after this member has stopped accepting them. */
   readonly withdrawn: () => Promise<void>;

@@ -7,6 +7,7 @@ import { sequenceOf, writerOf } from './gtid.ts';
 import { isOpening, type DatabaseLease } from '../cluster/lease.ts';
 import { awaiting, type DataReport, type MemberReport, type Undecided } from '../recovery/data-report.ts';
 import { chosenByOperator, firstStart, isRolledBack, type NewHistory } from '../recovery/first-start.ts';
+import { differs } from '../verify/comparison-record.ts';
 
 export type ElectionResult = { readonly kind: 'promote'; readonly id: string } | NewHistory | Undecided;
 
@@ -54,7 +55,7 @@ function byLease(lease: DatabaseLease, members: readonly MemberReport[]): Electi
   if (!alone && foreign.length > members.length / 2)
     return { kind: 'ask', why: 'the lease belongs to another database than most servers' };
   const sound = intactMembers(members, history);
-  const preferred = (id: string): number => [standby?.id, primary].indexOf(id);
+  const preferred = (id: string): number => (differs(lease, id) ? -2 : [standby?.id, primary].indexOf(id));
   const candidates = sound
     .map((member) => ({ ...member, sequence: progressOf(member, lease, members) }))
     .filter(({ sequence }) => sequence >= sequenceOf(lease.position))

@@ -20,6 +20,7 @@ import {
   replicationConnections,
   type Acknowledgements,
 } from './replication-sql.ts';
+import { differs, mayDiffer } from '../verify/comparison-record.ts';
 
 /** All values are in ms at the default failover timeout, and scale with it. */
 const PRIMARY_TIMING = {
@@ -41,6 +42,8 @@ const PRIMARY_TIMING = {
   /** How long a switchover target may be unresponsive, and how long it gets to catch up. */
   patience: 2_000,
   catchUpFirst: 5_000,
+  /** The interval between attempts to replace a standby that differs. */
+  replace: 5_000,
 } as const;
 const POLL = 5;
 /** A replica that is more than this many transactions behind must catch up before it can become the standby. */
@@ -72,11 +75,13 @@ export class PrimaryRole {
   isClosed = false;
   /** When the standby was dismissed to make room for the switchover target. */
   #expectedSince: number | undefined;
+  /** When a standby that differs was last dismissed. */
+  #replacedAt = -Infinity;
 
   constructor(deps: ReplicationDependencies, pace: ReconcilePace) {
     this.#deps = deps;
     this.#pace = pace;
-    this.#gate = new SwitchoverGate(deps.keeper, deps.clock);
+    this.#gate = new SwitchoverGate(deps);
   }
 
   /** The standby is connected, and has acknowledged a write just now. */
@@ -110,8 +115,22 @@ export class PrimaryRole {
       await this.#writeAlone(lease, waiting, running);
     } else if (await this.#isStandbyFailing(lease.standby, running, now))
       await this.#dismiss(lease, running, 'it does not acknowledge writes');
+    else if (await this.#hasBetterStandby(lease)) await this.#dismiss(lease, running, 'its data differs');
     // No write is waiting, yet no heartbeat is acknowledged. The disk may be full, so that heartbeats fail.
     else if (now - this.#givenAt > this.#limit('stall')) await this.#killIfDiskFull();
+  }
+
+  /** Returns whether the standby differs from the primary, and a replica that agrees could take its place. */
+  async #hasBetterStandby(lease: DatabaseLease): Promise<boolean> {
+    const { others, fetchState, clock } = this.#deps;
+    // A clone would block the change.
+    if (!differs(lease, lease.standby?.id) || lease.comparison?.repair !== undefined) return false;
+    const agreeing = others.filter(({ id }) => !mayDiffer(lease, id));
+    if (agreeing.length === 0 || clock() - this.#replacedAt < this.#limit('replace')) return false;
+    const states = await Promise.all(agreeing.map(fetchState));
+    const isThere = states.some((state) => isFit(state) && (state.behind ?? Infinity) <= 1);
+    if (isThere) this.#replacedAt = clock();
+    return isThere;
   }
 
   /**
@@ -136,13 +155,12 @@ export class PrimaryRole {
     const { keeper, log, others, withdrawn } = this.#deps;
     const { session } = running;
     const member = others.find(({ id }) => id === wanted);
-    if (member === undefined || !(await this.#gate.isClear(session, lease))) return false;
-    if (!(await this.#isTargetReady(member, lease, running))) return false;
+    if (member === undefined || !(await this.#isClear(member, lease, running))) return false;
     if (standby !== null && standby.id !== wanted) {
       await this.#dismiss(lease, running, `${member.id} is the switchover target`);
       this.#expectedSince = this.#deps.clock();
     }
-    if (standby?.id !== wanted || !(await this.#gate.close(session, lease))) return false;
+    if (standby?.id !== wanted || !(await this.#gate.closeFor(member.id, session, lease))) return false;
     this.isClosed = true;
     await withdrawn();
     if (!(await keeper.insist({ state: 'released' }, lease))) return true;
@@ -152,6 +170,14 @@ export class PrimaryRole {
     await allowOnly(session, this.#accounts(), this.#accounts());
     log(`switches over to ${member.id}`);
     return true;
+  }
+
+  async #isClear(member: MemberAddress, lease: DatabaseLease, running: RunningServer): Promise<boolean> {
+    if (await this.#gate.isHeld(member.id, lease)) {
+      [this.#requestedSince, this.#expectedSince] = [undefined, undefined];
+      return false;
+    }
+    return (await this.#gate.isClear(running.session, lease)) && this.#isTargetReady(member, lease, running);
   }
 
   /**
@@ -297,8 +323,9 @@ export class PrimaryRole {
   }
 
   /**
-   * Chooses the standby from the healthy replicas that follow this server. It prefers the switchover target, then a
-   * replica on another node, which does not fail together with this one, and then the most advanced.
+   * Chooses the standby from the healthy replicas that follow this server. A replica that differs is the last choice. Of
+   * the others it prefers the switchover target, then a replica on another node, which does not fail together with this one, and
+   * then the most advanced.
    */
   async #bestReplica(session: RunningServer['session']): Promise<Candidate | undefined> {
     const { others, fetchState, self, node } = this.#deps;
@@ -309,10 +336,14 @@ export class PrimaryRole {
     const candidates = (await Promise.all(asked)).flatMap(({ member, state }): Candidate[] =>
       isFit(state) && state.follows === addressKey(self) ? [{ member, state }] : [],
     );
-    const wanted = this.#deps.keeper.lease?.wanted;
+    const { lease } = this.#deps.keeper;
+    const agreeing = candidates.filter(({ member }) => !differs(lease, member.id));
+    // The replica that is to replace a differing standby has yet to connect.
+    const isReplacing = this.#deps.clock() - this.#replacedAt < this.#limit('patience');
+    const wanted = lease?.wanted;
     const isBeside = ({ state }: Candidate): number =>
       Number(state.node !== undefined && state.node === node);
-    const most = candidates.toSorted(
+    const most = (agreeing.length > 0 || isReplacing ? agreeing : candidates).toSorted(
       (one, other) =>
         isBeside(one) - isBeside(other) || sequenceOf(other.state.received) - sequenceOf(one.state.received),
     );

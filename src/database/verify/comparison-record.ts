@@ -38,7 +38,7 @@ export const comparisonRecordSchema = z.object({
   differences: z.array(foundSchema),
   skipped: z.array(skippedSchema),
   /** Tells one run of a server to clone the primary. */
-  repair: z.object({ server: z.string(), life: z.string() }).optional(),
+  repair: z.object({ id: z.string(), server: z.string(), life: z.string() }).optional(),
   repaired: z.array(repairedSchema),
   /** The last request whose comparison has finished. */
   answered: z.string().optional(),

@@ -72,6 +72,7 @@ export class GaleraAgent {
         baseTimeout: DEFAULT_TIMEOUT,
         topology: 'galera',
       }),
+      agreement: async () => ({ kind: 'agrees' }),
       fetchState: (member) => this.#take(REQUEST).then(() => this.#agentOf(member).#state()),
       hasEnded: async (member) => this.#agentOf(member).server?.isAlive !== true,
       watchExit: async (member) => this.#agentOf(member).server?.ended,

@@ -136,6 +136,7 @@ export class SimulatedAgent {
           server.onExit.add(tell);
           signal.addEventListener('abort', () => server.onExit.delete(tell));
         }),
+      agreement: async () => ({ kind: 'agrees' }),
       withdrawn: () => proxies.withdrawn(),
       clock: () => time.now,
       log: (line) => say(`${this.address.id}: ${line}`),

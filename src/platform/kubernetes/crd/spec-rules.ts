@@ -148,6 +148,10 @@ export const SPEC_RULES: RulesByPath = {
       message: 'failoverTimeout: only topology replication and galera have it',
     },
     {
+      rule: "self.topology in ['replication', 'galera'] || !has(self.verify)",
+      message: 'verify: only topology replication and galera have servers to compare',
+    },
+    {
       rule: "self.topology == 'replication' || !has(self.withoutReplicas)",
       message: 'withoutReplicas: only topology replication has it',
     },

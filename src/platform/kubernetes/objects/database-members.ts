@@ -61,7 +61,7 @@ export function serverAnnotation(
 export function membersOf(app: App): MemberPodSettings | undefined {
   if (!hasSeveralServers(app.database)) return undefined;
   const { database } = namesOf(app.name);
-  const { failoverTimeout } = app.database;
+  const { failoverTimeout, verify } = app.database;
   return {
     // The controller replaces the pods itself, one at a time and the primary last.
     set: { updateStrategy: { type: 'OnDelete' } },
@@ -82,6 +82,7 @@ export function membersOf(app: App): MemberPodSettings | undefined {
       ...(failoverTimeout === undefined
         ? []
         : [{ name: 'HOLDFAST_FAILOVER_TIMEOUT', value: `${failoverTimeout}ms` }]),
+      ...(verify === undefined ? [] : [{ name: 'HOLDFAST_DATABASE_VERIFY', value: verify }]),
       podFieldVariable('HOLDFAST_MEMBER', 'metadata.name'),
       podFieldVariable('POD_IP', 'status.podIP'),
       podFieldVariable('HOLDFAST_NODE', 'spec.nodeName'),

@@ -5,7 +5,7 @@ import { hasSeveralServers } from '../../../app/several-servers.ts';
 import { membersUpdate } from '../../../database/cluster/added-members.ts';
 import { topologyOf, type DatabaseLease, type LeaseChange } from '../../../database/cluster/lease.ts';
 import { checkResize, type ResizeDecision } from '../../../database/cluster/resize-check.ts';
-import { nextToRestart } from '../../../database/cluster/restart-order.ts';
+import { nextToRestart, whyRestartWaits } from '../../../database/cluster/restart-order.ts';
 import { failoverReadiness, type FailoverReadiness } from '../../../database/cluster/failover-readiness.ts';
 import type { DatabaseObservation } from '../../observation.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
@@ -87,18 +87,25 @@ export function membersChange(
   if (!hasSeveralServers(app.database)) return defined({ held });
   const { set, pods } = membersIn(app, view, ref);
   const { length } = outdatedMembers(set, pods);
+  const lease = leaseOf(view, ref);
   if (length > 0)
     return defined({
       held,
-      changing: `${length} of ${pods.length} servers are being restarted, one at a time`,
+      changing: restartProgress(length, pods.length, lease),
     });
   const { topology } = app.database;
-  const lease = leaseOf(view, ref);
   const isChanging = lease !== undefined && (topologyOf(lease) ?? topology) !== topology;
   return defined({
     held,
     changing: isChanging ? `its servers are about to change to ${topology}` : undefined,
   });
+}
+
+function restartProgress(outdated: number, all: number, lease: DatabaseLease | undefined): string {
+  const waits = outdated === 1 && lease !== undefined ? whyRestartWaits(lease) : undefined;
+  return waits === undefined
+    ? `${outdated} of ${all} servers are being restarted, one at a time`
+    : `${waits}. See: holdfast database status`;
 }
 
 /** Returns the member pod to delete now, which its StatefulSet then recreates. */

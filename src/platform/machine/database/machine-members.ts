@@ -18,7 +18,7 @@ import { membersUpdate } from '../../../database/cluster/added-members.ts';
 import { FileLeaseStore } from '../../../database/cluster/file-lease-store.ts';
 import { topologyOf, type DatabaseLease } from '../../../database/cluster/lease.ts';
 import type { MemberState } from '../../../database/cluster/member.ts';
-import { nextToRestart } from '../../../database/cluster/restart-order.ts';
+import { nextToRestart, whyRestartWaits } from '../../../database/cluster/restart-order.ts';
 import { ServerWatch } from '../../../database/server/server-watch.ts';
 import { serverState, type ServerState } from '../../../database/server/server-state.ts';
 import { serverPaths } from '../../../database/server/server-config.ts';
@@ -74,7 +74,10 @@ export class MachineMembers {
 
   async observe(prepared: ResolvedMembers): Promise<DatabaseObservation> {
     this.#prepared = prepared;
-    const members = prepared.members.map((member) => this.#member(member));
+    const lease = await new FileLeaseStore(leaseFolder(this.#deps.state)).read();
+    const members = prepared.members.map((member) =>
+      this.#withHeldRestart(this.#member(member), prepared, lease),
+    );
     const { table } = this.#deps;
     const lacksMembers = (this.#startedWith(DATABASE_PROXY, prepared) ?? Infinity) < members.length;
     const isProxyDue = !table.isRunning(DATABASE_PROXY) || lacksMembers;
@@ -83,9 +86,8 @@ export class MachineMembers {
     ];
     // Without a primary, a replica's problem is the likely cause.
     const problem = members.find((member) => member.problem !== undefined)?.problem;
-    const comparison = comparisonStatus(await new FileLeaseStore(leaseFolder(this.#deps.state)).read());
     return {
-      ...defined({ comparison }),
+      ...defined({ comparison: comparisonStatus(lease) }),
       ...defined({ problem: members.some(({ role }) => role === 'primary') ? undefined : problem }),
       ...databaseOf(members),
       ...blockedDatabase(members.find((member) => needsOperator(member.problem))?.problem),
@@ -93,6 +95,12 @@ export class MachineMembers {
       missing,
       ...(table.isRunning(DATABASE_PROXY) && !this.#isChanging(prepared) ? {} : { state: 'starting' }),
     };
+  }
+
+  #withHeldRestart(member: DatabaseMember, prepared: ResolvedMembers, lease: DatabaseLease): DatabaseMember {
+    const waits = member.role === 'primary' ? whyRestartWaits(lease) : undefined;
+    if (waits === undefined || this.#isCurrent(member.id, prepared)) return member;
+    return { ...member, warnings: [...(member.warnings ?? []), waits] };
   }
 
   /** During a topology change, the servers keep the old topology until all of them want the new one. */
@@ -213,10 +221,10 @@ export class MachineMembers {
       await sleep(POLL);
     }
     if (isFirstPrimary(await store.read())) await this.stop(hurry);
-    const { primary } = await store.read();
+    const { primary, obstacle } = await store.read();
     if (this.isRunning || primary !== DATABASE)
       throw new OperationError(
-        `${DATABASE} cannot continue as a single server yet: ${primary ?? 'another server'} is still the primary`,
+        `${DATABASE} cannot continue as a single server yet: ${primary ?? 'another server'} is still the primary${obstacle === null ? '' : `, because ${obstacle}`}`,
       );
   }
 

@@ -37,6 +37,8 @@ export interface ResolvedMembers {
   readonly isArchived?: boolean;
   /** In ms, if the file sets it. */
   readonly failoverTimeout?: number;
+  /** `database.verify`, if the file sets it. */
+  readonly verify?: string;
   /** The proxy's ports. */
   readonly writePort: number;
   readonly readPort: number;
@@ -99,6 +101,7 @@ export async function startAgent(
         HOLDFAST_LEASE_FOLDER: leaseFolder(state),
         HOLDFAST_DATABASE_RECORD: state.databaseRecord,
         ...defined({ HOLDFAST_DATABASE_SETTINGS: settingsText(restartSettings(prepared.settings)) }),
+        ...defined({ HOLDFAST_DATABASE_VERIFY: prepared.verify }),
         ...(prepared.writesAlone ? { HOLDFAST_WITHOUT_REPLICAS: 'write' } : {}),
         ...(prepared.isMultiPrimary ? { HOLDFAST_WRITERS: 'all' } : {}),
         ...(prepared.isArchived === true ? { HOLDFAST_BACKUP: 'on' } : {}),
@@ -210,6 +213,7 @@ export function memberRevisionHash(id: string, prepared: ResolvedMembers): strin
           prepared.series,
           restartSettings(prepared.settings),
           ...(prepared.isArchived === true ? ['archived'] : []),
+          ...(prepared.verify === undefined ? [] : [prepared.verify]),
         ];
   const modes = [...(writesAlone ? ['alone'] : []), ...(prepared.isMultiPrimary ? ['multi-primary'] : [])];
   const told = JSON.stringify([known, memory, ...modes, revision, failoverTimeout]);

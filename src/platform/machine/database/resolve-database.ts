@@ -169,7 +169,7 @@ async function severalServers(
       members,
       writesAlone: own.writesAlone === true,
       isMultiPrimary: isMultiPrimary(own),
-      ...defined({ failoverTimeout: own.failoverTimeout }),
+      ...defined({ failoverTimeout: own.failoverTimeout, verify: own.verify }),
       writePort,
       readPort,
       primaryPort,

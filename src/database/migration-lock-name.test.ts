@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formerLockName, lockName } from './lock-name.ts';
+import { formerLockName, lockName } from './migration-lock-name.ts';
 
 test('databases whose long names share a prefix have separate locks with valid names', () => {
   const [first, second] = [`${'customer_'.repeat(6)}1`, `${'customer_'.repeat(6)}2`];

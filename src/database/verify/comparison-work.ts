@@ -1,0 +1,328 @@
+/**
+ * Chooses the next range to compare, and records the results. Tables that a schema change has touched come first, and a comparison
+ * of all tables continues in between.
+ */
+import { messageOf } from '../../base/errors.ts';
+import { sleep } from '../../base/sleep.ts';
+import { adminUser, heartbeatUser } from '../accounts.ts';
+import { compareDefinitions } from './compare-definitions.ts';
+import type { FoundDifference } from './comparison-record.ts';
+import { basisOf, type ComparisonState } from './comparison-state.ts';
+import { differenceText } from './comparison-text.ts';
+import { nameOf, type FiledTable } from './questions.ts';
+import { withDifferences, withRunFinished, withSkipped } from './record-changes.ts';
+import { TableComparison, type ComparisonDependencies, type TableResult } from './table-comparison.ts';
+import type { Marks } from './table-marks.ts';
+
+/** All values are in ms. */
+const TIMING = {
+  /** The pause while there is work that cannot be done now, and before a table that has failed is tried again. */
+  idle: 200,
+  retry: 1_000,
+  /** A comparison of all tables goes on without a server that it has waited for so long. */
+  patience: 60_000,
+  longestPause: 10_000,
+} as const;
+/** While the application keeps a connection busy, each step is followed by a pause of this many times its length. */
+const PAUSE_FACTOR = 7;
+/** The weight of the latest sample in the average number of busy connections. */
+const SMOOTHING = 0.25;
+
+const BUSY = `SELECT COUNT(*) AS busy FROM information_schema.PROCESSLIST WHERE COMMAND IN ('Query', 'Execute')
+  AND USER NOT IN ('${adminUser}', '${heartbeatUser}', 'system user') AND IFNULL(STATE, '') NOT IN ('User lock', 'User sleep')`;
+
+/** A step of a comparison of all tables: one table, or at last the definitions. */
+interface Stage {
+  readonly run: string;
+  table: FiledTable | undefined;
+  readonly done: Set<string>;
+  since: number;
+  comparison?: TableComparison | undefined;
+}
+
+export class ComparisonWork {
+  readonly #state: ComparisonState;
+  readonly #deps: ComparisonDependencies;
+  #listing: { readonly marks: Marks; readonly tables: readonly FiledTable[] } | undefined;
+  #urgent: TableComparison | undefined;
+  #urgentDone = 0;
+  #stage: Stage | undefined;
+  readonly #retryAt = new Map<string, number>();
+  #busy = 0;
+
+  constructor(state: ComparisonState, deps: ComparisonDependencies) {
+    this.#state = state;
+    this.#deps = deps;
+  }
+
+  get isDue(): boolean {
+    const { record, survey } = this.#state;
+    if (record.full !== undefined || this.#urgent !== undefined) return true;
+    return survey.ready.some((id) => this.#stale(id).length > 0 || this.#unverified(id).length > 0);
+  }
+
+  /** Runs until nothing is due, and never rejects. */
+  async run(signal: AbortSignal): Promise<void> {
+    const state = this.#state;
+    while (this.isDue && !signal.aborted) {
+      const began = state.clock();
+      try {
+        const hasWorked = (await this.#urgentStep(signal)) || (await this.#fullStep(signal));
+        await sleep(hasWorked ? await this.#pause(state.clock() - began) : TIMING.idle, signal);
+      } catch (error) {
+        if (!signal.aborted) this.#fail(state.survey.ready, `on the primary: ${messageOf(error)}`);
+        await sleep(TIMING.retry, signal);
+      }
+    }
+    this.#urgentDone = 0;
+    state.record = { ...state.record, progress: undefined };
+  }
+
+  /** Leaves most of the time to a busy application, and half of it while a switchover waits. */
+  async #pause(worked: number): Promise<number> {
+    const [row] = await this.#deps.own.session.rows(BUSY);
+    this.#busy += SMOOTHING * (Number(row?.['busy']) - this.#busy);
+    const factor = Math.min(1, this.#busy) * (this.#state.lease.wanted === null ? PAUSE_FACTOR : 1);
+    return Math.min(TIMING.longestPause, worked * factor);
+  }
+
+  async #tables(): Promise<readonly FiledTable[]> {
+    const state = this.#state;
+    const { marks } = state.survey;
+    if (this.#listing?.marks === marks) return this.#listing.tables;
+    const tables = await this.#deps.own.tables();
+    const names = new Set(tables.map(nameOf));
+    state.record = { ...state.record, skipped: state.record.skipped.filter(({ table }) => names.has(table)) };
+    this.#listing = { marks, tables };
+    return tables;
+  }
+
+  /** Returns the differences that were found before the server restarted or the primary changed. */
+  #stale(id: string): FoundDifference[] {
+    const basis = basisOf(this.#state, id);
+    return this.#state.record.differences.filter((one) => one.server === id && one.basis !== basis);
+  }
+
+  /** A repair covers all tables. The first comparison of all tables covers those that are older than this release. */
+  #unverified(id: string): string[] {
+    const { survey, record, lease } = this.#state;
+    const own = record.differences.filter(({ server }) => server === id);
+    // After a repair that was given up, finding more would only start it again.
+    if (own.some(({ isToRepair }) => isToRepair || record.problem !== undefined)) return [];
+    const mayWait = own.length > 0 || (lease.wanted === null && record.attemptedAt === undefined);
+    const theirs = survey.peer(id).marks ?? {};
+    const files = survey.unverified(id) ?? [];
+    return mayWait
+      ? files.filter((file) => survey.isNewChange(survey.marks[file] ?? '', theirs[file]))
+      : files;
+  }
+
+  /** @returns whether there was something to do */
+  async #urgentStep(signal: AbortSignal): Promise<boolean> {
+    const state = this.#state;
+    const unsure = state.survey.ready.find((id) => this.#stale(id).some(({ kind }) => kind === 'definition'));
+    if (unsure !== undefined && this.#mayTry(unsure)) {
+      this.#retryAt.set(unsure, state.clock() + TIMING.retry);
+      await this.#compareDefinitions(unsure, signal);
+      return true;
+    }
+    const comparison = this.#urgent ?? (await this.#nextUrgent());
+    if (comparison === undefined) return false;
+    // A comparison that has thrown is over.
+    this.#urgent = undefined;
+    this.#retryAt.set(comparison.table.file, state.clock() + TIMING.retry);
+    const result = await comparison.step();
+    const { progress } = state.record;
+    if (result === undefined) this.#urgent = comparison;
+    else if (this.#record(result).length > 0) this.#urgentDone += 1;
+    state.record = { ...state.record, progress: progress && { ...progress, rows: comparison.rows } };
+    return true;
+  }
+
+  #mayTry(key: string): boolean {
+    const now = this.#state.clock();
+    for (const [other, at] of this.#retryAt) if (at <= now) this.#retryAt.delete(other);
+    return !this.#retryAt.has(key);
+  }
+
+  async #nextUrgent(): Promise<TableComparison | undefined> {
+    const state = this.#state;
+    const { survey } = state;
+    const needs = survey.ready.map((id) => ({
+      id,
+      files: new Set(this.#unverified(id)),
+      stale: new Set(this.#stale(id).map(({ table }) => table)),
+    }));
+    if (needs.every(({ files, stale }) => files.size + stale.size === 0) || (await state.isMigrating()))
+      return undefined;
+    const tables = await this.#tables();
+    this.#keepVanished(new Set(tables.map(nameOf)));
+    const due = tables.flatMap((table) => {
+      const servers = needs.filter(({ files, stale }) => files.has(table.file) || stale.has(nameOf(table)));
+      return servers.length === 0 ? [] : [{ table, servers }];
+    });
+    const next = due.find(({ table }) => this.#mayTry(table.file));
+    if (next === undefined) return undefined;
+    const { table, servers } = next;
+    const done = this.#urgentDone;
+    state.record = {
+      ...state.record,
+      progress: { reason: 'schema-change', done, total: done + due.length, table: nameOf(table) },
+    };
+    const isStale = servers.some(({ stale }) => stale.has(nameOf(table)));
+    const ids = servers.map(({ id }) => id);
+    return new TableComparison(
+      table,
+      ids,
+      this.#deps,
+      (own, other) => !isStale && survey.areAlike(own, other),
+    );
+  }
+
+  /** A table that is gone may have been renamed, so its difference stands until a repair or a comparison of all tables. */
+  #keepVanished(names: ReadonlySet<string>): void {
+    const state = this.#state;
+    const differences = state.record.differences.map((one) =>
+      one.kind === 'rows' && !names.has(one.table) ? { ...one, basis: basisOf(state, one.server) } : one,
+    );
+    state.record = { ...state.record, differences };
+  }
+
+  /** @returns whether there was something to do */
+  async #fullStep(signal: AbortSignal): Promise<boolean> {
+    const state = this.#state;
+    const tables = state.record.full && (await this.#tables());
+    const { full } = state.record;
+    if (full === undefined || tables === undefined) return false;
+    const stage = this.#stageOf(`${full.request} ${state.record.attemptedAt}`, tables, full.after);
+    const done = tables.filter(({ file }) => file <= (full.after ?? '')).length;
+    const table = stage.table && { table: nameOf(stage.table), rows: stage.comparison?.rows ?? 0 };
+    state.record = {
+      ...state.record,
+      progress: { reason: full.reason, done, total: tables.length, ...table },
+    };
+    if (stage.comparison !== undefined) return this.#advance(stage, stage.comparison);
+    const left = state.others().filter((id) => !full.missing.includes(id) && !stage.done.has(id));
+    if (left.length === 0) this.#finish(stage, tables);
+    return left.length === 0 || this.#begin(stage, left, signal);
+  }
+
+  #stageOf(run: string, tables: readonly FiledTable[], after = ''): Stage {
+    const table = tables.find(({ file }) => file > after);
+    const known = this.#stage;
+    if (known?.run === run && known.table?.file === table?.file) return Object.assign(known, { table });
+    return (this.#stage = { run, table, done: new Set(), since: this.#state.clock() });
+  }
+
+  async #begin(stage: Stage, left: readonly string[], signal: AbortSignal): Promise<boolean> {
+    const { survey, clock } = this.#state;
+    if (clock() - stage.since > TIMING.patience) this.#leaveOut(left);
+    else this.#leaveOut(left.filter((id) => survey.peer(id).state === 'older'));
+    const ready = left.filter(
+      (id) => survey.ready.includes(id) && this.#state.record.full?.missing.includes(id) === false,
+    );
+    if (ready.length === 0 || !this.#mayTry(stage.run)) return false;
+    if (stage.table !== undefined)
+      return this.#advance(stage, new TableComparison(stage.table, ready, this.#deps, () => false));
+    for (const id of ready) if (await this.#compareDefinitions(id, signal)) stage.done.add(id);
+    if (ready.some((id) => !stage.done.has(id))) this.#retryAt.set(stage.run, clock() + TIMING.retry);
+    return true;
+  }
+
+  async #advance(stage: Stage, comparison: TableComparison): Promise<true> {
+    const { clock } = this.#state;
+    stage.comparison = undefined;
+    const result = await comparison.step();
+    if (result === undefined) {
+      stage.comparison = comparison;
+      return true;
+    }
+    const compared = this.#record(result);
+    for (const id of compared) stage.done.add(id);
+    if (compared.length > 0) stage.since = clock();
+    if (compared.length < result.servers.size) this.#retryAt.set(stage.run, clock() + TIMING.retry);
+    return true;
+  }
+
+  #leaveOut(servers: readonly string[]): void {
+    const state = this.#state;
+    const { full } = state.record;
+    if (full === undefined || servers.length === 0) return;
+    for (const id of servers) {
+      const { state: now } = state.survey.peer(id);
+      if (now !== 'ready')
+        state.failures.set(id, now === 'older' ? 'it runs an earlier release' : 'it is not replicating');
+    }
+    state.record = { ...state.record, full: { ...full, missing: [...full.missing, ...servers] } };
+  }
+
+  #finish({ table, done }: Stage, tables: readonly FiledTable[]): void {
+    const state = this.#state;
+    const { full, differences } = state.record;
+    this.#stage = undefined;
+    if (full === undefined) return;
+    if (table !== undefined)
+      return void (state.record = { ...state.record, full: { ...full, after: table.file } });
+    const names = new Set(tables.map(nameOf));
+    const standing = differences.filter(
+      (one) => one.kind === 'definition' || names.has(one.table) || !done.has(one.server),
+    );
+    const reasons = full.missing.flatMap((id) => state.failures.get(id) ?? []);
+    const facts = { request: state.lease.verify, now: Date.now() };
+    state.record = withRunFinished({ ...state.record, differences: standing }, facts, reasons);
+    const result = state.record.problem ?? (standing.length === 0 ? 'they are equal' : 'they differ');
+    state.log(`has compared all tables of the servers: ${result}`);
+  }
+
+  async #compareDefinitions(id: string, signal: AbortSignal): Promise<boolean> {
+    const state = this.#state;
+    const basis = basisOf(state, id);
+    try {
+      const found = await compareDefinitions(this.#deps.own, { id, ask: this.#deps.ask(id) }, signal);
+      const marked = found.map((one) => ({ ...one, basis, isToRepair: false }));
+      this.#replace(id, ({ kind }) => kind === 'definition', marked);
+      return true;
+    } catch (error) {
+      this.#fail([id], messageOf(error));
+      return false;
+    }
+  }
+
+  /** @returns the servers for which the table is done */
+  #record({ table, mark, servers, skipped }: TableResult): string[] {
+    const state = this.#state;
+    const { survey } = state;
+    if (mark === undefined) return [];
+    const name = nameOf(table);
+    state.record = withSkipped(state.record, name, skipped);
+    return [...servers].flatMap(([id, { mark: theirs, differences, failure, life }]) => {
+      if (failure !== undefined) this.#fail([id], `${name}: ${failure}`);
+      // A server that has restarted meanwhile may have other data by now.
+      if (failure !== undefined || life !== survey.peer(id).life) return [];
+      const about = { basis: basisOf(state, id), isToRepair: survey.isNewChange(mark, theirs) };
+      if (differences.length === 0) survey.note(id, table.file, theirs ?? mark, mark);
+      const found = differences.map((one) => ({ ...one, ...about }));
+      this.#replace(id, (one) => one.table === name, found);
+      return [id];
+    });
+  }
+
+  #replace(
+    server: string,
+    isCovered: (one: FoundDifference) => boolean,
+    found: readonly FoundDifference[],
+  ): void {
+    const state = this.#state;
+    state.failures.delete(server);
+    state.record = withDifferences(state.record, { server, isCovered }, found);
+    for (const one of found) state.log(differenceText(one, { hasKeys: false }), 'warn');
+  }
+
+  #fail(servers: readonly string[], why: string): void {
+    const { failures, log } = this.#state;
+    for (const id of servers) {
+      if (failures.get(id) !== why) log(`can't compare ${id} yet: ${why}`, 'warn');
+      failures.set(id, why);
+    }
+  }
+}
