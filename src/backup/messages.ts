@@ -1,17 +1,48 @@
 /** What commands tell the user about backups. Pure. */
-import { duration, timeText } from '../base/format.ts';
+import { duration, printable, timeText } from '../base/format.ts';
 import { shellWord } from '../base/shell-command.ts';
+import { quotedName } from '../database/accounts.ts';
 import type { BackupStatus } from './report.ts';
 
 /** Says in one sentence what can be restored. */
-export function restorableSentence({ from, until, gap, progress }: BackupStatus, now?: number): string {
+export function restorableSentence(
+  { from, until, gap, progress, inexact }: BackupStatus,
+  now?: number,
+): string {
   if (from === undefined || until === undefined)
     return `Nothing can be restored yet${progress === undefined ? '' : `: ${progress}`}.`;
   const age = now === undefined ? '' : ` (${duration(Math.max(0, now - until))} ago)`;
   // Both times are rounded inwards, so that they can be given to `restore`.
   const [first, last] = [Math.ceil(from / 1_000) * 1_000, Math.floor(until / 1_000) * 1_000];
   const [start, end] = first <= last ? [first, last] : [from, until];
-  return `You can restore to any time from ${timeText(start)} to ${timeText(end)}${age}.${gap === undefined ? '' : ` The archive has a gap ${gap}.`}`;
+  return `You can restore to any time from ${timeText(start)} to ${timeText(end)}${age}.${gap === undefined ? '' : ` The archive has a gap ${gap}.`}${inexact === undefined ? '' : ` ${inexactSentence(inexact)}`}`;
+}
+
+export function inexactSentence({ table, since }: NonNullable<BackupStatus['inexact']>): string {
+  return `Until the next base backup has finished, a restore to after ${timeText(since)} may give the table ${printable(table)} other values, which a schema change computed.`;
+}
+
+const WHY_OMITTED: Readonly<Record<string, string>> = {
+  memory: 'has no rows after a restore, because it uses the MEMORY engine',
+  galera:
+    'lacks the writes since the base backup after a restore, because Galera logs only those to InnoDB tables',
+  directory:
+    'is missing after a restore, because mariadb-backup cannot copy an Aria table with a DATA or INDEX DIRECTORY',
+};
+/** More would push everything else out of `status`. */
+const MOST_OMITTED = 20;
+
+/** Returns one line for each table that a restore cannot bring back. */
+export function describeOmitted(
+  tables: readonly { readonly table: string; readonly cause: string }[],
+  hasFix = true,
+): string[] {
+  const lines = tables.slice(0, MOST_OMITTED).map(({ table, cause }) => {
+    const fix = hasFix ? `. Fix: ALTER TABLE ${quotedName(table)} ENGINE=InnoDB` : '';
+    return printable(`the table ${table} ${WHY_OMITTED[cause] ?? 'cannot be restored'}${fix}`);
+  });
+  const more = tables.length - lines.length;
+  return more === 0 ? lines : [...lines, `${more} more of the tables cannot be restored`];
 }
 
 export const NO_BACKUP =

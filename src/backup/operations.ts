@@ -3,7 +3,7 @@
  * which has the store's credentials and reaches the database.
  */
 import { messageOf, OperationError, UserError } from '../base/errors.ts';
-import type { Base, Verification } from './archive/format.ts';
+import type { Base } from './archive/format.ts';
 import { History } from './archive/history.ts';
 import { describeHole } from './archive/hole-names.ts';
 import { holdArchive } from './archive/retention.ts';
@@ -21,10 +21,11 @@ import type { BackupStatus } from './report.ts';
 import { explainingDamage } from './restore/explain-damage.ts';
 import { planRestore, type PlanRequest, type RestorePlan } from './restore/plan-restore.ts';
 import { openScratch, restoreAside } from './restore/restore-aside.ts';
-import { restoreTable, type TableRequest } from './restore/restore-table.ts';
+import { restoreTable, type RestoredTable, type TableRequest } from './restore/restore-table.ts';
 import { runRestore } from './restore/run-restore.ts';
-import { verifyArchive } from './restore/verify.ts';
 import type { Work } from './restore/work.ts';
+import type { VerifyResult } from './verify/describe-verification.ts';
+import { verifyArchive } from './verify/verify.ts';
 import { planVolumes, snapshotPresent, type VolumesPlan } from './volumes/plan-volumes.ts';
 import type { VolumesRequest } from './volumes/restore-volumes.ts';
 import { summarizeSnapshots, type VolumeSummary } from './volumes/snapshots/snapshots.ts';
@@ -44,6 +45,10 @@ export const OPERATIONS = {
 
   status: (_: object, { installation, signal }: Work): Promise<BackupStatus> =>
     askBackupProcess(installation.socket, 'checkedStatus', signal),
+
+  /** Waits a bounded time for the base backup that a schema change has made necessary. */
+  settle: (_: object, { installation, signal }: Work): Promise<BackupStatus> =>
+    askBackupProcess(installation.socket, 'settle', signal),
 
   /** @returns the time up to which the archive is complete, by the clock of the backup process */
   flush: (_: object, { installation, signal }: Work): Promise<number> =>
@@ -76,7 +81,7 @@ export const OPERATIONS = {
   snapshots: (_: object, work: Work): Promise<SnapshotSummary[]> =>
     withProgress(askBackupProcess(work.installation.socket, 'takeSnapshots', work.signal), work),
 
-  async verify(request: FromArchive, work: Work): Promise<Verification> {
+  async verify(request: FromArchive, work: Work): Promise<VerifyResult> {
     const verification = await verifyArchive((await currentHistory(request, work)).archive, work);
     // A backup process that is not running reads the result when it starts.
     await askBackupProcess(work.installation.socket, 'refresh', work.signal).catch(() => undefined);
@@ -101,11 +106,13 @@ export const OPERATIONS = {
 
   restore: runRestore,
 
-  async table(request: FromArchive & TableRequest, work: Work): Promise<number> {
+  /** @returns only the number of rows if the copy is exact, which is what an older command expects */
+  async table(request: FromArchive & TableRequest, work: Work): Promise<number | RestoredTable> {
     const archive = await openArchive(work.installation, request.source);
     await using _ = await holdArchive(archive);
     const history = await History.read(archive, () => undefined);
-    return await explainingDamage(restoreTable(history, request, work), archive, work);
+    const restored = await explainingDamage(restoreTable(history, request, work), archive, work);
+    return restored.inexact === undefined ? restored.rows : restored;
   },
 
   /** Returns the ids that the drill's table had at a point. */

@@ -5,13 +5,25 @@ const time = (description: string): z.ZodExactOptional<z.ZodInt> =>
   z.int().describe(`${description}, in ms since the epoch.`).exactOptional();
 
 export const backupStatusSchema = z.object({
-  state: z.string().describe('starting, preparing (there is no base backup yet), ready or failed.'),
+  state: z.string().describe('starting, preparing (a base backup is still needed), ready or failed.'),
   to: z.string().describe('Where the backups go.'),
   from: time('The earliest time that can be restored without a gap since'),
   until: time('The latest time that can be restored'),
   lastBase: time('When the last base backup was finished'),
   lastSnapshot: time('The time before which every file of the volumes is backed up'),
-  verified: time('When a restore was last verified'),
+  verified: time('When a restore was last found equal to the live database'),
+  restored: time('When a test restore last worked, whether or not it was compared'),
+  inexact: z
+    .object({
+      table: z.string().describe('The table that it changed.'),
+      since: z.int().describe('When it ran, in ms since the epoch.'),
+    })
+    .describe('A schema change whose values a restore cannot reproduce until the next base backup.')
+    .exactOptional(),
+  omitted: z
+    .array(z.string().describe('One table, and what to do about it.'))
+    .describe('The tables that a restore cannot bring back.')
+    .exactOptional(),
   gap: z
     .string()
     .describe('The most recent period within the archive that cannot be restored, and why.')

@@ -1,6 +1,8 @@
 /** Derives the settings of the backup process from an application. Pure. */
+import type { DatabaseSettings } from '../app/database-settings.ts';
 import type { App, Backup } from '../app/model.ts';
 import { stopsForRestore } from '../app/volumes.ts';
+import { shapingSettings } from '../database/backup/replay-settings.ts';
 import type { StoreSettings } from './store/open-store.ts';
 import type { BackedUpVolume } from './volumes/files/volume-files.ts';
 
@@ -8,6 +10,8 @@ export interface BackupSettings
   extends StoreSettings, Pick<Backup, 'keep' | 'schedule' | 'verify' | 'encrypt' | 'secret' | 'userSecrets'> {
   readonly app: string;
   readonly database: string;
+  /** The file's settings that shape a replay, if it has any. They stand in where an archive has recorded none. */
+  readonly shaping?: DatabaseSettings;
   /** Both are unset if no volume is backed up. `snapshots` is their cron schedule, without which changes are followed. */
   readonly volumes?: readonly BackedUpVolume[];
   readonly snapshots?: string | undefined;
@@ -41,6 +45,7 @@ export function backupSettings(app: App): BackupSettings | undefined {
   const { name, database, backup } = app;
   if (backup === undefined || database === undefined || database.topology === 'external') return undefined;
   const { to, endpoint, region, keep, schedule, verify, encrypt, secret, userSecrets } = backup;
+  const shaping = shapingSettings(database.settings);
   return {
     app: name,
     database: database.name,
@@ -53,6 +58,7 @@ export function backupSettings(app: App): BackupSettings | undefined {
     encrypt,
     secret,
     userSecrets,
+    ...(Object.keys(shaping).length === 0 ? {} : { shaping }),
     ...volumeSettings(app),
   };
 }

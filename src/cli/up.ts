@@ -9,6 +9,7 @@ import { isDecided } from '../client/readiness.ts';
 import { schemaHint } from '../client/schema-hint.ts';
 import type { RunningApplication } from '../daemon/local/running-application.ts';
 import type { Status } from '../platform/status.ts';
+import { settleBackup } from './backup/settle-backup.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { follow } from './display/follow.ts';
 import { print, printJson } from './display/output.ts';
@@ -133,9 +134,10 @@ function dashboardHint({ app }: UpOptions): string {
   return `To watch it in a browser: holdfast dashboard${app === undefined ? '' : ` --app ${shellWord(app)}`}`;
 }
 
-async function report(status: Status | undefined, { local, options, context }: UpCall): Promise<number> {
-  if (status === undefined)
+async function report(found: Status | undefined, { local, options, context }: UpCall): Promise<number> {
+  if (found === undefined)
     throw new OperationError('the controller has not reported a status; see .holdfast/logs/controller.log');
+  const status = await settleBackup(found, options, context);
   if (options.json === true) printJson(context, status);
   else print(context, `\n${painter(context.stdout)('bold', status.url ?? 'no routes')}\n`);
   if (options.json !== true && status.state === 'ready') print(context, dashboardHint(options), 'stderr');

@@ -30,9 +30,9 @@ export function targetFlags({ context, namespace }: ClusterFlags): string {
   return ` --context ${context}${namespace === undefined ? '' : ` --namespace ${namespace}`}`;
 }
 
-/** Returns what the user has to do about the secrets and the backup key. None of it keeps the application from being ready. */
+/** Returns what the user has to do about the secrets, the backup key and the tables that are not backed up. None of it keeps the application from being ready. */
 export function backupWarnings({ name, backup }: AppStatus, options: ClusterFlags = {}): string[] {
-  const [{ keyExported, secretsLost }, flags] = [backup ?? {}, targetFlags(options)];
+  const [{ keyExported, secretsLost, omitted = [] }, flags] = [backup ?? {}, targetFlags(options)];
   return [
     ...(secretsLost === undefined
       ? []
@@ -40,6 +40,7 @@ export function backupWarnings({ name, backup }: AppStatus, options: ClusterFlag
           `warning: the Secret ${name}-generated was missing, so the services have new values. To get the former ones back: ` +
             `holdfast restore --secrets --to ${timeText(secretsLost)}${flags}`,
         ]),
+    ...omitted.map((line) => `warning: ${line}`),
     ...(keyExported === false ? [`warning: ${UNSAVED_KEY}. ${saveKeyAdvice(name, flags)}`] : []),
   ];
 }

@@ -69,11 +69,11 @@ async function keepReporting(
   let [last, reportedAt, logged] = ['', 0, ''];
   for (; !signal.aborted; await sleep(STATE_POLL, signal)) {
     const status = service.status();
-    const { state, problem = '', from, lastBase, lastSnapshot, verified, gap } = status;
+    const { state, problem = '', from, lastBase, lastSnapshot, restored, gap, omitted } = status;
     if (`${state} ${problem}` !== logged)
       log(problem === '' ? state : problem, problem === '' ? 'info' : 'error');
     logged = `${state} ${problem}`;
-    const next = JSON.stringify([state, from, lastBase, lastSnapshot, verified, gap]);
+    const next = JSON.stringify([state, from, lastBase, lastSnapshot, restored, gap, omitted]);
     if (next === last && performance.now() - reportedAt < REPORT_INTERVAL) continue;
     try {
       await report(reportText(status, Date.now()));

@@ -8,7 +8,7 @@ import { Archive } from '../../src/backup/archive/archive.ts';
 import { endOf, History } from '../../src/backup/archive/history.ts';
 import { identityOf } from '../../src/backup/archive/keys.ts';
 import { restorableWindows } from '../../src/backup/archive/windows.ts';
-import { lastVerification } from '../../src/backup/restore/verify.ts';
+import { lastVerification } from '../../src/backup/verify/verify.ts';
 import stored from './format-1.json' with { type: 'json' };
 import { MemoryStore, replayed } from './made-up-log.ts';
 

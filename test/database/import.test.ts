@@ -12,7 +12,7 @@ import { connect } from '../../src/client/connect.ts';
 import { dumpDatabase } from '../../src/client/database/dump.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { importDump, type ImportOptions, type ImportReport } from '../../src/migration/import/import-dump.ts';
-import { lockName } from '../../src/migration/locks/lock-name.ts';
+import { lockName } from '../../src/database/lock-name.ts';
 import { readMigrations } from '../../src/migration/files/source.ts';
 import { runMigrations } from '../../src/migration/run/run.ts';
 import { AppFolder } from '../support/app-folder.ts';

@@ -6,7 +6,7 @@ import { createConnection } from 'mysql2/promise';
 import { OperationError, UserError } from '../../src/base/errors.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { schemaFingerprint } from '../../src/migration/schema/fingerprint.ts';
-import { lockName } from '../../src/migration/locks/lock-name.ts';
+import { lockName } from '../../src/database/lock-name.ts';
 import { MigrationFailure, MigrationRefused } from '../../src/migration/migration-failure.ts';
 import { migrationStatus } from '../../src/migration/migration-status.ts';
 import type { MigrationProgress } from '../../src/migration/progress.ts';

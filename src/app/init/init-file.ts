@@ -114,7 +114,9 @@ ${mark}  topology: single`;
 
 const BACKUP = `# Continuous backups of the database, to a folder or to s3://BUCKET/PATH. \`holdfast restore\` goes back to any second.
 #backup:
-#  to: ./backups`;
+#  to: ./backups
+#  # Every Sunday at 05:00 UTC, a restore is compared with the live data.
+#  verify: '0 5 * * 0'`;
 
 function migrations(guess: AppGuess): string {
   if (guess.migrate !== undefined) {

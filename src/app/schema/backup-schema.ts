@@ -47,7 +47,7 @@ export const backup = group('to and more', {
     ),
   verify: schedule
     .optional()
-    .describe('When a restore is verified on a scratch server, as a cron schedule in UTC.'),
+    .describe('When a restore is compared with the live data, as a cron schedule in UTC.'),
   encrypt: z
     .array(recipient, { error: 'a list of age public keys' })
     .max(20, { error: 'at most 20 keys' })

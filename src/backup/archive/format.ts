@@ -19,6 +19,9 @@ const position = z.object({ gtid: z.string(), print: z.string() });
 export const volumeCheckSchema = z.object({ snapshot: z.number(), until: z.number() });
 export type VolumeCheck = z.infer<typeof volumeCheckSchema>;
 
+/** The server's variables that shape a replay, as far as they differ from MariaDB's defaults. */
+const settings = z.record(z.string(), z.string()).readonly();
+
 export const headerSchema = z.object({
   number: z.int(),
   /** The digest of the previous entry's header. */
@@ -46,8 +49,19 @@ export const headerSchema = z.object({
    * archived, and the last entry that may have a ledger erasure. They spare a restore the later entries.
    */
   totals: z
-    .object({ writes: z.int(), migrations: z.int(), downtime: z.number(), erased: z.int() })
+    .object({
+      writes: z.int(),
+      migrations: z.int(),
+      downtime: z.number(),
+      erased: z.int(),
+      /** The last entry whose replay may give another result, which therefore wants a base backup after it. */
+      suspect: z.int().optional(),
+      /** The last statement that is known to store values which depend on the server. */
+      dependent: z.object({ entry: z.int(), time: z.number(), table: z.string() }).optional(),
+    })
     .optional(),
+  /** Those under which the last transaction so far was written. */
+  settings: settings.optional(),
   /** The last transaction so far. */
   position,
   /** The object with the application's secrets and spec. */
@@ -75,6 +89,13 @@ export const baseSchema = z.object({
   /** The archive's total downtime by then. */
   downtime: z.number().optional(),
   gtid: z.string(),
+  /** The server that it was taken from, its settings, and the tables that it lacks in part or altogether. */
+  server: z.string().optional(),
+  settings: settings.optional(),
+  omitted: z
+    .array(z.object({ table: z.string(), cause: z.string() }))
+    .readonly()
+    .optional(),
   /** The size and the digest of the stored object. */
   bytes: z.int(),
   sha256: z.string(),
@@ -87,6 +108,8 @@ export const verificationSchema = z.object({
   /** The number of files in the volumes, if any are backed up. */
   files: z.int().optional(),
   problem: z.string().optional(),
+  /** When a restore last equalled the live database. That is `time` if this one did. */
+  verifiedAt: z.number().optional(),
 });
 export type Verification = z.infer<typeof verificationSchema>;
 

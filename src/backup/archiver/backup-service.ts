@@ -11,16 +11,25 @@ import { clockPeriods } from '../archive/clock-jumps.ts';
 import { shownBase, type RestorableWindow } from '../archive/windows.ts';
 import { authorOf, changeClaim, readClaim } from '../archive/writer-claim.ts';
 import { openArchive, type Installation } from '../installation.ts';
+import { describeOmitted } from '../messages.ts';
 import type { BackupStatus } from '../report.ts';
 import { backupHealth } from './backup-health.ts';
 import { LogArchiver, Superseded } from './log-archiver.ts';
 import { Maintenance } from './maintenance.ts';
+import { uncovered } from './owed-base.ts';
 import { StateKeeper } from './state-keeper.ts';
 import { VolumeKeeper, type SnapshotSummary } from './volume-keeper.ts';
 import { admitWriter } from './writer-admission.ts';
 
 /** All values are in ms. */
-const TIMING = { reopen: 5_000, flush: 20_000, lastFlush: 5_000, check: 2_000, poll: 20 } as const;
+const TIMING = {
+  reopen: 5_000,
+  flush: 20_000,
+  lastFlush: 5_000,
+  check: 2_000,
+  settle: 30_000,
+  poll: 20,
+} as const;
 /** A restore flushes several times, and must not wait long for a store that refuses writes. */
 const FLUSH_ATTEMPTS = 3;
 
@@ -86,6 +95,7 @@ export class BackupService {
     );
     const servers = (): ReturnType<Installation['servers']> => installation.servers();
     const archiver = new LogArchiver({ archive, servers, writer, claim, log, ...admission }, head);
+    archiver.follower.omitted = (await archive.bases()).at(-1)?.omitted;
     const state = new StateKeeper(installation, archive, archiver);
     const maintenance = new Maintenance({
       installation,
@@ -134,7 +144,9 @@ export class BackupService {
     const { archiver, maintenance, state, volumes } = this.#last;
     const { known, baseFailure, progress = volumes.progress } = maintenance;
     const { archivedUntil, problem: obstacle } = archiver;
-    const { hasBase } = maintenance;
+    const inexact = inexactOf(this.#last);
+    const hasBase = maintenance.hasBase && inexact === undefined;
+    const omitted = maintenance.omitted?.length ? describeOmitted(maintenance.omitted) : undefined;
     const problems = {
       refusal: own.refusal ?? archiver.refusal,
       obstacle,
@@ -146,7 +158,7 @@ export class BackupService {
     return {
       ...backupHealth({ ...own, archivedUntil, hasBase, ...problems }),
       to,
-      ...defined({ ...timesOf(this.#last), progress }),
+      ...defined({ ...timesOf(this.#last), progress, inexact, omitted }),
     };
   }
 
@@ -167,6 +179,28 @@ export class BackupService {
       this.reopen();
       await this.#current(TIMING.flush).catch((error: unknown) => (this.#refusal ??= messageOf(error)));
     }
+    await this.#catchUp();
+    return this.status();
+  }
+
+  /** Waits a moment for the latest schema changes, so that the status does not describe the time before them. */
+  async #catchUp(): Promise<void> {
+    const { archiver, maintenance } = this.#session ?? {};
+    const time = this.#clock.now();
+    if (archiver === undefined || maintenance === undefined) return;
+    await pollUntil(() => archiver.archivedUntil >= time, { interval: TIMING.poll, timeout: TIMING.check });
+    await Promise.race([maintenance.readOmitted(), sleep(TIMING.check, undefined, { ref: false })]);
+  }
+
+  /** Like `status`, but it first waits for a base backup that is owed, unless the last one shows that this would take long. */
+  async settle(): Promise<BackupStatus> {
+    await this.#catchUp();
+    const isOver = (): boolean => {
+      const { owesBase = false, known } = this.#session?.maintenance ?? {};
+      const { time = 0, startedAt = 0 } = known?.lastBase ?? {};
+      return !owesBase || time - startedAt > TIMING.settle || this.status().state === 'failed';
+    };
+    await pollUntil(isOver, { interval: TIMING.poll, timeout: TIMING.settle });
     return this.status();
   }
 
@@ -227,20 +261,28 @@ export class BackupService {
   }
 }
 
+function inexactOf({ archive, archiver, maintenance: { known } }: Session): BackupStatus['inexact'] {
+  const { table, time = 0 } = (known && uncovered(archiver.head?.totals, known.lastBase)) ?? {};
+  return table === undefined ? undefined : { table, since: Math.floor(archive.clock.shown(time)) };
+}
+
 function timesOf({ archive: { clock }, archiver, maintenance: { known, hasBase }, volumes }: Session): {
-  readonly [Name in 'from' | 'until' | 'lastBase' | 'lastSnapshot' | 'verified' | 'gap']: BackupStatus[Name];
+  readonly [
+    Name in 'from' | 'until' | 'lastBase' | 'lastSnapshot' | 'verified' | 'restored' | 'gap'
+  ]: BackupStatus[Name];
 } {
   const { window, lastBase, verification, gap } = known ?? {};
-  const { time: verified, problem } = verification ?? {};
+  const { time, verifiedAt, problem } = verification ?? {};
   const until = hasBase ? archiver.archivedUntil : window?.until;
   // Readers subtract these times from their present, so they are given by the present setting of the clock.
-  const recent = (time: number | undefined): number | undefined => time && time + clock.skew;
+  const recent = (at: number | undefined): number | undefined => at && at + clock.skew;
   return {
     from: startOf(window, until, clock),
     until: recent(until),
     lastBase: recent(lastBase?.time),
     lastSnapshot: recent(volumes.facts?.lastRound),
-    verified: problem === undefined ? recent(verified) : undefined,
+    verified: problem === undefined ? recent(verifiedAt) : undefined,
+    restored: problem === undefined ? recent(time) : undefined,
     gap,
   };
 }

@@ -9,6 +9,7 @@ import type { BackupService } from './backup-service.ts';
 const METHODS = [
   'status',
   'checkedStatus',
+  'settle',
   'flush',
   'takeBase',
   'takeSnapshots',

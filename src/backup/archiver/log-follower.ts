@@ -13,10 +13,11 @@ import type { LogBatch, LogPosition, LogRead } from '../../database/backup/binlo
 import { restoredPosition, SEQUENCES_PER_RESTORE } from '../../database/backup/restored-data.ts';
 import { sequenceOf } from '../../database/replication/gtid.ts';
 import type { ArchiveClock } from '../archive/archive-clock.ts';
-import type { Point } from '../archive/format.ts';
+import type { Base, Point } from '../archive/format.ts';
 import { CommitTimes, type CommitTime } from './commit-times.ts';
+import { schemaChangesIn, type SchemaChanges } from './schema-changes.ts';
 
-export interface FollowedBatch extends LogBatch, CommitTime {
+export interface FollowedBatch extends LogBatch, CommitTime, SchemaChanges {
   readonly kind: 'batch';
   readonly server: BackupServer;
   readonly beforeRestore: number | undefined;
@@ -71,6 +72,10 @@ export class LogFollower {
   primary: BackupServer | undefined;
   /** It changes whenever transactions may come from another server's log, or from another run of it. */
   source = 0;
+  /** The tables that the last base backup lacks. */
+  omitted: Base['omitted'];
+  /** When it last saw a schema change. */
+  schemaChangedAt = 0;
 
   /** @param last the end of the archive, unless it is empty */
   constructor(
@@ -135,10 +140,12 @@ export class LogFollower {
     const found = batches.map((batch): FollowedBatch => ({
       ...batch,
       ...this.#times.of(batch, clock),
+      ...schemaChangesIn(batch, this.omitted),
       kind: 'batch',
       server,
       beforeRestore,
     }));
+    if (found.some(({ changesSchema }) => changesSchema)) this.schemaChangedAt = this.#deps.clock.now();
     this.position = found.at(-1)?.position ?? this.position;
     [this.#brokenSince, this.#verdict] = [undefined, undefined];
     if (!isAtEnd || startedAt === undefined) return { found, isAtEnd: false };

@@ -5,6 +5,8 @@ import { messageOf } from '../../base/errors.ts';
 import { counted, megabytes } from '../../base/format.ts';
 import type { Log } from '../../base/log.ts';
 import { sleep } from '../../base/sleep.ts';
+import type { OmittedTable } from '../../database/backup/omitted-tables.ts';
+import { lockName } from '../../database/lock-name.ts';
 import type { Archive } from '../archive/archive.ts';
 import { baseNames, type Base, type Verification } from '../archive/format.ts';
 import { History } from '../archive/history.ts';
@@ -13,9 +15,11 @@ import { applyRetention } from '../archive/retention.ts';
 import { describeLastGap, restorableWindows, type RestorableWindow } from '../archive/windows.ts';
 import { authorOf, readClaim } from '../archive/writer-claim.ts';
 import type { Installation } from '../installation.ts';
-import { lastVerification, verifyArchive } from '../restore/verify.ts';
+import { describeVerification } from '../verify/describe-verification.ts';
+import { lastVerification, verifyArchive } from '../verify/verify.ts';
 import type { HealthFacts } from './backup-health.ts';
 import type { LogArchiver } from './log-archiver.ts';
+import { followsFailover, isSuspect, mayBegin } from './owed-base.ts';
 import { takeBase } from './take-base.ts';
 
 export interface MaintenanceDependencies {
@@ -34,13 +38,14 @@ interface Known {
   readonly gap: string | undefined;
   /** The present can be restored. */
   readonly isCurrent: boolean;
+  readonly bases: readonly Base[];
   readonly firstBase: Base | undefined;
   readonly lastBase: Base | undefined;
   readonly verification: Verification | undefined;
 }
 
 /** All values are in ms. */
-const TIMING = { poll: 500, retention: 6 * 3_600_000 } as const;
+const TIMING = { poll: 500, retention: 6 * 3_600_000, omitted: 30_000 } as const;
 /** The last base backup is looked for after this many entries and ms, which costs an idle application little. */
 const CHECK_AFTER = { entries: 10, time: 30_000 } as const;
 const BASE_BACKOFF = { first: 2_000, most: 600_000 };
@@ -56,6 +61,10 @@ export class Maintenance {
   /** The base backup's two objects take turns. */
   #checksData = true;
   #checked = { entry: 0, at: 0 };
+  #owedSince: number | undefined;
+  #omittedAt = -Infinity;
+  /** The tables that a restore could not bring back. */
+  omitted: readonly OmittedTable[] | undefined;
   known: Known | undefined;
   baseFailure: HealthFacts['baseFailure'];
   progress: string | undefined;
@@ -67,6 +76,28 @@ export class Maintenance {
   /** The present can be restored. */
   get hasBase(): boolean {
     return this.known?.isCurrent === true && this.known.segment === this.#deps.archiver.head?.segment;
+  }
+
+  /** A replay from the last base backup may not give the primary's values. */
+  get owesBase(): boolean {
+    const [{ archiver, now }, lastBase] = [this.#deps, this.known?.lastBase];
+    const totals = archiver.head?.totals;
+    return (
+      isSuspect(totals, lastBase) ||
+      (lastBase !== undefined && followsFailover(totals, lastBase, archiver.follower.primary?.id, now()))
+    );
+  }
+
+  /** Asks the primary again if the schema has changed. Until one responds, the last answer stands. */
+  async readOmitted(): Promise<void> {
+    const { archiver, installation, now } = this.#deps;
+    const { primary, schemaChangedAt } = archiver.follower;
+    if (primary === undefined || this.#omittedAt > schemaChangedAt) return;
+    const at = now();
+    this.omitted = await primary
+      .omitted({ database: installation.settings.database })
+      .catch(() => this.omitted);
+    this.#omittedAt = at;
   }
 
   /** Resolves with a base backup that began after this call. */
@@ -102,12 +133,34 @@ export class Maintenance {
   async #step(signal: AbortSignal): Promise<void> {
     const { archiver, now } = this.#deps;
     const known = this.known?.segment === archiver.head?.segment ? this.known : undefined;
+    if (now() - this.#omittedAt > TIMING.omitted) await this.readOmitted();
     if (known === undefined) await this.refresh();
     else if (this.#requests.length > 0 || this.#isBaseDue(known)) await this.#base(signal);
-    else if (now() - this.#retainedAt > TIMING.retention) await this.#retain();
+    else if (!this.owesBase) await this.#routine(known, signal);
+    else if (await this.#mayBegin(known)) await this.#base(signal);
+    // An owed base backup that waits for another attempt has not stopped failing.
+    else return;
+    [this.baseFailure, this.#failures] = [undefined, 0];
+  }
+
+  async #routine(known: Known, signal: AbortSignal): Promise<void> {
+    if (this.#deps.now() - this.#retainedAt > TIMING.retention) await this.#retain();
     else if (this.#isVerificationDue(known)) await this.#verify(signal);
     else await this.#checkBase(known);
-    [this.baseFailure, this.#failures] = [undefined, 0];
+  }
+
+  async #mayBegin({ bases }: Known): Promise<boolean> {
+    const { archiver, installation, now } = this.#deps;
+    const { primary, schemaChangedAt } = archiver.follower;
+    const lock = lockName(installation.settings.database);
+    const isMigrating = (await primary?.isMigrating({ lock }).catch(() => false)) === true;
+    return mayBegin({
+      now: now(),
+      owedSince: (this.#owedSince ??= now()),
+      schemaChangedAt,
+      isMigrating,
+      bases,
+    });
   }
 
   /** A bucket that someone has emptied still accepts entries, which are then of no use. */
@@ -137,24 +190,27 @@ export class Maintenance {
       window,
       gap: describeLastGap(windows, archive.clock),
       isCurrent: (window?.until ?? 0) >= head.time,
+      bases,
       firstBase: bases[0],
       lastBase: bases.at(-1),
       verification: await lastVerification(archive),
     };
+    this.#deps.archiver.follower.omitted = bases.at(-1)?.omitted;
     return history;
   }
 
   async #base(signal: AbortSignal): Promise<void> {
-    const { archive, archiver, now, log } = this.#deps;
+    const { archive, archiver, installation, now, log } = this.#deps;
+    const { database } = installation.settings;
     const count = this.#requests.length;
     const onBytes = (bytes: number): void =>
       void (this.progress = `a base backup has stored ${megabytes(bytes)}`);
     this.progress = 'a base backup is starting';
-    const base = await takeBase({ archive, archiver, now, onBytes, signal });
+    const base = await takeBase({ archive, archiver, database, now, onBytes, signal });
     log(`has stored the base backup ${base.id} (${megabytes(base.bytes)})`);
     await this.refresh();
     for (const { resolve } of this.#requests.splice(0, count)) resolve(base);
-    this.#retainedAt = 0;
+    [this.#retainedAt, this.#owedSince] = [0, undefined];
   }
 
   /** A failure here endangers no backup, so it is only logged. */
@@ -195,18 +251,27 @@ export class Maintenance {
     return verify !== undefined && hasTicked(verify, last, now(), archive.clock.skew);
   }
 
-  async #verify(signal: AbortSignal): Promise<void> {
+  /** It gives way to a base backup that is owed or requested, and begins again afterwards. */
+  async #verify(stop: AbortSignal): Promise<void> {
     const { installation, archive, now, log } = this.#deps;
+    const [before, yielded] = [this.#verifiedAt, new AbortController()];
     this.#verifiedAt = now();
+    const watch = setInterval(
+      () => (this.owesBase || this.#requests.length > 0) && yielded.abort(),
+      TIMING.poll,
+    );
     const progress = (text: string): void => void (this.progress = `verifying: ${text}`);
-    const { tables, problem } = await verifyArchive(archive, {
-      installation,
-      progress,
-      warn: progress,
-      signal,
-    });
-    if (problem === undefined) log(`has verified a restore of ${counted(tables, 'table')}`);
-    else log(`the verification failed: ${problem}`, 'error');
+    const warn = (text: string): void => log(text, 'warn');
+    const signal = AbortSignal.any([stop, yielded.signal]);
+    try {
+      const result = await verifyArchive(archive, { installation, progress, warn, signal });
+      log(describeVerification(result).join(' '), result.problem === undefined ? 'info' : 'error');
+    } catch (error) {
+      if (!yielded.signal.aborted) throw error;
+      this.#verifiedAt = before;
+    } finally {
+      clearInterval(watch);
+    }
     await this.refresh();
   }
 }

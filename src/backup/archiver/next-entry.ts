@@ -1,5 +1,6 @@
 /** Decides when the next entry is due, and what goes into it. Pure. */
 import { MAGIC } from '../../database/backup/binlog-events.ts';
+import { haveChanged } from '../../database/backup/replay-settings.ts';
 import { sequenceOf } from '../../database/replication/gtid.ts';
 import type { Entry } from '../archive/archive.ts';
 import type { EntryHeader } from '../archive/format.ts';
@@ -53,7 +54,10 @@ export function nextEntry({
   if (first?.kind === 'segment') {
     const { kind: _, ...begin } = first;
     const totals = totalsOf(head, number, begin.time, []);
-    return { header: { ...common, segment: number, ...begin, totals }, items: [first] };
+    return {
+      header: { ...common, segment: number, ...begin, totals, settings: head?.settings },
+      items: [first],
+    };
   }
   return head && continuing(head, common, { pending, completeUntil });
 }
@@ -67,11 +71,16 @@ function continuing(
   const { position, time } = items.at(-1) ?? head;
   const until = Math.max(time, head.time, items.length === pending.length ? completeUntil : 0);
   const totals = totalsOf(head, common.number, until, items);
-  const header = { ...common, segment: head.segment, position, time: until, totals };
+  const settings = settingsOf(items) ?? head.settings;
+  const header = { ...common, segment: head.segment, position, time: until, totals, settings };
   if (items[0] === undefined) return { header, items };
   const bytes = items.reduce((sum, { size }) => sum + size, logStart(items[0]).length);
   const marks = items.map((item): [number, number] => [item.time, sequenceOf(item.position.gtid)]);
   return { header: { ...header, log: { bytes, marks }, untimed: untimedPeriod(items) }, items };
+}
+
+function settingsOf(items: readonly FollowedBatch[]): EntryHeader['settings'] {
+  return items.find(({ settings }) => settings !== undefined)?.settings;
 }
 
 function untimedPeriod(items: readonly FollowedBatch[]): EntryHeader['untimed'] {
@@ -99,16 +108,33 @@ function totalsOf(
     migrations: items.reduce((sum, item) => sum + (item.migrations ?? Number(!item.isIdle)), migrations),
     downtime: downtime + (pause > MAX_INTERVAL ? pause : 0),
     erased: items.some((item) => !item.isIdle && item.erasures !== 0) ? number : erased,
+    ...suspicionOf(head, number, items),
   };
 }
 
-/** An entry is one valid binary log, so its batches have the same format. */
+/** An earlier release has not looked at its statements, so any of its entries is suspect. */
+function suspicionOf(
+  head: Entry | undefined,
+  entry: number,
+  items: readonly FollowedBatch[],
+): Pick<NonNullable<EntryHeader['totals']>, 'suspect' | 'dependent'> {
+  const { suspect = entry - 1, dependent } = head?.totals ?? {};
+  const { time = 0, dependent: table } = items.findLast((item) => item.dependent !== undefined) ?? {};
+  const isSuspect = items.some((item) => item.isSuspect) || haveChanged(head?.settings, settingsOf(items));
+  return {
+    suspect: isSuspect ? entry : suspect,
+    dependent: table === undefined ? dependent : { entry, time, table },
+  };
+}
+
+/** An entry is one valid binary log, so its batches have the same format. They have the same settings too. */
 function leadingBatches(pending: readonly Followed[]): FollowedBatch[] {
   const batches: FollowedBatch[] = [];
   let size = 0;
   for (const item of pending) {
     if (item.kind !== 'batch' || size >= MAX_ENTRY_BYTES || item.format !== (batches[0] ?? item).format)
       break;
+    if (haveChanged(settingsOf(batches), item.settings)) break;
     batches.push(item);
     size += item.size;
   }

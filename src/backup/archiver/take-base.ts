@@ -11,6 +11,7 @@ import type { LogArchiver } from './log-archiver.ts';
 export interface BaseRequest {
   readonly archive: Archive;
   readonly archiver: LogArchiver;
+  readonly database: string;
   readonly now: () => number;
   /** Receives the number of bytes that have been read so far. */
   readonly onBytes: (bytes: number) => void;
@@ -21,7 +22,7 @@ export interface BaseRequest {
 const CATCH_UP = { interval: 50, timeout: 600_000 };
 
 export async function takeBase(request: BaseRequest): Promise<Base> {
-  const { archive, archiver, now, signal } = request;
+  const { archive, archiver, database, now, signal } = request;
   const { follower } = archiver;
   const startedAt = now();
   await catchUp(request, () => archiver.archivedUntil >= startedAt);
@@ -31,9 +32,9 @@ export async function takeBase(request: BaseRequest): Promise<Base> {
   const id = compactTime(startedAt);
   const over = new AbortController();
   try {
-    const stream = await primary.base({ id }, AbortSignal.any([signal, over.signal]));
+    const stream = await primary.base({ id, database }, AbortSignal.any([signal, over.signal]));
     const { read, ...stored } = await upload(stream, id, request);
-    const { gtid, bytes } = await primary.baseResult({ id });
+    const { gtid, bytes, settings, omitted } = await primary.baseResult({ id });
     if (bytes !== read) throw new OperationError('the stream of mariadb-backup is incomplete');
     const time = now();
     archiver.flush(time);
@@ -55,6 +56,9 @@ export async function takeBase(request: BaseRequest): Promise<Base> {
       entry: head.number,
       downtime,
       gtid,
+      server: primary.id,
+      settings,
+      omitted,
       ...stored,
     };
     await archive.createNote(baseNames(id).note, base);

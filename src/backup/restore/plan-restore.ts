@@ -4,11 +4,12 @@ import { listed, timeText } from '../../base/format.ts';
 import type { Erasure } from '../../database/erasure.ts';
 import { sequenceOf } from '../../database/replication/gtid.ts';
 import { DamagedArchive } from '../archive/archive.ts';
-import type { Point } from '../archive/format.ts';
+import type { Base, Point } from '../archive/format.ts';
 import { endOf, type History } from '../archive/history.ts';
 import { commitTime, entriesOf, onlyDamage, transactionsOf, type OpenEntry } from '../archive/read-log.ts';
 import { shownWindows } from '../archive/windows.ts';
 import { authorOf, readClaim } from '../archive/writer-claim.ts';
+import { exactPoint, likelyRoute, type Inexactness } from './exact-points.ts';
 import { archiveTimeOf } from './find-time.ts';
 import { erasuresAfter, undoneWrites, type UndoneWrites } from './later-writes.ts';
 import { matcherOf, type RestoreTarget } from './restore-target.ts';
@@ -24,6 +25,12 @@ export interface RestorePlan extends FoundPoint, UndoneWrites {
   readonly archivedUntil: number;
   /** The installation that wrote its last entry. */
   readonly writer: 'this' | 'another';
+  /** It has to replay statements whose values depend on the server. */
+  readonly inexact?: Inexactness | undefined;
+  /** The tables that it cannot bring back. */
+  readonly omitted?: Base['omitted'];
+  /** The settings of that time, as `name: value`, that shape tables and that the file no longer has. */
+  readonly lostSettings?: readonly string[];
 }
 
 interface FoundPoint {
@@ -52,7 +59,8 @@ export async function planRestore(history: History, request: PlanRequest, work: 
   const { archive, head } = history;
   const { installation } = work;
   try {
-    const found = await findPoint(history, request.target, work);
+    const asked = await findPoint(history, request.target, work);
+    const found = { ...asked, ...(await exactPoint(history, asked.point, work)) };
     const [time, routes] = [archive.clock.shown(found.archiveTime), await history.routes(found.point)];
     if (routes.length === 0) throw new UserError(`no base backup leads to ${timeText(time)}`);
     // A route through an earlier restore lacks the erasures that that restore has repeated.
@@ -61,6 +69,7 @@ export async function planRestore(history: History, request: PlanRequest, work: 
     return {
       ...found,
       time,
+      ...(await surroundingsOf(history, found.point, work)),
       ...(request.isCopy === true ? NOTHING_UNDONE : await undoneWrites(history, found.point, work)),
       erasures: await erasuresAfter(history, start - 1, work),
       readUntil: head.number,
@@ -72,6 +81,19 @@ export async function planRestore(history: History, request: PlanRequest, work: 
       throw new UserError(`${error.message}. ${await restorable(history)}`);
     throw error;
   }
+}
+
+async function surroundingsOf(
+  history: History,
+  point: Point,
+  { installation }: Work,
+): Promise<Pick<RestorePlan, 'omitted' | 'lostSettings'>> {
+  const { omitted, settings: ofBase } = (await likelyRoute(history, point))?.base ?? {};
+  const { settings = ofBase ?? {} } = (await history.intact(point.entry)) ?? {};
+  const lost = Object.entries(settings).filter(
+    ([name]) => installation.settings.shaping?.[name] === undefined,
+  );
+  return { omitted, lostSettings: lost.map(([name, value]) => `${name}: ${value}`) };
 }
 
 /** Says what an archive can restore. */

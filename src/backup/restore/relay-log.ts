@@ -1,61 +1,105 @@
-/** Writes the transactions of a route as a relay log. A replica's applier is several times as fast as `mariadb-binlog | mariadb`. */
+/** Writes the transactions of a route as relay logs. A replica's applier is several times as fast as `mariadb-binlog | mariadb`. */
 import { createWriteStream } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import type { DatabaseSettings } from '../../app/database-settings.ts';
 import { timeText } from '../../base/format.ts';
 import { isHeartbeat, MAGIC, type Transaction } from '../../database/backup/binlog-events.ts';
+import { haveChanged } from '../../database/backup/replay-settings.ts';
 import type { Archive } from '../archive/archive.ts';
-import type { Leg } from '../archive/history.ts';
-import { chainOf, eventsOf, type LogEvent } from '../archive/read-log.ts';
+import { dependentStatement, type DependentStatement } from '../archive/dependent-statements.ts';
+import type { Base } from '../archive/format.ts';
+import type { Leg, Route } from '../archive/history.ts';
+import { chainOf, eventsOf, type LogEvent, type OpenEntry } from '../archive/read-log.ts';
 import type { Work } from './work.ts';
 
-export const RELAY_LOG = 'relay.000001';
-
+/** The transactions that were written under the same settings. */
 export interface RelayLog {
+  readonly path: string;
+  readonly settings: DatabaseSettings;
   /** The last transaction in it. Undefined if there is nothing to replay. */
   readonly last: string | undefined;
   readonly bytes: number;
   /** The statements that create or change scheduled events. */
   readonly eventStatements: readonly string[];
+  readonly dependent: readonly DependentStatement[];
 }
 
 /** A heartbeat has at most this many events. */
 const HEARTBEAT_EVENTS = 8;
 
-/** @throws DamagedArchive */
-export async function writeRelayLog(
+/**
+ * Returns at least one log, and a further one for each change of the settings.
+ * @throws DamagedArchive
+ */
+export async function writeRelayLogs(
   archive: Archive,
-  legs: readonly Leg[],
+  { base, legs }: Route,
   data: string,
   work: Work,
-): Promise<RelayLog> {
-  const filter = new RelayFilter();
-  const content = async function* (): AsyncGenerator<Buffer, void> {
-    yield MAGIC;
-    for (const leg of legs.filter(({ afterEntry, to }) => afterEntry < to.entry))
-      for await (const open of chainOf(archive, [leg.afterEntry + 1, leg.to.entry], work.signal)) {
-        work.progress(`reading the binary log, at ${timeText(archive.clock.shown(open.entry.time))}`);
-        for await (const events of eventsOf(open))
-          yield Buffer.concat(events.flatMap((event) => filter.pass(event, leg)));
-      }
-  };
-  const file = createWriteStream(join(data, RELAY_LOG), { mode: 0o600 });
-  await pipeline(content, file);
-  await writeFile(join(data, 'relay.index'), `./${RELAY_LOG}\n`);
-  return { last: filter.last, bytes: file.bytesWritten, eventStatements: filter.eventStatements };
+): Promise<RelayLog[]> {
+  const entries = entriesOfLegs(archive, legs, work);
+  const logs: RelayLog[] = [];
+  try {
+    let next = (await entries.next()).value;
+    do {
+      // An archive of an earlier release has no settings, so those of the file stand in.
+      const settings = next?.open.entry.settings ?? base.settings ?? work.installation.settings.shaping ?? {};
+      const [filter, path] = [new RelayFilter(base), join(data, `relay-part.${logs.length}`)];
+      const content = async function* (): AsyncGenerator<Buffer, void> {
+        yield MAGIC;
+        for (
+          ;
+          next !== undefined && !haveChanged(settings, next.open.entry.settings);
+          next = (await entries.next()).value
+        )
+          yield* filter.passEntry(next.open, next.leg);
+      };
+      const file = createWriteStream(path, { mode: 0o600 });
+      await pipeline(content, file);
+      const { last, eventStatements, dependent } = filter;
+      logs.push({ path, settings, last, bytes: file.bytesWritten, eventStatements, dependent });
+    } while (next !== undefined);
+    return logs;
+  } finally {
+    await entries.return(undefined);
+  }
+}
+
+async function* entriesOfLegs(
+  archive: Archive,
+  legs: readonly Leg[],
+  { progress, signal }: Work,
+): AsyncGenerator<{ readonly open: OpenEntry; readonly leg: Leg }, undefined> {
+  for (const leg of legs.filter(({ afterEntry, to }) => afterEntry < to.entry))
+    for await (const open of chainOf(archive, [leg.afterEntry + 1, leg.to.entry], signal)) {
+      progress(`reading the binary log, at ${timeText(archive.clock.shown(open.entry.time))}`);
+      // An entry without transactions may still name the settings from before the base backup.
+      if (open.entry.log !== undefined) yield { open, leg };
+    }
 }
 
 /** Leaves out heartbeats, of which an idle day has 400,000. */
 class RelayFilter {
   last: string | undefined;
   readonly eventStatements: string[] = [];
+  readonly dependent: DependentStatement[] = [];
+  readonly #omitted: Base['omitted'];
   #format: Buffer = Buffer.alloc(0);
   #held: Buffer[] = [];
   #large: Transaction | undefined;
 
-  /** Returns the events to write. */
-  pass({ event, transaction, isLast = false }: LogEvent, { afterSequence, to }: Leg): Buffer[] {
+  constructor({ omitted }: Base) {
+    this.#omitted = omitted;
+  }
+
+  /** Yields the bytes to write. */
+  async *passEntry(open: OpenEntry, leg: Leg): AsyncGenerator<Buffer, void> {
+    for await (const events of eventsOf(open))
+      yield Buffer.concat(events.flatMap((event) => this.#pass(event, leg)));
+  }
+
+  #pass({ event, transaction, isLast = false }: LogEvent, { afterSequence, to }: Leg): Buffer[] {
     if (transaction === undefined) return this.#newFormat(event);
     if (transaction.sequence <= afterSequence || transaction.sequence > to.sequence) return [];
     if (this.#held.push(event) > HEARTBEAT_EVENTS) this.#large = transaction;
@@ -75,6 +119,8 @@ class RelayFilter {
     this.last = transaction.gtid;
     if (transaction.hasQuery)
       this.eventStatements.push(...transaction.statements.filter((sql) => /\bEVENT\b/i.test(sql)));
+    const dependent = dependentStatement(transaction, this.#omitted);
+    if (dependent !== undefined) this.dependent.push(dependent);
     return events;
   }
 }

@@ -1,20 +1,31 @@
 /** Restores into a folder of its own, on a server without a network. Nothing of the live database is touched. */
-import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { OperationError, UserError } from '../../base/errors.ts';
+import { printable } from '../../base/format.ts';
 import { identify } from '../../base/process-identity.ts';
+import { replaySettings } from '../../database/backup/replay-settings.ts';
+import type { EventStatus, StoredEvent } from '../../database/events/event-plan.ts';
 import { readEvents, resetOriginators, writeStatus } from '../../database/events/event-sql.ts';
 import type { ServerSession } from '../../database/server/server-session.ts';
-import { withTemporaryServer, type TemporaryServer } from '../../database/server/temporary-server.ts';
+import {
+  withTemporaryServer,
+  type TemporaryServer,
+  type TemporaryServerOptions,
+} from '../../database/server/temporary-server.ts';
 import { startTool, type ToolEnvironment } from '../../database/server/tools.ts';
 import { collationLine } from '../../database/server/upgrade-data.ts';
 import { dataVersion } from '../../database/server/server-version.ts';
+import { optionLines } from '../../database/settings/setting-syntax.ts';
 import { TOLERATE_MEMORY_TABLES } from '../../database/tables/memory-tables.ts';
 import { DamagedArchive, type Archive } from '../archive/archive.ts';
+import type { DependentStatement } from '../archive/dependent-statements.ts';
+import type { Base } from '../archive/format.ts';
 import type { Route } from '../archive/history.ts';
 import { recordDamage } from '../archive/holes.ts';
 import { eventStatuses } from './event-status.ts';
-import { RELAY_LOG, writeRelayLog, type RelayLog } from './relay-log.ts';
+import { rebuildUnlinked } from './linked-tables.ts';
+import { writeRelayLogs, type RelayLog } from './relay-log.ts';
 import { unpackBase } from './unpack-base.ts';
 import type { Work } from './work.ts';
 
@@ -22,6 +33,7 @@ export const RESTORE_USER = 'holdfast-restore';
 /** CHECK TABLE on a large table takes long, in ms. */
 const QUERY_TIMEOUT_MS = 24 * 3_600_000;
 const WAIT_SECONDS = 0.5;
+const RELAY_LOG = 'relay.000001';
 
 export interface Scratch extends ToolEnvironment, AsyncDisposable {
   readonly data: string;
@@ -44,6 +56,12 @@ export async function openScratch({ installation: { scratch: parent, env } }: Wo
   };
 }
 
+export interface RestoredServer extends TemporaryServer {
+  readonly base: Base;
+  /** The replayed statements that may have stored other values than they once did. */
+  readonly dependent: readonly DependentStatement[];
+}
+
 export interface AsideRequest<Result> {
   /** An older base backup is tried if one is damaged. */
   readonly routes: readonly Route[];
@@ -51,7 +69,7 @@ export interface AsideRequest<Result> {
   /** The data is used afterwards, so the server has to shut down cleanly. */
   readonly isKept?: boolean;
   /** Gets the restored server. Its session writes nothing to the binary log. */
-  readonly use: (server: TemporaryServer) => Promise<Result>;
+  readonly use: (server: RestoredServer) => Promise<Result>;
 }
 
 export async function restoreAside<Result>(
@@ -61,39 +79,75 @@ export async function restoreAside<Result>(
 ): Promise<Result> {
   const { routes, scratch, isKept = false, use } = request;
   const { data } = scratch;
-  const { legs } = await unpackFirstIntact(archive, routes, scratch, work);
+  const { route, unlinked } = await unpackFirstIntact(archive, routes, scratch, work);
   // The data has to reach the disk before the swap, and can do so during the replay.
   if (isKept) startTool(['sync', '--file-system', data], scratch, work.signal);
-  const relay = await writeRelayLog(archive, legs, data, work).catch(async (error: unknown) => {
+  const logs = await writeRelayLogs(archive, route, data, work).catch(async (error: unknown) => {
     await recordDamage(archive, error);
     throw error;
   });
-  const [accounts, options] = [
-    join(scratch.scratch, 'accounts.sql'),
-    collationLine(data, dataVersion(data) ?? '0.0'),
-  ];
+  const { base } = route;
+  const { database } = work.installation.settings;
   const account = `\`${RESTORE_USER}\`@localhost`;
   await writeFile(
-    accounts,
+    accountsFile(scratch),
     `SET sql_log_bin = 0;\nCREATE OR REPLACE USER ${account};\nGRANT ALL ON *.* TO ${account} WITH GRANT OPTION;\n`,
   );
-  const args = [...SERVER_ARGUMENTS, `--init-file=${accounts}`];
-  const server = {
+  let events: readonly StoredEvent[] | undefined;
+  // Some settings are read only at a start, so each log gets a run of its own.
+  const replayFrom = async ([log, ...later]: readonly RelayLog[]): Promise<Result> => {
+    if (log === undefined) throw new Error('there is no relay log');
+    await rename(log.path, join(data, RELAY_LOG));
+    await writeFile(join(data, 'relay.index'), `./${RELAY_LOG}\n`);
+    const server = {
+      ...serverOptions(scratch, log, base, database),
+      isDisposable: !isKept && later.length === 0,
+    };
+    const outcome = await withTemporaryServer(server, scratch, work.signal, async (running) => {
+      const { session } = running;
+      await session.run('SET SESSION sql_log_bin = 0', TOLERATE_MEMORY_TABLES);
+      if (events === undefined) await rebuildUnlinked(session, unlinked);
+      events ??= await readEvents(session, database);
+      await replay(session, log, work);
+      if (later.length > 0) return undefined;
+      await restoreEventStatuses(
+        session,
+        database,
+        eventStatuses(
+          events,
+          logs.flatMap((one) => one.eventStatements),
+        ),
+      );
+      const result = await use({ ...running, base, dependent: logs.flatMap((one) => one.dependent) });
+      if (isKept) await session.run(`DROP USER ${account}`);
+      return { result };
+    });
+    return outcome === undefined ? replayFrom(later) : outcome.result;
+  };
+  return replayFrom(logs);
+}
+
+function accountsFile({ scratch }: Scratch): string {
+  return join(scratch, 'accounts.sql');
+}
+
+function serverOptions(
+  scratch: Scratch,
+  { settings }: RelayLog,
+  { omitted = [] }: Base,
+  database: string,
+): Omit<TemporaryServerOptions, 'isDisposable'> {
+  const { data } = scratch;
+  const ignored = omitted
+    .filter(({ cause }) => cause === 'directory')
+    .map(({ table }) => `--replicate-ignore-table=${database}.${table}`);
+  return {
     data,
-    options,
-    args,
+    options: collationLine(data, dataVersion(data) ?? '0.0') + optionLines(replaySettings(settings)),
+    args: [...SERVER_ARGUMENTS, ...ignored, `--init-file=${accountsFile(scratch)}`],
     user: RESTORE_USER,
-    isDisposable: !isKept,
     queryTimeout: QUERY_TIMEOUT_MS,
   };
-  return withTemporaryServer(server, scratch, work.signal, async (running) => {
-    const { session } = running;
-    await session.run('SET SESSION sql_log_bin = 0', TOLERATE_MEMORY_TABLES);
-    await replay(session, relay, work);
-    const result = await use(running);
-    if (isKept) await session.run(`DROP USER ${account}`);
-    return result;
-  });
 }
 
 /** No member has this server id, so the applier skips nothing. The data is synced once, at the end. */
@@ -104,6 +158,8 @@ const SERVER_ARGUMENTS = [
   '--log-bin=binlog',
   '--relay-log=relay',
   '--replicate-wild-ignore-table=holdfast\\_heartbeat.%',
+  // A replayed DATA DIRECTORY would name the live server's files.
+  '--skip-symbolic-links',
   '--log-bin-trust-function-creators',
   '--max-allowed-packet=1G',
   '--innodb-buffer-pool-size=256M',
@@ -117,11 +173,10 @@ async function unpackFirstIntact(
   [route, ...older]: readonly Route[],
   scratch: Scratch,
   work: Work,
-): Promise<Route> {
+): Promise<{ readonly route: Route; readonly unlinked: readonly string[] }> {
   if (route === undefined) throw new UserError('no base backup leads there. See: holdfast backup list');
   try {
-    await unpackBase(archive, route.base, scratch, work);
-    return route;
+    return { route, unlinked: await unpackBase(archive, route.base, scratch, work) };
   } catch (error) {
     await recordDamage(archive, error);
     if (!(error instanceof DamagedArchive) || older.length === 0) throw error;
@@ -131,13 +186,7 @@ async function unpackFirstIntact(
 }
 
 /** Only the SQL thread is started, so no connection is ever made. */
-async function replay(
-  session: ServerSession,
-  relay: RelayLog,
-  { installation, progress }: Work,
-): Promise<void> {
-  const { database } = installation.settings;
-  const events = await readEvents(session, database);
+async function replay(session: ServerSession, relay: RelayLog, { progress }: Work): Promise<void> {
   await session.run(
     "SET GLOBAL gtid_slave_pos = ''",
     `CHANGE MASTER TO MASTER_HOST = 'none', MASTER_USE_GTID = no, MASTER_LOG_FILE = 'binlog.000001', MASTER_LOG_POS = 4,
@@ -145,7 +194,13 @@ async function replay(
   );
   if (relay.last !== undefined) await applyRelayLog(session, relay, progress);
   await session.run('RESET SLAVE ALL');
-  const statuses = eventStatuses(events, relay.eventStatements);
+}
+
+async function restoreEventStatuses(
+  session: ServerSession,
+  database: string,
+  statuses: ReadonlyMap<string, EventStatus>,
+): Promise<void> {
   for (const event of await readEvents(session, database)) {
     const status = event.isOver ? 'DISABLED' : statuses.get(event.name.toLowerCase());
     if (event.status === 'SLAVESIDE_DISABLED' && status !== undefined)
@@ -156,17 +211,25 @@ async function replay(
 
 async function applyRelayLog(
   session: ServerSession,
-  { last, bytes }: RelayLog,
+  { last, bytes, dependent }: RelayLog,
   progress: Work['progress'],
 ): Promise<void> {
   await session.run('START SLAVE SQL_THREAD');
   while ((await session.text(`MASTER_GTID_WAIT('${last}', ${WAIT_SECONDS})`)) !== '0') {
     const [status = {}] = await session.rows('SHOW SLAVE STATUS');
     if (status['Slave_SQL_Running'] !== 'Yes')
-      throw new OperationError(`the binary log could not be replayed: ${status['Last_SQL_Error']}`);
+      throw new OperationError(
+        `the binary log could not be replayed: ${status['Last_SQL_Error']}${afterDependent(dependent)}`,
+      );
     progress(`replaying the binary log: ${Math.floor((100 * Number(status['Relay_Log_Pos'])) / bytes)} %`);
   }
   await session.run('STOP SLAVE');
+}
+
+function afterDependent([first]: readonly DependentStatement[]): string {
+  return first === undefined
+    ? ''
+    : `. The transaction ${first.gtid} gave the table ${printable(first.table)} other values than it once did, so restore to before that, or to after the next base backup`;
 }
 
 /** Removes what would make a member take the data for a replica's. */

@@ -10,12 +10,13 @@ import type { ServerSession } from '../../database/server/server-session.ts';
 import type { Archive } from '../archive/archive.ts';
 import { numberIn, restoreName } from '../archive/format.ts';
 import { endOf, History } from '../archive/history.ts';
+import { caveatsOf, type Caveats } from './caveats.ts';
 import { erasuresAfter } from './later-writes.ts';
 import type { RestorePlan } from './plan-restore.ts';
-import { removeReplayFiles, restoreAside, type Scratch } from './restore-aside.ts';
+import { removeReplayFiles, restoreAside, type RestoredServer, type Scratch } from './restore-aside.ts';
 import type { Work } from './work.ts';
 
-export interface RestoredData {
+export interface RestoredData extends Caveats {
   /** The number of this restore. */
   readonly number: number;
   /** The size of each of the ledger's logs. */
@@ -42,7 +43,8 @@ const SERVER_IDS = [9, 8, 7, 6, 5, 4, 3, 2];
 export async function restoreData(history: History, request: DataRequest, work: Work): Promise<RestoredData> {
   const { archive } = history;
   const { plan, scratch, holdsMigrations, flush } = request;
-  const use = async ({ session }: { readonly session: ServerSession }): Promise<RestoredData> => {
+  const use = async (server: RestoredServer): Promise<RestoredData> => {
+    const [{ session }, caveats] = [server, await caveatsOf(server, plan, work)];
     await flush();
     const latest = await History.read(archive, () => undefined);
     const erasures = [...plan.erasures, ...(await erasuresAfter(latest, plan.readUntil, work))];
@@ -63,7 +65,7 @@ export async function restoreData(history: History, request: DataRequest, work: 
       `SET GLOBAL gtid_binlog_state = '${state.join()}'`,
       `SET GLOBAL gtid_slave_pos = '${gtid}'`,
     );
-    return { number, ledger, isHeld };
+    return { number, ledger, isHeld, ...caveats };
   };
   const restored = await restoreAside(
     archive,

@@ -1,19 +1,17 @@
 /** Recovers one table under another name, while the application keeps running. */
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
-import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { OperationError, UserError } from '../../base/errors.ts';
-import { listed, timeText } from '../../base/format.ts';
+import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
+import { UserError } from '../../base/errors.ts';
+import { counted, listed, timeText } from '../../base/format.ts';
 import { quotedName } from '../../database/accounts.ts';
-import { connectionOptions, parseConnectionUrl } from '../../database/connection-url.ts';
-import { quotedOption } from '../../database/server/option-file.ts';
+import { connectionOptions } from '../../database/connection-url.ts';
+import { errorNumber } from '../../database/server-error.ts';
 import type { ServerSession } from '../../database/server/server-session.ts';
-import type { TemporaryServer } from '../../database/server/temporary-server.ts';
-import { DIES_WITH_PARENT, startTool } from '../../database/server/tools.ts';
 import type { History } from '../archive/history.ts';
+import { describeOmitted } from '../messages.ts';
+import { caveatsOf, type Caveats } from './caveats.ts';
+import { COPY_SESSION, copyRows, describeRows } from './copy-rows.ts';
 import type { RestorePlan } from './plan-restore.ts';
-import { openScratch, RESTORE_USER, restoreAside, type Scratch } from './restore-aside.ts';
+import { openScratch, RESTORE_USER, restoreAside, type RestoredServer } from './restore-aside.ts';
 import { repeatErasures } from './restore-data.ts';
 import type { Work } from './work.ts';
 
@@ -23,13 +21,20 @@ export interface TableRequest {
   readonly as: string;
 }
 
+export interface RestoredTable extends Pick<Caveats, 'inexact'> {
+  readonly rows: number;
+}
+
+const ROW_TOO_LARGE = 1118;
 /** The table has this name until it is complete. */
 const UNFINISHED = 'holdfast_restoring';
 
-/** @returns the number of its rows */
-export async function restoreTable(history: History, request: TableRequest, work: Work): Promise<number> {
-  const url = await work.installation.migratorUrl();
-  const connection = await createConnection(connectionOptions(url));
+export async function restoreTable(
+  history: History,
+  request: TableRequest,
+  work: Work,
+): Promise<RestoredTable> {
+  const connection = await createConnection(connectionOptions(await work.installation.migratorUrl()));
   using _ = { [Symbol.dispose]: () => connection.destroy() };
   // The next statement reports a lost connection.
   connection.on('error', () => undefined);
@@ -44,18 +49,36 @@ export async function restoreTable(history: History, request: TableRequest, work
   );
   if (taken.length > 0) throw new UserError(`the table ${request.as} exists. Choose another name with --as`);
   await using scratch = await openScratch(work);
-  const use = async (server: TemporaryServer): Promise<number> => {
-    await repeatErasures(server.session, request.plan, work);
-    const rows = await detach(server.session, request);
-    work.progress(`copying ${rows} rows`);
+  // The replay can take longer than the server keeps an idle connection.
+  await live(`${COPY_SESSION}, wait_timeout = 604800`);
+  const isGalera = (await live("SHOW GLOBAL VARIABLES LIKE 'wsrep_on'"))[0]?.['Value'] === 'ON';
+  const use = async (server: RestoredServer): Promise<RestoredTable> => {
+    const { session, base } = server;
+    const [omitted] = describeOmitted(
+      base.omitted?.filter(({ table }) => table === request.table) ?? [],
+      false,
+    );
+    if (omitted !== undefined) throw new UserError(`nothing was recovered: ${omitted}`);
+    const { inexact = [], prepared = [] } = await caveatsOf(server, request.plan, work);
+    // They would keep their tables locked.
+    for (const id of prepared) await session.run(`XA ROLLBACK ${id}`).catch(() => undefined);
+    if (prepared.length > 0)
+      work.warn(
+        `the copy has no write of the XA transactions that were only prepared at that time: ${prepared.join('; ')}`,
+      );
+    await repeatErasures(session, request.plan, work);
+    const others = await detach(session, request, isGalera);
+    const rows = Number(await session.text(`(SELECT COUNT(*) FROM ${UNFINISHED})`));
     try {
-      await copy(server.socketPath, url, scratch, work);
+      await copy(server, connection, work);
       await live(`RENAME TABLE ${UNFINISHED} TO ${quotedName(request.as)}`);
     } catch (error) {
       await live(`DROP TABLE IF EXISTS ${UNFINISHED}`).catch(() => undefined);
       throw error;
     }
-    return rows;
+    // A table that no longer has its name may have been renamed to this one.
+    const own = inexact.filter(({ table }) => !others.includes(table));
+    return { rows, inexact: own.length === 0 ? undefined : own };
   };
   return await restoreAside(
     history.archive,
@@ -64,8 +87,15 @@ export async function restoreTable(history: History, request: TableRequest, work
   );
 }
 
-/** Foreign keys would tie the copy to the live tables, and their names would clash with the original's. */
-async function detach(session: ServerSession, { table, plan }: TableRequest): Promise<number> {
+/**
+ * Foreign keys would tie the copy to the live tables, and their names would clash with the original's.
+ * @returns the names of the other tables
+ */
+async function detach(
+  session: ServerSession,
+  { table, plan }: TableRequest,
+  isGalera: boolean,
+): Promise<string[]> {
   const tables = (await session.rows("SHOW FULL TABLES WHERE Table_type <> 'VIEW'")).map((row) =>
     String(Object.values(row)[0]),
   );
@@ -78,57 +108,37 @@ async function detach(session: ServerSession, { table, plan }: TableRequest): Pr
     [table],
   );
   await session.run(
-    'SET SESSION system_versioning_alter_history = KEEP',
+    COPY_SESSION,
     ...keys.map(
       (key) => `ALTER TABLE ${quotedName(table)} DROP FOREIGN KEY ${quotedName(String(key['name']))}`,
     ),
     `DROP TABLE IF EXISTS ${UNFINISHED}`,
     `RENAME TABLE ${quotedName(table)} TO ${UNFINISHED}`,
   );
-  return Number(await session.text(`(SELECT COUNT(*) FROM ${UNFINISHED})`));
+  const engine = await session.text(
+    `(SELECT ENGINE FROM information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE() AND TABLE_NAME = '${UNFINISHED}')`,
+  );
+  // The copy of a MERGE table would write into the live tables that it names.
+  if (engine === 'MRG_MyISAM' || (isGalera && engine !== 'InnoDB'))
+    await session.run(`ALTER TABLE ${UNFINISHED} ENGINE = InnoDB`);
+  return tables.filter((name) => name !== table);
 }
 
-async function copy(
-  socket: string,
-  url: string,
-  scratch: Scratch,
-  { installation, signal }: Work,
-): Promise<void> {
-  const { host, port, user, password } = parseConnectionUrl(url);
-  const login = join(scratch.scratch, 'client.cnf');
-  const lines = Object.entries({ host, port, user, password }).map(
-    ([name, value]) => `${name}=${quotedOption(String(value))}\n`,
-  );
-  await writeFile(login, `[client]\nprotocol=tcp\n${lines.join('')}`, { mode: 0o600 });
-  const common = ['--skip-ssl', '--max-allowed-packet=1G', '--default-character-set=utf8mb4'];
-  const only = ['--skip-triggers', '--skip-add-locks', '--skip-disable-keys', '--no-tablespaces'];
-  const { database } = installation.settings;
-  const source = [
-    '--no-defaults',
-    `--socket=${socket}`,
-    `--user=${RESTORE_USER}`,
-    ...common,
-    ...only,
-    database,
-    UNFINISHED,
-  ];
-  const dump = startTool([...DIES_WITH_PARENT, 'mariadb-dump', ...source], scratch, signal);
-  const load = startTool(
-    [
-      ...DIES_WITH_PARENT,
-      'mariadb',
-      `--defaults-file=${login}`,
-      ...common,
-      '--skip-print-query-on-error',
-      database,
-    ],
-    scratch,
-    signal,
-  );
-  if (dump.child.stdout === null || load.child.stdin === null)
-    throw new OperationError('mariadb-dump has no output');
-  // If the pipe breaks, one of the programs says why.
-  pipeline(dump.child.stdout, load.child.stdin).catch(() => undefined);
-  await load.done;
-  await dump.done;
+async function copy({ session, socketPath }: RestoredServer, to: Connection, work: Work): Promise<void> {
+  const { installation, progress, warn, signal } = work;
+  const [{ 'Create Table': create } = {}] = await session.rows(`SHOW CREATE TABLE ${UNFINISHED}`);
+  const source = await describeRows(session, UNFINISHED);
+  if (source.history === 'transactions')
+    warn(
+      'the copy has only the current rows, because a history by transaction ids cannot be written to another table',
+    );
+  await to.query(`DROP TABLE IF EXISTS ${UNFINISHED}`);
+  await to.query(String(create)).catch((error: unknown) => {
+    if (errorNumber(error) !== ROW_TOO_LARGE) throw error;
+    // Unlike a variable of the session, this reaches the other servers too.
+    return to.query(`SET STATEMENT innodb_strict_mode = OFF FOR ${create}`);
+  });
+  const from = { socketPath, user: RESTORE_USER, database: installation.settings.database };
+  const onRows = (rows: number): void => progress(`copying the table: ${counted(rows, 'row')} so far`);
+  await copyRows({ ...source, from, to, table: UNFINISHED, onRows, signal });
 }

@@ -10,25 +10,30 @@ import { needsUpgrade, upgradeData } from '../../database/server/upgrade-data.ts
 import type { Archive } from '../archive/archive.ts';
 import type { Base } from '../archive/format.ts';
 import { baseContent } from '../archive/holes.ts';
+import { removeLinks } from './linked-tables.ts';
 import type { Work } from './work.ts';
 
 export interface UnpackTarget extends ToolEnvironment {
   readonly data: string;
 }
 
-/** @throws DamagedArchive unless the object is exactly what was stored */
+/**
+ * @returns the result of `removeLinks`
+ * @throws DamagedArchive unless the object is exactly what was stored
+ */
 export async function unpackBase(
   archive: Archive,
   base: Base,
   target: UnpackTarget,
   work: Work,
-): Promise<void> {
+): Promise<string[]> {
   const { data } = target;
   const { progress, signal } = work;
   for (const program of ['mariadb-backup', 'zstd'] as const) requireProgram(program, target.searchPath);
   await rm(data, { recursive: true, force: true });
   await mkdir(data, { mode: 0o700 });
   await extract(archive, base, target, work);
+  const unlinked = await removeLinks(data);
   const version = await programVersion(requireProgram('mariadbd', target.searchPath));
   refuseDowngrade(`the base backup ${base.id}`, dataVersion(data), version);
   progress(`preparing the base backup ${base.id}`);
@@ -38,6 +43,7 @@ export async function unpackBase(
     signal,
   ).done;
   if (needsUpgrade(data, version)) await upgradeData(data, version, target, signal);
+  return unlinked;
 }
 
 async function extract(

@@ -7,6 +7,7 @@ import type { SnapshotSummary } from '../../backup/archiver/volume-keeper.ts';
 import type { BackupStatus } from '../../backup/report.ts';
 import { restorableSentence } from '../../backup/messages.ts';
 import { volumeSettings } from '../../backup/settings.ts';
+import { describeVerification, isVerified } from '../../backup/verify/describe-verification.ts';
 import type { VolumeSummary } from '../../backup/volumes/snapshots/snapshots.ts';
 import { errorCode, EXIT_FAILED, messageOf, OperationError, UserError } from '../../base/errors.ts';
 import { fileText } from '../../base/file-text.ts';
@@ -44,7 +45,7 @@ async function withAccess<Result>(
   return await work(await (await connect(progress.targetOf(options))).backup(), progress);
 }
 
-/** @returns 0 when the present can be restored, 1 otherwise */
+/** @returns 0 when the present can be restored exactly, 1 otherwise */
 export async function backupStatus(options: CommonOptions, context: CommandContext): Promise<number> {
   using progress = new StepProgress(context);
   const client = await connect(progress.targetOf(options));
@@ -60,7 +61,16 @@ export async function backupStatus(options: CommonOptions, context: CommandConte
 }
 
 function describeStatus(status: BackupStatus, app: App): string[] {
-  const { to, problem, lastBase, lastSnapshot, verified, progress } = status;
+  const {
+    to,
+    problem,
+    lastBase,
+    lastSnapshot,
+    verified,
+    restored = verified,
+    progress,
+    omitted = [],
+  } = status;
   const hasOnlyOwnKey = app.backup?.encrypt.length === 0;
   const now = Date.now();
   const ago = (time: number | undefined): string =>
@@ -68,11 +78,13 @@ function describeStatus(status: BackupStatus, app: App): string[] {
   return [
     ...(problem === undefined ? [] : [`Backups are failing: ${problem}`]),
     restorableSentence(status, now),
+    ...omitted.map((line) => `warning: ${line}`),
     '',
     `location     ${to}`,
     `base backup  ${ago(lastBase)}`,
     ...(volumeSettings(app).volumes === undefined ? [] : [`volumes      ${ago(lastSnapshot)}`]),
     `verified     ${ago(verified)}`,
+    ...(restored === verified ? [] : [`restored     ${ago(restored)}, without a full comparison`]),
     ...(progress === undefined ? [] : [`right now    ${progress}`]),
     ...(hasOnlyOwnKey
       ? [
@@ -143,25 +155,19 @@ function describeSnapshot({ volume, files, bytes, changing }: SnapshotSummary): 
   return `The volume ${volume} is stored: ${counted(files, 'file')}, ${megabytes(bytes)}.${warning}`;
 }
 
-/** @returns 0 when the restore has worked, 1 otherwise */
+/** @returns 0 when the restore has worked and no difference was found, 1 otherwise */
 export async function backupVerify(options: KeyOptions, context: CommandContext): Promise<number> {
   const source = { identities: await readIdentities(options, context) };
   const began = performance.now();
-  const { tables, files, problem } = await withAccess(options, context, (access, { show }) =>
+  const result = await withAccess(options, context, (access, { show }) =>
     access.run('verify', { source }, show),
   );
-  const durationMs = Math.round(performance.now() - began);
-  const intact =
-    files === undefined ? '' : ` The latest snapshots are intact, with ${counted(files, 'file')}.`;
+  const { time: _, verifiedAt: __, ...found } = result;
+  const [passed, durationMs] = [result.problem === undefined, Math.round(performance.now() - began)];
   if (options.json === true)
-    printJson(context, { passed: problem === undefined, tables, files, problem, durationMs });
-  else if (problem === undefined)
-    print(
-      context,
-      `The latest state was restored in ${duration(durationMs)}, and its ${counted(tables, 'table')} passed CHECK TABLE.${intact}`,
-    );
-  else print(context, `The latest state could not be restored: ${problem}`, 'stderr');
-  return problem === undefined ? 0 : EXIT_FAILED;
+    printJson(context, { passed, verified: isVerified(result), ...found, durationMs });
+  else print(context, describeVerification(result).join('\n'), passed ? 'stdout' : 'stderr');
+  return passed ? 0 : EXIT_FAILED;
 }
 
 export async function backupKey(options: CommonOptions, context: CommandContext): Promise<number> {

@@ -1,4 +1,6 @@
 /** Says what a restore is about to do. Pure. */
+import type { DependentStatement } from '../../backup/archive/dependent-statements.ts';
+import { describeOmitted } from '../../backup/messages.ts';
 import type { RestoreResult } from '../../backup/operations.ts';
 import type { RestorePlan } from '../../backup/restore/plan-restore.ts';
 import type { VolumeChoice, VolumesPlan } from '../../backup/volumes/plan-volumes.ts';
@@ -10,8 +12,52 @@ export function describePoint({ time, before }: RestorePlan): string {
 }
 
 export function describePlan(plan: RestorePlan, isCopy: boolean): string[] {
-  if (isCopy) return [`The copy gets the state of ${describePoint(plan)}.`];
-  return [`The database goes back to ${describePoint(plan)}.`, ...describeLoss(plan)];
+  const { omitted = [], lostSettings = [] } = plan;
+  return [
+    ...(isCopy
+      ? [`The copy gets the state of ${describePoint(plan)}.`]
+      : [`The database goes back to ${describePoint(plan)}.`, ...describeLoss(plan)]),
+    ...describeOmitted(omitted, false).map((line) => `Note that ${line}.`),
+    ...(lostSettings.length === 0
+      ? []
+      : [
+          `The tables of that time were built under settings that database.settings lacks now, and keep them only until they are rebuilt: ${printable(lostSettings.join(', '))}.`,
+        ]),
+    ...describeInexact(plan),
+  ];
+}
+
+/** Says which statements a restore cannot replay exactly, and how to avoid them. */
+export function describeInexact({ inexact }: RestorePlan): string[] {
+  if (inexact === undefined) return [];
+  const { statements, before, after } = inexact;
+  return [
+    'This restore cannot be exact. It has to run schema changes again whose values depend on the server:',
+    ...statements.map(
+      ({ table, statement, reason }) =>
+        `  ${printable(table)}, because ${printable(reason)}: ${shown(statement)}`,
+    ),
+    ...(before === undefined ? [] : [`The nearest exact point before it is --to ${before}.`]),
+    after === undefined
+      ? 'No base backup has followed it. If the database is running, holdfast backup now makes the present exact.'
+      : `The nearest exact point after it is --to ${after}.`,
+  ];
+}
+
+export function inexactResult(statements: readonly DependentStatement[]): string {
+  const tables = [...new Set(statements.map(({ table }) => printable(table)))];
+  return `The restore is not exact: ${tables.join(', ')} may have other values than the application saw, in the columns that a schema change filled.`;
+}
+
+/** @param flags point a command at the restored database */
+export function describePrepared(ids: readonly string[], flags: string): string[] {
+  if (ids.length === 0) return [];
+  const command = (verb: string, id: string): string =>
+    `  holdfast database shell -e "XA ${verb} ${id}"${flags}`;
+  return [
+    `${counted(ids.length, 'XA transaction was', 'XA transactions were')} prepared and not decided at that point. The rows stay locked until your transaction manager decides, or you run one of the two commands for each:`,
+    ...ids.flatMap((id) => [command('COMMIT', id), command('ROLLBACK', id)]),
+  ];
 }
 
 /** @param flags those that the command needs besides `--to` */

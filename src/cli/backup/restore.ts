@@ -3,9 +3,10 @@ import { createInterface } from 'node:readline/promises';
 import { LOCATION_PATTERN } from '../../app/backup-location.ts';
 import { parseTarget, type RestoreTarget } from '../../backup/restore/restore-target.ts';
 import type { VolumeChoice } from '../../backup/volumes/plan-volumes.ts';
-import { UserError } from '../../base/errors.ts';
+import { EXIT_FAILED, UserError } from '../../base/errors.ts';
 import { counted, timeText } from '../../base/format.ts';
 import {
+  flagsOfCopy,
   planRestore,
   planSecrets,
   type FinishedRestore,
@@ -17,7 +18,15 @@ import type { CommandContext } from '../command.ts';
 import { print, printJson } from '../display/output.ts';
 import { StepProgress } from '../display/step-progress.ts';
 import { readIdentities, type KeyOptions } from './backup.ts';
-import { describePlan, describePoint, describeUndo, describeVolumes } from './describe-restore.ts';
+import {
+  describeInexact,
+  describePlan,
+  describePoint,
+  describePrepared,
+  describeUndo,
+  describeVolumes,
+  inexactResult,
+} from './describe-restore.ts';
 
 export interface RestoreOptions extends KeyOptions {
   readonly to?: string;
@@ -51,7 +60,8 @@ export async function restore(options: RestoreOptions, context: CommandContext):
 
   const finished = await planned.apply(progress.show);
   progress.pause();
-  for (const line of describeResult(finished, planned, options)) say(line);
+  for (const line of [...describeResult(finished, planned, options), ...describeCaveats(finished, options)])
+    say(line);
   if (options.json === true)
     printJson(context, {
       time: plan.time,
@@ -59,7 +69,13 @@ export async function restore(options: RestoreOptions, context: CommandContext):
       volumes: restoredVolumes(planned),
       ...finished,
     });
-  return isRebuild && !isCopy ? start(options, context) : 0;
+  const code = isRebuild && !isCopy ? await start(options, context) : 0;
+  return finished.inexact === undefined ? code : EXIT_FAILED;
+}
+
+function describeCaveats({ inexact, prepared = [] }: FinishedRestore, options: RestoreOptions): string[] {
+  const flags = options.into === undefined ? targetFlags(options) : flagsOfCopy(options, options.into);
+  return [...describePrepared(prepared, flags), ...(inexact === undefined ? [] : [inexactResult(inexact)])];
 }
 
 function restoredVolumes({ volumes }: PlannedRestore): readonly VolumeChoice[] {
@@ -92,7 +108,7 @@ function requireUsable(options: RestoreOptions): void {
 
 /** A restore into an empty installation that gives up nothing needs no question. */
 function losesSomething({ plan, notes }: PlannedRestore, isCopy: boolean): boolean {
-  return notes.length > 0 || (!isCopy && plan.transactions > 0);
+  return notes.length > 0 || plan.inexact !== undefined || (!isCopy && plan.transactions > 0);
 }
 
 async function requireConsent({ stderr: output, interrupted: signal }: CommandContext): Promise<void> {
@@ -177,13 +193,20 @@ async function restoreTable(
   const access = await (await connect(progress.targetOf(options))).backup();
   const source = { identities: await readIdentities(options, context) };
   const plan = await access.run('plan', { source, target, isCopy: true }, progress.show);
-  const rows = await access.run('table', { source, plan, table, as }, progress.show);
   progress.pause();
-  if (options.json === true) printJson(context, { time: plan.time, table: as, rows });
+  // The copy replaces nothing, so there is no need to ask.
+  if (plan.inexact?.statements.some((one) => one.table === table) === true)
+    print(context, describeInexact(plan).join('\n'), 'stderr');
+  const restored = await access.run('table', { source, plan, table, as }, progress.show);
+  const { rows, inexact } = typeof restored === 'number' ? { rows: restored, inexact: undefined } : restored;
+  progress.pause();
+  if (options.json === true) printJson(context, { time: plan.time, table: as, rows, inexact });
   else
     print(
       context,
       `${as} has the ${counted(rows, 'row')} that ${table} had ${plan.before === undefined ? 'at ' : ''}${describePoint(plan)}. It has no foreign keys or triggers.`,
     );
-  return 0;
+  if (inexact === undefined) return 0;
+  print(context, inexactResult(inexact), 'stderr');
+  return EXIT_FAILED;
 }

@@ -21,7 +21,7 @@ export function addBackup(addCommand: AddCommand): void {
   ).option('--take-over', 'continue an archive that another installation has written, which then stops');
   add<KeyOptions>(
     'verify',
-    'restore the latest state into a scratch server, and check its tables and files',
+    'restore the latest state into a scratch server, and compare it with the live database and volumes',
     async (c, o) => (await import('../backup/backup.ts')).backupVerify(o, c),
   ).option(...KEY);
   add(

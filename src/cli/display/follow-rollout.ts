@@ -4,6 +4,7 @@ import { describeProblems, targetFlags } from '../../client/problems.ts';
 import { isDecided } from '../../client/readiness.ts';
 import type { Rollout } from '../../client/rollout.ts';
 import type { AppStatus } from '../../controller/control.ts';
+import { settleBackup } from '../backup/settle-backup.ts';
 import type { CommandContext, CommonOptions } from '../command.ts';
 import { durationOf } from '../duration-option.ts';
 import { follow } from './follow.ts';
@@ -47,7 +48,7 @@ export async function followRollout(
   const quit = AbortSignal.any([limit, context.interrupted]);
   try {
     const status = await follow(poll, { progress, until: isDecided, quit, pace });
-    return report(status, options, context);
+    return report(status && (await settleBackup(status, options, context)), options, context);
   } finally {
     clearTimeout(reminder);
   }

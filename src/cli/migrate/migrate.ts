@@ -62,7 +62,11 @@ export async function migrateRun(options: MigrateRunOptions, context: CommandCon
   const { change } = await import('../change.ts');
   const asked: ChangeOptions = { ...options, wait: wait !== false };
   const client = await connect(targetOf(options, context));
-  return change(asked, context, { client, send: () => client.migrate() });
+  const code = await change(asked, context, { client, send: () => client.migrate() });
+  const status = code === 0 && asked.wait ? await client.status() : undefined;
+  if (status !== undefined)
+    await (await import('../backup/settle-backup.ts')).settleBackup(status, options, context);
+  return code;
 }
 
 /** @returns 0 when everything is applied */

@@ -30,7 +30,10 @@ export interface PlannedRestore {
   apply(progress: ShowProgress): Promise<FinishedRestore>;
 }
 
-export interface FinishedRestore extends Pick<RestoreResult, 'undo' | 'undoTarget' | 'replaced'> {
+export interface FinishedRestore extends Pick<
+  RestoreResult,
+  'undo' | 'undoTarget' | 'replaced' | 'inexact' | 'prepared'
+> {
   /** The logs of the ledger that continue under a new origin. */
   readonly ledger: readonly LostReceipts[];
   /** The restore has undone a migration, so none runs until the user decides. */
@@ -81,13 +84,13 @@ export async function planRestore(
     notes: notes.filter((note) => note !== undefined),
     isRebuild: true,
     async apply(show) {
-      const { undo, undoTarget, ledger } = await rebuild.restore(
+      const { undo, undoTarget, ledger, inexact, prepared } = await rebuild.restore(
         { source, plan, volumes, holdsMigrations },
         state,
         show,
       );
       const lost = lostSinceCheckpoints(state?.checkpoints ?? {}, ledger, plan.time);
-      return { undo, undoTarget, ledger: lost, migrationsHeld: holdsMigrations };
+      return { undo, undoTarget, ledger: lost, migrationsHeld: holdsMigrations, inexact, prepared };
     },
   };
 }
@@ -152,7 +155,7 @@ function keepsSecrets({ from, into, identities, secrets }: RebuildRequest): bool
   return (from ?? into) === undefined && identities.length === 0 && secrets !== true;
 }
 
-function flagsOfCopy({ context }: Target, into: string): string {
+export function flagsOfCopy({ context }: Pick<Target, 'context'>, into: string): string {
   return context === undefined ? ` --app ${shellWord(into)}` : targetFlags({ context, namespace: into });
 }
 
@@ -220,8 +223,8 @@ async function planInPlace(
     isRebuild: false,
     async apply(show) {
       const restored = await access.run('restore', { source, plan, volumes, holdsMigrations }, show);
-      const { undo, undoTarget, replaced, isHeld = holdsMigrations } = restored;
-      const result = { undo, undoTarget, replaced, migrationsHeld: holdsMigrations };
+      const { undo, undoTarget, replaced, isHeld = holdsMigrations, inexact, prepared } = restored;
+      const result = { undo, undoTarget, replaced, migrationsHeld: holdsMigrations, inexact, prepared };
       const afterwards =
         (step: string) =>
         (error: unknown): never[] => {

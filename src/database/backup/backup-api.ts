@@ -10,13 +10,24 @@ import type { BackupServer } from './backup-server.ts';
 
 type Api = { Bindings: HttpBindings };
 
+const JSON_METHODS = [
+  'follow',
+  'bridge',
+  'baseResult',
+  'omitted',
+  'isMigrating',
+  'commit',
+  'discard',
+  'describe',
+] as const;
+
 /** The caller must have authenticated the client, whose requests are then trusted. */
 export function backupApi(server: BackupServer): Hono<Api> {
   const api = new Hono<Api>();
   api.onError((error, c) => c.text(messageOf(error), 503));
-  for (const method of ['follow', 'bridge', 'baseResult', 'commit', 'discard', 'describe'] as const)
+  for (const method of JSON_METHODS)
     api.post(`/${method}`, async (c) => c.body(JSON.stringify((await server[method](requestOf(c))) ?? null)));
-  for (const method of ['readEvents', 'base'] as const)
+  for (const method of ['readEvents', 'base', 'digest'] as const)
     api.post(`/${method}`, async (c) => send(c, await server[method](requestOf(c), closed(c)), server.id));
   api.post('/stage', async (c) => {
     const { folder } = requestOf(c) as { readonly folder?: string };

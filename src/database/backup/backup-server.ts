@@ -1,6 +1,8 @@
 /** What backups and restores need from one database server. Its agent serves this, and a single server on a machine needs none. */
 import type { Readable } from 'node:stream';
+import type { DatabaseSettings } from '../../app/database-settings.ts';
 import type { LogOffset, LogPosition, LogRead } from './binlog-scan.ts';
+import type { OmittedTable } from './omitted-tables.ts';
 
 export interface BackupServer {
   readonly id: string;
@@ -11,8 +13,14 @@ export interface BackupServer {
   /** Streams a transaction that was too large for its batch. */
   readEvents(request: EventsRequest, signal: AbortSignal): Promise<Readable>;
   /** Streams a base backup, compressed with zstd. It is complete only if `baseResult` then says so. */
-  base(request: { readonly id: string }, signal: AbortSignal): Promise<Readable>;
-  baseResult(request: { readonly id: string }): Promise<{ readonly gtid: string; readonly bytes: number }>;
+  base(request: BaseRequest, signal: AbortSignal): Promise<Readable>;
+  baseResult(request: { readonly id: string }): Promise<BaseResult>;
+  /** Returns the tables that a restore could not bring back. An older agent refuses this. */
+  omitted(request: { readonly database: string }): Promise<readonly OmittedTable[]>;
+  /** Returns whether migrations or a schema change are running. An older agent refuses this. */
+  isMigrating(request: { readonly lock: string }): Promise<boolean>;
+  /** Streams the lines of a digest (live-digest.ts) as JSON. An older agent refuses this. */
+  digest(request: { readonly database: string }, signal: AbortSignal): Promise<Readable>;
   /** Places restored data beside the live data: a tar stream, or a folder of the same machine, which is moved. */
   stage(data: Readable | { readonly folder: string }, signal: AbortSignal): Promise<void>;
   /** Has the database continue with the staged data. */
@@ -20,6 +28,20 @@ export interface BackupServer {
   /** Deletes the data that a restore has replaced. */
   discard(request: { readonly restore: number }): Promise<void>;
   describe(): Promise<ServerDescription>;
+}
+
+export interface BaseRequest {
+  readonly id: string;
+  /** The application's database. An older backup process omits it. */
+  readonly database?: string | undefined;
+}
+
+export interface BaseResult {
+  readonly gtid: string;
+  readonly bytes: number;
+  /** An older agent omits both. */
+  readonly settings?: DatabaseSettings;
+  readonly omitted?: readonly OmittedTable[];
 }
 
 export interface FollowRequest {

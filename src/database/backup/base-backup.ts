@@ -15,6 +15,8 @@ export interface BaseSource {
   readonly place: ToolEnvironment;
   readonly socketPath: string;
   readonly admin: Account;
+  /** The result of `exclusionArguments`. */
+  readonly exclusions: readonly string[];
 }
 
 /** mariadb-backup prints this before it blocks schema changes, and then commits. */
@@ -26,7 +28,7 @@ const BEFORE_LOCKS = { withStages: 'BACKUP STAGE FLUSH', older: 'Acquiring BACKU
  * @returns the GTID of the backup, and the size of the stream
  */
 export function writeBaseBackup(
-  { place, socketPath, admin }: BaseSource,
+  { place, socketPath, admin, exclusions }: BaseSource,
   output: Writable,
   signal: AbortSignal,
 ): Promise<{ readonly gtid: string; readonly bytes: number }> {
@@ -38,6 +40,7 @@ export function writeBaseBackup(
       '--stream=mbstream',
       `--target-dir=${folder}`,
       `--tmpdir=${folder}`,
+      ...exclusions,
     ];
     const zstd = startTool([...DIES_WITH_PARENT, 'zstd', '-1', '--check'], place, signal);
     const { child, done } = startTool([...DIES_WITH_PARENT, 'mariadb-backup', ...args], place, signal, zstd);

@@ -1,8 +1,9 @@
 /**
  * Cuts a binary log into events and transactions (https://mariadb.com/kb/en/2-binlog-event-header/). Holdfast's servers always
- * write checksums, and never compress their logs. Pure.
+ * write checksums. Pure.
  */
 import { createHash, type Hash } from 'node:crypto';
+import { constants, inflateSync } from 'node:zlib';
 import { OperationError } from '../../base/errors.ts';
 import { erasureIn, type Erasure } from '../erasure.ts';
 import { entryTable } from '../ledger-tables.ts';
@@ -19,6 +20,7 @@ const XA_PREPARE = 38;
 const ANNOTATE_ROWS = 160;
 const GTID = 162;
 const GTID_LIST = 163;
+const QUERY_COMPRESSED = 165;
 const ROWS: ReadonlySet<number> = new Set([23, 24, 25]);
 /** The GTID flag of a statement that is not followed by a commit, such as DDL. */
 const STANDALONE = 1;
@@ -45,6 +47,8 @@ export interface Transaction {
   readonly statements: readonly string[];
   /** It has statements that are logged as text, such as DDL. */
   readonly hasQuery: boolean;
+  /** The whole statement, if that is all the transaction has, as with DDL. A huge one is cut after 256 KiB. */
+  readonly schemaChange: string | undefined;
   /** Returns a hash of its rows and statements, which is the same on every member. */
   fingerprint(): string;
 }
@@ -95,6 +99,7 @@ class OpenTransaction implements Transaction {
   readonly stamp: number;
   readonly tables = new Set<string>();
   hasQuery = false;
+  schemaChange: string | undefined;
   readonly #isStandalone: boolean;
   readonly #statements: string[] = [];
   /** The archiver needs the hash of few transactions and the statements of none, so they are worked out on demand. */
@@ -123,7 +128,7 @@ class OpenTransaction implements Transaction {
 
   /** @returns whether the event ends the transaction */
   add(event: Buffer): boolean {
-    const type = event.readUInt8(4);
+    const type = typeOf(event);
     if (type === QUERY && ['COMMIT', 'ROLLBACK'].includes(queryIn(event).toString('latin1', 0, 9)))
       return true;
     if (type === TABLE_MAP) this.tables.add(tableIn(bodyOf(event)));
@@ -131,6 +136,7 @@ class OpenTransaction implements Transaction {
     if ((this.#deferredBytes += event.length) > MAX_DEFERRED_BYTES) this.#readDeferred();
     if (type !== QUERY) return type === XID || type === XA_PREPARE;
     this.hasQuery = true;
+    if (this.#isStandalone) this.schemaChange = queryIn(event).toString();
     return this.#isStandalone;
   }
 
@@ -143,7 +149,7 @@ class OpenTransaction implements Transaction {
   #readDeferred(): Hash {
     const hash = (this.#hash ??= createHash('sha256'));
     for (const event of this.#deferred.splice(0)) {
-      const type = event.readUInt8(4);
+      const type = typeOf(event);
       const text = type === QUERY ? queryIn(event) : type === ANNOTATE_ROWS ? bodyOf(event) : undefined;
       if (text !== undefined && this.#statements.length < MAX_STATEMENTS)
         this.#statements.push(text.toString('utf8', 0, MAX_STATEMENT_BYTES));
@@ -156,9 +162,17 @@ class OpenTransaction implements Transaction {
   }
 }
 
+function typeOf(event: Buffer): number {
+  const type = event.readUInt8(4);
+  return type === QUERY_COMPRESSED ? QUERY : type;
+}
+
 function queryIn(event: Buffer): Buffer {
   const body = bodyOf(event);
-  return body.subarray(14 + body.readUInt16LE(11) + body.readUInt8(8));
+  const text = body.subarray(14 + body.readUInt16LE(11) + body.readUInt8(8));
+  if (event.readUInt8(4) !== QUERY_COMPRESSED) return text;
+  // The first byte says how many bytes the length takes. Of a large event, this is only the first fragment.
+  return inflateSync(text.subarray(1 + (text.readUInt8(0) & 7)), { finishFlush: constants.Z_SYNC_FLUSH });
 }
 
 function bodyOf(event: Buffer): Buffer {
@@ -194,6 +208,15 @@ export class TransactionTracker {
   }
 }
 
+/** Returns the transactions in a run of whole events. */
+export function transactionsIn(events: Buffer): Transaction[] {
+  const tracker = new TransactionTracker();
+  return new EventSplitter().push(events).flatMap((event) => {
+    const found = tracker.add(event);
+    return found?.isLast === true ? [found.transaction] : [];
+  });
+}
+
 export interface LogHeader {
   /** The format event, as in a closed log. */
   readonly format: Buffer;
@@ -214,6 +237,13 @@ export function logHeader(start: Buffer): LogHeader | undefined {
   });
   // The most recent GTID of a domain comes last.
   return { format, before: gtids.findLast((gtid) => gtid.startsWith('0-')) ?? '' };
+}
+
+/** Only the first file after a server's start has a creation time, which follows the format's and the server's version. */
+export function beginsRun({ format }: LogHeader): boolean {
+  return bodyOf(format)
+    .subarray(52, 56)
+    .some((byte) => byte !== 0);
 }
 
 export function isHeartbeat({ tables, hasQuery }: Transaction): boolean {

@@ -5,6 +5,7 @@ import { noteStreamed } from '../../base/buffer-garbage.ts';
 import { readIfThere, writeFileSafely } from '../../base/files.ts';
 import { writerOf, sequenceOf } from '../replication/gtid.ts';
 import {
+  beginsRun,
   EventSplitter,
   logHeader,
   TransactionTracker,
@@ -59,6 +60,15 @@ export async function readLogHeader(path: string): Promise<LogHeader | undefined
   } finally {
     await file.close();
   }
+}
+
+/** Returns the number of the file with which the server's last run began, or 0 if that has been purged. */
+export async function firstLogOfRun(data: string): Promise<number> {
+  for (const file of (await allLogs(data)).toReversed()) {
+    const header = await readLogHeader(join(data, file));
+    if (header !== undefined && beginsRun(header)) return fileNumber(file);
+  }
+  return 0;
 }
 
 export interface StoredTransaction {

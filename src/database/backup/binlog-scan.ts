@@ -3,6 +3,7 @@
  * together with a fingerprint of that transaction.
  */
 import { join } from 'node:path';
+import type { DatabaseSettings } from '../../app/database-settings.ts';
 import { journalTable } from '../migration-hold.ts';
 import { sequenceOf } from '../replication/gtid.ts';
 import { changesTable, erasuresOf, isHousekeeping, MAGIC, type Transaction } from './binlog-events.ts';
@@ -39,6 +40,11 @@ export interface LogBatch {
   readonly writes?: number;
   readonly migrations?: number;
   readonly erasures?: number;
+  /** How many of its transactions are logged as text, and the file that it is from. Older agents omit them. */
+  readonly queries?: number;
+  readonly file?: string;
+  /** The server's shaping settings, if it is known under which ones this was written. */
+  readonly settings?: DatabaseSettings;
   /** The file's format event, in base64. */
   readonly format: string;
   readonly size: number;
@@ -220,6 +226,8 @@ function batchOf({ file, format, transactions }: Group): LogBatch {
     writes: written.length - erasures,
     migrations: written.filter(({ transaction }) => changesTable(transaction, journalTable)).length,
     erasures,
+    queries: written.filter(({ transaction }) => transaction.hasQuery).length,
+    file,
     format: format.toString('base64'),
     size: transactions.reduce((sum, { start, end }) => sum + end - start, 0),
     content:

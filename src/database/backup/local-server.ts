@@ -3,14 +3,16 @@ import { cp, mkdir, rename, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import type { DatabaseSettings } from '../../app/database-settings.ts';
 import { errorCode, OperationError } from '../../base/errors.ts';
-import { HEARTBEAT_TABLE, type Account } from '../accounts.ts';
+import { HEARTBEAT_TABLE, hexText, type Account } from '../accounts.ts';
 import { sequenceOf } from '../replication/gtid.ts';
 import { serverPaths } from '../server/server-config.ts';
 import { ServerSession } from '../server/server-session.ts';
 import { startTool, type ToolEnvironment } from '../server/tools.ts';
 import type {
   BackupServer,
+  BaseRequest,
   BridgeRequest,
   EventsRequest,
   FollowRequest,
@@ -18,17 +20,25 @@ import type {
   ServerDescription,
 } from './backup-server.ts';
 import { writeBaseBackup } from './base-backup.ts';
-import { readChunks } from './binlog-files.ts';
+import { fileNumber, firstLogOfRun, readChunks } from './binlog-files.ts';
 import {
   firstPosition,
   lastPosition,
   locate,
   scan,
+  type LogBatch,
   type LogOffset,
   type LogPosition,
   type LogRead,
   type ScanLimit,
 } from './binlog-scan.ts';
+import {
+  exclusionArguments,
+  readOmittedTables,
+  type OmittedFiles,
+  type OmittedTable,
+} from './omitted-tables.ts';
+import { SHAPING_QUERY } from './replay-settings.ts';
 import {
   commitRestore,
   pendingRestore,
@@ -65,7 +75,21 @@ export interface LocalServerDependencies {
 }
 
 const QUERY_TIMEOUT_MS = 5_000;
+/** Reading the definitions of thousands of tables takes longer, in ms. */
+const CATALOG_TIMEOUT_MS = 25_000;
+/** A table without a key is checksummed in one query, in ms. */
+const DIGEST_TIMEOUT_MS = 6 * 3_600_000;
+/** While only rows are written, the settings are read again after this many ms. */
+const SETTINGS_LIFE_MS = 5_000;
 const STREAM_BUFFER_BYTES = 1024 ** 2;
+
+/** The settings of one run of the server, which began with the log file number `since`. */
+interface RunSettings {
+  readonly run: string;
+  readonly since: number;
+  readonly settings: DatabaseSettings;
+  readonly readAt: number;
+}
 
 export class LocalServer implements BackupServer {
   readonly id: string;
@@ -73,6 +97,7 @@ export class LocalServer implements BackupServer {
   readonly #data: string;
   #session: Promise<ServerSession> | undefined;
   #base: { readonly id: string; readonly result: ReturnType<BackupServer['baseResult']> } | undefined;
+  #known: RunSettings | undefined;
 
   constructor(deps: LocalServerDependencies) {
     this.id = deps.id;
@@ -86,7 +111,9 @@ export class LocalServer implements BackupServer {
     const run = await this.#run();
     const limit = { sequence, committed: await this.#committed() };
     const read = after && (await this.#read(after, cursor?.run === run ? cursor : undefined, limit));
-    const result: FollowResult = read ? { kind: 'read', run, ...read } : await this.#ends(limit);
+    const result: FollowResult = read
+      ? { kind: 'read', run, ...read, batches: await this.#withSettings(read.batches, run) }
+      : await this.#ends(limit);
     // A server that has restarted meanwhile may have truncated its log, or have other data.
     return run === (await this.#run()) ? result : { kind: 'not-primary' };
   }
@@ -103,6 +130,24 @@ export class LocalServer implements BackupServer {
       return { batches: [], cursor, isAtEnd: true, clock: Date.now() };
     const from = cursor ?? (await locate(this.#data, after));
     return from && scan(this.#data, after, from, limit);
+  }
+
+  /** What an earlier run has written may have had other settings, which the archive then has from before. */
+  async #withSettings(batches: readonly LogBatch[], run: string): Promise<readonly LogBatch[]> {
+    if (batches.every(({ isIdle }) => isIdle)) return batches;
+    let known = this.#known?.run === run ? this.#known : undefined;
+    const hasQuery = batches.some(({ queries }) => queries !== 0);
+    if (known === undefined || hasQuery || performance.now() - known.readAt > SETTINGS_LIFE_MS) {
+      const since = known?.since ?? (await firstLogOfRun(this.#data));
+      known = this.#known = { run, since, settings: await this.#settings(), readAt: performance.now() };
+    }
+    const { since, settings } = known;
+    return batches.map((batch) => (fileNumber(batch.file ?? '') < since ? batch : { ...batch, settings }));
+  }
+
+  async #settings(): Promise<DatabaseSettings> {
+    const rows = await this.#query((session) => session.rows(SHAPING_QUERY));
+    return Object.fromEntries(rows.map(({ name, value }) => [String(name), String(value)]));
   }
 
   async #ends(limit: ScanLimit): Promise<FollowResult> {
@@ -159,14 +204,18 @@ export class LocalServer implements BackupServer {
     return Promise.resolve(Readable.from(chunks, { objectMode: false }));
   }
 
-  async base({ id }: { readonly id: string }, signal: AbortSignal): Promise<Readable> {
+  async base({ id, database = '' }: BaseRequest, signal: AbortSignal): Promise<Readable> {
     const { socketPath, admin, role } = this.#deps;
-    const source = { place: this.#tools, socketPath, admin: await admin() };
+    const [omitted, settings] = [await this.#omitted(database), await this.#settings()];
+    const exclusions = exclusionArguments(database, omitted);
+    const source = { place: this.#tools, socketPath, admin: await admin(), exclusions };
     const output = new PassThrough({ highWaterMark: STREAM_BUFFER_BYTES });
     const gone = new AbortController();
     output.once('close', () => gone.abort());
     const either = AbortSignal.any([signal, gone.signal]);
-    const result = role.guardBase(() => writeBaseBackup(source, output, either), either);
+    const result = role
+      .guardBase(() => writeBaseBackup(source, output, either), either)
+      .then((written) => ({ ...written, settings, omitted: omitted.map(withoutFiles) }));
     this.#base = { id, result };
     // `baseResult` reports a failure, which a stream over HTTP could not.
     void result.catch(() => undefined).then(() => output.end());
@@ -177,6 +226,35 @@ export class LocalServer implements BackupServer {
     return this.#base?.id === id
       ? this.#base.result
       : Promise.reject(new OperationError('its agent has restarted'));
+  }
+
+  async omitted({ database }: { readonly database: string }): Promise<OmittedTable[]> {
+    return (await this.#omitted(database)).map(withoutFiles);
+  }
+
+  /** It has a session of its own, so that it never delays the binary log. */
+  async #omitted(database: string): Promise<OmittedFiles[]> {
+    const { socketPath, admin } = this.#deps;
+    const session = await ServerSession.open(socketPath, await admin(), CATALOG_TIMEOUT_MS);
+    return readOmittedTables(session, this.#data, database).finally(() => session.close());
+  }
+
+  async isMigrating({ lock }: { readonly lock: string }): Promise<boolean> {
+    const running = `SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO RLIKE '^[[:space:]]*(ALTER|CREATE|DROP|RENAME)[[:space:]]'`;
+    const expression = `IS_USED_LOCK(${hexText(lock)}) IS NOT NULL OR EXISTS (${running})`;
+    return (await this.#query((session) => session.text(expression))) === '1';
+  }
+
+  async digest({ database }: { readonly database: string }, signal: AbortSignal): Promise<Readable> {
+    const { socketPath, admin } = this.#deps;
+    const [{ digestLive }, omitted] = [await import('./live-digest.ts'), await this.omitted({ database })];
+    const open = async (): Promise<ServerSession> =>
+      ServerSession.open(socketPath, await admin(), DIGEST_TIMEOUT_MS);
+    const text = async function* (): AsyncGenerator<string, void> {
+      for await (const line of digestLive({ database, omitted, open }, signal))
+        yield `${JSON.stringify(line)}\n`;
+    };
+    return Readable.from(text(), { objectMode: false });
   }
 
   get #tools(): ToolEnvironment {
@@ -237,6 +315,10 @@ export class LocalServer implements BackupServer {
     void this.#session?.then((session) => session.close()).catch(() => undefined);
     this.#session = undefined;
   }
+}
+
+function withoutFiles({ table, cause }: OmittedFiles): OmittedTable {
+  return { table, cause };
 }
 
 export async function move(from: string, to: string): Promise<void> {

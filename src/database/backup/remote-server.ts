@@ -57,6 +57,9 @@ export function remoteServer(
     readEvents: (query, signal) => open('readEvents', query, signal),
     base: (query, signal) => open('base', query, signal),
     baseResult: (query) => call('baseResult', query),
+    omitted: (query) => call('omitted', query),
+    isMigrating: (query) => call('isMigrating', query, FOLLOW_TIMEOUT_MS),
+    digest: (query, signal) => open('digest', query, signal),
     async stage(data, signal) {
       await text(
         await (data instanceof Readable ? open('stage', {}, signal, data) : open('stage', data, signal)),

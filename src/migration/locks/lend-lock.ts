@@ -8,7 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { OperationError } from '../../base/errors.ts';
 import { getLock, meetsOlderRelease } from './server-lock.ts';
-import { lockName } from './lock-name.ts';
+import { lockName } from '../../database/lock-name.ts';
 
 export interface LockTransfer {
   /** The connection that holds the lock. */

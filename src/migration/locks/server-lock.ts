@@ -7,7 +7,7 @@
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { OperationError } from '../../base/errors.ts';
 import { sleepOrThrow } from '../../base/sleep.ts';
-import { formerLockName, lockName } from './lock-name.ts';
+import { formerLockName, lockName } from '../../database/lock-name.ts';
 
 /** The lock's holder, as far as the account may see it. */
 export interface LockHolder {

@@ -114,6 +114,9 @@ export class SimulatedDatabase implements BackupServer {
     };
   }
 
+  readonly omitted: BackupServer['omitted'] = async () => [];
+  readonly isMigrating: BackupServer['isMigrating'] = async () => false;
+  readonly digest = notSimulated;
   readonly readEvents = notSimulated;
   readonly stage = notSimulated;
   readonly commit = notSimulated;

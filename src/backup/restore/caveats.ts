@@ -1,0 +1,45 @@
+/** What a restored database has that its user must hear of. */
+import { printable } from '../../base/format.ts';
+import type { ServerSession } from '../../database/server/server-session.ts';
+import type { DependentStatement } from '../archive/dependent-statements.ts';
+import type { RestorePlan } from './plan-restore.ts';
+import type { RestoredServer } from './restore-aside.ts';
+import type { Work } from './work.ts';
+
+export interface Caveats {
+  /** The replayed statements that may have stored other values than they once did. */
+  readonly inexact?: readonly DependentStatement[] | undefined;
+  /** The XA transactions that were prepared and not decided at that point, each as SQL names it. */
+  readonly prepared?: readonly string[] | undefined;
+}
+
+/** Call it before the live database changes, because it warns of what the plan has not foreseen. */
+export async function caveatsOf(
+  { session, dependent }: RestoredServer,
+  plan: RestorePlan,
+  { warn }: Work,
+): Promise<Caveats> {
+  for (const { gtid, table, reason } of dependent)
+    if (plan.inexact?.statements.some((known) => known.gtid === gtid) !== true)
+      warn(
+        `the older base backup needs the transaction ${gtid}, which may give the table ${printable(table)} other values, because ${reason}`,
+      );
+  const prepared = await preparedTransactions(session);
+  return {
+    inexact: dependent.length === 0 ? undefined : dependent,
+    prepared: prepared.length === 0 ? undefined : prepared,
+  };
+}
+
+/** An id is any bytes, so only hex is safe in SQL and in a shell. */
+async function preparedTransactions(session: ServerSession): Promise<string[]> {
+  await session.run('SET character_set_results = binary');
+  const rows = await session
+    .rows('XA RECOVER')
+    .finally(() => session.run('SET character_set_results = utf8mb4'));
+  return rows.map(({ formatID, gtrid_length: length, data }) => {
+    const id = Buffer.from(data as string);
+    const hex = (part: Buffer): string => `X'${part.toString('hex')}'`;
+    return [hex(id.subarray(0, Number(length))), hex(id.subarray(Number(length))), String(formatID)].join();
+  });
+}

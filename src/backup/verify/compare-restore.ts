@@ -1,0 +1,126 @@
+/** Compares a restored server with the digest of the live database at the same position. */
+import { OperationError } from '../../base/errors.ts';
+import { printable } from '../../base/format.ts';
+import { hasSnapshot, portableDefinition, type DigestLine } from '../../database/backup/live-digest.ts';
+import type { OmittedTable } from '../../database/backup/omitted-tables.ts';
+import { checksumOf, COMPARING_SESSION, isSameChecksum } from '../../database/compare/checksums.ts';
+import type { ComparedTable, ListedTable } from '../../database/compare/compared-table.ts';
+import { describeRange, type KeyRange } from '../../database/compare/key-range.ts';
+import {
+  describeTable,
+  differingObjects,
+  listTables,
+  objectDefinitions,
+} from '../../database/compare/read-objects.ts';
+import type { ServerSession } from '../../database/server/server-session.ts';
+import type { Work } from '../restore/work.ts';
+import type { Finding } from './judge-findings.ts';
+
+export interface Comparison {
+  readonly rows: number;
+  /** At most one for each object. */
+  readonly findings: readonly Finding[];
+  readonly omitted: readonly OmittedTable[];
+}
+
+type Line<Kind extends DigestLine['kind']> = Extract<DigestLine, { kind: Kind }>;
+
+/** This many differing ranges of a table are named. */
+const MOST_RANGES = 5;
+
+export async function compareRestore(
+  session: ServerSession,
+  lines: AsyncIterable<DigestLine>,
+  work: Work,
+): Promise<Comparison> {
+  await session.run(COMPARING_SESSION);
+  const comparer = new Comparer(session, work);
+  for await (const line of lines) {
+    work.signal.throwIfAborted();
+    if (line.kind === 'start') await comparer.start(line);
+    else if (line.kind === 'table') await comparer.table(line);
+    else if (line.kind === 'range') await comparer.range(line);
+    else if (line.kind === 'changed') comparer.changed(line);
+  }
+  return { rows: comparer.rows, findings: [...comparer.findings.values()], omitted: comparer.omitted };
+}
+
+function objectOf({ kind, name }: ListedTable): string {
+  return `${kind === 'sequence' ? 'sequence' : 'table'} ${name}`;
+}
+
+class Comparer {
+  rows = 0;
+  omitted: readonly OmittedTable[] = [];
+  readonly findings = new Map<string, Finding>();
+  readonly #session: ServerSession;
+  readonly #work: Work;
+  #restored = new Map<string, ListedTable>();
+  /** The table whose ranges come next, unless its definition differs, and the ranges in which it has differed. */
+  #current: ComparedTable | undefined;
+  #differing: KeyRange[] = [];
+  #isInDifference = false;
+
+  constructor(session: ServerSession, work: Work) {
+    [this.#session, this.#work] = [session, work];
+  }
+
+  async start({ tables, objects, omitted }: Line<'start'>): Promise<void> {
+    const { database } = this.#work.installation.settings;
+    const restored = await listTables(this.#session, database);
+    [this.#restored, this.omitted] = [new Map(restored.map((table) => [table.name, table])), omitted];
+    const named = (list: readonly ListedTable[]): [string, string][] =>
+      list
+        .filter(({ name }) => omitted.every(({ table }) => table !== name))
+        .map((table) => [objectOf(table), '']);
+    const live = new Map([...objects, ...named(tables)]);
+    const own = new Map([...(await objectDefinitions(this.#session, database)), ...named(restored)]);
+    for (const object of differingObjects(live, own)) {
+      const detail = own.has(object)
+        ? live.has(object)
+          ? 'has another definition'
+          : 'is only in the restore'
+        : 'is missing from the restore';
+      this.findings.set(object, { kind: 'definition', object, detail });
+    }
+  }
+
+  async table({ table, definition }: Line<'table'>): Promise<void> {
+    const [object, own] = [objectOf(table), this.#restored.get(table.name)];
+    [this.#current, this.#differing, this.#isInDifference] = [undefined, [], false];
+    if (own === undefined || this.findings.has(object)) return;
+    this.#work.progress(`comparing the table ${printable(table.name)}`);
+    if ((await portableDefinition(this.#session, own)) === definition)
+      this.#current = await describeTable(this.#session, own);
+    else this.findings.set(object, { kind: 'definition', object, detail: 'has another definition' });
+  }
+
+  async range({ range, ...live }: Line<'range'>): Promise<void> {
+    const table = this.#current;
+    if (table === undefined || this.#differing.length > MOST_RANGES) return;
+    this.rows += live.rows;
+    // A live table whose key was changed meanwhile has ranges that do not fit.
+    const own = await checksumOf(this.#session, table, range).catch((error: unknown) => {
+      if (!(error instanceof OperationError)) throw error;
+    });
+    const joins = this.#isInDifference;
+    this.#isInDifference = own === undefined || !isSameChecksum(own, live);
+    if (!this.#isInDifference) return;
+    this.#differing.push(joins ? { after: this.#differing.pop()?.after, until: range.until } : range);
+    const ranges = this.#differing.map((one, index) =>
+      index < MOST_RANGES ? describeRange(table.key, one) : 'and more',
+    );
+    const [object, isSequence] = [objectOf(table), table.kind === 'sequence'];
+    this.findings.set(object, {
+      kind: isSequence ? 'sequence' : hasSnapshot(table) ? 'rows' : 'unlocked rows',
+      object,
+      table: table.name,
+      detail: isSequence ? 'has another next value' : `has other rows: ${ranges.join('; ')}`,
+    });
+  }
+
+  changed({ name }: Line<'changed'>): void {
+    const object = `table ${name}`;
+    this.findings.set(object, { kind: 'changed', object, detail: 'was replaced' });
+  }
+}

@@ -1,0 +1,117 @@
+/** Gets the digest of the live database, and finds its position in the archive. It is kept in a file, so memory does not grow with it. */
+import { createReadStream, createWriteStream } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { pipeline } from 'node:stream/promises';
+import { messageOf, OperationError } from '../../base/errors.ts';
+import { printable } from '../../base/format.ts';
+import type { BackupServer } from '../../database/backup/backup-server.ts';
+import type { DigestLine } from '../../database/backup/live-digest.ts';
+import type { Archive } from '../archive/archive.ts';
+import type { Point } from '../archive/format.ts';
+import { endOf, History, type Route } from '../archive/history.ts';
+import { askBackupProcess } from '../archiver/control.ts';
+import { isSuspect } from '../archiver/owed-base.ts';
+import { withProgress } from '../archiver/show-progress.ts';
+import type { Work } from '../restore/work.ts';
+
+export interface LiveDigest {
+  readonly file: string;
+  /** The way to the digest's position. */
+  readonly route: Route;
+  /** That position, and the database's when the digest had ended. */
+  readonly start: Point;
+  readonly end: Point;
+}
+
+/** The live database gave no digest, which says nothing about the archive. */
+export class NoDigest extends OperationError {
+  /** Another attempt may work. */
+  readonly isPassing: boolean;
+
+  constructor(message: string, isPassing = false) {
+    super(message);
+    this.isPassing = isPassing;
+  }
+}
+
+/** @throws NoDigest */
+export async function fetchDigest(archive: Archive, file: string, work: Work): Promise<LiveDigest> {
+  const { installation, signal } = work;
+  try {
+    const { head, bases } = await flushed(archive, work);
+    // Without a newer base backup, a difference would be one that is known, and is about to end.
+    if (bases.at(-1)?.segment !== head.segment || isSuspect(head.totals, bases.at(-1)))
+      await withProgress(askBackupProcess(installation.socket, 'takeBase', signal), work);
+    const [first, last] = await download(await primaryOf(work), file, work);
+    const history = await flushed(archive, work);
+    const [start, end] = [
+      await pointOf(history, first, head.segment),
+      await pointOf(history, last, head.segment),
+    ];
+    const [route] = await history.routes(start);
+    if (route === undefined) throw new NoDigest('no base backup is older than its position', true);
+    return { file, route, start, end };
+  } catch (error) {
+    signal.throwIfAborted();
+    throw error instanceof NoDigest ? error : new NoDigest(messageOf(error));
+  }
+}
+
+/** Only a backup process that follows the live database into this archive can flush. */
+async function flushed(archive: Archive, { installation, signal }: Work): Promise<History> {
+  await askBackupProcess(installation.socket, 'flush', signal);
+  return History.read(archive, () => undefined);
+}
+
+async function primaryOf({ installation }: Work): Promise<BackupServer> {
+  for (const server of await installation.servers())
+    if ((await server.describe().catch(() => undefined))?.sequence !== undefined) return server;
+  throw new NoDigest('no primary of the database responds', true);
+}
+
+/** @returns the sequence numbers at its start and at its end */
+async function download(primary: BackupServer, file: string, work: Work): Promise<[number, number]> {
+  const { installation, progress, signal } = work;
+  const over = new AbortController();
+  const sequences: number[] = [];
+  try {
+    const input = await primary.digest(
+      { database: installation.settings.database },
+      AbortSignal.any([signal, over.signal]),
+    );
+    const watched = async function* (): AsyncGenerator<string, void> {
+      for await (const text of createInterface({ input })) {
+        const line = JSON.parse(text) as DigestLine;
+        if (line.kind === 'failure') throw new Error(line.problem);
+        if (line.kind === 'table') progress(`reading the live table ${printable(line.table.name)}`);
+        if ('sequence' in line) sequences.push(line.sequence);
+        yield `${text}\n`;
+      }
+    };
+    await pipeline(watched, createWriteStream(file, { mode: 0o600 }));
+  } catch (error) {
+    throw new NoDigest(`${primary.id} could not be read: ${messageOf(error)}`, true);
+  } finally {
+    over.abort();
+  }
+  const [first, last] = sequences;
+  if (first === undefined || last === undefined)
+    throw new NoDigest(`${primary.id} stopped while it was read`, true);
+  return [first, last];
+}
+
+async function pointOf(history: History, sequence: number, segment: number): Promise<Point> {
+  const [entry] = await history.entriesWith(sequence);
+  if (entry?.segment !== segment)
+    throw new NoDigest("the archive does not have the live database's position", true);
+  return { ...endOf(entry), sequence };
+}
+
+export async function* linesOf({ file }: Pick<LiveDigest, 'file'>): AsyncGenerator<DigestLine, void> {
+  const input = createReadStream(file);
+  try {
+    for await (const text of createInterface({ input })) yield JSON.parse(text) as DigestLine;
+  } finally {
+    input.destroy();
+  }
+}

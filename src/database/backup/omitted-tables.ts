@@ -1,0 +1,55 @@
+/** Finds the tables that a restore cannot bring back as they are. */
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { hexText } from '../accounts.ts';
+import type { ServerSession } from '../server/server-session.ts';
+
+export interface OmittedTable {
+  readonly table: string;
+  readonly cause: 'memory' | 'galera' | 'directory';
+}
+
+/** A table with the name that its files begin with, as `DATABASE.TABLE`. */
+export type OmittedFiles = OmittedTable & { readonly files: string };
+
+/** It reads only definition files, because opening a MEMORY table can write a TRUNCATE to the binary log. */
+export async function readOmittedTables(
+  session: ServerSession,
+  data: string,
+  database: string,
+): Promise<OmittedFiles[]> {
+  const tables = await session.rows(
+    `SELECT TABLE_NAME AS name, ENGINE AS engine, ${fileName('TABLE_SCHEMA')} AS folder, ${fileName('TABLE_NAME')} AS file
+     FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${hexText(database)} AND ENGINE <> 'InnoDB' ORDER BY 1`,
+  );
+  const [first] = tables;
+  if (first === undefined) return [];
+  const isGalera = (await session.rows("SHOW GLOBAL VARIABLES LIKE 'wsrep_on'"))[0]?.['Value'] === 'ON';
+  const links = (await readdir(join(data, String(first['folder'])), { withFileTypes: true }))
+    .filter((entry) => entry.isSymbolicLink())
+    .map(({ name }) => name.split(/[#.]/)[0]);
+  const causeOf = (engine: string, file: string): OmittedTable['cause'] | undefined => {
+    if (engine === 'MEMORY') return 'memory';
+    // mariadb-backup fails altogether on an Aria file behind a link.
+    if (engine === 'Aria' && links.includes(file)) return 'directory';
+    return isGalera ? 'galera' : undefined;
+  };
+  return tables.flatMap(({ name, engine, folder, file }) => {
+    const cause = causeOf(String(engine), String(file));
+    return cause === undefined ? [] : [{ table: String(name), cause, files: `${folder}.${file}` }];
+  });
+}
+
+function fileName(column: string): string {
+  return `CONVERT(CAST(CONVERT(${column} USING filename) AS BINARY) USING ascii)`;
+}
+
+/** Returns the arguments with which mariadb-backup skips the tables that it cannot copy. Pure. */
+export function exclusionArguments(database: string, tables: readonly OmittedFiles[]): string[] {
+  // It matches some files by the table's name and others by their own, and splits the list at commas.
+  const patterns = tables
+    .filter(({ cause }) => cause === 'directory')
+    .flatMap(({ table, files }) => [`${database}.${table}`, files])
+    .map((name) => `^${Buffer.from(name).toString('hex').replaceAll(/../g, '\\x$&')}(#.*)?$`);
+  return patterns.length === 0 ? [] : [`--tables-exclude=${patterns.join()}`];
+}
