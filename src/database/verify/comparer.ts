@@ -9,7 +9,7 @@ import { hexText } from '../accounts.ts';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { DatabaseLease } from '../cluster/lease.ts';
 import type { Agreement } from '../cluster/switchover-gate.ts';
-import { lockName } from '../migration-lock-name.ts';
+import { lockName } from '../lock-name.ts';
 import { NO_COMPARISON, type ComparisonRecord } from './comparison-record.ts';
 import type { ComparisonState } from './comparison-state.ts';
 import { progressText } from './comparison-text.ts';
