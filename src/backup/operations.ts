@@ -24,6 +24,7 @@ import { openScratch, restoreAside } from './restore/restore-aside.ts';
 import { restoreTable, type RestoredTable, type TableRequest } from './restore/restore-table.ts';
 import { runRestore } from './restore/run-restore.ts';
 import type { Work } from './restore/work.ts';
+import { compareDrill } from './verify/compare-drill.ts';
 import type { VerifyResult } from './verify/describe-verification.ts';
 import { verifyArchive } from './verify/verify.ts';
 import { planVolumes, snapshotPresent, type VolumesPlan } from './volumes/plan-volumes.ts';
@@ -114,6 +115,8 @@ export const OPERATIONS = {
     const restored = await explainingDamage(restoreTable(history, request, work), archive, work);
     return restored.inexact === undefined ? restored.rows : restored;
   },
+
+  compareDrill,
 
   /** Returns the ids that the drill's table had at a point. */
   async drillRows({ plan }: { readonly plan: RestorePlan }, work: Work): Promise<number[]> {

@@ -1,6 +1,11 @@
 /** `holdfast drill` injects a fault into a running application under load, and shows whether anything was lost. */
 import { EXIT_FAILED, UserError } from '../base/errors.ts';
 import { duration, timeText } from '../base/format.ts';
+import {
+  cleanUpDivergence,
+  DIVERGENCE_DRILL,
+  runDivergenceDrill,
+} from '../drill/divergence/divergence-drill.ts';
 import type { Drill } from '../drill/drills.ts';
 import { hasPassed, jsonReport, textReport } from '../drill/report.ts';
 import { RESTORE_DRILL, runRestoreDrill } from '../drill/restore-drill.ts';
@@ -16,6 +21,8 @@ export interface DrillOptions extends CommonOptions, LoadTestOptions {
   readonly releaseNode?: string;
   /** `SERVICE=IMAGE`: restores an image. This is the undo command of `bad-release`. */
   readonly takeBack?: string;
+  /** Removes what `divergence` has left. This is its undo command. */
+  readonly cleanUp?: boolean;
   /** Only lists the drills. */
   readonly list?: boolean;
   /** How long the load runs before the fault and after the recovery, such as `5s`. */
@@ -36,8 +43,11 @@ export async function drill(
   if (options.takeBack !== undefined)
     return (await clusterUndo()).restoreImage(target, options.takeBack).then(() => 0);
   const all = availableDrills(target);
-  if (options.list === true) return list([...all, RESTORE_DRILL], options, context);
+  if (options.list === true) return list([...all, RESTORE_DRILL, DIVERGENCE_DRILL], options, context);
   if (name === RESTORE_DRILL.name) return restoreDrill(options, context);
+  if (name === DIVERGENCE_DRILL.name) return divergenceDrill(options, context);
+  if (options.cleanUp === true)
+    throw new UserError(`--clean-up is only for the drill ${DIVERGENCE_DRILL.name}`);
   const { shown, skipped } = await runDrills(target, drillsOf(all, name), {
     ...options,
     calm: durationOf('--calm', options.calm),
@@ -67,10 +77,28 @@ async function restoreDrill(options: DrillOptions, context: CommandContext): Pro
   return passed ? 0 : EXIT_FAILED;
 }
 
+async function divergenceDrill(options: DrillOptions, context: CommandContext): Promise<number> {
+  using progress = new StepProgress(context);
+  const target = progress.targetOf(options);
+  if (options.cleanUp === true) return await cleanUpDivergence(target).then(() => 0);
+  const report = await runDivergenceDrill(target, progress.show);
+  progress.pause();
+  const { name, passed, found, notShown, wrong } = report;
+  const lines = [
+    ...found.map((text) => `  found      ${text}`),
+    ...notShown.map((text) => `  not shown  ${text}`),
+    ...wrong.map((text) => `  ✘ ${text}`),
+    `${passed ? 'PASS' : 'FAIL'}  ${name}`,
+  ];
+  if (options.json === true) printJson(context, { passed, drills: [report], skipped: [] });
+  else print(context, lines.join('\n'));
+  return passed ? 0 : EXIT_FAILED;
+}
+
 function drillsOf(all: readonly Drill[], name: string | undefined): readonly Drill[] {
   const found = all.filter((drill) => drill.name === name || name === ALL);
   if (found.length > 0) return found;
-  const names = [...all.map(({ name }) => name), RESTORE_DRILL.name, ALL].join(', ');
+  const names = [...all.map(({ name }) => name), RESTORE_DRILL.name, DIVERGENCE_DRILL.name, ALL].join(', ');
   throw new UserError(
     name === undefined ? `which drill? ${names}` : `there is no drill "${name}"; there are ${names}`,
   );

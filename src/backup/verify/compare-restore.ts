@@ -30,14 +30,15 @@ const MOST_RANGES = 5;
 
 export async function compareRestore(
   session: ServerSession,
-  lines: AsyncIterable<DigestLine>,
+  lines: AsyncIterable<DigestLine> | Iterable<DigestLine>,
   work: Work,
+  database = work.installation.settings.database,
 ): Promise<Comparison> {
   await session.run(COMPARING_SESSION);
   const comparer = new Comparer(session, work);
   for await (const line of lines) {
     work.signal.throwIfAborted();
-    if (line.kind === 'start') await comparer.start(line);
+    if (line.kind === 'start') await comparer.start(line, database);
     else if (line.kind === 'table') await comparer.table(line);
     else if (line.kind === 'range') await comparer.range(line);
     else if (line.kind === 'changed') comparer.changed(line);
@@ -65,8 +66,7 @@ class Comparer {
     [this.#session, this.#work] = [session, work];
   }
 
-  async start({ tables, objects, omitted }: Line<'start'>): Promise<void> {
-    const { database } = this.#work.installation.settings;
+  async start({ tables, objects, omitted }: Line<'start'>, database: string): Promise<void> {
     const restored = await listTables(this.#session, database);
     [this.#restored, this.omitted] = [new Map(restored.map((table) => [table.name, table])), omitted];
     const named = (list: readonly ListedTable[]): [string, string][] =>

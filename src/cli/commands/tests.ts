@@ -54,6 +54,7 @@ export function addTests(add: AddCommand): void {
     .addOption(recordedHost())
     .option('--calm <time>', 'how long the load runs before the fault and after the recovery', '5s')
     .option('--yes', YES)
+    .option('--clean-up', 'with divergence: only remove what an earlier run has left')
     .addOption(new Option('--release-node <name>', 'undo the drain of a node').hideHelp())
     .addOption(new Option('--take-back <service=image>', 'undo a bad release').hideHelp());
 }

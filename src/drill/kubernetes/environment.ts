@@ -12,6 +12,7 @@ import type { DrillLoad } from '../timeline.ts';
 import { DRILL_WARNING, forDrills } from '../scenario.ts';
 import { unlessInterrupted, type Writes } from '../writes.ts';
 import { clusterFault } from './faults.ts';
+import { undoFlags } from './undo-flags.ts';
 
 /** The interval at which the request to stop the load is repeated, in ms. */
 const ENOUGH_PAUSE = 1_000;
@@ -41,15 +42,6 @@ export async function withEnvironment<Result>(
       }),
     });
   });
-}
-
-/** Returns the flags with which an undo command finds the same application. */
-function undoFlags({ app, context, namespace, values = [] }: Target): string[] {
-  const given = Object.entries({ '--app': app, '--context': context, '--namespace': namespace });
-  return [
-    ...given.flatMap(([name, value]) => (value === undefined ? [] : [name, value])),
-    ...values.flatMap((file) => ['--values', file]),
-  ];
 }
 
 interface Going {

@@ -36,7 +36,8 @@ const advice: Readonly<Record<Cause, string>> = {
     'create a new table WITH SYSTEM VERSIONING, fill it with INSERT … SELECT, and swap the two with RENAME TABLE; or allow it',
   fraction:
     'add the column with a constant default or NULL, fill it with UPDATE or a backfill, and then set its default and NOT NULL',
-  setting: 'leave the setting as it is: name the engine and the character set in the statement, and convert times with UPDATE',
+  setting:
+    'leave the setting as it is: name the engine and the character set in the statement, and convert times with UPDATE',
   tablespace: 'load the rows with INSERT, or with `holdfast database import`',
 };
 

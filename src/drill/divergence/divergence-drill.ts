@@ -1,0 +1,180 @@
+/**
+ * Proves that a row which differs is found: on one server by the comparison of `database verify`, and in a restore by that of
+ * `backup verify`. It changes only a table of its own, and needs no virtual users.
+ */
+import { hasSeveralServers } from '../../app/several-servers.ts';
+import { DIVERGING, SECRET_CHANGE } from '../../backup/drill-table.ts';
+import { OperationError, UserError } from '../../base/errors.ts';
+import type { AppClient, Target } from '../../client/app-client.ts';
+import type { ShowProgress } from '../../client/backup/backup-access.ts';
+import { connect, onPlatform } from '../../client/connect.ts';
+import { databaseHealth, type DatabaseHealth } from '../../client/database/health.ts';
+import { verifyServers } from '../../client/database/verify.ts';
+import { targetFlags } from '../../client/problems.ts';
+import { DRILL_SCHEMA } from '../../database/accounts.ts';
+import type { ComparisonStatus } from '../../database/verify/comparison-status.ts';
+import { comparisonSentence, isDiffering, progressText } from '../../database/verify/comparison-text.ts';
+import { connect as connectDatabase, disconnect } from '../../migration/connection/connect.ts';
+import type { MemberStatus } from '../../platform/status.ts';
+import { registerUndo, withUndo } from '../faults/undo.ts';
+import { requireFreeSchema } from '../writes.ts';
+import { judgeArchive, judgeServers, ownDifferences, type Judgement } from './judge.ts';
+
+export const DIVERGENCE_DRILL = {
+  name: 'divergence',
+  does: 'secretly changes a row in a table of its own on one server, and compares the servers and a restore; `all` leaves it out',
+  noticed: 'nothing; that server counts as differing for a moment, and the restore uses CPU and disk space',
+} as const;
+
+export interface DivergenceReport extends Judgement {
+  readonly name: string;
+  readonly passed: boolean;
+  /** The parts that the application has nothing for, each with the reason. */
+  readonly notShown: readonly string[];
+}
+
+/** What a platform provides below `AppClient`. */
+export interface ServerAccess {
+  /** The flags with which an undo command finds the same application. */
+  readonly options: readonly string[];
+  /** Runs statements as the administrator, on one connection to that server itself. */
+  asAdministrator(server: MemberStatus, statements: readonly string[]): Promise<void>;
+}
+
+interface Drilled {
+  readonly client: AppClient;
+  readonly target: Target;
+  readonly progress: ShowProgress;
+}
+
+const CREATE = `CREATE OR REPLACE TABLE ${DIVERGING.table} (id INT PRIMARY KEY, balance DECIMAL(12, 2)) ENGINE = InnoDB`;
+/** Neither the binary log nor Galera passes on what this session writes. */
+const SECRETLY = 'SET SESSION sql_log_bin = 0, wsrep_on = OFF';
+
+export async function runDivergenceDrill(target: Target, progress: ShowProgress): Promise<DivergenceReport> {
+  const client = await connect(target);
+  const drilled = { client, target, progress };
+  const victim = victimOf(await databaseHealth(client, target.interrupted), targetFlags(target));
+  const hasBackups = (await client.status())?.backup !== undefined;
+  if (victim === undefined && !hasBackups)
+    throw new UserError(
+      'there is nothing to compare: the drill needs topology replication or galera, or backups',
+    );
+  const { serverAccess } = await onPlatform(target, {
+    machine: () => import('../machine/server-access.ts'),
+    cluster: () => import('../kubernetes/server-access.ts'),
+  });
+  const servers = await serverAccess(target);
+  const judgements: Judgement[] = [];
+  const work = async (): Promise<undefined> => {
+    const rows = `INSERT INTO ${DIVERGING.table} SELECT seq, seq FROM ${DRILL_SCHEMA}.seq_1_to_${DIVERGING.rows}`;
+    await asMigrator(drilled, [`CREATE OR REPLACE DATABASE ${DRILL_SCHEMA}`, CREATE, rows]);
+    if (hasBackups) judgements.push(await inArchive(drilled));
+    if (victim !== undefined) judgements.push(await onServer(drilled, victim, servers));
+    progress("removing the drill's table");
+    return undefined;
+  };
+  const undo = registerUndo(['drill', DIVERGENCE_DRILL.name, '--clean-up', ...servers.options], target.env);
+  const left = await withUndo(
+    undo,
+    work,
+    `the schema ${DRILL_SCHEMA} could not be removed. To try again: holdfast drill divergence --clean-up${targetFlags(target)}`,
+  );
+  const wrong = [...judgements.flatMap((one) => one.wrong), ...(left === undefined ? [] : [left])];
+  return {
+    name: DIVERGENCE_DRILL.name,
+    passed: wrong.length === 0,
+    found: judgements.flatMap((one) => one.found),
+    wrong,
+    notShown: [
+      ...(victim === undefined ? ['a server that differs, because Holdfast runs no second one'] : []),
+      ...(hasBackups ? [] : ['a restore that differs, because there are no backups']),
+    ],
+  };
+}
+
+/** Prefers a server that would not take over. Returns undefined without several servers. */
+function victimOf({ database, lease }: DatabaseHealth, flags: string): MemberStatus | undefined {
+  if (!hasSeveralServers(database)) return undefined;
+  const { members = [], comparison } = database;
+  if (comparison !== undefined && isDiffering(comparison))
+    throw new UserError(`the drill needs servers that are equal. ${comparisonSentence(comparison, flags)}`);
+  const others = members.filter(({ id }) => id !== lease?.primary);
+  if (others.length === 0 || members.some(({ state }) => state !== 'ready'))
+    throw new UserError(`the drill needs every server to be ready. See: holdfast database status${flags}`);
+  return others.find(({ id }) => id !== lease?.standby?.id) ?? others[0];
+}
+
+async function inArchive({ client, progress }: Drilled): Promise<Judgement> {
+  const backup = await client.backup();
+  // A commit gets the time at which the backup process sees it, so the second call returns a time after all of them.
+  await backup.run('flush', {});
+  const plan = await backup.run(
+    'plan',
+    { target: { kind: 'time', time: await backup.run('flush', {}) } },
+    progress,
+  );
+  return judgeArchive(await backup.run('compareDrill', { plan }, progress));
+}
+
+async function onServer(drilled: Drilled, victim: MemberStatus, servers: ServerAccess): Promise<Judgement> {
+  // A difference in a table that has never been compared would count as a schema change's, and start a re-clone.
+  const before = await compareUntil(drilled, isSettled);
+  if (before.state !== 'equal' && !isSettled(before))
+    throw new OperationError(
+      `the drill needs servers that are equal. ${comparisonSentence(before, targetFlags(drilled.target))}`,
+    );
+  await servers.asAdministrator(victim, [SECRETLY, SECRET_CHANGE]);
+  const { differences } = await compareUntil(
+    drilled,
+    (status) => ownDifferences(status.differences).length > 0,
+  );
+  return judgeServers(differences, victim.id);
+}
+
+/** Removes the drill's schema, and makes the primary forget the difference in it. It is safe to run at any time. */
+export async function cleanUpDivergence(target: Target): Promise<void> {
+  const client = await connect(target);
+  const drilled = { client, target, progress: () => undefined };
+  if (hasSeveralServers((await databaseHealth(client, target.interrupted)).database)) {
+    // The difference of a dropped table would stand until all tables are compared, while a new table is compared at once.
+    await asMigrator(drilled, [`CREATE DATABASE IF NOT EXISTS ${DRILL_SCHEMA}`, CREATE]);
+    await compareUntil(drilled, isSettled);
+  }
+  await asMigrator(drilled, [`DROP DATABASE IF EXISTS ${DRILL_SCHEMA}`]);
+}
+
+/** The primary looks for schema changes before it takes a request, so by then `unverified` covers the drill's table. */
+function isSettled({ progress, unverified, differences }: ComparisonStatus): boolean {
+  return (
+    progress?.reason === 'request' && unverified === undefined && ownDifferences(differences).length === 0
+  );
+}
+
+/** Runs `database verify`, and stops it early, so that it does not read all of a large database. */
+async function compareUntil(
+  { client, target, progress }: Drilled,
+  isEnough: (status: ComparisonStatus) => boolean,
+): Promise<ComparisonStatus> {
+  const enough = new AbortController();
+  let last: ComparisonStatus | undefined;
+  const onProgress = (status: ComparisonStatus): void => {
+    if (status.progress !== undefined) progress(`comparing: ${progressText(status.progress)}`);
+    if (!isEnough(status)) return;
+    last = status;
+    enough.abort();
+  };
+  const signal = AbortSignal.any([target.interrupted, enough.signal]);
+  return verifyServers(client, { repair: false, onProgress }, signal).catch((error: unknown) => {
+    if (last === undefined) throw error;
+    return last;
+  });
+}
+
+async function asMigrator({ client, target }: Drilled, statements: readonly string[]): Promise<void> {
+  await using access = await (await client.database()).access();
+  requireFreeSchema(access.url);
+  const database = await connectDatabase(access.url, target.interrupted);
+  await using _ = { [Symbol.asyncDispose]: () => disconnect(database) };
+  for (const sql of statements) await database.connection.query(sql);
+}
