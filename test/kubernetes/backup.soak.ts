@@ -127,6 +127,7 @@ describe('backups on a cluster', () => {
       await shop.untilExit(0, 'database', 'status');
       await shop.sql('INSERT INTO orders VALUES (3)');
       await shop.must('drill', 'restore');
+      await shop.must('drill', 'divergence');
       await shop.must('backup', 'verify');
     });
 

@@ -208,6 +208,12 @@ describe('capacity and drill on a cluster', () => {
       await app.apply(({ database }) => (database['topology'] = 'replication'));
       await app.quiet();
     });
+    it('a row that is changed on one server is found, and then forgotten', async () => {
+      const { code, stdout, stderr } = await run('drill', 'divergence');
+      assert.equal(code, 0, stdout + stderr);
+      assert.match(stdout, /differs from the primary in the rows of holdfast_drill\.diverging, id /);
+      assert.doesNotMatch((await run('database', 'status')).stdout, /differs/);
+    });
     (['kill-primary', 'freeze-primary', 'fill-disk', 'kill-servers', 'lose-disk'] as const).forEach(
       losesNothing,
     );

@@ -35,6 +35,11 @@ const keywords = setOf(`${statementTime} ${syntax}`);
 
 /** These mean the same with and without parentheses, at least in some sql_mode. */
 const bareFunctions = setOf('CURRENT_USER CURRENT_ROLE SESSION_USER SYSDATE ROWNUM REGEXP RLIKE');
+const symbols: ReadonlyMap<string, string> = new Map([
+  ['@', 'reads a variable'],
+  ['/', 'divides, with the precision that div_precision_increment sets'],
+  ['{', 'has an ODBC escape'],
+]);
 const number = /^(?:\d+(?:E\d*)?|0X[\dA-F]+|0B[01]+)$/;
 /** A character set or a base before a literal, as in `_utf8mb4'a'` and `b'0'`. */
 const introducer = /^(?:_\w+|[BNX])$/;
@@ -69,16 +74,13 @@ interface Neighbours {
 
 function partOf(term: Term, neighbours: Neighbours, reading: Reading): string | undefined {
   const { key, text } = term;
-  if (key === '@') return 'reads a variable';
-  if (key === '/') return 'divides, with the precision that div_precision_increment sets';
-  if (key === '{') return 'has an ODBC escape';
-  const isName = /^[\w$`"\u0080-\uFFFF]/.test(text);
-  if (isName && (neighbours.after === '(' || bareFunctions.has(key))) {
+  if (!/^[\w$`"\u0080-\uFFFF]/.test(text)) return symbols.get(key);
+  if (neighbours.after === '(' || bareFunctions.has(key)) {
     return functions.has(key) && neighbours.before !== '.'
       ? undefined
       : `calls ${nameOf(term).toUpperCase()}()`;
   }
-  return isName && !reading.mayReadColumns ? readName(term, neighbours) : undefined;
+  return reading.mayReadColumns ? undefined : readName(term, neighbours);
 }
 
 function readName(term: Term, { before, after }: Neighbours): string | undefined {
