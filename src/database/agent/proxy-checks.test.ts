@@ -29,6 +29,7 @@ test('a check fails for another member, and drains a replica that is behind', as
     acceptsWrites: true,
     proxies: new ProxyRoutes(() => 0),
     coWriter: 'up',
+    differs: false,
     recentState: async () => ({ role: 'replica', applies: true, behind: 5 }),
   };
   const status = async (self: string, path: string, behind?: string): Promise<number> =>
@@ -37,4 +38,6 @@ test('a check fails for another member, and drains a replica that is behind', as
     assert.deepEqual([await status('db-1', path), await status('db-2', path)], [200, 503]);
   assert.equal(await status('db-1', '/replica', '4'), 404);
   assert.equal(member.proxies.count, 1);
+  const check = { path: '/replica', behind: undefined, serverState: STATE, proxy: 'a' };
+  assert.deepEqual(await checkMember({ ...member, differs: true }, 'db-1', check), ['differs', 404]);
 });

@@ -44,6 +44,8 @@ export interface ComparerDependencies extends SurveyDependencies, Omit<Compariso
   readonly schedule: string | undefined;
   readonly keeper: LeaseKeeper;
   readonly isPrimary: () => boolean;
+  /** The member has restarted with another keeper. */
+  readonly isOver: () => boolean;
   readonly log: Log;
 }
 
@@ -71,9 +73,13 @@ export class Comparer {
 
   /** Runs until the epoch is over or the signal is aborted, and never rejects. */
   async run(signal: AbortSignal): Promise<void> {
-    const { keeper, isPrimary, log } = this.#deps;
+    const { keeper, isPrimary, isOver, log } = this.#deps;
     const state = this.#state;
-    for (let { lease } = keeper; lease?.epoch === state.lease.epoch && !signal.aborted; { lease } = keeper) {
+    for (
+      let { lease } = keeper;
+      lease?.epoch === state.lease.epoch && !isOver() && !signal.aborted;
+      { lease } = keeper
+    ) {
       state.lease = lease;
       try {
         if (isPrimary()) await this.#reconcile(signal);

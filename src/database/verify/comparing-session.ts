@@ -1,7 +1,7 @@
 /** A session for comparisons. It connects when it is needed, disconnects when it is idle, and gives way to schema changes. */
 import { sleep } from '../../base/sleep.ts';
 import { processList } from '../cluster/connections.ts';
-import { COMPARING_SESSION } from '../compare/checksum.ts';
+import { COMPARING_SESSION } from '../compare/checksums.ts';
 import { isFatal } from '../server-error.ts';
 import type { ServerRow, ServerSession } from '../server/server-session.ts';
 

@@ -65,12 +65,13 @@ export class MemberComparison {
 
   async #lead(lease: DatabaseLease, topology: SeveralServers, signal: AbortSignal): Promise<void> {
     const { folder, connect, keeper } = this.#deps;
-    const over = new AbortController();
+    const [own, over] = [keeper(), new AbortController()];
     const [locker, probe] = [new ComparingSession(connect), new ComparingSession(connect)];
     const ended = AbortSignal.any([signal, over.signal]);
     this.#comparer = new Comparer(lease, {
       ...this.#deps,
-      keeper: keeper(),
+      keeper: own,
+      isOver: () => keeper() !== own,
       topology,
       own: this.own,
       locker,

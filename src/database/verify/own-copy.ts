@@ -5,7 +5,7 @@ import type { SeveralServers } from '../../app/several-servers.ts';
 import { OperationError } from '../../base/errors.ts';
 import { readIfThere, writeFileSafely } from '../../base/files.ts';
 import { DRILL_SCHEMA, hexText } from '../accounts.ts';
-import { checksumOf, type Checksum } from '../compare/checksum.ts';
+import { checksumOf, type Checksum } from '../compare/checksums.ts';
 import type { ComparedTable } from '../compare/compared-table.ts';
 import { describeTable, listTables, objectDefinitions, tableDefinition } from '../compare/read-objects.ts';
 import { errorNumber } from '../server-error.ts';

@@ -1,7 +1,7 @@
 /** What the primary's agent asks of each server's copy of the data, its own included. No question contains SQL. */
 import * as z from 'zod';
 import { messageOf, OperationError } from '../../base/errors.ts';
-import type { Checksum } from '../compare/checksum.ts';
+import type { Checksum } from '../compare/checksums.ts';
 import { errorNumber } from '../server-error.ts';
 import type { Lineage } from './lineage.ts';
 import type { Marks } from './table-marks.ts';

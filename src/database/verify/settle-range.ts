@@ -3,7 +3,7 @@
  * the range still with a shared lock, until the other server has applied all of its writes.
  */
 import { abortable } from '../../base/abortable.ts';
-import { checksumOf, isSameChecksum } from '../compare/checksum.ts';
+import { checksumOf, isSameChecksum } from '../compare/checksums.ts';
 import { qualifiedName, type ComparedTable } from '../compare/compared-table.ts';
 import type { ComparingSession } from './comparing-session.ts';
 import type { OwnCopy } from './own-copy.ts';

@@ -128,7 +128,9 @@ export class Survey {
     const lineage = this.#lineage;
     const due = ['', ...this.ready].filter((id) => !isDeepStrictEqual(this.#stored.get(id), lineage));
     if (due.length === 0) return;
-    const known = others().flatMap((id) => this.peer(id).marks ?? []);
+    const known = others()
+      .map((id) => this.peer(id).marks)
+      .filter((marks) => marks !== undefined);
     const kept =
       known.length < others().length ? lineage : pruned(lineage, [await own.marks.all(), ...known]);
     if (this.#lineage === lineage) this.#lineage = kept;

@@ -5,7 +5,7 @@
 import type { SeveralServers } from '../../app/several-servers.ts';
 import { defined } from '../../base/defined.ts';
 import { messageOf, OperationError } from '../../base/errors.ts';
-import { firstRange, isSameChecksum, type Checksum } from '../compare/checksum.ts';
+import { firstRange, isSameChecksum, type Checksum } from '../compare/checksums.ts';
 import type { ComparedTable } from '../compare/compared-table.ts';
 import { describeRange, type KeyRange } from '../compare/key-range.ts';
 import type { ComparingSession } from './comparing-session.ts';
