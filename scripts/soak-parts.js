@@ -45,6 +45,12 @@ export const PARTS = {
     'test/backup/volumes.': {},
   },
   'backup-faults': { 'test/backup/troubles.': {}, 'test/backup/fault-model.': {} },
+  'backup-contents': {
+    'test/backup/every-kind.': {},
+    'test/backup/exact-values.': {},
+    'test/backup/verify.': {},
+    'test/backup/compare-volumes.': {},
+  },
   'backup-topologies': { 'test/backup/topologies.': {}, 'test/backup/points.': {} },
   recovery: { 'test/backup/recovery.': {} },
   machine: {

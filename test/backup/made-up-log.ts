@@ -1,4 +1,5 @@
 /** Binary log events and a store in memory, for tests that need no server. */
+import { deflateSync } from 'node:zlib';
 import type { Archive } from '../../src/backup/archive/archive.ts';
 import type { Leg } from '../../src/backup/archive/history.ts';
 import { chainOf, transactionsOf } from '../../src/backup/archive/read-log.ts';
@@ -34,6 +35,20 @@ export function transaction(sequence: number, row: string): Buffer {
     event(19, Buffer.from(`${'\0'.repeat(8)}\x04shop\0\x06orders\0`)),
     event(23, Buffer.from(`${'\0'.repeat(8)}${row}`)),
     event(16, Buffer.alloc(8)),
+  ]);
+}
+
+/** Returns the events of the transaction `0-1-sequence`, which is one statement as text. */
+export function schemaChange(sequence: number, sql: string, isCompressed = false): Buffer {
+  const gtid = Buffer.alloc(19);
+  gtid.writeBigUInt64LE(BigInt(sequence));
+  gtid.writeUInt8(1, 12);
+  const text = isCompressed
+    ? [Buffer.from([0x82, sql.length >> 8, sql.length]), deflateSync(sql)]
+    : [Buffer.from(sql)];
+  return Buffer.concat([
+    event(162, gtid),
+    event(isCompressed ? 165 : 2, Buffer.concat([Buffer.alloc(14), ...text])),
   ]);
 }
 

@@ -1,11 +1,9 @@
 /** One application's story, with a real S3 server and encryption: mistakes, restores, and the loss of its machine. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { mkdir, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { promisify } from 'node:util';
 import type { AppFolder } from '../support/app-folder.ts';
 import { write } from '../support/database-sql.ts';
 import { soak } from '../support/soak.ts';
@@ -23,6 +21,7 @@ import {
   loseMachine,
   must,
   order,
+  restoreByHand,
   start,
   untilBackup,
 } from './shop.ts';
@@ -136,23 +135,15 @@ describe('an application with backups in S3', () => {
     const stop = await write(app, "INSERT INTO orders VALUES (4, '')", 'SELECT @@last_gtid');
     await order(app, 5);
     await must(app, 'backup', 'list');
-    const commands = /```sh\n([^]*?)```/.exec(readFileSync('docs/backup-format.md', 'utf8'))?.[1];
     const check =
-      "mariadb --no-defaults --socket=socket -Ne 'SELECT GROUP_CONCAT(id) FROM shop.orders; SHUTDOWN'; wait";
-    const cwd = join(app.path, 'by-hand');
-    await mkdir(cwd);
-    const env = {
-      PATH: process.env['PATH'],
-      ARCHIVE: join(s3.folder, 'shop'),
-      KEY: '../key.txt',
-      STOP: stop,
-    };
-    const { stdout } = await promisify(execFile)(
-      'bash',
-      ['-c', `trap 'kill $(jobs -p)' ERR\n${commands}${check}`],
-      { cwd, env },
-    );
-    assert.equal(stdout.trim(), '1,2,3,4');
+      "mariadb --no-defaults --socket=socket -Ne 'SELECT GROUP_CONCAT(id) FROM shop.orders; SHUTDOWN'";
+    const variables = { ARCHIVE: join(s3.folder, 'shop'), KEY: '../key.txt', STOP: stop };
+    assert.equal(await restoreByHand(app, variables, check), '1,2,3,4');
+  });
+
+  it('equals the live database, with the values that a schema change has computed', async () => {
+    await write(app, 'ALTER TABLE orders ADD token CHAR(36) DEFAULT UUID()');
+    assert.match(await must(app, 'backup', 'verify'), /^Verified: a restore equals the live database/);
   });
 
   it('stores nothing but its notes unencrypted', () => {

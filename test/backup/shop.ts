@@ -1,9 +1,14 @@
 /** A small application with backups, and the steps that its tests share. */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { readdirSync, rmSync, statSync } from 'node:fs';
+import { execFile, execFileSync } from 'node:child_process';
+import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { createConnection } from 'mysql2/promise';
 import type { BackupStatus } from '../../src/backup/report.ts';
+import { connectionOptions } from '../../src/database/connection-url.ts';
+import { lockName } from '../../src/database/lock-name.ts';
 import { errorNumber } from '../../src/database/server-error.ts';
 import { Ledger } from '../../src/ledger/client/index.ts';
 import { until } from '../database/command.ts';
@@ -103,6 +108,35 @@ export async function mark(app: AppFolder): Promise<string> {
   await must(app, 'backup', 'list');
   const { windows } = await json<{ windows: { until: number }[] }>(app, 'backup', 'list');
   return new Date(windows.at(-1)?.until ?? Number.NaN).toISOString();
+}
+
+export async function migratorUrl(app: AppFolder): Promise<string> {
+  return (await must(app, 'database', 'url', '--login', 'migrator')).trim();
+}
+
+/** Keeps the backup process from taking the base backup that it owes, as a long run of migrations does. */
+export async function holdBaseBackups(app: AppFolder): Promise<Disposable> {
+  const connection = await createConnection(connectionOptions(await migratorUrl(app)));
+  connection.on('error', () => undefined);
+  await connection.query('DO GET_LOCK(?, 60)', [lockName('shop')]);
+  return { [Symbol.dispose]: () => connection.destroy() };
+}
+
+/** Runs the first script of the manual and then `afterwards`, which must shut the server down. Returns their output. */
+export async function restoreByHand(
+  app: AppFolder,
+  variables: Readonly<Record<string, string>>,
+  afterwards: string,
+): Promise<string> {
+  const commands = /```sh\n([^]*?)```/.exec(readFileSync('docs/backup-format.md', 'utf8'))?.[1];
+  const cwd = join(app.path, 'by-hand');
+  await mkdir(cwd);
+  const script = `trap 'kill $(jobs -p) 2> /dev/null || true' EXIT\n${commands}${afterwards}; wait`;
+  const { stdout } = await promisify(execFile)('bash', ['-c', script], {
+    cwd,
+    env: { PATH: process.env['PATH'], ...variables },
+  });
+  return stdout.trim();
 }
 
 export async function greetingOf(app: AppFolder): Promise<string> {

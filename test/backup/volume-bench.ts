@@ -109,7 +109,10 @@ export class Bench {
         return content;
       }
     }
-    const volumes: Pick<Volumes, 'open'> = { open: () => reach(new Watched(this.folder)) };
+    const volumes: Pick<Volumes, 'list' | 'open'> = {
+      list: async () => ['files'],
+      open: () => reach(new Watched(this.folder)),
+    };
     const installation = { settings: { volumes: VOLUMES }, volumes } as unknown as Work['installation'];
     this.work = { installation, progress: () => undefined, warn: (text) => this.warnings.push(text), signal };
   }

@@ -100,7 +100,10 @@ describe('an application with volumes and encrypted backups in S3', () => {
       ['data.1', 'uploads'],
     );
     assert.match(await must(app, 'backup', 'status'), /^volumes +\d.* ago$/m);
-    assert.match(await must(app, 'backup', 'verify'), /snapshots are intact, with 2 files/);
+    assert.match(
+      await must(app, 'backup', 'verify'),
+      /^Verified[^]*snapshots are intact, with 2 files, and equal the live volumes\./,
+    );
     const objects = filesBelow(join(s3.folder, 'shop', 'chunks'));
     assert.ok(
       objects.length > 2 &&

@@ -37,8 +37,8 @@ export async function write(app: AppFolder, ...statements: string[]): Promise<st
 }
 
 /** Returns each server's response to the administrator. */
-export async function readAll(app: AppFolder, sql: string): Promise<string[]> {
-  return Promise.all((await membersOf(app)).map(({ address }) => run(app, address, adminUser, [sql])));
+export async function readAll(app: AppFolder, ...statements: string[]): Promise<string[]> {
+  return Promise.all((await membersOf(app)).map(({ address }) => run(app, address, adminUser, statements)));
 }
 
 export async function untilAll(app: AppFolder, sql: string, expected: string): Promise<void> {
