@@ -12,7 +12,6 @@ import { takeOver, unlessForeign } from './archive/take-over.ts';
 import { shownBase, shownWindows, type RestorableWindow } from './archive/windows.ts';
 import { askBackupProcess } from './archiver/control.ts';
 import { withProgress } from './archiver/show-progress.ts';
-import type { SnapshotSummary } from './archiver/volume-keeper.ts';
 import { currentHistory, type FromArchive } from './current-history.ts';
 import { DRILL_TABLE } from './drill-table.ts';
 import { INSTALLATION_OPERATIONS } from './installation-operations.ts';
@@ -29,6 +28,7 @@ import { verifyArchive } from './verify/verify.ts';
 import { planVolumes, snapshotPresent, type VolumesPlan } from './volumes/plan-volumes.ts';
 import type { VolumesRequest } from './volumes/restore-volumes.ts';
 import { summarizeSnapshots, type VolumeSummary } from './volumes/snapshots/snapshots.ts';
+import type { SnapshotSummary } from './volumes/snapshots/take-snapshot.ts';
 
 export type { RestoreRequest, RestoreResult } from './restore/run-restore.ts';
 
@@ -40,15 +40,30 @@ export interface ArchiveListing {
   readonly volumes: readonly VolumeSummary[];
 }
 
+/** The backup process responds sooner than this, unless it hangs. */
+const SETTLE_TIMEOUT_MS = 40_000;
+
+/** Waits a bounded time for the base backup that a schema change has made necessary. */
+function settle(_: object, { installation, signal }: Work): Promise<BackupStatus> {
+  return askBackupProcess(
+    installation.socket,
+    'settle',
+    AbortSignal.any([signal, AbortSignal.timeout(SETTLE_TIMEOUT_MS)]),
+  );
+}
+
+async function currentPlan(request: FromArchive & PlanRequest, work: Work): Promise<RestorePlan> {
+  const history = await currentHistory(request, work);
+  return explainingDamage(planRestore(history, request, work), history.archive, work);
+}
+
 export const OPERATIONS = {
   ...INSTALLATION_OPERATIONS,
 
   status: (_: object, { installation, signal }: Work): Promise<BackupStatus> =>
     askBackupProcess(installation.socket, 'checkedStatus', signal),
 
-  /** Waits a bounded time for the base backup that a schema change has made necessary. */
-  settle: (_: object, { installation, signal }: Work): Promise<BackupStatus> =>
-    askBackupProcess(installation.socket, 'settle', signal),
+  settle,
 
   /** @returns the time up to which the archive is complete, by the clock of the backup process */
   flush: (_: object, { installation, signal }: Work): Promise<number> =>
@@ -89,8 +104,15 @@ export const OPERATIONS = {
   },
 
   async plan(request: FromArchive & PlanRequest, work: Work): Promise<RestorePlan> {
-    const history = await currentHistory(request, work);
-    return explainingDamage(planRestore(history, request, work), history.archive, work);
+    const plan = await currentPlan(request, work);
+    if (plan.inexact === undefined || plan.inexact.after !== undefined || request.source?.from !== undefined)
+      return plan;
+    // The base backup that is owed makes the target exact, if nothing has been written since.
+    const isSettled = await withProgress(settle({}, work), work).then(
+      ({ inexact }) => inexact === undefined,
+      () => false,
+    );
+    return isSettled ? currentPlan(request, work) : plan;
   },
 
   async planVolumes(

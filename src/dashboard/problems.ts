@@ -23,6 +23,7 @@ export function problemsOf(status: AppStatus, flags: string, now: number): Probl
       status.backup?.gap && `the archive has a gap ${status.backup.gap}`,
       'backup list',
     ),
+    ...(status.backup?.omitted ?? []).flatMap((text) => problem('warning', 'backup', text, 'backup status')),
     ...(status.redundancy ?? []).flatMap((text) => problem('warning', status.name, text, 'status')),
   ];
   const waits = status.waiting

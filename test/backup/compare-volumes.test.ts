@@ -26,7 +26,8 @@ test('an intact snapshot that has other content, or lacks a file, is found', asy
   const bench = new Bench();
   for (const name of FILES) bench.write(name, name);
   const snapshot = await bench.snapshot();
-  const entries = await Array.fromAsync(listingOf(bench.archive, snapshot));
+  const entries: FileEntry[] = [];
+  for await (const entry of listingOf(bench.archive, snapshot)) entries.push(entry);
   const { sha256 = '', chunks = [] } = entries.find(({ path }) => path === 'folder/c') ?? {};
   const forged = entries
     .filter(({ path }) => path !== 'folder/b')

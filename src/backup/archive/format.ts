@@ -60,7 +60,8 @@ export const headerSchema = z.object({
       dependent: z.object({ entry: z.int(), time: z.number(), table: z.string() }).optional(),
     })
     .optional(),
-  /** Those under which the last transaction so far was written. */
+  /** The server that the last transaction so far was read from, and the settings under which it was written. */
+  server: z.string().optional(),
   settings: settings.optional(),
   /** The last transaction so far. */
   position,

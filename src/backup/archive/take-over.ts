@@ -21,7 +21,7 @@ export async function takeOver(archive: Archive, own: Writer, isForced: boolean)
     if (head === undefined) return;
     const isOwn = authorOf(head, writer, await readClaim(own.claim)) === 'this';
     if (isOwn && !isForced) return;
-    const { time, position, state, clock, totals, settings, volumes, digest: previous } = head;
+    const { time, position, state, clock, totals, server, settings, volumes, digest: previous } = head;
     const number = Math.max(last, head.number) + 1;
     // A new segment leads around damaged entries at the end.
     const place = last > head.number ? { segment: number, from: endOf(head) } : { segment: head.segment };
@@ -36,6 +36,7 @@ export async function takeOver(archive: Archive, own: Writer, isForced: boolean)
       state,
       clock,
       totals,
+      server,
       settings,
       volumes,
       ...place,

@@ -13,12 +13,12 @@ import { authorOf, changeClaim, readClaim } from '../archive/writer-claim.ts';
 import { openArchive, type Installation } from '../installation.ts';
 import { describeOmitted } from '../messages.ts';
 import type { BackupStatus } from '../report.ts';
+import type { SnapshotSummary } from '../volumes/snapshots/take-snapshot.ts';
 import { backupHealth } from './backup-health.ts';
 import { LogArchiver, Superseded } from './log-archiver.ts';
 import { Maintenance } from './maintenance.ts';
-import { uncovered } from './owed-base.ts';
 import { StateKeeper } from './state-keeper.ts';
-import { VolumeKeeper, type SnapshotSummary } from './volume-keeper.ts';
+import { VolumeKeeper } from './volume-keeper.ts';
 import { admitWriter } from './writer-admission.ts';
 
 /** All values are in ms. */
@@ -261,8 +261,8 @@ export class BackupService {
   }
 }
 
-function inexactOf({ archive, archiver, maintenance: { known } }: Session): BackupStatus['inexact'] {
-  const { table, time = 0 } = (known && uncovered(archiver.head?.totals, known.lastBase)) ?? {};
+function inexactOf({ archive, maintenance }: Session): BackupStatus['inexact'] {
+  const { table, time = 0 } = maintenance.inexact ?? {};
   return table === undefined ? undefined : { table, since: Math.floor(archive.clock.shown(time)) };
 }
 

@@ -4,7 +4,21 @@ import { chmod, rm } from 'node:fs/promises';
 import { createServer, request, type IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { errorCode, messageOf, OperationError } from '../../base/errors.ts';
-import type { BackupService } from './backup-service.ts';
+import type { Base } from '../archive/format.ts';
+import type { BackupStatus } from '../report.ts';
+import type { SnapshotSummary } from '../volumes/snapshots/take-snapshot.ts';
+
+/** What the socket serves. `BackupService` describes each method. */
+interface Controlled {
+  status(): BackupStatus;
+  checkedStatus(): Promise<BackupStatus>;
+  settle(): Promise<BackupStatus>;
+  flush(): Promise<number>;
+  takeBase(): Promise<Base>;
+  takeSnapshots(): Promise<SnapshotSummary[]>;
+  refresh(): Promise<void>;
+  reopen(): void;
+}
 
 const METHODS = [
   'status',
@@ -21,7 +35,7 @@ type Method = (typeof METHODS)[number];
 /** The backup process is not running. */
 export class NoBackupProcess extends OperationError {}
 
-export async function serveControl(service: BackupService, socket: string): Promise<Disposable> {
+export async function serveControl(service: Controlled, socket: string): Promise<Disposable> {
   const server = createServer(({ url }, response) => {
     const method = METHODS.find((name) => url === `/${name}`) ?? 'status';
     Promise.resolve(service[method]()).then(
@@ -39,13 +53,13 @@ export async function askBackupProcess<Name extends Method>(
   socketPath: string,
   method: Name,
   signal: AbortSignal,
-): Promise<Awaited<ReturnType<BackupService[Name]>>> {
+): Promise<Awaited<ReturnType<Controlled[Name]>>> {
   const sent = request({ socketPath, path: `/${method}`, method: 'POST', agent: false, signal }).end();
   const [response] = (await once(sent, 'response').catch((error: unknown) => {
     if (!['ENOENT', 'ECONNREFUSED'].includes(errorCode(error) ?? '')) throw error;
     throw new NoBackupProcess('the backup process is not running. See: holdfast status');
   })) as [IncomingMessage];
   const body = await text(response);
-  if (response.statusCode === 200) return JSON.parse(body) as Awaited<ReturnType<BackupService[Name]>>;
+  if (response.statusCode === 200) return JSON.parse(body) as Awaited<ReturnType<Controlled[Name]>>;
   throw new OperationError(body);
 }

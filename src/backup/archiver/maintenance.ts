@@ -19,7 +19,7 @@ import { describeVerification } from '../verify/describe-verification.ts';
 import { lastVerification, verifyArchive } from '../verify/verify.ts';
 import type { HealthFacts } from './backup-health.ts';
 import type { LogArchiver } from './log-archiver.ts';
-import { followsFailover, isSuspect, mayBegin } from './owed-base.ts';
+import { followsFailover, isSuspect, mayBegin, uncovered } from './owed-base.ts';
 import { takeBase } from './take-base.ts';
 
 export interface MaintenanceDependencies {
@@ -78,14 +78,24 @@ export class Maintenance {
     return this.known?.isCurrent === true && this.known.segment === this.#deps.archiver.head?.segment;
   }
 
+  /** The statement after which a restore of the present may lack the primary's values, until the next base backup. */
+  get inexact(): ReturnType<typeof uncovered> {
+    const { totals } = this.#deps.archiver.head ?? {};
+    if (this.known === undefined) return undefined;
+    return this.#followsFailover ? totals?.dependent : uncovered(totals, this.known.lastBase);
+  }
+
+  get #followsFailover(): boolean {
+    const [{ archiver, now }, lastBase] = [this.#deps, this.known?.lastBase];
+    return (
+      lastBase !== undefined &&
+      followsFailover(archiver.head?.totals, lastBase, archiver.follower.primary?.id, now())
+    );
+  }
+
   /** A replay from the last base backup may not give the primary's values. */
   get owesBase(): boolean {
-    const [{ archiver, now }, lastBase] = [this.#deps, this.known?.lastBase];
-    const totals = archiver.head?.totals;
-    return (
-      isSuspect(totals, lastBase) ||
-      (lastBase !== undefined && followsFailover(totals, lastBase, archiver.follower.primary?.id, now()))
-    );
+    return isSuspect(this.#deps.archiver.head?.totals, this.known?.lastBase) || this.#followsFailover;
   }
 
   /** Asks the primary again if the schema has changed. Until one responds, the last answer stands. */

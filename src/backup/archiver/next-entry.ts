@@ -4,7 +4,7 @@ import { haveChanged } from '../../database/backup/replay-settings.ts';
 import { sequenceOf } from '../../database/replication/gtid.ts';
 import type { Entry } from '../archive/archive.ts';
 import type { EntryHeader } from '../archive/format.ts';
-import type { Followed, FollowedBatch } from './log-follower.ts';
+import type { Followed, FollowedBatch, NewSegment } from './log-follower.ts';
 
 /** The time between two entries while the application writes, and while it is idle, in ms. */
 export const BUSY_INTERVAL = 400;
@@ -51,32 +51,50 @@ export function nextEntry({
     state: state ?? head?.state,
     volumes,
   };
-  if (first?.kind === 'segment') {
-    const { kind: _, ...begin } = first;
-    const totals = totalsOf(head, number, begin.time, []);
-    return {
-      header: { ...common, segment: number, ...begin, totals, settings: head?.settings },
-      items: [first],
-    };
-  }
+  if (first?.kind === 'segment') return beginning(head, common, first);
   return head && continuing(head, common, { pending, completeUntil });
+}
+
+type Common = Pick<EntryHeader, 'number' | 'previous' | 'writer' | 'token' | 'clock' | 'state'>;
+
+function beginning(
+  head: Entry | undefined,
+  common: Common,
+  first: NewSegment,
+): NonNullable<ReturnType<typeof nextEntry>> {
+  const [{ kind: _, ...begin }, { number }] = [first, common];
+  const totals = totalsOf(head, number, begin.time, []);
+  return {
+    header: { ...common, segment: number, ...begin, totals, settings: head?.settings },
+    items: [first],
+  };
 }
 
 function continuing(
   head: Entry,
-  common: Pick<EntryHeader, 'number' | 'previous' | 'writer' | 'token' | 'clock' | 'state'>,
+  common: Common,
   { pending, completeUntil }: Pick<EntryInput, 'pending' | 'completeUntil'>,
 ): NonNullable<ReturnType<typeof nextEntry>> {
   const items = leadingBatches(pending);
   const { position, time } = items.at(-1) ?? head;
   const until = Math.max(time, head.time, items.length === pending.length ? completeUntil : 0);
   const totals = totalsOf(head, common.number, until, items);
-  const settings = settingsOf(items) ?? head.settings;
-  const header = { ...common, segment: head.segment, position, time: until, totals, settings };
+  const header = {
+    ...common,
+    segment: head.segment,
+    position,
+    time: until,
+    totals,
+    ...originOf(head, items),
+  };
   if (items[0] === undefined) return { header, items };
   const bytes = items.reduce((sum, { size }) => sum + size, logStart(items[0]).length);
   const marks = items.map((item): [number, number] => [item.time, sequenceOf(item.position.gtid)]);
   return { header: { ...header, log: { bytes, marks }, untimed: untimedPeriod(items) }, items };
+}
+
+function originOf(head: Entry, items: readonly FollowedBatch[]): Pick<EntryHeader, 'server' | 'settings'> {
+  return { server: items.at(-1)?.server.id ?? head.server, settings: settingsOf(items) ?? head.settings };
 }
 
 function settingsOf(items: readonly FollowedBatch[]): EntryHeader['settings'] {

@@ -7,12 +7,10 @@ import { DamagedArchive } from '../archive/archive.ts';
 import { dueAt, dueScan } from '../volumes/snapshots/pace.ts';
 import type { SnapshotRef } from '../volumes/snapshots/snapshot-format.ts';
 import { retainSnapshots, Sweep } from '../volumes/snapshots/snapshot-retention.ts';
-import type { TakenSnapshot } from '../volumes/snapshots/take-snapshot.ts';
+import type { SnapshotSummary, TakenSnapshot } from '../volumes/snapshots/take-snapshot.ts';
 import { VolumeFollower, type Round } from '../volumes/snapshots/volume-follower.ts';
 import type { VolumeFacts } from './backup-health.ts';
 import { hasTicked, type Maintenance, type MaintenanceDependencies } from './maintenance.ts';
-
-export type SnapshotSummary = Pick<TakenSnapshot, 'volume' | 'time' | 'files' | 'bytes' | 'changing'>;
 
 /** All values are in ms. `listing` is how often it looks for volumes that have appeared, gone, or come into use. */
 const TIMING = { poll: 500, idle: 60_000, listing: 10_000, retention: 6 * 3_600_000 } as const;

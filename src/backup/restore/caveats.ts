@@ -34,9 +34,8 @@ export async function caveatsOf(
 /** An id is any bytes, so only hex is safe in SQL and in a shell. */
 async function preparedTransactions(session: ServerSession): Promise<string[]> {
   await session.run('SET character_set_results = binary');
-  const rows = await session
-    .rows('XA RECOVER')
-    .finally(() => session.run('SET character_set_results = utf8mb4'));
+  const rows = await session.rows('XA RECOVER');
+  await session.run('SET character_set_results = utf8mb4');
   return rows.map(({ formatID, gtrid_length: length, data }) => {
     const id = Buffer.from(data as string);
     const hex = (part: Buffer): string => `X'${part.toString('hex')}'`;

@@ -16,7 +16,9 @@ export interface Inexactness {
   readonly after?: string | undefined;
 }
 
-interface Found extends DependentStatement {
+interface Found {
+  readonly statement: DependentStatement;
+  /** The GTID before it. */
   readonly previous: string | undefined;
 }
 
@@ -32,22 +34,26 @@ export async function exactPoint(
   point: Point,
   work: Work,
 ): Promise<{ readonly point: Point; readonly inexact?: Inexactness }> {
-  const route = await likelyRoute(history, point);
+  const { legs = [], base } = (await likelyRoute(history, point)) ?? {};
   const found: Found[] = [];
-  for (const leg of route?.legs ?? [])
-    found.push(...(await dependentIn(history, leg, route?.base.omitted, work)));
-  if (found.length === 0) return { point };
-  const next = history.bases.find(
-    (base) =>
-      base.segment === point.segment &&
-      sequenceOf(base.gtid) > point.sequence &&
-      isIntact({ base, legs: [] }, history.holes),
-  );
+  for (const leg of legs) found.push(...(await dependentIn(history, leg, base?.omitted, work)));
+  const [first] = found;
+  if (first === undefined) return { point };
+  const after = nextBase(history, point)?.gtid;
   const same =
-    next && (await unchangedUntil(history, point, sequenceOf(next.gtid), work.signal).catch(onlyDamage));
-  if (same !== undefined && !(same instanceof DamagedArchive)) return { point: same };
-  const statements = found.map(({ previous: _, ...statement }) => statement);
-  return { point, inexact: { statements, before: found[0]?.previous || undefined, after: next?.gtid } };
+    after && (await unchangedUntil(history, point, sequenceOf(after), work.signal).catch(onlyDamage));
+  if (typeof same === 'object' && !(same instanceof DamagedArchive)) return { point: same };
+  return {
+    point,
+    inexact: { statements: found.map(({ statement }) => statement), before: first.previous, after },
+  };
+}
+
+function nextBase({ bases, holes }: History, { segment, sequence }: Point): Base | undefined {
+  return bases.find(
+    (base) =>
+      base.segment === segment && sequenceOf(base.gtid) > sequence && isIntact({ base, legs: [] }, holes),
+  );
 }
 
 /** Returns the point of a sequence number, unless the application has written since `from`. */
@@ -102,8 +108,8 @@ async function searchEntry(
       const statement = isReplayed ? dependentStatement(transaction, omitted) : undefined;
       if (statement !== undefined)
         found.push({
-          ...statement,
-          previous: (last ?? (await history.intact(open.entry.number - 1))?.position)?.gtid,
+          statement,
+          previous: (last ?? (await history.intact(open.entry.number - 1))?.position)?.gtid || undefined,
         });
       last = transaction;
     }

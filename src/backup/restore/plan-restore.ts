@@ -9,6 +9,7 @@ import { endOf, type History } from '../archive/history.ts';
 import { commitTime, entriesOf, onlyDamage, transactionsOf, type OpenEntry } from '../archive/read-log.ts';
 import { shownWindows } from '../archive/windows.ts';
 import { authorOf, readClaim } from '../archive/writer-claim.ts';
+import { followsFailover } from '../archiver/owed-base.ts';
 import { exactPoint, likelyRoute, type Inexactness } from './exact-points.ts';
 import { archiveTimeOf } from './find-time.ts';
 import { erasuresAfter, undoneWrites, type UndoneWrites } from './later-writes.ts';
@@ -27,6 +28,8 @@ export interface RestorePlan extends FoundPoint, UndoneWrites {
   readonly writer: 'this' | 'another';
   /** It has to replay statements whose values depend on the server. */
   readonly inexact?: Inexactness | undefined;
+  /** The table of a dependent statement, if the primary has changed since the base backup that followed it. */
+  readonly failedOver?: string | undefined;
   /** The tables that it cannot bring back. */
   readonly omitted?: Base['omitted'];
   /** The settings of that time, as `name: value`, that shape tables and that the file no longer has. */
@@ -87,13 +90,20 @@ async function surroundingsOf(
   history: History,
   point: Point,
   { installation }: Work,
-): Promise<Pick<RestorePlan, 'omitted' | 'lostSettings'>> {
-  const { omitted, settings: ofBase } = (await likelyRoute(history, point))?.base ?? {};
-  const { settings = ofBase ?? {} } = (await history.intact(point.entry)) ?? {};
-  const lost = Object.entries(settings).filter(
+): Promise<Pick<RestorePlan, 'omitted' | 'lostSettings' | 'failedOver'>> {
+  const [route, entry] = [await likelyRoute(history, point), await history.intact(point.entry)];
+  if (route === undefined || entry === undefined) return {};
+  const [{ base }, { totals, server, time }] = [route, entry];
+  const lost = Object.entries(entry.settings ?? base.settings ?? {}).filter(
     ([name]) => installation.settings.shaping?.[name] === undefined,
   );
-  return { omitted, lostSettings: lost.map(([name, value]) => `${name}: ${value}`) };
+  // A base backup of the new primary may have ended before that wrote anything.
+  const hasFailedOver = point.sequence > sequenceOf(base.gtid) && followsFailover(totals, base, server, time);
+  return {
+    omitted: base.omitted,
+    lostSettings: lost.map(([name, value]) => `${name}: ${value}`),
+    failedOver: hasFailedOver ? totals?.dependent?.table : undefined,
+  };
 }
 
 /** Says what an archive can restore. */

@@ -42,25 +42,23 @@ export async function writeRelayLogs(
   const logs: RelayLog[] = [];
   try {
     let next = (await entries.next()).value;
-    do {
+    for (;;) {
       // An archive of an earlier release has no settings, so those of the file stand in.
       const settings = next?.open.entry.settings ?? base.settings ?? work.installation.settings.shaping ?? {};
       const [filter, path] = [new RelayFilter(base), join(data, `relay-part.${logs.length}`)];
       const content = async function* (): AsyncGenerator<Buffer, void> {
         yield MAGIC;
-        for (
-          ;
-          next !== undefined && !haveChanged(settings, next.open.entry.settings);
-          next = (await entries.next()).value
-        )
+        while (next !== undefined && !haveChanged(settings, next.open.entry.settings)) {
           yield* filter.passEntry(next.open, next.leg);
+          next = (await entries.next()).value;
+        }
       };
       const file = createWriteStream(path, { mode: 0o600 });
       await pipeline(content, file);
       const { last, eventStatements, dependent } = filter;
       logs.push({ path, settings, last, bytes: file.bytesWritten, eventStatements, dependent });
-    } while (next !== undefined);
-    return logs;
+      if (next === undefined) return logs;
+    }
   } finally {
     await entries.return(undefined);
   }

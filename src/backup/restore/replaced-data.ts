@@ -6,6 +6,7 @@ import type { Archive, Entry } from '../archive/archive.ts';
 import { endOf, History, type Route } from '../archive/history.ts';
 import { findMissing, isIntact, isReadable } from '../archive/holes.ts';
 import { UNRECORDED_RESTORE } from '../archiver/log-follower.ts';
+import { uncovered } from '../archiver/owed-base.ts';
 import type { RestorePlan } from './plan-restore.ts';
 import type { Work } from './work.ts';
 
@@ -16,11 +17,11 @@ export interface Undo {
   readonly target?: string | undefined;
 }
 
-/** Returns the routes to the end of an entry, of whose objects none is missing or known to be damaged. */
+/** Returns the routes that lead exactly to the end of an entry, and of whose objects none is missing or known to be damaged. */
 export async function completeRoutes(history: History, end: Entry): Promise<Route[]> {
   const routes = await history.routes(endOf(end));
   const route = routes.find((one) => isIntact(one, history.holes));
-  if (route === undefined) return [];
+  if (route === undefined || uncovered(end.totals, route.base) !== undefined) return [];
   const holes = [...history.holes, ...(await findMissing(history, route.base))];
   return isIntact(route, holes) ? [route] : completeRoutes(await reread(history.archive), end);
 }

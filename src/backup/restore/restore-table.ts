@@ -1,8 +1,15 @@
 /** Recovers one table under another name, while the application keeps running. */
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { UserError } from '../../base/errors.ts';
+import { OperationError, UserError } from '../../base/errors.ts';
 import { counted, listed, timeText } from '../../base/format.ts';
 import { quotedName } from '../../database/accounts.ts';
+import {
+  checksumOf,
+  COMPARING_SESSION,
+  isSameChecksum,
+  type Checksum,
+} from '../../database/compare/checksums.ts';
+import { describeTable, listTables, type Queryable } from '../../database/compare/read-objects.ts';
 import { connectionOptions } from '../../database/connection-url.ts';
 import { errorNumber } from '../../database/server-error.ts';
 import type { ServerSession } from '../../database/server/server-session.ts';
@@ -53,12 +60,8 @@ export async function restoreTable(
   await live(`${COPY_SESSION}, wait_timeout = 604800`);
   const isGalera = (await live("SHOW GLOBAL VARIABLES LIKE 'wsrep_on'"))[0]?.['Value'] === 'ON';
   const use = async (server: RestoredServer): Promise<RestoredTable> => {
-    const { session, base } = server;
-    const [omitted] = describeOmitted(
-      base.omitted?.filter(({ table }) => table === request.table) ?? [],
-      false,
-    );
-    if (omitted !== undefined) throw new UserError(`nothing was recovered: ${omitted}`);
+    const { session } = server;
+    await requireRows(server, request.table, work);
     const { inexact = [], prepared = [] } = await caveatsOf(server, request.plan, work);
     // They would keep their tables locked.
     for (const id of prepared) await session.run(`XA ROLLBACK ${id}`).catch(() => undefined);
@@ -85,6 +88,23 @@ export async function restoreTable(
     { routes: await history.routes(request.plan.point), scratch, use },
     work,
   );
+}
+
+async function requireRows(
+  { session, base }: RestoredServer,
+  name: string,
+  { installation, warn }: Work,
+): Promise<void> {
+  const omitted = base.omitted?.find(({ table }) => table === name);
+  if (omitted === undefined) return;
+  const [{ engine = 'MEMORY' } = {}] = await session.rows(
+    'SELECT ENGINE AS engine FROM information_schema.TABLES WHERE TABLE_SCHEMA = ? AND BINARY TABLE_NAME = ?',
+    [installation.settings.database, name],
+  );
+  const why = describeOmitted([omitted], false).join();
+  // The table may have been created anew since the base backup.
+  if (engine === 'MEMORY') throw new UserError(`nothing was recovered: ${why}`);
+  if (engine !== 'InnoDB') warn(why);
 }
 
 /**
@@ -141,4 +161,18 @@ async function copy({ session, socketPath }: RestoredServer, to: Connection, wor
   const from = { socketPath, user: RESTORE_USER, database: installation.settings.database };
   const onRows = (rows: number): void => progress(`copying the table: ${counted(rows, 'row')} so far`);
   await copyRows({ ...source, from, to, table: UNFINISHED, onRows, signal });
+  if (source.history === 'transactions') return;
+  progress('comparing the copy');
+  const live: Queryable = { rows: async (sql) => (await to.query<RowDataPacket[]>(sql))[0] };
+  if (!isSameChecksum(await checksumIn(session, from.database), await checksumIn(live, from.database)))
+    warn(
+      'the copy differs from the table in some values, such as those of a stored generated column that depends on the time zone',
+    );
+}
+
+async function checksumIn(session: Queryable, database: string): Promise<Checksum> {
+  await session.rows(COMPARING_SESSION);
+  const table = (await listTables(session, database)).find(({ name }) => name === UNFINISHED);
+  if (table === undefined) throw new OperationError(`the table ${UNFINISHED} has disappeared`);
+  return checksumOf(session, await describeTable(session, table), {});
 }

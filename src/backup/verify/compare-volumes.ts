@@ -86,7 +86,7 @@ async function* placed(
 
 async function outcomeOf(files: VolumeFiles, { path, left, right, settledIn }: Placed): Promise<Outcome> {
   if (right?.kind === 'unreadable') return 'unreadable';
-  const changed = [left?.kind, right?.kind].includes('file') ? 'changed' : 'no file';
+  const changed = [left, right].some((entry) => entry?.kind === 'file') ? 'changed' : 'no file';
   // What changes while it is read proves nothing.
   const differs = async (witness: FileEntry | undefined, what: string): Promise<Outcome> =>
     witness !== undefined && isUntouched(witness, await files.stat({ tree: 'live', path: witness.path }))

@@ -6,11 +6,11 @@ import { messageOf, OperationError } from '../../base/errors.ts';
 import { printable } from '../../base/format.ts';
 import type { BackupServer } from '../../database/backup/backup-server.ts';
 import type { DigestLine } from '../../database/backup/live-digest.ts';
-import type { Archive } from '../archive/archive.ts';
-import type { Point } from '../archive/format.ts';
+import type { Archive, Entry } from '../archive/archive.ts';
+import type { Base, Point } from '../archive/format.ts';
 import { endOf, History, type Route } from '../archive/history.ts';
 import { askBackupProcess } from '../archiver/control.ts';
-import { isSuspect } from '../archiver/owed-base.ts';
+import { followsFailover, isSuspect } from '../archiver/owed-base.ts';
 import { withProgress } from '../archiver/show-progress.ts';
 import type { Work } from '../restore/work.ts';
 
@@ -40,7 +40,7 @@ export async function fetchDigest(archive: Archive, file: string, work: Work): P
   try {
     const { head, bases } = await flushed(archive, work);
     // Without a newer base backup, a difference would be one that is known, and is about to end.
-    if (bases.at(-1)?.segment !== head.segment || isSuspect(head.totals, bases.at(-1)))
+    if (needsBase(head, bases.at(-1)))
       await withProgress(askBackupProcess(installation.socket, 'takeBase', signal), work);
     const [first, last] = await download(await primaryOf(work), file, work);
     const history = await flushed(archive, work);
@@ -55,6 +55,10 @@ export async function fetchDigest(archive: Archive, file: string, work: Work): P
     signal.throwIfAborted();
     throw error instanceof NoDigest ? error : new NoDigest(messageOf(error));
   }
+}
+
+function needsBase({ segment, totals, server, time }: Entry, last: Base | undefined): boolean {
+  return last?.segment !== segment || isSuspect(totals, last) || followsFailover(totals, last, server, time);
 }
 
 /** Only a backup process that follows the live database into this archive can flush. */

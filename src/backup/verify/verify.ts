@@ -127,11 +127,11 @@ async function judged(
   judge: Judge,
   { signal }: Work,
 ): Promise<Verdict> {
-  if (judge.verdict.differing.length > 0 && end.sequence > start.sequence)
-    for await (const open of chainOf(archive, [start.entry, end.entry], signal))
-      for await (const transaction of transactionsOf(open))
-        if (start.sequence < transaction.sequence && transaction.sequence <= end.sequence)
-          judge.see(transaction);
+  if (judge.verdict.differing.length === 0) return judge.verdict;
+  for await (const open of chainOf(archive, [start.entry, end.entry], signal))
+    for await (const transaction of transactionsOf(open))
+      if (start.sequence < transaction.sequence && transaction.sequence <= end.sequence)
+        judge.see(transaction);
   return judge.verdict;
 }
 

@@ -12,7 +12,7 @@ export function describePoint({ time, before }: RestorePlan): string {
 }
 
 export function describePlan(plan: RestorePlan, isCopy: boolean): string[] {
-  const { omitted = [], lostSettings = [] } = plan;
+  const { omitted = [], lostSettings = [], failedOver } = plan;
   return [
     ...(isCopy
       ? [`The copy gets the state of ${describePoint(plan)}.`]
@@ -22,6 +22,11 @@ export function describePlan(plan: RestorePlan, isCopy: boolean): string[] {
       ? []
       : [
           `The tables of that time were built under settings that database.settings lacks now, and keep them only until they are rebuilt: ${printable(lostSettings.join(', '))}.`,
+        ]),
+    ...(failedOver === undefined
+      ? []
+      : [
+          `The table ${printable(failedOver)} gets the values that a schema change computed on the former primary. The one after it may have had others.`,
         ]),
     ...describeInexact(plan),
   ];

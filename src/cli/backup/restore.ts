@@ -69,8 +69,12 @@ export async function restore(options: RestoreOptions, context: CommandContext):
       volumes: restoredVolumes(planned),
       ...finished,
     });
-  const code = isRebuild && !isCopy ? await start(options, context) : 0;
-  return finished.inexact === undefined ? code : EXIT_FAILED;
+  return exitCodeOf(finished, isRebuild && !isCopy ? await start(options, context) : 0);
+}
+
+/** A script must not take other values than the application saw for a success. */
+function exitCodeOf({ inexact }: FinishedRestore, started: number): number {
+  return inexact === undefined ? started : EXIT_FAILED;
 }
 
 function describeCaveats({ inexact, prepared = [] }: FinishedRestore, options: RestoreOptions): string[] {

@@ -62,7 +62,7 @@ const BROKEN: Record<string, [sabotage: (t: TestContext) => void, faults: Fault[
   ],
   'retention that counts downtime': [
     (t) => rewriteHeaders(t, ({ totals }) => ({ totals: totals && { ...totals, downtime: 0 } })),
-    ['idle', 'downtime'],
+    ['idle', 'downtime', 'downtime'],
     /history is gone/,
   ],
   'an archive that forgets its holes': [

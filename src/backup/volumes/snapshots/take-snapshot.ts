@@ -30,6 +30,8 @@ const PIECES_AT_ONCE = 8;
 /** Volumes are stored side by side, so this bounds the memory of all of them. One that hangs cannot take every turn. */
 const ALL_VOLUMES = new Turns(FILES_AT_ONCE + 4);
 
+export type SnapshotSummary = Pick<TakenSnapshot, 'volume' | 'time' | 'files' | 'bytes' | 'changing'>;
+
 /** Opens the volume for one snapshot. With `repairs`, it reads every file. */
 export async function takeSnapshot(
   volumes: Volumes,
