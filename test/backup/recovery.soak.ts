@@ -52,7 +52,10 @@ test('an empty database is not started beside a backup, or while the store does 
   for (const command of ['status', 'doctor']) assert.match((await app.run([command])).stdout, REMINDER);
   await saveKey(app);
   for (const command of ['status', 'doctor'])
-    assert.doesNotMatch((await app.run([command])).stdout, REMINDER);
+    await until(
+      () => `${command} has no reminder`,
+      async () => !REMINDER.test((await app.run([command])).stdout),
+    );
   await order(app, 1);
   await must(app, 'down');
 
