@@ -31,7 +31,7 @@ export async function startReplicated(options: readonly string[] = []): Promise<
   await onReplica.query('SET GLOBAL gtid_slave_pos = ?', [found?.['position']]);
   await onReplica.query(
     `CHANGE MASTER TO MASTER_HOST = '127.0.0.1', MASTER_PORT = ${primary.port}, MASTER_USER = 'copier',
-       MASTER_PASSWORD = 'copied', MASTER_USE_GTID = slave_pos`,
+       MASTER_PASSWORD = 'copied', MASTER_USE_GTID = slave_pos, MASTER_SSL = 0, MASTER_SSL_VERIFY_SERVER_CERT = 0`,
   );
   await onReplica.query('START SLAVE IO_THREAD');
   return {
