@@ -246,6 +246,17 @@ const STATUS: Complete<Status> = {
         warnings: ['its volume is 80 % full'],
       } satisfies Complete<NonNullable<Status['database']['members']>[number]>,
     ],
+    comparison: {
+      state: 'repairing',
+      comparedAt: 1,
+      progress: { reason: 'schema-change', done: 1, total: 2, table: 'shop.orders', rows: 3 },
+      unverified: ['database-1'],
+      differences: [{ server: 'database-2', table: 'shop.orders', kind: 'rows', range: 'id up to 4' }],
+      repairing: 'database-2',
+      repaired: [{ server: 'database-1', kept: 'data.replaced', at: 2 }],
+      skipped: [{ table: 'shop.cache', reason: 'MEMORY' }],
+      problem: 'none',
+    } satisfies Complete<NonNullable<Status['database']['comparison']>>,
   } satisfies Complete<Status['database']>,
   migrations: {
     state: 'held',

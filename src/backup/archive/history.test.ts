@@ -54,6 +54,7 @@ class Story {
     return {
       kind: 'batch',
       ...about,
+      server: { id: 'database' },
       format: FORMAT.toString('base64'),
       content: events.toString('base64'),
     } as FollowedBatch;

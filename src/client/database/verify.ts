@@ -51,30 +51,48 @@ export async function requestComparison(
   signal: AbortSignal,
 ): Promise<VerifyResult> {
   const request = { id: randomUUID(), repair };
-  const earlier = new Set((await store.read(signal)).comparison?.repaired.map(({ at }) => at));
+  const earlier = await repairTimes(store, signal);
   const found = new Map<string, Difference>();
-  let [attendedAt, isAnswered] = [performance.now(), false];
   try {
-    for (; ; await sleepOrThrow(TIMING.poll, signal)) {
-      const lease = await store.read(signal);
-      const status = comparisonStatus(lease);
-      isAnswered ||= lease.comparison?.answered === request.id;
-      if (!isAnswered && isFree(lease)) await store.change(lease, { verify: request }, signal);
-      if (status !== undefined && lease.state === 'active' && lease.blocked === null)
-        attendedAt = performance.now();
-      else if (performance.now() - attendedAt > TIMING.unattended) throw unattended(lease);
-      if (status === undefined) continue;
-      if (isAnswered) for (const one of status.differences) found.set(JSON.stringify(one), one);
+    for await (const { status, isAnswered } of follow(store, request, signal)) {
+      for (const one of isAnswered ? status.differences : []) found.set(JSON.stringify(one), one);
       if (isAnswered && isFinal(status, repair)) {
         const repaired = (status.repaired ?? []).filter(({ at }) => !earlier.has(at));
         return { ...status, state: verdictOf(status), repaired, found: [...found.values()] };
       }
       onProgress?.(status);
     }
+    throw new OperationError('the comparison has ended without a result');
   } catch (error) {
     await withdraw(store, request).catch(() => undefined);
     throw error;
   }
+}
+
+async function repairTimes(store: LeaseStore, signal: AbortSignal): Promise<ReadonlySet<number>> {
+  return new Set((await store.read(signal)).comparison?.repaired.map(({ at }) => at));
+}
+
+/** Writes the request as soon as the lease has room for it, and yields the status at each poll. */
+async function* follow(
+  store: LeaseStore,
+  request: VerifyRequest,
+  signal: AbortSignal,
+): AsyncGenerator<{ readonly status: ComparisonStatus; readonly isAnswered: boolean }, never> {
+  let [attendedAt, isAnswered] = [performance.now(), false];
+  for (; ; await sleepOrThrow(TIMING.poll, signal)) {
+    const lease = await store.read(signal);
+    const status = comparisonStatus(lease);
+    isAnswered ||= lease.comparison?.answered === request.id;
+    if (!isAnswered && isFree(lease)) await store.change(lease, { verify: request }, signal);
+    if (isAttended(lease)) attendedAt = performance.now();
+    else if (performance.now() - attendedAt > TIMING.unattended) throw unattended(lease);
+    if (status !== undefined) yield { status, isAnswered };
+  }
+}
+
+function isAttended({ comparison, state, blocked }: DatabaseLease): boolean {
+  return comparison !== null && state === 'active' && blocked === null;
 }
 
 /** Requests take turns. */

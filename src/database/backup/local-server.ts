@@ -207,7 +207,7 @@ export class LocalServer implements BackupServer {
   async base({ id, database = '' }: BaseRequest, signal: AbortSignal): Promise<Readable> {
     const { socketPath, admin, role } = this.#deps;
     const [omitted, settings] = [await this.#omitted(database), await this.#settings()];
-    const exclusions = exclusionArguments(database, omitted);
+    const exclusions = exclusionArguments(omitted);
     const source = { place: this.#tools, socketPath, admin: await admin(), exclusions };
     const output = new PassThrough({ highWaterMark: STREAM_BUFFER_BYTES });
     const gone = new AbortController();

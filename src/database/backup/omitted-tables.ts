@@ -45,11 +45,10 @@ function fileName(column: string): string {
 }
 
 /** Returns the arguments with which mariadb-backup skips the tables that it cannot copy. Pure. */
-export function exclusionArguments(database: string, tables: readonly OmittedFiles[]): string[] {
-  // It matches some files by the table's name and others by their own, and splits the list at commas.
+export function exclusionArguments(tables: readonly OmittedFiles[]): string[] {
+  // The names of files are encoded, so the dot after the database is their only special character.
   const patterns = tables
     .filter(({ cause }) => cause === 'directory')
-    .flatMap(({ table, files }) => [`${database}.${table}`, files])
-    .map((name) => `^${Buffer.from(name).toString('hex').replaceAll(/../g, '\\x$&')}(#.*)?$`);
+    .map(({ files }) => `^${files.replace('.', '[.]')}(#.*)?$`);
   return patterns.length === 0 ? [] : [`--tables-exclude=${patterns.join()}`];
 }

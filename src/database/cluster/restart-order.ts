@@ -32,11 +32,15 @@ export function nextToRestart(
   if (useless !== undefined) return useless.id;
   const areWell = isComplete && members.every(({ isReady, isNew = false }) => isReady || isNew);
   if (primary !== null && !(areWell && state === 'active' && standby !== null)) return undefined;
-  const last = [standby?.id, primary];
+  return firstInTurn(outdated, lease);
+}
+
+function firstInTurn(outdated: readonly RestartCandidate[], lease: DatabaseLease): string | undefined {
+  const last = [lease.standby?.id, lease.primary];
   const [next] = outdated
     .map(({ id }) => id)
     .toSorted((one, other) => last.indexOf(one) - last.indexOf(other));
-  return next === primary && whyRestartWaits(lease) !== undefined ? undefined : next;
+  return next === lease.primary && whyRestartWaits(lease) !== undefined ? undefined : next;
 }
 
 /** Returns why the primary must not be restarted yet, although all servers are healthy. */

@@ -137,16 +137,20 @@ export class CloneRole {
     return false;
   }
 
-  /**
-   * Clones a donor. The server must not be running. The standby is the preferred donor, because that spares the primary
-   * and the standby keeps running through a failover. It is not if it may have other values.
-   */
-  async clone(): Promise<void> {
-    const { keeper, others, server, log, clock } = this.#deps;
-    const { primary, standby, history = null } = keeper.lease ?? {};
+  /** Prefers the standby, which spares the primary and keeps running through a failover, unless it may have other values. */
+  #donor(): MemberAddress | undefined {
+    const { keeper, others } = this.#deps;
+    const { primary, standby } = keeper.lease ?? {};
     const isSuspect = this.#prefersPrimary || mayDiffer(keeper.lease, standby?.id);
     const donors = isSuspect ? [primary] : [standby?.id, primary];
-    const [donor] = donors.flatMap((wanted) => others.filter(({ id }) => id === wanted));
+    return donors.flatMap((wanted) => others.filter(({ id }) => id === wanted))[0];
+  }
+
+  /** Clones a donor. The server must not be running. */
+  async clone(): Promise<void> {
+    const { keeper, server, log, clock } = this.#deps;
+    const { primary, history = null } = keeper.lease ?? {};
+    const donor = this.#donor();
     if (donor === undefined) return;
     const { failure, isRedundant } = this.#due;
     log(`clones the data of ${donor.id}`);

@@ -19,6 +19,7 @@ import type { MemberStatus } from '../../platform/status.ts';
 import { registerUndo, withUndo } from '../faults/undo.ts';
 import { requireFreeSchema } from '../writes.ts';
 import { judgeArchive, judgeServers, ownDifferences, type Judgement } from './judge.ts';
+import type { ServerAccess } from './server-access.ts';
 
 export const DIVERGENCE_DRILL = {
   name: 'divergence',
@@ -31,14 +32,6 @@ export interface DivergenceReport extends Judgement {
   readonly passed: boolean;
   /** The parts that the application has nothing for, each with the reason. */
   readonly notShown: readonly string[];
-}
-
-/** What a platform provides below `AppClient`. */
-export interface ServerAccess {
-  /** The flags with which an undo command finds the same application. */
-  readonly options: readonly string[];
-  /** Runs statements as the administrator, on one connection to that server itself. */
-  asAdministrator(server: MemberStatus, statements: readonly string[]): Promise<void>;
 }
 
 interface Drilled {

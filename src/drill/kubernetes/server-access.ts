@@ -6,7 +6,7 @@ import type { Target } from '../../client/app-client.ts';
 import { findClusterApp, withExplicitContext } from '../../client/kubernetes/connection.ts';
 import { requireExec } from '../../client/kubernetes/database-access.ts';
 import { adminUser } from '../../database/accounts.ts';
-import type { ServerAccess } from '../divergence/divergence-drill.ts';
+import type { ServerAccess } from '../divergence/server-access.ts';
 import { undoFlags } from './undo-flags.ts';
 
 /** The password is read in the pod, because a command's arguments end up in the API server's audit log. */

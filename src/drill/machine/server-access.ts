@@ -5,7 +5,7 @@ import { findAppFolder } from '../../client/machine/app-folder.ts';
 import { storedPassword } from '../../client/machine/database.ts';
 import { adminUser } from '../../database/accounts.ts';
 import { closeConnection } from '../../database/close-connection.ts';
-import type { ServerAccess } from '../divergence/divergence-drill.ts';
+import type { ServerAccess } from '../divergence/server-access.ts';
 import { unlessInterrupted } from '../writes.ts';
 
 export async function serverAccess(target: Target): Promise<ServerAccess> {

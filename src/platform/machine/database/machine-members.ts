@@ -221,11 +221,8 @@ export class MachineMembers {
       await sleep(POLL);
     }
     if (isFirstPrimary(await store.read())) await this.stop(hurry);
-    const { primary, obstacle } = await store.read();
-    if (this.isRunning || primary !== DATABASE)
-      throw new OperationError(
-        `${DATABASE} cannot continue as a single server yet: ${primary ?? 'another server'} is still the primary${obstacle === null ? '' : `, because ${obstacle}`}`,
-      );
+    const lease = await store.read();
+    if (this.isRunning || lease.primary !== DATABASE) throw notYetSingle(lease);
   }
 
   /** Stops the replicas before the primary, so that the primary's last writes are acknowledged. */
@@ -342,4 +339,11 @@ export class MachineMembers {
 
 function isFirstPrimary({ primary, state }: DatabaseLease): boolean {
   return primary === DATABASE && state === 'active';
+}
+
+function notYetSingle({ primary, obstacle }: DatabaseLease): OperationError {
+  const because = obstacle === null ? '' : `, because ${obstacle}`;
+  return new OperationError(
+    `${DATABASE} cannot continue as a single server yet: ${primary ?? 'another server'} is still the primary${because}`,
+  );
 }
