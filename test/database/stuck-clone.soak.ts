@@ -1,10 +1,11 @@
-/** A real donor whose clone has blocked all writes is detected. Here an unacknowledged write blocks the clone. */
+/** A real donor whose clone has blocked all writes is freed, or else killed. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { killHungDonor } from '../../src/database/galera/hung-donor.ts';
+import { guardDonor } from '../../src/database/galera/hung-donor.ts';
 import type { MemberServer } from '../../src/database/cluster/member.ts';
 import { ServerSession } from '../../src/database/server/server-session.ts';
+import { begin } from './by-topology.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { until } from './command.ts';
 
@@ -35,11 +36,44 @@ test('a donor whose clone has blocked all writes is killed', async () => {
   const said: string[] = [];
   const kill = (): void => database.killServer('db-1');
   const server = { connect, kill } as unknown as MemberServer;
-  await killHungDonor(
+  await guardDonor(
     server,
     { admin: ADMIN, log: (line) => void said.push(line) },
     AbortSignal.timeout(TIMEOUT),
   );
   assert.match(said.join('\n'), /a clone of its data has blocked all writes/);
   await Promise.all([writing, copying]);
+});
+
+test('on Galera, a schema change that arrives just before the pause of a backup goes first', async () => {
+  await using database = await ReplicatedDatabase.create(3, { isGalera: true });
+  await begin(database);
+  await database.complete();
+  const connect = (id: string): Promise<ServerSession> =>
+    ServerSession.open(join(database.folder, `${id}-run`, 'mariadb.sock'), ADMIN, TIMEOUT);
+  const { primary, standby } = await database.healthy();
+  const writer = await connect(primary ?? '');
+  for (const [at, donor] of [primary ?? '', standby?.id ?? ''].entries()) {
+    const copier = await connect(donor);
+    const server = { connect: () => connect(donor), kill: assert.fail } as unknown as MemberServer;
+    const over = new AbortController();
+    const guarding = guardDonor(server, { admin: ADMIN, log: () => undefined }, over.signal);
+    await copier.run('BACKUP STAGE START', 'BACKUP STAGE BLOCK_DDL');
+    const changing = writer.run(`CREATE TABLE app.late${at} (id INT PRIMARY KEY)`);
+    const WAITS = "SELECT 1 FROM information_schema.PROCESSLIST WHERE STATE = 'Waiting for backup lock'";
+    await until(
+      () => 'the schema change waits',
+      async () => (await copier.rows(WAITS)).length > 0,
+    );
+    await assert.rejects(copier.run('BACKUP STAGE BLOCK_COMMIT'));
+    over.abort();
+    await Promise.all([changing, guarding]);
+    await writer.run(`INSERT INTO app.late${at} VALUES (1)`);
+    const reader = await connect(donor);
+    await reader.run('SET wsrep_sync_wait = 1');
+    assert.equal(await reader.text(`(SELECT COUNT(*) FROM app.late${at})`), '1');
+    assert.match(await reader.text('@@wsrep_mode'), /BF_ABORT_MARIABACKUP/);
+    reader.close();
+  }
+  writer.close();
 });

@@ -57,6 +57,7 @@ test('one server becomes three with its data, the next one takes over what was w
   await ask(app, 'INSERT INTO item VALUES (2)');
   const addresses = { writes: await urlOf(app), reads: await urlOf(app, '--read') };
   await assertOrderAndTime(addresses, 'replication');
+  assert.match((await app.must('database', 'verify')).stdout, /All servers have the same/);
   // The controller polls the members once a second, so its status may predate the first write.
   await eventually('the primary has a position', async () =>
     ((await app.status()).database.members ?? []).some(
@@ -89,9 +90,12 @@ test('one server becomes three with its data, the next one takes over what was w
   );
 
   await eventually('database is there again', async () => (await app.run(['database', 'status'])).code === 0);
+  await ask(app, 'ALTER TABLE item ADD token CHAR(36) DEFAULT UUID()');
+  const tokens = await ask(app, 'SELECT token FROM item');
   assert.notEqual(primaryOf(await app.status()), 'database', 'it gets the writes by itself');
   await writeFile(join(app.path, 'holdfast.yaml'), file('topology: single'));
   await app.must('up');
-  assert.equal((await ask(app, 'SELECT id FROM item')).length, 3);
+  assert.deepEqual(await ask(app, 'SELECT token FROM item'), tokens, 'each server had computed its own');
+  assert.equal(tokens.length, 3);
   assert.equal((await app.status()).database.members?.length, 1);
 });

@@ -40,7 +40,8 @@ async function rowsOf(connection: Connection, table: string, created: string): P
       return type.startsWith('float') ? `CAST(${column} AS DOUBLE)` : column;
     });
   const isVersioned = created.includes('WITH SYSTEM VERSIONING');
-  const source = isVersioned ? `, row_start, row_end FROM ${table} FOR SYSTEM_TIME ALL` : ` FROM ${table}`;
+  const period = created.includes('PERIOD FOR SYSTEM_TIME') ? '' : ', row_start, row_end';
+  const source = isVersioned ? `${period} FROM ${table} FOR SYSTEM_TIME ALL` : ` FROM ${table}`;
   const rows = await texts(connection, `SELECT ${columns.join(', ')}${source}`, 'latin1');
   return rows.map((row) => JSON.stringify(row)).toSorted();
 }

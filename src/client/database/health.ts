@@ -6,7 +6,8 @@ import { failoverReadiness, type FailoverReadiness } from '../../database/cluste
 import type { Status } from '../../platform/status.ts';
 import type { AppClient } from '../app-client.ts';
 import { unreplicatedRows } from './members.ts';
-import { comparisonStatus } from '../../database/verify/comparison-record.ts';
+import { comparisonStatus, isUnverified } from '../../database/verify/comparison-record.ts';
+import { pollUntil } from '../../base/poll.ts';
 import { defined } from '../../base/defined.ts';
 
 export interface DatabaseHealth {
@@ -16,12 +17,24 @@ export interface DatabaseHealth {
   readonly failover: FailoverReadiness;
 }
 
+/** How long a report waits for the comparison after a schema change, in ms. Values that depend on the server differ from the first row. */
+const COMPARISON = { interval: 100, timeout: 5_000 } as const;
+
 export async function databaseHealth(client: AppClient, signal: AbortSignal): Promise<DatabaseHealth> {
   const database = await databaseStatusOf(client);
-  const lease = hasSeveralServers(database) ? await readLease(client, signal) : undefined;
+  const lease = hasSeveralServers(database) ? await comparedLease(client, signal) : undefined;
   // The lease is newer than the controller's status.
   const comparison = defined({ comparison: comparisonStatus(lease) });
   return { database: { ...database, ...comparison }, lease, failover: failoverOf(database, lease) };
+}
+
+async function comparedLease(client: AppClient, signal: AbortSignal): Promise<DatabaseLease> {
+  const store = await (await client.database()).leaseStore();
+  const compared = async (): Promise<DatabaseLease | false> => {
+    const lease = await store.read(signal);
+    return !(lease.state === 'active' && isUnverified(lease, lease.standby?.id)) && lease;
+  };
+  return (await pollUntil(compared, { ...COMPARISON, signal })) ?? store.read(signal);
 }
 
 /** @throws UserError when the application has no database */

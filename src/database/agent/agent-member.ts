@@ -28,7 +28,7 @@ import { mayStartScheduler } from '../events/event-plan.ts';
 import type { GaleraDependencies } from '../galera/dependencies.ts';
 import { GaleraMember } from '../galera/galera-member.ts';
 import { GaleraServer } from '../galera/galera-server.ts';
-import { killHungDonor } from '../galera/hung-donor.ts';
+import { guardDonor } from '../galera/hung-donor.ts';
 import type { GaleraOptions } from '../galera/options.ts';
 import { requireGalera } from '../galera/provider.ts';
 import { ErrantFiles } from '../replication/errant-files.ts';
@@ -580,7 +580,7 @@ export class AgentMember {
     const session = await this.#server.connect(admin, SESSION_TIMEOUT);
     const over = new AbortController();
     if (this.#galera !== undefined)
-      void killHungDonor(this.#server, { admin, log: this.#deps.log }, over.signal);
+      void guardDonor(this.#server, { admin, log: this.#deps.log }, over.signal);
     // If the connection is lost, the backup fails too and reports the error.
     const options = { admin: admin.user, hasStandby: () => this.#keeper.hasStandby };
     const freeing = unblockClone(session, options, over.signal).catch(() => undefined);

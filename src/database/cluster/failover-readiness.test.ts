@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NO_LEASE, type DatabaseLease } from './lease.ts';
+import { NO_COMPARISON } from '../verify/comparison-record.ts';
 import { failoverReadiness } from './failover-readiness.ts';
 
 const lease: DatabaseLease = { ...NO_LEASE, primary: 'a', state: 'active', epoch: 3 };
@@ -14,6 +15,18 @@ test('a failover is possible only with a standby', () => {
   });
   for (const other of [lease, { ...lease, state: 'promoting' as const }, NO_LEASE, undefined])
     assert.equal(failoverReadiness('replication', other).isSafe, false);
+});
+
+test('a standby that may have other values is named, and one that has them is not safe', () => {
+  const readiness = (change: object) =>
+    failoverReadiness('replication', {
+      ...lease,
+      standby: { id: 'b', life: 'x' },
+      comparison: { ...NO_COMPARISON, ...change },
+    });
+  assert.match(readiness({ unverified: ['b'] }).sentence, /may have given it other values/);
+  assert.doesNotMatch(readiness({ unverified: ['c'] }).sentence, /other values/);
+  assert.equal(readiness({ differences: [{ server: 'b' }] }).isSafe, false);
 });
 
 test('without a standby it says whether writes wait or go to the primary alone', () => {

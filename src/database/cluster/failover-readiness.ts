@@ -1,7 +1,7 @@
 /** Failover readiness: describes what would happen if the primary failed now. Pure. */
 import type { DatabaseLease } from './lease.ts';
 import { backoffNote, DEFAULT_TIMEOUT } from './timeouts.ts';
-import { differs } from '../verify/comparison-record.ts';
+import { differs, isUnverified } from '../verify/comparison-record.ts';
 
 export interface FailoverReadiness {
   readonly sentence: string;
@@ -72,7 +72,8 @@ function withStandby(
       sentence: `If ${primary} failed now, ${standby} would take over, although its data differs.`,
       isSafe: false,
     };
-  const takesOver = `If ${primary} failed now, ${standby} would take over: it has every write that was acknowledged.`;
+  const doubt = isUnverified(lease, standby) ? ', but a schema change may have given it other values' : '';
+  const takesOver = `If ${primary} failed now, ${standby} would take over: it has every write that was acknowledged${doubt}.`;
   const shared = lease.writers === 'all' ? 'Every synced server accepts writes. ' : '';
   return withFailoverTime(shared + takesOver, lease, lag);
 }

@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../base/errors.ts';
 import type { Log } from '../../base/log.ts';
-import { hexText } from '../accounts.ts';
+import { DRILL_SCHEMA, hexText } from '../accounts.ts';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { DatabaseLease } from '../cluster/lease.ts';
 import type { Agreement } from '../cluster/switchover-gate.ts';
@@ -124,10 +124,14 @@ export class Comparer {
     return !isAsked && !isOpen && !isDue && record.progress === undefined && this.#working === undefined;
   }
 
-  /** Returns the record with the servers that have tables to compare, and without those that were removed. */
+  /** Returns the record with the servers that have tables to compare, and without those that were removed or a drill's table that was dropped. */
   #surveyed(): ComparisonRecord {
     const { record, survey, others } = this.#state;
-    const differences = record.differences.filter(({ server }) => others().includes(server));
+    // Any other table that is gone may have been renamed.
+    const hasDrill = Object.keys(survey.marks).some((file) => file.startsWith(`${DRILL_SCHEMA}/`));
+    const differences = record.differences.filter(
+      ({ server, table }) => others().includes(server) && (hasDrill || !table.startsWith(`${DRILL_SCHEMA}.`)),
+    );
     const unverified = others().filter((id) => {
       if (differences.some(({ server }) => server === id)) return false;
       const files = survey.unverified(id);

@@ -64,9 +64,14 @@ export function differs(lease: Recorded | undefined, id: string | undefined): bo
   return lease?.comparison?.differences.some(({ server }) => server === id) === true;
 }
 
+/** Returns whether a server has tables that have yet to be compared since a schema change. */
+export function isUnverified(lease: Recorded | undefined, id: string | undefined): boolean {
+  return lease?.comparison?.unverified.some((server) => server === id) === true;
+}
+
 /** Returns whether a server differs from the primary, or may do so since a schema change. */
 export function mayDiffer(lease: Recorded | undefined, id: string | undefined): boolean {
-  return differs(lease, id) || lease?.comparison?.unverified.some((server) => server === id) === true;
+  return differs(lease, id) || isUnverified(lease, id);
 }
 
 /** Returns undefined until a primary of this release has run. */

@@ -5,6 +5,7 @@
 import { hasSeveralServers } from '../../app/several-servers.ts';
 import { DIVERGING, SECRET_CHANGE } from '../../backup/drill-table.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
+import { pollUntil } from '../../base/poll.ts';
 import type { AppClient, Target } from '../../client/app-client.ts';
 import type { ShowProgress } from '../../client/backup/backup-access.ts';
 import { connect, onPlatform } from '../../client/connect.ts';
@@ -43,6 +44,8 @@ interface Drilled {
 const CREATE = `CREATE OR REPLACE TABLE ${DIVERGING.table} (id INT PRIMARY KEY, balance DECIMAL(12, 2)) ENGINE = InnoDB`;
 /** Neither the binary log nor Galera passes on what this session writes. */
 const SECRETLY = 'SET SESSION sql_log_bin = 0, wsrep_on = OFF';
+/** In ms. */
+const FORGETTING = { interval: 200, timeout: 15_000 } as const;
 
 export async function runDivergenceDrill(target: Target, progress: ShowProgress): Promise<DivergenceReport> {
   const client = await connect(target);
@@ -125,16 +128,13 @@ async function onServer(drilled: Drilled, victim: MemberStatus, servers: ServerA
   return judgeServers(differences, victim.id);
 }
 
-/** Removes the drill's schema, and makes the primary forget the difference in it. It is safe to run at any time. */
+/** Removes the drill's schema, and waits until the status has forgotten the difference in it. It is safe to run at any time. */
 export async function cleanUpDivergence(target: Target): Promise<void> {
   const client = await connect(target);
-  const drilled = { client, target, progress: () => undefined };
-  if (hasSeveralServers((await databaseHealth(client, target.interrupted)).database)) {
-    // The difference of a dropped table would stand until all tables are compared, while a new table is compared at once.
-    await asMigrator(drilled, [`CREATE DATABASE IF NOT EXISTS ${DRILL_SCHEMA}`, CREATE]);
-    await compareUntil(drilled, isSettled);
-  }
-  await asMigrator(drilled, [`DROP DATABASE IF EXISTS ${DRILL_SCHEMA}`]);
+  await asMigrator({ client, target }, [`DROP DATABASE IF EXISTS ${DRILL_SCHEMA}`]);
+  const isForgotten = async (): Promise<boolean> =>
+    ownDifferences((await client.status())?.database.comparison?.differences ?? []).length === 0;
+  await pollUntil(isForgotten, { ...FORGETTING, signal: target.interrupted });
 }
 
 /** The primary looks for schema changes before it takes a request, so by then `unverified` covers the drill's table. */
@@ -164,7 +164,10 @@ async function compareUntil(
   });
 }
 
-async function asMigrator({ client, target }: Drilled, statements: readonly string[]): Promise<void> {
+async function asMigrator(
+  { client, target }: Omit<Drilled, 'progress'>,
+  statements: readonly string[],
+): Promise<void> {
   await using access = await (await client.database()).access();
   requireFreeSchema(access.url);
   const database = await connectDatabase(access.url, target.interrupted);
