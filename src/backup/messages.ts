@@ -26,6 +26,7 @@ const WHY_OMITTED: Readonly<Record<string, string>> = {
   memory: 'has no rows after a restore, because it uses the MEMORY engine',
   galera:
     'lacks the writes since the base backup after a restore, because Galera logs only those to InnoDB tables',
+  csv: 'may lack recent updates and deletes after a restore, because it uses the CSV engine',
   directory:
     'is missing after a restore, because mariadb-backup cannot copy an Aria table with a DATA or INDEX DIRECTORY',
 };

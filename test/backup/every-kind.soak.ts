@@ -63,7 +63,7 @@ describe('a database with every kind of object', () => {
 
   it('names the tables that cannot be restored', async () => {
     const named =
-      /the table cache has no rows after a restore[^]*the table linked, aria is missing after a restore/;
+      /the table cache has no rows after a restore[^]*the table csv_base may lack[^]*the table linked, aria is missing after a restore/;
     assert.match((await app.run(['up', '--detach'])).stderr, named);
     assert.match(await must(app, 'backup', 'status'), named);
   });
@@ -105,7 +105,7 @@ describe('a database with every kind of object', () => {
     const said = await must(app, 'restore', '--from', '../backups', '--yes');
     assert.match(said, /Note that the table cache has no rows/);
     assert.deepEqual(
-      differingTables(dump, await dumpOf(app)).filter((name) => !name.startsWith('holdfast_')),
+      differingTables(dump, await dumpOf(app)).filter((name) => !/^(holdfast|csv)_/.test(name)),
       ['cache', 'linked, aria'],
     );
     assert.deepEqual(await answersOf(await migratorUrl(app), SETS), answers);
@@ -115,7 +115,7 @@ describe('a database with every kind of object', () => {
     assert.equal(await write(app, 'SELECT COUNT(*) FROM orders'), '1');
   });
 
-  it('is verified, except for the table that is named', async () => {
+  it('is verified, except for the tables that are named', async () => {
     await write(
       app,
       `CREATE TABLE linked (id INT PRIMARY KEY) DATA DIRECTORY = '${folder}'`,
@@ -150,4 +150,16 @@ describe('a database with every kind of object', () => {
       /MEMORY engine/,
     );
   });
+});
+
+it('updates to a CSV table do not block the restore of the others', async () => {
+  await using app = await createShop();
+  await start(app);
+  using _ = await holdBaseBackups(app);
+  await write(app, 'CREATE TABLE sheet (id INT NOT NULL, n INT NOT NULL) ENGINE = CSV');
+  for (let id = 1; id <= 20; id += 1)
+    await write(app, `INSERT INTO sheet VALUES (${id}, 0)`, 'UPDATE sheet SET n = n + 1');
+  await write(app, 'DELETE FROM sheet WHERE id = 3', 'INSERT INTO orders VALUES (7, NULL)');
+  await must(app, 'restore', '--to', 'latest', '--table', 'orders');
+  assert.equal(await write(app, 'SELECT id FROM orders_restored'), '7');
 });

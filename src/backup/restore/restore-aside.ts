@@ -33,6 +33,7 @@ export const RESTORE_USER = 'holdfast-restore';
 /** CHECK TABLE on a large table takes long, in ms. */
 const QUERY_TIMEOUT_MS = 24 * 3_600_000;
 const WAIT_SECONDS = 0.5;
+const ROW_NOT_FOUND = 1032;
 const RELAY_LOG = 'relay.000001';
 
 export interface Scratch extends ToolEnvironment, AsyncDisposable {
@@ -186,13 +187,13 @@ async function unpackFirstIntact(
 }
 
 /** Only the SQL thread is started, so no connection is ever made. */
-async function replay(session: ServerSession, relay: RelayLog, { progress }: Work): Promise<void> {
+async function replay(session: ServerSession, relay: RelayLog, work: Work): Promise<void> {
   await session.run(
     "SET GLOBAL gtid_slave_pos = ''",
     `CHANGE MASTER TO MASTER_HOST = 'none', MASTER_USE_GTID = no, MASTER_LOG_FILE = 'binlog.000001', MASTER_LOG_POS = 4,
      RELAY_LOG_FILE = '${RELAY_LOG}', RELAY_LOG_POS = 4`,
   );
-  if (relay.last !== undefined) await applyRelayLog(session, relay, progress);
+  if (relay.last !== undefined) await applyRelayLog(session, relay, work);
   await session.run('RESET SLAVE ALL');
 }
 
@@ -212,18 +213,33 @@ async function restoreEventStatuses(
 async function applyRelayLog(
   session: ServerSession,
   { last, bytes, dependent }: RelayLog,
-  progress: Work['progress'],
+  { progress, warn }: Work,
 ): Promise<void> {
   await session.run('START SLAVE SQL_THREAD');
   while ((await session.text(`MASTER_GTID_WAIT('${last}', ${WAIT_SECONDS})`)) !== '0') {
     const [status = {}] = await session.rows('SHOW SLAVE STATUS');
-    if (status['Slave_SQL_Running'] !== 'Yes')
+    if (Number(status['Last_SQL_Errno']) === ROW_NOT_FOUND && (await skipMissingCsvRows(session)))
+      warn('the tables with the CSV engine may lack the updates and deletes since the base backup');
+    else if (status['Slave_SQL_Running'] !== 'Yes')
       throw new OperationError(
         `the binary log could not be replayed: ${status['Last_SQL_Error']}${afterDependent(dependent)}`,
       );
     progress(`replaying the binary log: ${Math.floor((100 * Number(status['Relay_Log_Pos'])) / bytes)} %`);
   }
   await session.run('STOP SLAVE');
+}
+
+/**
+ * Continues a replay that has stopped, if there is a CSV table, whose rows MariaDB does not always find. It has that setting only
+ * for all tables.
+ */
+async function skipMissingCsvRows(session: ServerSession): Promise<boolean> {
+  const tables = await session.rows(
+    "SELECT 1 FROM information_schema.TABLES WHERE ENGINE = 'CSV' AND TABLE_SCHEMA <> 'mysql' AND @@slave_exec_mode = 'STRICT'",
+  );
+  if (tables.length > 0)
+    await session.run('STOP SLAVE', "SET GLOBAL slave_exec_mode = 'IDEMPOTENT'", 'START SLAVE SQL_THREAD');
+  return tables.length > 0;
 }
 
 function afterDependent([first]: readonly DependentStatement[]): string {

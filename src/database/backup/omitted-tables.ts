@@ -6,7 +6,7 @@ import type { ServerSession } from '../server/server-session.ts';
 
 export interface OmittedTable {
   readonly table: string;
-  readonly cause: 'memory' | 'galera' | 'directory';
+  readonly cause: 'memory' | 'galera' | 'directory' | 'csv';
 }
 
 /** A table with the name that its files begin with, as `DATABASE.TABLE`. */
@@ -32,7 +32,9 @@ export async function readOmittedTables(
     if (engine === 'MEMORY') return 'memory';
     // mariadb-backup fails altogether on an Aria file behind a link.
     if (engine === 'Aria' && links.includes(file)) return 'directory';
-    return isGalera ? 'galera' : undefined;
+    if (isGalera) return 'galera';
+    // A replay does not always find the row that an UPDATE or a DELETE has logged.
+    return engine === 'CSV' ? 'csv' : undefined;
   };
   return tables.flatMap(({ name, engine, folder, file }) => {
     const cause = causeOf(String(engine), String(file));

@@ -17,7 +17,8 @@ const RESPONSE_TIMEOUT = 5_000;
 /** How long a clone may block commits, in seconds. */
 const MAX_BLOCKED_SECONDS = 15;
 
-const PAUSING = `SELECT ID AS id, TIME AS seconds FROM information_schema.PROCESSLIST WHERE INFO LIKE 'BACKUP STAGE BLOCK_COMMIT%'`;
+const PAUSING = `SELECT ID AS id, TIME AS seconds, STATE = 'Waiting for backup lock' AS isEarly
+  FROM information_schema.PROCESSLIST WHERE INFO LIKE 'BACKUP STAGE BLOCK_COMMIT%'`;
 /** Writes to tables that Galera does not replicate wait for the same lock, and do no harm. */
 const WAITING_SCHEMA_CHANGE = `STATE = 'Waiting for backup lock'
   AND INFO RLIKE '(?i)(^|[^[:alnum:]_])(ALTER|CREATE|DROP|RENAME|TRUNCATE|GRANT|REVOKE|OPTIMIZE|ANALYZE|REPAIR|FLUSH|PASSWORD)[[:space:]]'`;
@@ -41,6 +42,7 @@ export async function guardDonor(
       server.kill();
       break;
     }
+    if (pause['isEarly'] === 1) continue;
     if (await yieldToSchemaChange(session, Number(pause['id'])).catch(() => false))
       log('has given up a copy of its data, because a schema change was waiting for it', 'warn');
   }

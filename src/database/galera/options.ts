@@ -37,10 +37,14 @@ export interface GaleraOptions {
 /**
  * The agents decide which server accepts writes and which one bootstraps, so Galera must not restore the primary
  * component by itself (pc.recovery).
+ *
+ * If the other servers cannot apply a write, it is they who leave (gcs.vote_policy). By default they would outvote the server that
+ * has acknowledged it, as after a schema change that gave each server other keys.
  */
 const PROVIDER = {
   'socket.ssl': 'yes',
   'evs.inactive_check_period': 'PT0.1S',
+  'gcs.vote_policy': 1,
   'pc.recovery': 'false',
   'pc.wait_prim_timeout': 'PT10S',
 } as const;

@@ -44,13 +44,13 @@ interface Drilled {
 const CREATE = `CREATE OR REPLACE TABLE ${DIVERGING.table} (id INT PRIMARY KEY, balance DECIMAL(12, 2)) ENGINE = InnoDB`;
 /** Neither the binary log nor Galera passes on what this session writes. */
 const SECRETLY = 'SET SESSION sql_log_bin = 0, wsrep_on = OFF';
-/** In ms. */
-const FORGETTING = { interval: 200, timeout: 15_000 } as const;
+/** How long the status gets to follow a change, in ms. */
+const PATIENCE = { interval: 200, timeout: 15_000 } as const;
 
 export async function runDivergenceDrill(target: Target, progress: ShowProgress): Promise<DivergenceReport> {
   const client = await connect(target);
   const drilled = { client, target, progress };
-  const victim = victimOf(await databaseHealth(client, target.interrupted), targetFlags(target));
+  const victim = victimOf(await steadyHealth(drilled), targetFlags(target));
   const hasBackups = (await client.status())?.backup !== undefined;
   if (victim === undefined && !hasBackups)
     throw new UserError(
@@ -87,6 +87,15 @@ export async function runDivergenceDrill(target: Target, progress: ShowProgress)
       ...(hasBackups ? [] : ['a restore that differs, because there are no backups']),
     ],
   };
+}
+
+/** A replica is not ready for a moment while it changes its source. */
+async function steadyHealth({ client, target: { interrupted: signal } }: Drilled): Promise<DatabaseHealth> {
+  const whenReady = async (): Promise<DatabaseHealth | false> => {
+    const health = await databaseHealth(client, signal);
+    return (health.database.members ?? []).every(({ state }) => state === 'ready') && health;
+  };
+  return (await pollUntil(whenReady, { ...PATIENCE, signal })) ?? databaseHealth(client, signal);
 }
 
 /** Prefers a server that would not take over. Returns undefined without several servers. */
@@ -134,7 +143,7 @@ export async function cleanUpDivergence(target: Target): Promise<void> {
   await asMigrator({ client, target }, [`DROP DATABASE IF EXISTS ${DRILL_SCHEMA}`]);
   const isForgotten = async (): Promise<boolean> =>
     ownDifferences((await client.status())?.database.comparison?.differences ?? []).length === 0;
-  await pollUntil(isForgotten, { ...FORGETTING, signal: target.interrupted });
+  await pollUntil(isForgotten, { ...PATIENCE, signal: target.interrupted });
 }
 
 /** The primary looks for schema changes before it takes a request, so by then `unverified` covers the drill's table. */
