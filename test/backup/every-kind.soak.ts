@@ -162,4 +162,23 @@ it('updates to a CSV table do not block the restore of the others', async () => 
   await write(app, 'DELETE FROM sheet WHERE id = 3', 'INSERT INTO orders VALUES (7, NULL)');
   await must(app, 'restore', '--to', 'latest', '--table', 'orders');
   assert.equal(await write(app, 'SELECT id FROM orders_restored'), '7');
+  const { code, stderr } = await app.run(['restore', '--to', 'latest', '--yes'], 120_000);
+  assert.match(stderr, /the table sheet may lack/);
+  assert.equal(code, 0);
+});
+
+it('a table that got its values under another name is not recovered as exact', async () => {
+  await using app = await createShop();
+  await start(app);
+  using _ = await holdBaseBackups(app);
+  await write(
+    app,
+    'INSERT INTO orders VALUES (1, NULL)',
+    'ALTER TABLE orders ADD token CHAR(36) DEFAULT UUID()',
+    'RENAME TABLE orders TO former',
+    'CREATE TABLE orders LIKE former',
+  );
+  const { code, stderr } = await app.run(['restore', '--to', 'latest', '--table', 'former'], 120_000);
+  assert.match(stderr, /The restore is not exact/);
+  assert.equal(code, 1);
 });

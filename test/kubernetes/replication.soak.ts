@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
+import { comparisonStatus } from '../../src/database/verify/comparison-record.ts';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import type { Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
 import type { AddressWriters } from './support/address-writers.ts';
@@ -94,6 +95,27 @@ describe('a database with several servers', () => {
       assert.equal(await holdfast.client.evict(primary.metadata), 'evicted');
       await anotherPrimary(primary);
       await app.toldOf(await app.well(SERVERS));
+    }));
+
+  it("gives every server the primary's values after a schema change, even if the primary is evicted at once", (t) =>
+    under(t, async () => {
+      const sql = (text: string): Promise<string> => app.verb('database', 'shell', '-e', text);
+      const primary = await app.primary();
+      await sql('CREATE TABLE tokens (id INT PRIMARY KEY); INSERT INTO tokens VALUES (1), (2)');
+      const tokens = await sql('ALTER TABLE tokens ADD token CHAR(36) DEFAULT UUID(); SELECT * FROM tokens');
+      await holdfast.client.remove(RESOURCE_TYPES.Pod, primary.metadata);
+      await anotherPrimary(primary);
+      await app.until('the servers are equal', async () => {
+        const { state, repaired = [] } = comparisonStatus(await app.well(SERVERS)) ?? {};
+        return state === 'equal' && repaired.length > 0;
+      });
+      assert.equal(await sql('SELECT * FROM tokens'), tokens);
+      assert.match(await app.verb('database', 'verify'), /All servers have the same/);
+      await app.until('the condition is true', async () =>
+        (await app.conditions()).some(
+          ({ type, status }) => type === 'DatabaseConsistent' && status === 'True',
+        ),
+      );
     }));
 
   it('starts its servers anew one after the other when they change, the primary last', (t) =>

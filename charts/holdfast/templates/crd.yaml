@@ -1002,6 +1002,11 @@ spec:
                       type: string
                       pattern: ^[0-9]{1,9}(ms|s|m|h)$
                       description: How long the primary may be unresponsive before a failover, by default 2s.
+                    verify:
+                      type: string
+                      pattern: ^(never|@[a-z]+|\S+( +\S+){4})$
+                      maxLength: 100
+                      description: When all servers are compared, as a cron schedule in UTC or never. By default, Sundays at 03:00.
                     name:
                       type: string
                       pattern: ^[A-Za-z0-9_]+$
@@ -1221,6 +1226,8 @@ spec:
                       message: "instances: only topology replication and galera have several servers"
                     - rule: self.topology in ['replication', 'galera'] || !has(self.failoverTimeout)
                       message: "failoverTimeout: only topology replication and galera have it"
+                    - rule: self.topology in ['replication', 'galera'] || !has(self.verify)
+                      message: "verify: only topology replication and galera have servers to compare"
                     - rule: self.topology == 'replication' || !has(self.withoutReplicas)
                       message: "withoutReplicas: only topology replication has it"
                     - rule: self.topology == 'galera' || !has(self.writers)
@@ -1321,7 +1328,7 @@ spec:
                       type: string
                       pattern: ^(@[a-z]+|\S+( +\S+){4})$
                       maxLength: 100
-                      description: When a restore is verified on a scratch server, as a cron schedule in UTC.
+                      description: When a restore is compared with the live data, as a cron schedule in UTC.
                     encrypt:
                       type: array
                       maxItems: 20
@@ -2079,7 +2086,7 @@ spec:
                   properties:
                     state:
                       type: string
-                      description: starting, preparing (there is no base backup yet), ready or failed.
+                      description: starting, preparing (a base backup is still needed), ready or failed.
                     to:
                       type: string
                       description: Where the backups go.
@@ -2102,7 +2109,29 @@ spec:
                     verified:
                       type: integer
                       format: int64
-                      description: When a restore was last verified, in ms since the epoch.
+                      description: When a restore was last found equal to the live database, in ms since the epoch.
+                    restored:
+                      type: integer
+                      format: int64
+                      description: When a test restore last worked, whether or not it was compared, in ms since the epoch.
+                    inexact:
+                      type: object
+                      description: A schema change whose values a restore cannot reproduce until the next base backup.
+                      properties:
+                        table:
+                          type: string
+                          description: The table that it changed.
+                        since:
+                          type: integer
+                          format: int64
+                          description: When it ran, in ms since the epoch.
+                    omitted:
+                      type: array
+                      description: The tables that a restore cannot bring back.
+                      items:
+                        type: string
+                        description: One table, and what to do about it.
+                      x-kubernetes-list-type: atomic
                     gap:
                       type: string
                       description: The most recent period within the archive that cannot be restored, and why.

@@ -62,7 +62,9 @@ export class Maintenance {
   #checksData = true;
   #checked = { entry: 0, at: 0 };
   #owedSince: number | undefined;
+  /** When the primary last said which tables are omitted, and when it was last asked. */
   #omittedAt = -Infinity;
+  #askedAt = -Infinity;
   /** The tables that a restore could not bring back. */
   omitted: readonly OmittedTable[] | undefined;
   known: Known | undefined;
@@ -103,11 +105,11 @@ export class Maintenance {
     const { archiver, installation, now } = this.#deps;
     const { primary, schemaChangedAt } = archiver.follower;
     if (primary === undefined || this.#omittedAt > schemaChangedAt) return;
-    const at = now();
-    this.omitted = await primary
+    const at = (this.#askedAt = now());
+    const omitted = await primary
       .omitted({ database: installation.settings.database })
-      .catch(() => this.omitted);
-    this.#omittedAt = at;
+      .catch(() => undefined);
+    if (omitted !== undefined) [this.omitted, this.#omittedAt] = [omitted, at];
   }
 
   /** Resolves with a base backup that began after this call. */
@@ -143,7 +145,7 @@ export class Maintenance {
   async #step(signal: AbortSignal): Promise<void> {
     const { archiver, now } = this.#deps;
     const known = this.known?.segment === archiver.head?.segment ? this.known : undefined;
-    if (now() - this.#omittedAt > TIMING.omitted) await this.readOmitted();
+    if (now() - this.#askedAt > TIMING.omitted) await this.readOmitted();
     if (known === undefined) await this.refresh();
     else if (this.#requests.length > 0 || this.#isBaseDue(known)) await this.#base(signal);
     else if (!this.owesBase) await this.#routine(known, signal);
@@ -275,7 +277,9 @@ export class Maintenance {
     const signal = AbortSignal.any([stop, yielded.signal]);
     try {
       const result = await verifyArchive(archive, { installation, progress, warn, signal });
-      log(describeVerification(result).join(' '), result.problem === undefined ? 'info' : 'error');
+      // The description of a difference has keys and names of files.
+      if (result.problem === undefined) log(describeVerification(result).join(' '));
+      else log(`the verification has failed: ${result.problem}`, 'error');
     } catch (error) {
       if (!yielded.signal.aborted) throw error;
       this.#verifiedAt = before;

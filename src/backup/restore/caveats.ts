@@ -2,6 +2,7 @@
 import { printable } from '../../base/format.ts';
 import type { ServerSession } from '../../database/server/server-session.ts';
 import type { DependentStatement } from '../archive/dependent-statements.ts';
+import { describeOmitted } from '../messages.ts';
 import type { RestorePlan } from './plan-restore.ts';
 import type { RestoredServer } from './restore-aside.ts';
 import type { Work } from './work.ts';
@@ -29,6 +30,22 @@ export async function caveatsOf(
     inexact: dependent.length === 0 ? undefined : dependent,
     prepared: prepared.length === 0 ? undefined : prepared,
   };
+}
+
+/** The plan knows only the tables of the base backup. */
+export async function warnOfNewOmitted(
+  { session }: RestoredServer,
+  { omitted = [] }: RestorePlan,
+  { installation, warn }: Work,
+): Promise<void> {
+  const tables = await session.rows(
+    "SELECT TABLE_NAME AS name, LOWER(ENGINE) AS cause FROM information_schema.TABLES WHERE TABLE_SCHEMA = ? AND ENGINE IN ('MEMORY', 'CSV')",
+    [installation.settings.database],
+  );
+  const added = tables
+    .map(({ name, cause }) => ({ table: String(name), cause: String(cause) }))
+    .filter(({ table }) => omitted.every((known) => known.table !== table));
+  for (const line of describeOmitted(added, false)) warn(line);
 }
 
 /** An id is any bytes, so only hex is safe in SQL and in a shell. */

@@ -23,6 +23,8 @@ export interface RelayLog {
   /** The statements that create or change scheduled events. */
   readonly eventStatements: readonly string[];
   readonly dependent: readonly DependentStatement[];
+  /** The statements that may have given a table another name. */
+  readonly renames: readonly string[];
 }
 
 /** A heartbeat has at most this many events. */
@@ -55,8 +57,8 @@ export async function writeRelayLogs(
       };
       const file = createWriteStream(path, { mode: 0o600 });
       await pipeline(content, file);
-      const { last, eventStatements, dependent } = filter;
-      logs.push({ path, settings, last, bytes: file.bytesWritten, eventStatements, dependent });
+      const { last, eventStatements, dependent, renames } = filter;
+      logs.push({ path, settings, last, bytes: file.bytesWritten, eventStatements, dependent, renames });
       if (next === undefined) return logs;
     }
   } finally {
@@ -82,6 +84,7 @@ class RelayFilter {
   last: string | undefined;
   readonly eventStatements: string[] = [];
   readonly dependent: DependentStatement[] = [];
+  readonly renames: string[] = [];
   readonly #omitted: Base['omitted'];
   #format: Buffer = Buffer.alloc(0);
   #held: Buffer[] = [];
@@ -119,6 +122,8 @@ class RelayFilter {
       this.eventStatements.push(...transaction.statements.filter((sql) => /\bEVENT\b/i.test(sql)));
     const dependent = dependentStatement(transaction, this.#omitted);
     if (dependent !== undefined) this.dependent.push(dependent);
+    const { schemaChange = '' } = transaction;
+    if (/\b(?:RENAME|EXCHANGE|CONVERT PARTITION)\b/i.test(schemaChange)) this.renames.push(schemaChange);
     return events;
   }
 }

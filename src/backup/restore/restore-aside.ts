@@ -7,7 +7,7 @@ import { identify } from '../../base/process-identity.ts';
 import { replaySettings } from '../../database/backup/replay-settings.ts';
 import type { EventStatus, StoredEvent } from '../../database/events/event-plan.ts';
 import { readEvents, resetOriginators, writeStatus } from '../../database/events/event-sql.ts';
-import type { ServerSession } from '../../database/server/server-session.ts';
+import type { ServerRow, ServerSession } from '../../database/server/server-session.ts';
 import {
   withTemporaryServer,
   type TemporaryServer,
@@ -57,10 +57,20 @@ export async function openScratch({ installation: { scratch: parent, env } }: Wo
   };
 }
 
-export interface RestoredServer extends TemporaryServer {
+export interface RestoredServer extends TemporaryServer, Pick<RelayLog, 'renames'> {
   readonly base: Base;
   /** The replayed statements that may have stored other values than they once did. */
   readonly dependent: readonly DependentStatement[];
+}
+
+export class ReplayError extends OperationError {
+  /** MariaDB's own text can quote the values of a row, so this is what may be logged or stored. */
+  readonly withoutValues: string;
+
+  constructor(status: ServerRow, advice: string) {
+    super(`the binary log could not be replayed: ${status['Last_SQL_Error']}${advice}`);
+    this.withoutValues = `the binary log could not be replayed: MariaDB's error ${status['Last_SQL_Errno']}${advice}`;
+  }
 }
 
 export interface AsideRequest<Result> {
@@ -119,7 +129,12 @@ export async function restoreAside<Result>(
           logs.flatMap((one) => one.eventStatements),
         ),
       );
-      const result = await use({ ...running, base, dependent: logs.flatMap((one) => one.dependent) });
+      const result = await use({
+        ...running,
+        base,
+        dependent: logs.flatMap((one) => one.dependent),
+        renames: logs.flatMap((one) => one.renames),
+      });
       if (isKept) await session.run(`DROP USER ${account}`);
       return { result };
     });
@@ -218,28 +233,27 @@ async function applyRelayLog(
   await session.run('START SLAVE SQL_THREAD');
   while ((await session.text(`MASTER_GTID_WAIT('${last}', ${WAIT_SECONDS})`)) !== '0') {
     const [status = {}] = await session.rows('SHOW SLAVE STATUS');
-    if (Number(status['Last_SQL_Errno']) === ROW_NOT_FOUND && (await skipMissingCsvRows(session)))
+    if (await skipMissingCsvRows(session, status))
       warn('the tables with the CSV engine may lack the updates and deletes since the base backup');
-    else if (status['Slave_SQL_Running'] !== 'Yes')
-      throw new OperationError(
-        `the binary log could not be replayed: ${status['Last_SQL_Error']}${afterDependent(dependent)}`,
-      );
+    else if (status['Slave_SQL_Running'] !== 'Yes') throw new ReplayError(status, afterDependent(dependent));
     progress(`replaying the binary log: ${Math.floor((100 * Number(status['Relay_Log_Pos'])) / bytes)} %`);
   }
   await session.run('STOP SLAVE');
 }
 
 /**
- * Continues a replay that has stopped, if there is a CSV table, whose rows MariaDB does not always find. It has that setting only
- * for all tables.
+ * Continues a replay that has stopped at a CSV table, whose rows MariaDB does not always find. It has that setting only for all
+ * tables.
  */
-async function skipMissingCsvRows(session: ServerSession): Promise<boolean> {
+async function skipMissingCsvRows(session: ServerSession, status: ServerRow): Promise<boolean> {
+  if (Number(status['Last_SQL_Errno']) !== ROW_NOT_FOUND) return false;
   const tables = await session.rows(
-    "SELECT 1 FROM information_schema.TABLES WHERE ENGINE = 'CSV' AND TABLE_SCHEMA <> 'mysql' AND @@slave_exec_mode = 'STRICT'",
+    `SELECT CONCAT(' on table ', TABLE_SCHEMA, '.', TABLE_NAME, ';') AS words FROM information_schema.TABLES
+     WHERE ENGINE = 'CSV' AND @@slave_exec_mode = 'STRICT'`,
   );
-  if (tables.length > 0)
-    await session.run('STOP SLAVE', "SET GLOBAL slave_exec_mode = 'IDEMPOTENT'", 'START SLAVE SQL_THREAD');
-  return tables.length > 0;
+  if (!tables.some(({ words }) => String(status['Last_SQL_Error']).includes(String(words)))) return false;
+  await session.run('STOP SLAVE', "SET GLOBAL slave_exec_mode = 'IDEMPOTENT'", 'START SLAVE SQL_THREAD');
+  return true;
 }
 
 function afterDependent([first]: readonly DependentStatement[]): string {

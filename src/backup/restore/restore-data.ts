@@ -10,7 +10,7 @@ import type { ServerSession } from '../../database/server/server-session.ts';
 import type { Archive } from '../archive/archive.ts';
 import { numberIn, restoreName } from '../archive/format.ts';
 import { endOf, History } from '../archive/history.ts';
-import { caveatsOf, type Caveats } from './caveats.ts';
+import { caveatsOf, warnOfNewOmitted, type Caveats } from './caveats.ts';
 import { erasuresAfter } from './later-writes.ts';
 import type { RestorePlan } from './plan-restore.ts';
 import { removeReplayFiles, restoreAside, type RestoredServer, type Scratch } from './restore-aside.ts';
@@ -45,6 +45,7 @@ export async function restoreData(history: History, request: DataRequest, work: 
   const { plan, scratch, holdsMigrations, flush } = request;
   const use = async (server: RestoredServer): Promise<RestoredData> => {
     const [{ session }, caveats] = [server, await caveatsOf(server, plan, work)];
+    await warnOfNewOmitted(server, plan, work);
     await flush();
     const latest = await History.read(archive, () => undefined);
     const erasures = [...plan.erasures, ...(await erasuresAfter(latest, plan.readUntil, work))];

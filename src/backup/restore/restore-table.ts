@@ -13,6 +13,7 @@ import { describeTable, listTables, type Queryable } from '../../database/compar
 import { connectionOptions } from '../../database/connection-url.ts';
 import { errorNumber } from '../../database/server-error.ts';
 import type { ServerSession } from '../../database/server/server-session.ts';
+import { mentions } from '../archive/dependent-statements.ts';
 import type { History } from '../archive/history.ts';
 import { describeOmitted } from '../messages.ts';
 import { caveatsOf, type Caveats } from './caveats.ts';
@@ -79,8 +80,8 @@ export async function restoreTable(
       await live(`DROP TABLE IF EXISTS ${UNFINISHED}`).catch(() => undefined);
       throw error;
     }
-    // A table that no longer has its name may have been renamed to this one.
-    const own = inexact.filter(({ table }) => !others.includes(table));
+    const isRenamed = server.renames.some((sql) => mentions(sql, request.table));
+    const own = inexact.filter(({ table }) => isRenamed || !others.includes(table));
     return { rows, inexact: own.length === 0 ? undefined : own };
   };
   return await restoreAside(

@@ -4,6 +4,8 @@ import type { Verification } from '../archive/format.ts';
 
 /** Only the fields of `Verification` are stored, because the others can have keys and names of files. */
 export interface VerifyResult extends Verification {
+  /** The problem in MariaDB's words. */
+  readonly detail?: string | undefined;
   /** How many rows were compared, and how many files had changed since their snapshot. */
   readonly rows?: number | undefined;
   readonly changedFiles?: number | undefined;
@@ -25,7 +27,7 @@ export function describeVerification(result: VerifyResult): string[] {
       ...differences.map((text) => `  ${text}`),
       'A new base backup is taken, so that later restores equal the live data. Earlier points keep the difference.',
     ];
-  if (problem !== undefined) return [`The latest state could not be restored: ${problem}`];
+  if (problem !== undefined) return [`The latest state could not be restored: ${result.detail ?? problem}`];
   return [
     ...(isVerified(result) ? describeEqual(result) : describeRestored(result)),
     ...omitted.map((text) => `Left out: ${text}`),

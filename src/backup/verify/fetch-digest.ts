@@ -39,10 +39,11 @@ export async function fetchDigest(archive: Archive, file: string, work: Work): P
   const { installation, signal } = work;
   try {
     const { head, bases } = await flushed(archive, work);
+    const primary = await primaryOf(work);
     // Without a newer base backup, a difference would be one that is known, and is about to end.
-    if (needsBase(head, bases.at(-1)))
+    if (needsBase(head, bases.at(-1), primary))
       await withProgress(askBackupProcess(installation.socket, 'takeBase', signal), work);
-    const [first, last] = await download(await primaryOf(work), file, work);
+    const [first, last] = await download(primary, file, work);
     const history = await flushed(archive, work);
     const [start, end] = [
       await pointOf(history, first, head.segment),
@@ -57,8 +58,8 @@ export async function fetchDigest(archive: Archive, file: string, work: Work): P
   }
 }
 
-function needsBase({ segment, totals, server, time }: Entry, last: Base | undefined): boolean {
-  return last?.segment !== segment || isSuspect(totals, last) || followsFailover(totals, last, server, time);
+function needsBase({ segment, totals, time }: Entry, last: Base | undefined, { id }: BackupServer): boolean {
+  return last?.segment !== segment || isSuspect(totals, last) || followsFailover(totals, last, id, time);
 }
 
 /** Only a backup process that follows the live database into this archive can flush. */

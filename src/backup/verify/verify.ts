@@ -14,7 +14,7 @@ import { holdArchive } from '../archive/retention.ts';
 import { askBackupProcess } from '../archiver/control.ts';
 import { withProgress } from '../archiver/show-progress.ts';
 import { describeOmitted } from '../messages.ts';
-import { openScratch, restoreAside, type RestoredServer } from '../restore/restore-aside.ts';
+import { openScratch, ReplayError, restoreAside, type RestoredServer } from '../restore/restore-aside.ts';
 import type { Work } from '../restore/work.ts';
 import { verifySnapshots } from '../volumes/snapshots/verify-snapshots.ts';
 import { compareRestore } from './compare-restore.ts';
@@ -36,7 +36,9 @@ const ATTEMPTS = 3;
 export async function verifyArchive(archive: Archive, work: Work): Promise<VerifyResult> {
   const found = await check(archive, work).catch((error: unknown): Omit<VerifyResult, 'time'> => {
     work.signal.throwIfAborted();
-    return { tables: 0, problem: messageOf(error) };
+    return error instanceof ReplayError
+      ? { tables: 0, problem: error.withoutValues, detail: error.message }
+      : { tables: 0, problem: messageOf(error) };
   });
   const time = archive.clock.now();
   const isEqual = found.problem === undefined && found.uncompared?.length === 0;

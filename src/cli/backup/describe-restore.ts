@@ -23,13 +23,13 @@ export function describePlan(plan: RestorePlan, isCopy: boolean): string[] {
       : [
           `The tables of that time were built under settings that database.settings lacks now, and keep them only until they are rebuilt: ${printable(lostSettings.join(', '))}.`,
         ]),
-    ...(failedOver === undefined
-      ? []
-      : [
-          `The table ${printable(failedOver)} gets the values that a schema change computed on the former primary. The one after it may have had others.`,
-        ]),
+    ...(failedOver === undefined ? [] : [describeFailedOver(failedOver)]),
     ...describeInexact(plan),
   ];
+}
+
+export function describeFailedOver(table: string): string {
+  return `The table ${printable(table)} gets the values that a schema change computed on the former primary. The one after it may have had others.`;
 }
 
 /** Says which statements a restore cannot replay exactly, and how to avoid them. */

@@ -1,4 +1,5 @@
 /** `holdfast restore` goes back to an earlier state, recovers a table, makes a staging copy, or brings an installation back. */
+import type { RestorePlan } from '../../backup/restore/plan-restore.ts';
 import { createInterface } from 'node:readline/promises';
 import { LOCATION_PATTERN } from '../../app/backup-location.ts';
 import { parseTarget, type RestoreTarget } from '../../backup/restore/restore-target.ts';
@@ -19,6 +20,7 @@ import { print, printJson } from '../display/output.ts';
 import { StepProgress } from '../display/step-progress.ts';
 import { readIdentities, type KeyOptions } from './backup.ts';
 import {
+  describeFailedOver,
   describeInexact,
   describePlan,
   describePoint,
@@ -67,14 +69,21 @@ export async function restore(options: RestoreOptions, context: CommandContext):
       time: plan.time,
       undone: plan.transactions,
       volumes: restoredVolumes(planned),
+      failedOver: plan.failedOver,
       ...finished,
     });
-  return exitCodeOf(finished, isRebuild && !isCopy ? await start(options, context) : 0);
+  return exitCodeOf(
+    { ...plan, inexact: finished.inexact },
+    isRebuild && !isCopy ? await start(options, context) : 0,
+  );
 }
 
 /** A script must not take other values than the application saw for a success. */
-function exitCodeOf({ inexact }: FinishedRestore, started: number): number {
-  return inexact === undefined ? started : EXIT_FAILED;
+function exitCodeOf(
+  { inexact, failedOver }: Record<'inexact', unknown> & Pick<RestorePlan, 'failedOver'>,
+  started: number,
+): number {
+  return inexact === undefined && failedOver === undefined ? started : EXIT_FAILED;
 }
 
 function describeCaveats({ inexact, prepared = [] }: FinishedRestore, options: RestoreOptions): string[] {
@@ -112,7 +121,9 @@ function requireUsable(options: RestoreOptions): void {
 
 /** A restore into an empty installation that gives up nothing needs no question. */
 function losesSomething({ plan, notes }: PlannedRestore, isCopy: boolean): boolean {
-  return notes.length > 0 || plan.inexact !== undefined || (!isCopy && plan.transactions > 0);
+  return (
+    notes.length > 0 || (plan.inexact ?? plan.failedOver) !== undefined || (!isCopy && plan.transactions > 0)
+  );
 }
 
 async function requireConsent({ stderr: output, interrupted: signal }: CommandContext): Promise<void> {
@@ -201,16 +212,17 @@ async function restoreTable(
   // The copy replaces nothing, so there is no need to ask.
   if (plan.inexact?.statements.some((one) => one.table === table) === true)
     print(context, describeInexact(plan).join('\n'), 'stderr');
+  const failedOver = plan.failedOver === table ? table : undefined;
+  if (failedOver !== undefined) print(context, describeFailedOver(failedOver), 'stderr');
   const restored = await access.run('table', { source, plan, table, as }, progress.show);
   const { rows, inexact } = typeof restored === 'number' ? { rows: restored, inexact: undefined } : restored;
   progress.pause();
-  if (options.json === true) printJson(context, { time: plan.time, table: as, rows, inexact });
+  if (options.json === true) printJson(context, { time: plan.time, table: as, rows, inexact, failedOver });
   else
     print(
       context,
       `${as} has the ${counted(rows, 'row')} that ${table} had ${plan.before === undefined ? 'at ' : ''}${describePoint(plan)}. It has no foreign keys or triggers.`,
     );
-  if (inexact === undefined) return 0;
-  print(context, inexactResult(inexact), 'stderr');
-  return EXIT_FAILED;
+  if (inexact !== undefined) print(context, inexactResult(inexact), 'stderr');
+  return exitCodeOf({ inexact, failedOver }, 0);
 }
