@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import type { CheckpointStore } from './checkpoint-store.ts';
-import { parseCheckpoint, signCheckpoint } from './checkpoint.ts';
+import { parseCheckpoint, signCheckpoint, signingKey } from './checkpoint.ts';
 import { LogChanged } from './divergence.ts';
 import { CheckpointNotStored, LogGuard } from './guard.ts';
 import { MAX_LOG_NAME_LENGTH, MAX_LOGS_ON_KUBERNETES } from './limits.ts';
@@ -156,6 +156,16 @@ test('a log that was signed by version 0.2.0 keeps its origin, and each installa
   assert.equal(keys[0], SAMPLE_PUBLIC_KEY);
   assert.match(String(keys[1]), /^[0-9a-f]{12}\.shop\/transfers\+/);
   assert.equal(new Set(keys).size, 3);
+});
+
+test('a stored checkpoint that another key has signed is signed again', async () => {
+  const app = Object.assign(new Installation(), { payloads: ['a', 'b'] });
+  const own = sampleCheckpoint(sampleEntries(app.payloads));
+  app.notes.set(LOG, signCheckpoint(parseCheckpoint(own), signingKey('A'.repeat(43))));
+  const guard = app.guard();
+  await guard.check(app.reader);
+  await guard.save();
+  assert.equal(app.notes.get(LOG), own);
 });
 
 test('a halt names the lost receipts, also those that were acknowledged after the last checkpoint', async () => {

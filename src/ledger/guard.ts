@@ -161,8 +161,7 @@ export class LogGuard {
       const guarded = this.#logs.get(log);
       if (guarded?.origin === undefined || guarded.tree.size === 0) return [];
       const { origin, tree, kept } = guarded;
-      const after = signCheckpoint({ origin, size: tree.size, root: treeRoot(tree) }, this.#key);
-      return [{ log, before: kept?.note, after, guarded, size: tree.size }];
+      return [{ log, before: kept?.note, after: this.#signed(origin, tree), guarded, size: tree.size }];
     });
     this.#unsaved.clear();
     if (changes.length === 0) return;
@@ -212,8 +211,14 @@ export class LogGuard {
   #adopt(logs: Map<string, Guarded>): void {
     this.#logs = logs;
     this.#unsaved.clear();
-    for (const [log, { tree, kept }] of logs) if (tree.size !== kept?.size) this.#unsaved.add(log);
+    // A checkpoint of the right size is replaced too if a process with another key signed it, as during a restore.
+    for (const [log, { tree, origin, kept }] of logs)
+      if (origin !== undefined && kept?.note !== this.#signed(origin, tree)) this.#unsaved.add(log);
     this.#hasChecked = true;
+  }
+
+  #signed(origin: string, tree: GrowingTree): string {
+    return signCheckpoint({ origin, size: tree.size, root: treeRoot(tree) }, this.#key);
   }
 
   /** @param others how many logs are known besides this one */
