@@ -29,7 +29,7 @@ test('a web service reaches a TCP service that locks its data, through a release
     user: 33,
     dependsOn: ['cache'],
     instances: { min: 1 },
-    health: { command: 'test -e "$HOLDFAST_VOLUME_DATA/diary" && test -n "$PORT"' },
+    health: { command: 'grep -q web- "$HOLDFAST_VOLUME_DATA/diary" && test -n "$PORT"' },
     envFrom: [{ file: 'app.env' }],
     env: {
       DIARY,
