@@ -34,8 +34,9 @@ import { requireGalera } from '../galera/provider.ts';
 import { ErrantFiles } from '../replication/errant-files.ts';
 import { ReplicationMember } from '../replication/replication-member.ts';
 import type { ChildServer } from '../server/child-server.ts';
-import type { ReplicationOptions } from '../server/server-config.ts';
+import { serverPaths, type ReplicationOptions } from '../server/server-config.ts';
 import type { ServerSupervisor } from '../server/server-supervisor.ts';
+import { volumeOf } from '../server/volume.ts';
 import { DiskWatch } from '../storage/disk-watch.ts';
 import { TableWatch } from '../tables/table-watch.ts';
 import type { AgentSettings, Membership } from './agent-settings.ts';
@@ -48,6 +49,7 @@ import { ProxyRoutes } from './proxy-routes.ts';
 import { recordServer } from './recorded-server.ts';
 import { allWantTopology, commitTopologyChange } from './topology-change.ts';
 import { differs, mayDiffer } from '../verify/comparison-record.ts';
+import { requireCloneRoom } from '../verify/clone-room.ts';
 import { MemberComparison } from '../verify/member-comparison.ts';
 import { OwnRepair } from '../verify/own-repair.ts';
 
@@ -194,7 +196,10 @@ export class AgentMember {
       self: membership.self,
       life: () => (this.#server.isRunning ? this.#start?.life : undefined),
       untilExit: (signal) => this.untilExit(signal),
-      stage: (donor, signal) => stageClone(this.#members.of(donor), this.#copyPlace(), signal),
+      stage: async (donor, signal) => {
+        await requireCloneRoom(serverPaths(settings.dataFolder).data, await volumeOf(settings.dataFolder));
+        return stageClone(this.#members.of(donor), this.#copyPlace(), signal);
+      },
       install: async (donor, staged, { history }) => {
         const kept = nextReplaced(settings.dataFolder);
         await (this.#galera ?? this.#server).cloneFrom(this.#members.of(donor), {
