@@ -84,7 +84,17 @@ export function installPrograms(testing, fetching = false) {
   const programs = { ...(testing ? TESTING : RUNTIME), ...(fetching ? FETCHING : {}) };
   const missing = Object.keys(programs).filter((name) => !isInstalled(name));
   if (missing.length === 0) return;
-  const packages = [...new Set(missing.map((name) => programs[name]))];
+  installDebian([...new Set(missing.map((name) => programs[name]))], missing);
+}
+
+/** One long test imports a dump of Debian's WordPress. */
+export function installWordpress() {
+  const packages = ['wordpress', 'wordpress-theme-twentytwentythree', 'php-cli'];
+  if (!existsSync('/usr/share/wordpress')) installDebian(packages, ['WordPress']);
+}
+
+/** @param {string[]} packages @param {string[]} missing what they provide */
+function installDebian(packages, missing) {
   const command = `apt-get update && apt-get install -y --no-install-recommends ${packages.join(' ')}`;
   if (process.getuid?.() !== 0 || !isInstalled('apt-get'))
     fail(`missing: ${missing.join(', ')}. As root, run:\n  ${command}`);

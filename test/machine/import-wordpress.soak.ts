@@ -1,6 +1,5 @@
 /** Moves a WordPress site from MySQL 8. It needs Debian's wordpress, wordpress-theme-twentytwentythree and php-cli. */
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -27,9 +26,7 @@ $table_prefix = 'wp_';
 require_once ABSPATH . 'wp-settings.php';
 `;
 
-test('WordPress serves its posts and stores a comment after its mysqldump file was imported', async (t) => {
-  if (!existsSync('/usr/share/wordpress'))
-    return t.skip('apt-get install wordpress wordpress-theme-twentytwentythree php-cli');
+test('WordPress serves its posts and stores a comment after its mysqldump file was imported', async () => {
   await using app = await AppFolder.create(FILE);
   await cp('/usr/share/wordpress', join(app.path, ROOT), { recursive: true });
   // Debian's file reads the settings from /etc.

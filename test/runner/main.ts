@@ -1,12 +1,11 @@
 /**
  * Runs test files: `node test/runner/main.ts [PART-OF-A-PATH...]`, once the packages are installed. The linter and the
  * pure tests run first, and a failure there stops the run. Then every other file runs in its own sandbox, with the
- * cluster tests in parallel. The soak runs one file at a time, because its tests measure times.
+ * cluster tests in parallel. With HOLDFAST_NO_SKIPS, a skipped test is a failure.
  */
-import { readdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { environment, installPrograms, root, run } from '../../scripts/set-up.js';
+import { environment, installPrograms, installWordpress, root, run } from '../../scripts/set-up.js';
 import { buildGoPrograms } from '../charts/go-programs.ts';
 import { giteaProgram, queuePackages } from '../example/downloads.ts';
 import { compile } from './compiled.ts';
@@ -14,22 +13,22 @@ import { holdClusters } from './held-clusters.ts';
 import { untilIdle } from './idle-cpus.ts';
 import { alone, here, lint, together } from './jobs.ts';
 import { inLanes, type Lanes } from './lanes.ts';
-import { summary, type Outcome } from './outcome.ts';
+import { summary, withoutSkips, type Outcome } from './outcome.ts';
 import { runJob, type Job } from './process-run.ts';
 import { makeServerData } from './server-data.ts';
 import { s3Program } from '../backup/s3-server.ts';
 import { fetchPrometheus } from '../metrics/prometheus.ts';
 import { newerMariadb, secondMariadb } from '../support/second-mariadb.ts';
-import { isTestFile, matching, needOf, needOfAll } from './test-files.ts';
+import { matching, needOf, needOfAll, testFiles } from './test-files.ts';
 
 const IS_SOAK = process.env['HOLDFAST_SOAK'] !== undefined;
 /** Only root can create network and process namespaces. Without them, a file needs the machine to itself. */
 const IS_ROOT = process.getuid?.() === 0;
 /** Some tests compute while others wait for servers, so more files than CPUs keep the CPUs busy. */
-const LANES: Lanes =
-  IS_SOAK || !IS_ROOT
-    ? { least: 1 }
-    : { least: availableParallelism() + 1, most: 4 * availableParallelism(), untilRoom: untilIdle };
+const CPUS = availableParallelism();
+const LANES: Lanes = !IS_ROOT
+  ? { least: 1 }
+  : { least: IS_SOAK ? CPUS : CPUS + 1, most: (IS_SOAK ? 2 : 4) * CPUS, untilRoom: untilIdle };
 /** Processes for the tests that only compute. */
 const COMPUTING = 2;
 const CLUSTERS = IS_SOAK ? 2 : 1;
@@ -39,7 +38,7 @@ const NODE_COMPILE_CACHE = join(root, 'node_modules', '.cache', 'compiled-tests'
 
 const started = performance.now();
 const parts = process.argv.slice(2);
-const files = matching(testFiles(), parts);
+const files = matching(testFiles(root, IS_SOAK), parts);
 const outcomes: Outcome[] = [];
 const stop = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
@@ -57,17 +56,6 @@ if (files.length === 0) {
     process.exitCode = 130;
   }
 
-function testFiles(): string[] {
-  return ['src', 'examples', 'test']
-    .flatMap((folder) =>
-      readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((file) =>
-        join(folder, file),
-      ),
-    )
-    .filter((file) => isTestFile(file, IS_SOAK))
-    .toSorted();
-}
-
 async function runAll(): Promise<void> {
   const computing = files.filter((file) => needOf(file) === 'packages');
   const checks = [...(parts.length === 0 ? [lint] : []), ...together(computing, COMPUTING)];
@@ -84,6 +72,7 @@ async function runTheOthers(): Promise<void> {
   const isOnNewer = files.some((file) => file.endsWith('newer-series.soak.ts'));
   const isOnTwo = isOnNewer || files.some((file) => file.endsWith('second-series.test.ts'));
   installPrograms(true, isOnTwo);
+  if (files.includes('test/machine/import-wordpress.soak.ts')) installWordpress();
   if (need !== 'programs') run(join(root, 'test', 'cluster', 'prepare'), []);
   const [compiled, data] = await Promise.all([
     compile(root),
@@ -124,7 +113,8 @@ function runHere(job: Job, env: Readonly<Record<string, string>> = {}): Promise<
 }
 
 /** Named files print every test, and a whole run prints one line for each file. */
-function tell(outcome: Outcome): void {
+function tell(reported: Outcome): void {
+  const outcome = process.env['HOLDFAST_NO_SKIPS'] === undefined ? reported : withoutSkips(reported);
   outcomes.push(outcome);
   const { name, isGreen, text, seconds } = outcome;
   const line = `${isGreen ? '✔' : '✖'} ${name} (${seconds.toFixed(1)} s)\n`;

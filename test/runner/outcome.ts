@@ -63,6 +63,14 @@ function named(title: string, lines: readonly string[]): string[] {
   return lines.length === 0 ? [] : ['', title, ...lines];
 }
 
+/** Turns an outcome with a skipped test into a failure. */
+export function withoutSkips(outcome: Outcome): Outcome {
+  const tests = skipped(outcome);
+  if (!outcome.isGreen || tests.length === 0) return outcome;
+  const text = `${outcome.text}\n✖ failing tests:\nNo test may be skipped here:\n${tests.join('\n')}`;
+  return { ...outcome, isGreen: false, text };
+}
+
 /** Returns the skipped tests with their reasons. */
 function skipped({ text }: Outcome): string[] {
   return [...text.matchAll(/^ *﹣ (.*)$/gm)].map(([, test = '']) => `  ${test}`);

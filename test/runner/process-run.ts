@@ -15,7 +15,7 @@ export interface Job {
   readonly hasTests: boolean;
 }
 
-/** This is far more than any file takes on a busy machine, in ms. The soak has runs that take hours. */
+/** This is far more than any file takes on a busy machine, in ms. The soak may be given far larger counts. */
 const TIMEOUT = process.env['HOLDFAST_SOAK'] === undefined ? 1_200_000 : 8 * 3_600_000;
 
 /** Rejects when the signal aborts; the process has ended then. */

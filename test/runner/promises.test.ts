@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { PARTS } from '../../scripts/soak-parts.js';
 import { isTestFile } from './test-files.ts';
 
 const page = readFileSync('docs/promises.md', 'utf8');
@@ -38,18 +37,4 @@ test('a test that another page names is there', () => {
       .map(([, name]) => `${file}: ${name}`),
   );
   assert.deepEqual(wrong, []);
-});
-
-test('what only the soak runs belongs to one of its parts', () => {
-  const places = Object.values(PARTS).flatMap((part) => Object.keys(part));
-  const isLong = (file: string): boolean =>
-    isTestFile(file, true) && (!isTestFile(file, false) || /\bsoak\(/.test(readFileSync(file, 'utf8')));
-  const long = readdirSync('test', { recursive: true, encoding: 'utf8' })
-    .map((file) => `test/${file}`)
-    .filter(isLong);
-  assert.ok(long.length > 20);
-  assert.deepEqual(
-    long.filter((file) => !places.some((place) => file.includes(place))),
-    [],
-  );
 });

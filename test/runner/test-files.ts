@@ -1,4 +1,6 @@
 /** Finds and filters test files, and says what each needs. Paths are relative to the repository. */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
 
 /** The prerequisites of a file, in increasing order. Each includes those before it. */
 export const NEEDS = ['packages', 'programs', 'helm', 'cluster'] as const;
@@ -28,8 +30,19 @@ export function isTestFile(file: string, isSoak: boolean): boolean {
   return isOwn && (isSoak ? /\.(test|soak)\.ts$/ : /\.test\.ts$/).test(file);
 }
 
-/** Returns the files whose path contains one of the parts, or all files when no part is given. */
+export function testFiles(root: string, isSoak: boolean): string[] {
+  return ['src', 'examples', 'test']
+    .flatMap((folder) =>
+      readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((file) =>
+        join(folder, file),
+      ),
+    )
+    .filter((file) => isTestFile(file, isSoak))
+    .toSorted();
+}
+
+/** Returns the files whose path contains one of the parts, in the order of the parts, or all files when none is given. */
 export function matching(files: readonly string[], parts: readonly string[]): string[] {
-  const wanted = parts.map((part) => part.replace(/^\.\//, ''));
-  return files.filter((file) => wanted.length === 0 || wanted.some((part) => file.includes(part)));
+  const of = (part: string): string[] => files.filter((file) => file.includes(part.replace(/^\.\//, '')));
+  return [...new Set(parts.length === 0 ? files : parts.flatMap(of))];
 }

@@ -1,0 +1,74 @@
+import assert from 'node:assert/strict';
+import { appendFileSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test, type TestContext } from 'node:test';
+import { testFiles } from '../test-files.ts';
+import { PARTS } from './parts.ts';
+import { git, latestRuns, record, sourceOf, textOf } from './records.ts';
+import { filesByPart, isLong, touchedParts } from './select.ts';
+
+const long = testFiles('.', true).filter((file) => isLong(file, PARTS, textOf));
+const files = filesByPart(long, PARTS);
+const touched = (...changed: string[]) => touchedParts(changed, PARTS, files, textOf);
+
+function folder(t: TestContext): string {
+  const path = mkdtempSync(join(tmpdir(), 'gate-'));
+  t.after(() => rmSync(path, { recursive: true }));
+  return path;
+}
+
+test('every long test is in exactly one part', () => {
+  assert.deepEqual([...files.values()].flat().toSorted(), long);
+  assert.ok(long.includes('test/migration/kill.test.ts') && !long.includes('test/machine/apply.test.ts'));
+});
+
+test('the parts name only tests and sources that exist', () => {
+  const parts = Object.values(PARTS);
+  const prefixes = parts.flatMap(({ tests }) => tests);
+  assert.deepEqual(
+    prefixes.filter((prefix) => !long.some((file) => file.startsWith(prefix))),
+    [],
+  );
+  assert.deepEqual(
+    parts.flatMap(({ sources }) => sources).filter((path) => !existsSync(path)),
+    [],
+  );
+});
+
+test('a change touches the parts that test its code or use its helper, and no others', () => {
+  assert.deepEqual(touched('CHANGELOG.md'), []);
+  assert.deepEqual(touched('src/ledger/guard.ts'), ['life-cycle', 'migration']);
+  assert.deepEqual(touched('src/ledger/guard.test.ts'), ['controller']);
+  assert.deepEqual(touched('test/migration/cutting-proxy.ts'), ['migration']);
+});
+
+test('the source changes with uncommitted and new files, but not with a commit or an ignored file', (t) => {
+  const root = folder(t);
+  const commit = () => {
+    git(root, ['add', '--all']);
+    git(root, ['-c', 'user.name=test', '-c', 'user.email=test@example.org', 'commit', '--message=test']);
+  };
+  git(root, ['init']);
+  writeFileSync(join(root, '.gitignore'), 'ignored\n');
+  commit();
+  const first = sourceOf(root);
+  writeFileSync(join(root, 'ignored'), '');
+  assert.equal(sourceOf(root), first);
+  writeFileSync(join(root, 'new'), '');
+  const second = sourceOf(root);
+  assert.notEqual(second, first);
+  assert.equal(git(root, ['status', '--short']), '?? new');
+  commit();
+  assert.equal(sourceOf(root), second);
+});
+
+test('the latest run of a part on the same source counts, also after an interrupted write', (t) => {
+  const file = join(folder(t), 'state', 'gate.jsonl');
+  const run = { part: 'a', source: 'one', commit: '', seed: 1, seconds: 1, hasPassed: true, at: '' };
+  record(file, run);
+  record(file, { ...run, part: 'b', source: 'two' });
+  appendFileSync(file, '\n{"part":"a","sou');
+  record(file, { ...run, hasPassed: false });
+  assert.deepEqual([...latestRuns(file, 'one')], [['a', { ...run, hasPassed: false }]]);
+});

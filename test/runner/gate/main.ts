@@ -1,0 +1,109 @@
+/** The release gate: runs the long tests part by part, and resumes where an earlier run on the same source stopped. */
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import { Command, InvalidArgumentError } from 'commander';
+import { environment, node, root } from '../../../scripts/set-up.js';
+import { testFiles } from '../test-files.ts';
+import { PARTS } from './parts.ts';
+import { git, latestRuns, record, recordsFile, sourceOf, textOf, type Run } from './records.ts';
+import { filesByPart, isLong, touchedParts } from './select.ts';
+
+interface Options {
+  readonly seed?: number;
+  readonly again?: true;
+  readonly status?: true;
+  readonly touched?: string;
+  readonly list?: true;
+  readonly [count: string]: unknown;
+}
+
+/** A part that takes longer should be split. */
+const LIMIT_SECONDS = 20 * 60;
+const COUNTS = [...new Set(Object.values(PARTS).flatMap(({ counts = {} }) => Object.keys(counts)))];
+
+const command = new Command('npm run soak --')
+  .description('Runs the parts of the release gate that have not passed on this source yet.')
+  .argument('[parts...]', `any of: ${Object.keys(PARTS).join(', ')}`)
+  .option('--touched <commit>', 'only the parts that the changes since that commit touch')
+  .option('--status', 'run nothing, and exit 1 unless the parts have passed')
+  .option('--list', 'run nothing, and print the names of the parts as JSON')
+  .option('--again', 'also run parts that have passed')
+  .option('--seed <number>', 'implies --again (default: random)', wholeNumber)
+  .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2));
+const countOptions = COUNTS.map((name) => {
+  const option = command.createOption(`--${name.toLowerCase().replaceAll('_', '-')} <count>`);
+  command.addOption(option.argParser(wholeNumber));
+  return [name, option.attributeName()] as const;
+});
+const options = command.parse().opts<Options>();
+const ownCounts = Object.fromEntries(
+  countOptions.flatMap(([name, key]) => (options[key] === undefined ? [] : [[name, Number(options[key])]])),
+);
+
+const read = (file: string): string => textOf(join(root, file));
+const long = testFiles(root, true).filter((file) => isLong(file, PARTS, read));
+const files = filesByPart(long, PARTS);
+const records = recordsFile(process.env);
+const source = sourceOf(root);
+const parts = chosenParts();
+
+if (options.list) console.log(JSON.stringify(parts));
+else {
+  const runs = latestRuns(records, source);
+  const isForced = options.again ?? (options.seed !== undefined || Object.keys(ownCounts).length > 0);
+  for (const part of options.status ? [] : parts)
+    if (isForced || runs.get(part)?.hasPassed !== true) runs.set(part, runPart(part));
+  console.log(['', ...parts.map((part) => lineOf(part, runs.get(part)))].join('\n'));
+  process.exitCode = parts.every((part) => runs.get(part)?.hasPassed) ? 0 : 1;
+}
+
+function chosenParts(): string[] {
+  const unknown = command.args.find((part) => !Object.hasOwn(PARTS, part));
+  if (unknown !== undefined) command.error(`there is no part ${unknown}: ${Object.keys(PARTS).join(', ')}`);
+  const named = command.args.length > 0 ? command.args : Object.keys(PARTS);
+  if (options.touched === undefined) return named;
+  const touched = touchedParts(changesSince(options.touched), PARTS, files, read);
+  return named.filter((part) => touched.includes(part));
+}
+
+function changesSince(commit: string): string[] {
+  try {
+    return git(root, ['diff', '--name-only', '--no-renames', '--end-of-options', commit, source]).split('\n');
+  } catch {
+    return command.error(`--touched needs a commit of this clone, and ${commit} is none`);
+  }
+}
+
+function runPart(part: string): Run {
+  const seed = options.seed ?? Math.floor(Math.random() * 2 ** 31);
+  const variables = { ...PARTS[part]?.counts, ...ownCounts, SEED: seed, SOAK: 1, NO_SKIPS: 1 };
+  const env = Object.entries(variables).map(([name, value]) => [`HOLDFAST_${name}`, String(value)] as const);
+  console.log(`\n${part}: ${files.get(part)?.length} files, --seed ${seed}`);
+  const [began, commit] = [performance.now(), git(root, ['rev-parse', '--short', 'HEAD'])];
+  const { status } = spawnSync(node, [join(root, 'test', 'runner', 'main.ts'), ...(files.get(part) ?? [])], {
+    cwd: root,
+    env: { ...environment(), ...Object.fromEntries(env) },
+    stdio: 'inherit',
+  });
+  // An interrupted part has neither passed nor failed.
+  if (status === null || status === 130) process.exit(130);
+  const seconds = Math.round((performance.now() - began) / 1000);
+  const run = { part, source, commit, seed, seconds, hasPassed: status === 0, at: new Date().toISOString() };
+  if (Object.keys(ownCounts).length > 0)
+    console.log('Not recorded, because the counts are not the usual ones.');
+  else if (sourceOf(root) === source) record(records, run);
+  else console.log('Not recorded, because the source has changed meanwhile.');
+  return run;
+}
+
+function lineOf(part: string, run: Run | undefined): string {
+  if (run === undefined) return `- ${part.padEnd(20)} not run on this source`;
+  const { hasPassed, seconds, seed, commit } = run;
+  const time = `${(seconds / 60).toFixed(1).padStart(5)} min${seconds > LIMIT_SECONDS ? ' (too long)' : ''}`;
+  return `${hasPassed ? '✔' : '✖'} ${part.padEnd(20)} ${time}  --seed ${seed}  ${commit}`;
+}
+
+function wholeNumber(text: string): number {
+  if (/^\d+$/.test(text)) return Number(text);
+  throw new InvalidArgumentError('It must be a whole number.');
+}

@@ -1,0 +1,115 @@
+/** The parts of the release gate. Each is meant to take at most 20 minutes on two cores. */
+
+export interface Part {
+  /** Path prefixes, with the slowest files first. A file belongs to the part with the longest prefix that matches. */
+  readonly tests: readonly string[];
+  /** Path prefixes of the code whose faults the part would find. Its tests and what they import in `test/` count too. */
+  readonly sources: readonly string[];
+  /** The repetitions of its tests, which read them from the variables HOLDFAST_NAME. */
+  readonly counts?: Readonly<Record<string, number>>;
+}
+
+const cluster = (...names: string[]): string[] => names.map((name) => `test/kubernetes/${name}.`);
+
+const DATABASE = ['src/database/', 'src/daemon/agent.ts', 'src/client/database/'];
+const MACHINE_DATABASE = [...DATABASE, 'src/platform/machine/database/'];
+const BACKUP = ['src/backup/', 'src/database/backup/', 'src/client/backup/', 'src/daemon/backup.ts'];
+const ROUTING = ['src/routing/', 'src/protocol/', 'src/daemon/router/', 'src/daemon/drain/'];
+const OPERATOR = ['src/platform/kubernetes/', 'src/daemon/operator/', 'src/controller/', 'src/kube/'];
+
+export const PARTS: Readonly<Record<string, Part>> = {
+  'life-cycle': {
+    tests: ['test/life-cycle/'],
+    sources: ['src/', 'bin/', 'package-lock.json', 'scripts/bundle.js'],
+  },
+  controller: {
+    tests: ['test/simulation/', 'test/database/simulation/', 'test/backup/simulation/', 'src/'],
+    sources: [...OPERATOR, 'src/scaling/', 'src/app/', 'src/base/', ...DATABASE, ...BACKUP],
+    counts: {
+      RUNS: 1_000,
+      CONTROLLER_FAULTS: 50_000,
+      STORIES: 100,
+      TABLE_HISTORIES: 50,
+      ARCHIVE_STORIES: 50,
+      SIMULATIONS: 200,
+    },
+  },
+  routing: {
+    tests: ['test/handoff/', 'test/routing-cluster/', 'test/routing/', 'test/session/'],
+    sources: [...ROUTING, 'src/session/', 'src/platform/handoff/'],
+    counts: { KEYS: 20_000, SIMULATIONS: 2_000, CUTS: 8, SESSIONS: 5_000, LIES: 1, AWAY_SECONDS: 60 },
+  },
+  migration: {
+    tests: ['test/migration/', 'test/ledger/'],
+    sources: ['src/migration/', 'src/ledger/', 'src/database/sql/', 'src/daemon/ledger.ts'],
+    counts: {
+      KILLS: 200,
+      BACKFILL_KILLS: 60,
+      CONNECTION_CUTS: 60,
+      MIGRATORS: 40,
+      RECORDED_CHANGES: 1_000,
+      DATA_MEGABYTES: 50,
+      SECOND_SERIES_KILLS: 40,
+      GALERA_ROUNDS: 40,
+      GALERA_KILLS: 40,
+    },
+  },
+  backup: {
+    tests: ['test/backup/troubles.', 'test/backup/topologies.', 'test/backup/points.', 'test/backup/'],
+    sources: [...BACKUP, 'src/database/compare/', 'src/platform/machine/backup/'],
+  },
+  database: {
+    tests: ['test/database/power-cut.', 'test/database/faults.', 'test/database/'],
+    sources: MACHINE_DATABASE,
+    counts: { DATABASE_FAULTS: 20, MIGRATION_FAILOVERS: 5, POWER_CUTS: 10 },
+  },
+  divergence: {
+    tests: ['test/database/verify.', 'test/database/server-dependent/'],
+    sources: ['src/database/verify/', 'src/database/compare/', 'src/database/backup/'],
+    counts: { RANDOM_CHANGE_ROUNDS: 3 },
+  },
+  machine: {
+    tests: ['test/example/', 'test/machine-services/', 'test/machine/', 'test/metrics/', 'test/dashboard/'],
+    sources: [
+      ...['platform/machine', 'client/machine', 'daemon/local', 'controller', 'scaling'].map(inSource),
+      ...['capacity', 'drill', 'load', 'dashboard', 'cli'].map(inSource),
+      'examples/',
+    ],
+    counts: { CONTROLLER_KILLS: 20 },
+  },
+  'kubernetes-deploy': {
+    tests: [
+      ...cluster('first-deploy', 'install', 'upgrade', 'charts', 'export', 'registry', 'environments'),
+      ...cluster('manual', 'missing-prerequisites', 'permissions', 'api-client'),
+      'test/charts/',
+      'test/cluster/',
+    ],
+    sources: ['src/client/kubernetes/', 'src/kube/', 'charts/', 'images/', '.github/', 'docs/kubernetes.md'],
+  },
+  'kubernetes-database': {
+    tests: [
+      ...cluster('galera', 'replication', 'topology', 'resize', 'rotation', 'database-settings'),
+      ...cluster('storage-faults', 'lost-volumes', 'import', 'migrations', 'framework'),
+    ],
+    sources: [...DATABASE, 'src/platform/kubernetes/', 'src/migration/'],
+  },
+  'kubernetes-backup': {
+    tests: cluster('backup', 'disaster-recovery', 'lost-machine', 'lost-parts', 'volume-backup'),
+    sources: [...BACKUP, 'src/client/kubernetes/restore/', 'src/platform/kubernetes/'],
+  },
+  'kubernetes-routing': {
+    tests: [
+      ...cluster('drills', 'handoff', 'nodes', 'release', 'scaling-by-load', 'capacity', 'zones'),
+      ...cluster('https', 'host-routes', 'address-family', 'without-controller'),
+    ],
+    sources: [...ROUTING, ...OPERATOR, ...['capacity', 'drill', 'load', 'daemon/load'].map(inSource)],
+  },
+  'kubernetes-services': {
+    tests: ['test/kubernetes/'],
+    sources: [...OPERATOR, 'src/client/kubernetes/'],
+  },
+};
+
+function inSource(folder: string): string {
+  return `src/${folder}/`;
+}
