@@ -16,6 +16,9 @@ export const UNSTAMPED = 'c813e8b';
 /** The last release whose controller reports no version. */
 export const UNVERSIONED = '54b671c';
 
+/** The latest numbered release. */
+export const PREVIOUS = 'a47f8cd6';
+
 const repository = fileURLToPath(new URL('../..', import.meta.url));
 
 export interface CheckedOut extends AsyncDisposable {

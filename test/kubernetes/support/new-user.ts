@@ -111,7 +111,7 @@ export async function newUser(
   return { cluster, folder, host: `${new URL(api).hostname}:5000`, env };
 }
 
-async function installPackage(folder: string): Promise<void> {
+export async function installPackage(folder: string): Promise<void> {
   const { env } = process;
   succeeded(await runProgram(['npm', 'pack', `--pack-destination=${folder}`], { cwd: repository, env }));
   const install = ['npm', 'install', '--no-audit', '--prefer-offline', `./holdfast-${version()}.tgz`];

@@ -1,0 +1,60 @@
+/**
+ * The application whose life is tested. A payment is a row and a file, and a visit counts in the user's session. With the argument
+ * `migrate` it is a framework's migrator, and with `interest` a job.
+ */
+import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { createServer, type IncomingMessage } from 'node:http';
+import { join } from 'node:path';
+import { createConnection, type RowDataPacket } from 'mysql2/promise';
+import { sessionsFromEnvironment } from '../../src/session/index.ts';
+
+const { DATABASE_URL = '', HOLDFAST_VOLUME_RECEIPTS: receipts, VERSION, TOKEN, MAIL, SCHEMA } = process.env;
+
+async function query(sql: string, values: unknown[] = []): Promise<RowDataPacket[]> {
+  const connection = await createConnection(DATABASE_URL);
+  return (await connection.query<RowDataPacket[]>(sql, values).finally(() => connection.destroy()))[0];
+}
+
+async function migrate(): Promise<void> {
+  await query('CREATE TABLE IF NOT EXISTS applied (version INT PRIMARY KEY)');
+  const done = (await query('SELECT version FROM applied')).length;
+  for (const [version, sql] of [...(JSON.parse(SCHEMA ?? '') as string[]).entries()].slice(done)) {
+    await query(sql);
+    await query('INSERT INTO applied VALUES (?)', [version]);
+  }
+}
+
+async function pay(id: string): Promise<object> {
+  if (receipts !== undefined) await writeFile(join(receipts, id), `receipt ${id}`);
+  return query('INSERT INTO payments (id) VALUES (?)', [id]);
+}
+
+async function contents(): Promise<object> {
+  const files: Record<string, string> = {};
+  for (const name of receipts === undefined ? [] : await readdir(receipts))
+    if (!name.startsWith('.')) files[name] = await readFile(join(receipts ?? '', name), 'utf8');
+  return { rows: await query('SELECT * FROM payments'), files, version: VERSION, token: TOKEN, mail: MAIL };
+}
+
+function serve(): void {
+  if (VERSION === 'broken') process.exit(1);
+  const sessions = sessionsFromEnvironment<number>({ formatVersion: 1 });
+  const respond = async ({ url = '' }: IncomingMessage, visit: () => unknown): Promise<unknown> => {
+    if (url.startsWith('/pay/')) return pay(url.slice('/pay/'.length));
+    if (url === '/visit') return visit();
+    return url === '/contents' ? contents() : {};
+  };
+  const server = createServer(
+    sessions.serve(async (request, response, session) => {
+      await respond(request, () => session?.update((visits = 0) => visits + 1)).then(
+        (result) => response.end(JSON.stringify(result)),
+        (error: unknown) => response.writeHead(500).end(String(error)),
+      );
+    }),
+  ).listen(Number(process.env['PORT']), process.env['HOST']);
+  process.once('SIGTERM', () => void sessions.left().then(() => server.close()));
+}
+
+if (process.argv[2] === 'migrate') void migrate();
+else if (process.argv[2] === 'interest') void pay(`interest-${VERSION}`);
+else serve();

@@ -1,0 +1,192 @@
+/** What can happen in an application's life. Each event changes the model as the manual promises. */
+import assert from 'node:assert/strict';
+import { rm } from 'node:fs/promises';
+import { killNow } from '../support/app-folder.ts';
+import { serverPids } from '../support/database-sql.ts';
+import { eventually } from '../support/haproxy.ts';
+import type { Random } from '../support/random.ts';
+import { FEATURES, type Release } from './applications.ts';
+import type { Owner } from './owner.ts';
+
+type Event = (owner: Owner, random: Random) => Promise<void>;
+
+const UP = 'holdfast up --detach';
+
+function instancesAreReplaced({ application, model }: Owner): void {
+  if (!application.handoff) model.sessionsMayEnd();
+}
+
+/** The new column's values depend on the server that computes them, and must never change afterwards. */
+async function release(owner: Owner, change: Partial<Release> = {}): Promise<void> {
+  const { model } = owner;
+  model.version = String(Number(model.version) + 1);
+  const column = `token${model.version}`;
+  const schema = [...owner.release.schema, `ALTER TABLE payments ADD ${column} CHAR(36) DEFAULT UUID()`];
+  await owner.edit({ version: model.version, schema, ...change });
+  await owner.exits(0, UP);
+  model.columns.push(column);
+  instancesAreReplaced(owner);
+}
+
+async function failedRelease(owner: Owner, change: Partial<Release>): Promise<void> {
+  const before = owner.release;
+  await owner.edit(change);
+  await owner.exits(1, UP);
+  await owner.exits(1, 'holdfast status');
+  await owner.check();
+  await owner.edit(before);
+  await owner.exits(0, UP);
+}
+
+/** Takes the data back to the present after `meanwhile`, with a command that gets the time. */
+async function goBack(
+  owner: Owner,
+  meanwhile: () => Promise<unknown>,
+  line: (time: string) => string,
+): Promise<void> {
+  const [time, data] = [await owner.untilArchived(), structuredClone(owner.model.data)];
+  await meanwhile();
+  await owner.untilArchived();
+  await owner.advised(line(time));
+  owner.model.data = data;
+}
+
+/** Kills everything, as a power cut would. */
+async function killAll({ folder, model }: Owner): Promise<void> {
+  await eventually('nothing runs', () => folder.processes().map(({ pid }) => killNow(pid)).length === 0);
+  model.sessionsMayEnd();
+}
+
+async function untilComparedAndArchived(owner: Owner): Promise<void> {
+  await owner.until('holdfast database status');
+  await owner.untilArchived();
+}
+
+export const EVENTS = {
+  release: (owner) => release(owner),
+  'release with other settings': (owner) =>
+    release(owner, { rowFormat: owner.release.rowFormat === 'compact' ? 'dynamic' : 'compact' }),
+  'broken release': (owner) => failedRelease(owner, { version: 'broken' }),
+  'broken migration': (owner) =>
+    failedRelease(owner, {
+      version: 'never',
+      schema: [...owner.release.schema, 'ALTER TABLE nothing ADD a INT'],
+    }),
+  async rollback(owner) {
+    const { version } = owner.release;
+    await release(owner);
+    await owner.edit({ version });
+    await owner.exits(0, UP);
+    // The next release still needs a column name of its own.
+    const next = owner.model.version;
+    owner.model.version = version;
+    await owner.check();
+    owner.model.version = next;
+    await release(owner);
+  },
+  async scaling(owner) {
+    await owner.exits(0, 'holdfast scale web=3');
+    await owner.use();
+    await owner.exits(0, 'holdfast scale web=2');
+    instancesAreReplaced(owner);
+  },
+  async 'changed secret'(owner, random) {
+    if (!owner.application.secrets) return;
+    owner.model.mail = `mail ${random.next()}`;
+    await owner.exits(0, 'holdfast secret set mail password', owner.model.mail);
+    await owner.exits(0, UP);
+    instancesAreReplaced(owner);
+  },
+  async job(owner) {
+    if (!owner.application.job) return;
+    await release(owner);
+    await owner.exits(0, 'holdfast job run interest');
+    owner.model.paid(`interest-${owner.model.version}`, owner.application.volume);
+  },
+  async rotation(owner) {
+    await owner.exits(0, 'holdfast database rotate');
+    instancesAreReplaced(owner);
+  },
+  async switchover(owner) {
+    await owner.exits(owner.release.topology === 'single' ? 2 : 0, 'holdfast database switchover');
+  },
+  async 'crash of a server'(owner, random) {
+    await owner.until('holdfast database status');
+    const pid = random.pick(serverPids(owner.folder));
+    const count = serverPids(owner.folder).length;
+    killNow(pid);
+    await owner.until('holdfast database status', ({ code }) => {
+      const pids = serverPids(owner.folder);
+      return code === 0 && pids.length === count && !pids.includes(pid);
+    });
+    await owner.until("holdfast database shell -e 'DO 1'");
+  },
+  async 'topology change'(owner, random) {
+    await owner.edit({
+      topology: random.pick(FEATURES.topology.filter((one) => one !== owner.release.topology)),
+    });
+    await owner.exits(0, UP);
+    instancesAreReplaced(owner);
+  },
+  async import(owner) {
+    const { rows, entries } = structuredClone(owner.model.data);
+    await owner.exits(0, 'rm -f ../dump.sql.zst && holdfast database dump ../dump.sql.zst');
+    await owner.use();
+    await owner.exits(2, 'holdfast database import ../dump.sql.zst');
+    await owner.exits(0, 'holdfast database import ../dump.sql.zst --replace');
+    Object.assign(owner.model.data, { rows, entries });
+    if (owner.application.ledger) await owner.advised('holdfast ledger new-origin');
+  },
+  'restore to a time': (owner) =>
+    goBack(
+      owner,
+      () => owner.use(),
+      (time) => `holdfast restore --to ${time}`,
+    ),
+  'restore before a mistake': (owner) =>
+    goBack(
+      owner,
+      () => owner.exits(0, "holdfast database shell -e 'TRUNCATE TABLE payments'"),
+      () => "holdfast restore --before 'TRUNCATE TABLE payments'",
+    ),
+  async 'restore before a migration'(owner) {
+    await goBack(
+      owner,
+      () => release(owner),
+      (time) => `holdfast restore --to ${time}`,
+    );
+    await owner.advised(UP);
+  },
+  async 'restore of a table'(owner) {
+    const time = await owner.untilArchived();
+    await owner.exits(0, "holdfast database shell -e 'DELETE FROM payments'");
+    await owner.exits(0, `holdfast restore --to ${time} --table payments`);
+    const sql = 'INSERT INTO payments SELECT * FROM payments_restored; DROP TABLE payments_restored';
+    await owner.exits(0, `holdfast database shell -e '${sql}'`);
+  },
+  async 'down and up'(owner) {
+    await owner.exits(0, 'holdfast down');
+    assert.notEqual((await owner.run('holdfast status')).code, 0);
+    await owner.exits(0, UP);
+    owner.model.sessionsMayEnd();
+  },
+  async 'crash of everything'(owner) {
+    await killAll(owner);
+    await owner.exits(0, UP);
+  },
+  async 'lost machine'(owner) {
+    await owner.exits(0, 'holdfast backup key > ../key.txt');
+    await untilComparedAndArchived(owner);
+    const written = Date.now();
+    if (owner.application.volume)
+      await owner.until(
+        'holdfast backup status --json',
+        ({ stdout }) => Number(/"lastSnapshot": ?(\d+)/.exec(stdout)?.[1]) > written,
+      );
+    await killAll(owner);
+    await rm(owner.folder.state.root, { recursive: true });
+    await owner.advised(UP);
+  },
+} satisfies Record<string, Event>;
+
+export type EventName = keyof typeof EVENTS;

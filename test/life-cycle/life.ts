@@ -1,0 +1,69 @@
+/** Lives one life: after each event, the application must be healthy and hold what the model says. */
+import assert from 'node:assert/strict';
+import { randomFrom, type Random } from '../support/random.ts';
+import { checkOut, PREVIOUS } from '../support/released.ts';
+import type { Application } from './applications.ts';
+import { EVENTS, type EventName } from './events.ts';
+import { Owner } from './owner.ts';
+
+export interface Life {
+  readonly application: Application;
+  readonly events: readonly EventName[];
+  readonly seed: number;
+}
+
+/** Deals the events like cards, so that none comes twice before each has come once. */
+export function* shuffledEvents(random: Random): Generator<EventName, never> {
+  for (;;) {
+    const deck = Object.keys(EVENTS) as EventName[];
+    while (deck.length > 0) yield* deck.splice(Math.floor(random.next() * deck.length), 1);
+  }
+}
+
+/** @param program the `bin/holdfast.js` to test */
+export async function live({ application, events, seed }: Life, program: string): Promise<void> {
+  await using resources = new AsyncDisposableStack();
+  const previous = application.upgrade ? resources.use(await checkOut(PREVIOUS)) : { program };
+  assert.ok(previous !== undefined, `this clone lacks the commit ${PREVIOUS}: git fetch --unshallow`);
+  const owner = await Owner.of(application, previous.program, resources);
+  const random = randomFrom(seed);
+  const step = async (name: string, event: () => Promise<unknown>): Promise<void> => {
+    const began = performance.now();
+    const line = owner.history.push(name) - 1;
+    await event();
+    await owner.until('holdfast status');
+    if (Object.keys(owner.model.data.rows).length > 0) await owner.check();
+    await owner.use();
+    await owner.check();
+    owner.history[line] += ` (${Math.round((performance.now() - began) / 1000)} s)`;
+  };
+  try {
+    await step('first start', () => start(owner));
+    owner.program = program;
+    if (application.upgrade) await step('upgrade', () => owner.exits(0, 'holdfast up --detach'));
+    for (const name of events) await step(name, () => EVENTS[name](owner, random));
+    await step('audit', () => audit(owner));
+  } catch (cause) {
+    const status = await owner.run('holdfast status');
+    throw new Error(`${owner.history.join('\n')}\n${String(cause)}\n${status.stdout}${status.stderr}`, {
+      cause,
+    });
+  }
+}
+
+async function start(owner: Owner): Promise<void> {
+  await owner.edit({});
+  if (owner.application.secrets) {
+    owner.model.mail = 'the first password';
+    await owner.exits(0, 'holdfast secret set mail password', owner.model.mail);
+  }
+  await owner.exits(0, 'holdfast up --detach');
+}
+
+async function audit(owner: Owner): Promise<void> {
+  await owner.until('holdfast database status');
+  await owner.untilArchived();
+  if (owner.release.topology !== 'single') await owner.exits(0, 'holdfast database verify');
+  await owner.exits(0, 'holdfast backup verify');
+  if (owner.application.ledger) await owner.exits(0, 'holdfast ledger verify payments');
+}

@@ -1,0 +1,35 @@
+/**
+ * Seeded lives of the fixed applications and of a random one, with the installed package. HOLDFAST_LIFE_EVENTS sets their length.
+ * To repeat a single life, add the number from its name as HOLDFAST_LIFE.
+ */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { availableParallelism, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { installPackage } from '../kubernetes/support/new-user.ts';
+import { randomFrom } from '../support/random.ts';
+import { APPLICATIONS, nameOf, randomApplication } from './applications.ts';
+import { live, shuffledEvents } from './life.ts';
+
+const seed = Number(process.env['HOLDFAST_SEED'] ?? 1);
+const length = Number(process.env['HOLDFAST_LIFE_EVENTS'] ?? 10);
+const only = process.env['HOLDFAST_LIFE']?.split(',').map(Number);
+
+describe(`lives on a machine (seed ${seed})`, { concurrency: availableParallelism() }, () => {
+  let home: string;
+  before(async () => {
+    home = await mkdtemp(join(tmpdir(), 'holdfast-life-'));
+    await writeFile(join(home, 'package.json'), '{}');
+    await installPackage(home);
+  });
+  after(() => rm(home, { recursive: true }));
+
+  const random = randomFrom(seed);
+  const deck = shuffledEvents(random);
+  for (const [index, application] of [...APPLICATIONS, randomApplication(random)].entries()) {
+    const events = Array.from({ length }, () => deck.next().value);
+    if (only?.includes(index) ?? true)
+      it(`life ${index}: ${nameOf(application)}`, () =>
+        live({ application, events, seed }, join(home, 'node_modules/holdfast/bin/holdfast.js')));
+  }
+});

@@ -1,0 +1,145 @@
+/** The owner of an application on a machine, who has only its folder, the `holdfast` command and the router's URL. */
+import assert from 'node:assert/strict';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { build } from 'esbuild';
+import { stringify } from 'yaml';
+import { S3Server } from '../backup/s3-server.ts';
+import { until } from '../cluster/until.ts';
+import { runProgram } from '../kubernetes/support/new-user.ts';
+import { AppFolder, type Result } from '../support/app-folder.ts';
+import { followAdvice } from './advice.ts';
+import { fileOf, type Application, type Release } from './applications.ts';
+import { Model, type Contents } from './model.ts';
+
+/** How long a command or a recovery may take on a busy machine, in ms. */
+const WITHIN = 300_000;
+const USERS = ['ann', 'bob', 'cy', 'di', 'ed', 'flo'];
+const FIRST_TABLE = 'CREATE TABLE payments (id VARCHAR(40) PRIMARY KEY)';
+
+export class Owner {
+  readonly application: Application;
+  readonly folder: AppFolder;
+  readonly model = new Model();
+  /** The commands so far, with their exit codes. */
+  readonly history: string[] = [];
+  /** The `bin/holdfast.js` that is installed. */
+  program: string;
+  release: Release;
+  readonly #s3: S3Server | undefined;
+  #payments = 0;
+
+  private constructor(application: Application, folder: AppFolder, program: string, s3?: S3Server) {
+    [this.application, this.folder, this.program, this.#s3] = [application, folder, program, s3];
+    this.release = {
+      version: '1',
+      topology: application.topology,
+      schema: [FIRST_TABLE],
+      rowFormat: 'compact',
+    };
+  }
+
+  static async of(
+    application: Application,
+    program: string,
+    resources: AsyncDisposableStack,
+  ): Promise<Owner> {
+    const s3 = application.store === 's3' ? resources.use(await S3Server.start()) : undefined;
+    const folder = resources.use(await AppFolder.create(''));
+    const [entry, outfile] = [join(import.meta.dirname, 'bank-server.ts'), join(folder.path, 'server.cjs')];
+    await build({ entryPoints: [entry], bundle: true, platform: 'node', outfile });
+    return new Owner(application, folder, program, s3);
+  }
+
+  get backup(): { to: string; endpoint?: string } {
+    return this.#s3 ? { to: 's3://backups/bank', endpoint: this.#s3.endpoint } : { to: '../backups' };
+  }
+
+  /** Edits the files. */
+  async edit(change: Partial<Release>): Promise<void> {
+    this.release = { ...this.release, ...change };
+    await this.folder.write('holdfast.yaml', stringify(fileOf(this.application, this.release, this.backup)));
+    const migrations = join(this.folder.path, 'migrations');
+    await rm(migrations, { recursive: true, force: true });
+    await mkdir(migrations);
+    for (const [index, sql] of this.release.schema.entries())
+      await writeFile(join(migrations, `V${index + 1}__change.sql`), `${sql};\n`);
+  }
+
+  /** Runs a line in the shell. Advice names the key's file FILE, and leaves it to the user to keep `up` in the background. */
+  async run(line: string, input = ''): Promise<Result> {
+    const filled = line.replace('--key FILE', '--key ../key.txt').replace(/^holdfast up$/, '$& --detach');
+    const script = `holdfast() { timeout --signal=KILL ${WITHIN / 1000} node "$0" "$@"; }; ${filled}`;
+    const env = {
+      PATH: `${dirname(process.execPath)}:${process.env['PATH']}`,
+      TMPDIR: process.env['TMPDIR'],
+      HOME: dirname(this.folder.path),
+      ...this.#s3?.env,
+    };
+    const options = { cwd: this.folder.path, env, input };
+    const { code, stdout, output } = await runProgram(['bash', '-c', script, this.program], options);
+    if (!/status|ledger (tail|append)/.test(line)) this.history.push(`  ${line} -> ${code}`);
+    return { code, stdout, stderr: output.slice(0, output.length - stdout.length) };
+  }
+
+  async exits(code: number, line: string, input?: string): Promise<Result> {
+    const result = await this.run(line, input);
+    assert.equal(result.code, code, `${line} exited with ${result.code}: ${result.stdout}${result.stderr}`);
+    return result;
+  }
+
+  /** Runs a command that may stop with advice. */
+  async advised(line: string): Promise<void> {
+    await followAdvice(line, await this.run(line), (advice) => this.run(advice));
+  }
+
+  /** Waits until a command's result is accepted, and shows the last one if it never is. */
+  async until(line: string, accepts = ({ code }: Result): boolean => code === 0): Promise<Result> {
+    let last = await this.run(line);
+    const isAccepted = async (): Promise<boolean> => accepts(last) || accepts((last = await this.run(line)));
+    await until(line, WITHIN, isAccepted).catch(() => assert.fail(`${line}: ${last.stdout}${last.stderr}`));
+    return last;
+  }
+
+  /** Returns a time at which the archive has every write so far, and none of the later ones. */
+  async untilArchived(): Promise<string> {
+    const covers = (time: number): Promise<Result> =>
+      this.until('holdfast backup status --json', ({ code, stdout }) => {
+        return code === 0 && Number(/"until": ?(\d+)/.exec(stdout)?.[1]) > time;
+      });
+    await covers(Date.now() + 500);
+    const time = Date.now();
+    await covers(time + 1_000);
+    return new Date(time).toISOString();
+  }
+
+  async #request(): Promise<(path: string, user?: string) => Promise<unknown>> {
+    const { url } = JSON.parse((await this.run('holdfast status --json')).stdout) as { url: string };
+    return async (path, user = 'auditor') => {
+      const response = await fetch(`${url}${path}`, { method: 'POST', headers: { 'x-user': user } });
+      const body = await response.text();
+      assert.equal(response.status, 200, `${path}: ${body}`);
+      return JSON.parse(body) as unknown;
+    };
+  }
+
+  /** Lets the users pay and visit. */
+  async use(): Promise<void> {
+    const request = await this.#request();
+    const id = `payment-${++this.#payments}`;
+    await request(`/pay/${id}`);
+    this.model.paid(id, this.application.volume);
+    for (const user of USERS) this.model.visited(user, Number(await request('/visit', user)));
+    if (!this.application.ledger) return;
+    await this.exits(0, `holdfast ledger append payments --key ${id}`);
+    this.model.data.entries.push(id);
+  }
+
+  async check(): Promise<void> {
+    const contents = (await (await this.#request())('/contents')) as Contents;
+    const tail = 'holdfast ledger tail payments --from 1 --json';
+    const lines = this.application.ledger ? (await this.exits(0, tail)).stdout.trim().split('\n') : [];
+    const entries = lines.map((line) => (JSON.parse(line) as { key: string }).key);
+    this.model.check({ ...contents, entries });
+  }
+}
