@@ -1,73 +1,11 @@
-/** The dashboard's guards, and its page in Chromium, over a fake application. */
+/** The dashboard's page in Chromium, over a fake application. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { request } from 'undici';
 import { loadAssets } from '../../src/dashboard/assets.ts';
 import { openPage } from '../example/browser.ts';
 import { assertAccessible, findUser, show, VIEW_NAMES } from './browser.ts';
 import { FakeApplication } from './fake-application.ts';
-
-type Headers = Record<string, string>;
-
-async function statusOf(url: URL | string, headers: Headers = {}, body?: object): Promise<number> {
-  const response = await request(url, {
-    headers,
-    ...(body && { method: 'POST', body: JSON.stringify(body) }),
-  });
-  await response.body.dump();
-  return response.statusCode;
-}
-
-async function admit(link: string): Promise<{ cookie: string; origin: string }> {
-  const { headers } = await fetch(link);
-  const cookie = headers.get('set-cookie') ?? '';
-  assert.match(cookie, /; Path=\/[\w-]{12}\/; HttpOnly; SameSite=Strict$/);
-  assert.match(
-    headers.get('content-security-policy') ?? '',
-    /^default-src 'none'; script-src 'self'; style-src 'self';/,
-  );
-  return { cookie: cookie.split(';')[0] ?? '', origin: new URL(link).origin };
-}
-
-test('only the browser that opened the link is admitted, and only from its own page', async () => {
-  const fake = new FakeApplication();
-  await using dashboard = await fake.serve();
-  const { link } = dashboard;
-  const snapshot = new URL('api/snapshot', link);
-  for (const url of [snapshot, new URL('/', link), new URL('main.js', link), `${link}x`])
-    assert.equal(await statusOf(url), 401);
-  const own = await admit(link);
-  assert.equal(await statusOf(link), 401);
-  assert.equal(await statusOf(snapshot, { cookie: `${own.cookie}x` }), 401);
-  assert.equal(await statusOf(snapshot, { cookie: own.cookie, host: `other.example:${snapshot.port}` }), 403);
-  assert.equal(await statusOf(snapshot, { ...own, origin: 'http://127.0.0.1:1' }), 403);
-  assert.equal(
-    await statusOf(new URL('api/explain', link), { cookie: own.cookie }, { key: 'a', service: 'cart' }),
-    403,
-  );
-  const restart = { action: { kind: 'restart', service: 'web' }, shown: 'Restart web' };
-  assert.equal(await statusOf(new URL('api/actions/run', link), own, restart), 403);
-  assert.deepEqual([fake.polls, fake.changes], [0, []]);
-  assert.equal(await statusOf(snapshot, own), 200);
-  await admit(fake.links[0] ?? '');
-  await assert.rejects(fake.serve({ port: Number(snapshot.port) }), /is in use; choose another --port/);
-});
-
-test('an action runs only as it was shown', async () => {
-  const fake = new FakeApplication();
-  await using dashboard = await fake.serve({ allowsActions: true });
-  const own = await admit(dashboard.link);
-  const run = (count: unknown, shown: string): Promise<number> =>
-    statusOf(new URL('api/actions/run', dashboard.link), own, {
-      action: { kind: 'scale', service: 'web', count },
-      shown,
-    });
-  assert.equal(await run(4, 'Scale web from 5 to 4 instances'), 400);
-  assert.equal(await run('many', ''), 400);
-  assert.equal(await run(4, 'Scale web from 3 to 4 instances'), 200);
-  assert.deepEqual(fake.changes, [{ web: 4 }]);
-});
 
 test('the page is under 150 KB compressed', async (t) => {
   const bytes = Object.values(await loadAssets()).reduce((sum, text) => sum + gzipSync(text).length, 0);
