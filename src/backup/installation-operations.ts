@@ -18,7 +18,9 @@ export const INSTALLATION_OPERATIONS = {
   async key(_: object, { installation }: Work): Promise<string> {
     const seed = await installation.seed();
     if (seed === undefined)
-      throw new UserError('this installation has no backup key yet; start it: holdfast up');
+      throw new UserError(
+        'this installation has no backup key yet; start it with holdfast up on a machine, or holdfast deploy on a cluster',
+      );
     return identityOf(seed);
   },
 

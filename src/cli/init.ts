@@ -26,7 +26,7 @@ export async function init({ app, json, compose }: InitOptions, context: Command
   if (project === undefined) {
     await writeNew(path, initFile(facts));
     if (json === true) printJson(context, { written: path });
-    else print(context, `${path} written. Read it through, then: holdfast up`);
+    else print(context, `${path} written. Read it through, then start it on this machine: holdfast up`);
     return 0;
   }
   const result = composeFile(project, facts);
@@ -66,8 +66,8 @@ function nextSteps({ text, notes, builds }: ComposeResult): string[] {
     ...section('Build these images, and push them where your cluster can pull them:', builds),
     '',
     onlyImages.length === 0
-      ? 'Read it through, then: holdfast up'
-      : `Read it through, then: holdfast deploy\nA machine runs no images, so \`holdfast up\` needs \`run\` for ${onlyImages.join(', ')}.`,
+      ? 'Read it through, then start it on this machine: holdfast up'
+      : `Read it through, then deploy it to a cluster: holdfast deploy\nA machine runs no images, so \`holdfast up\` needs \`run\` for ${onlyImages.join(', ')}.`,
   ];
 }
 

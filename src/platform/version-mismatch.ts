@@ -32,7 +32,7 @@ export function controllerMismatch(
     found: `the running controller is Holdfast ${theirs}, and this CLI is ${name(cli)}`,
     remedy: isNewer
       ? `install Holdfast ${theirs}`
-      : 'holdfast up replaces the controller and keeps every session',
+      : 'holdfast up replaces the controller on this machine and keeps every session',
     isNewer,
   };
 }

@@ -54,7 +54,7 @@ function build({ name }: ServiceGuess, { subfolders, files }: FolderFacts): stri
   );
   if (folder === undefined) return '';
   return `
-    # \`holdfast deploy\` builds this image. It must listen on PORT, and needs \`user\` unless it has a numeric USER.
+    # For Kubernetes, \`holdfast deploy\` builds this image. It must listen on PORT, and needs \`user\` unless it has a numeric USER.
     build: { context: ${scalar(folder.path)} }
     #user: 10001`;
 }
@@ -73,7 +73,7 @@ function firstService(guess: ServiceGuess, facts: FolderFacts): string {
     #  LOG_LEVEL: { value: info }
     #  # Keep secrets out of this file: this one is generated at the first start ...
     #  TOKEN_KEY: { generate: 32 }
-    #  # ... and this one comes from the shell that runs \`holdfast up\`.
+    #  # ... and on a machine this one comes from the shell that runs \`holdfast up\`.
     #  MAIL_PASSWORD: { from: MAIL_PASSWORD }
     # Sticky sessions, for a service that keeps sessions in memory.
     #stateful:

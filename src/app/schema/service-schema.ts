@@ -160,7 +160,9 @@ export type KeyInFile = z.output<typeof key>;
 
 export const service = group('run, image and more', {
   image: imageName.optional().describe('The container image on Kubernetes.'),
-  build: build.optional().describe('How `holdfast deploy` builds the image. The result replaces `image`.'),
+  build: build
+    .optional()
+    .describe('How `holdfast deploy` builds the image for Kubernetes. The result replaces `image`.'),
   ...processShape,
   env: variables.prefault({}).describe('The environment variables of an instance.'),
   envFrom: envFrom

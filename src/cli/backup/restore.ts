@@ -143,7 +143,7 @@ function describeResult(
   if (into !== undefined) {
     const next =
       context === undefined
-        ? `Start it: holdfast up --app ${into}`
+        ? `Start it on this machine: holdfast up --app ${into}`
         : `See: holdfast status --context ${context} --namespace ${into}`;
     return [`The copy is restored, and never writes to the original's archive. ${next}`];
   }

@@ -35,7 +35,7 @@ export function addBackup(addCommand: AddCommand): void {
   const hidden = { hidden: true };
   addCommand(
     'serve',
-    'run the backup process; holdfast up starts it',
+    'run the backup process; the controller starts it',
     async (c) => (await import('../../daemon/backup.ts')).backupServe(c),
     hidden,
   );

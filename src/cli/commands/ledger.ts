@@ -70,7 +70,7 @@ export function addLedger(addCommand: AddCommand): void {
     .option('--yes', 'give up those receipts; without it nothing is changed');
   addCommand(
     'serve',
-    'run a ledger process; holdfast up starts it',
+    'run a ledger process; the controller starts it',
     async (c) => (await import('../../daemon/ledger.ts')).ledgerServe(c),
     { hidden: true },
   );

@@ -21,7 +21,7 @@ export function ledgerSettings(env: Readonly<Record<string, string | undefined>>
   const required = (name: string): string => {
     const value = env[name];
     if (value === undefined || value === '')
-      throw new UserError(`${name} is missing: holdfast up starts the ledger and gives it what it needs`);
+      throw new UserError(`${name} is missing: the controller starts the ledger and gives it what it needs`);
     return value;
   };
   return {
