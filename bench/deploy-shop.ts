@@ -53,7 +53,7 @@ export async function startShop(holdfast: Holdfast): Promise<Shop> {
   resources.use(await startDistribution(HOST, folder));
   const { name: namespace } = resources.use(await throwawayNamespace(holdfast, 'shop'));
   const run = runner(folder, holdfast.cluster.kubeconfig);
-  const kubectl = [join(cacheFolder(process.env), 'kube'), 'kubectl', `--namespace=${namespace}`];
+  const kubectl = [join(cacheFolder(process.env), 'kubectl'), `--namespace=${namespace}`];
   const rolledOut = (name: Baseline): Promise<void> =>
     run([...kubectl, 'rollout', 'status', `deployment/${name}`, '--timeout=90s']);
 

@@ -1,26 +1,15 @@
 /** A real S3 server on loopback (versitygw), behind a proxy that records requests and can misbehave. */
-import { execFile, spawn, type ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { createServer, request, type IncomingMessage, type ServerResponse } from 'node:http';
-import { homedir, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { AwsV4Signer } from 'aws4fetch';
+import { cachedProgram } from '../cluster/programs.ts';
 import { until } from '../database/command.ts';
 import { freePort } from '../support/free-port.ts';
-
-/** Builds the server from its Go module the first time, which takes a few minutes. */
-export async function s3Program(): Promise<string> {
-  const cache = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'holdfast', 'cluster');
-  const program = join(cache, 'versitygw');
-  if (existsSync(program)) return program;
-  process.stderr.write('holdfast: building versitygw from Go modules\n');
-  await promisify(execFile)(join(import.meta.dirname, '../cluster/source/build'), [cache, 'versitygw']);
-  return program;
-}
 
 export const BUCKET = 'backups';
 
@@ -52,7 +41,7 @@ export class S3Server implements AsyncDisposable {
     server.#root = await mkdtemp(join(tmpdir(), 'holdfast-s3-'));
     await mkdir(server.folder);
     const args = ['--port', `127.0.0.1:${own}`, '--quiet', 'posix', server.#root];
-    server.#child = spawn('setpriv', ['--pdeathsig=KILL', await s3Program(), ...args], {
+    server.#child = spawn('setpriv', ['--pdeathsig=KILL', await cachedProgram('versitygw'), ...args], {
       env: { PATH: process.env['PATH'], ROOT_ACCESS_KEY, ROOT_SECRET_KEY },
       stdio: ['ignore', 'ignore', 'inherit'],
     });

@@ -12,7 +12,7 @@ import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import type { AppObject } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { reportStatus } from '../../src/platform/kubernetes/status/report-status.ts';
 import type { Status } from '../../src/platform/status.ts';
-import { goProgram } from './go-programs.ts';
+import { cachedProgram } from '../cluster/programs.ts';
 
 const { apiVersion, kind } = RESOURCE_TYPES.App;
 const patch: unknown = parse(
@@ -21,7 +21,7 @@ const patch: unknown = parse(
 const SCRIPT = String(
   valueAt(patch, 'data', `resource.customizations.health.${apiVersion.split('/')[0]}_${kind}`),
 );
-const glua = await goProgram('glua');
+const glua = await cachedProgram('glua');
 
 const NEW: AppObject = { apiVersion, kind, metadata: { name: 'shop', generation: 1 }, spec: {} };
 const READY: Status = {

@@ -1,11 +1,11 @@
 /** Runs Helm 3 and Helm 4 on the charts, without a cluster unless one is given. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseAllDocuments } from 'yaml';
 import { isMap, valueAt } from '../../src/base/raw-value.ts';
+import { cacheFolder } from '../cluster/run-script.ts';
 import { inSoak } from '../support/soak.ts';
 
 const ALL = ['helm3', 'helm4'] as const;
@@ -97,10 +97,7 @@ export function podIn(object: KubernetesObject): unknown {
 
 /** Returns the path of a program in the test cluster's cache, which is filled first if necessary. */
 export function program(name: string): string {
-  const cache =
-    process.env['HOLDFAST_CLUSTER_CACHE'] ??
-    join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'holdfast', 'cluster');
-  const path = join(cache, name);
+  const path = join(cacheFolder(process.env), name);
   if (!existsSync(path))
     execFileSync(join(root, 'test/cluster/prepare'), { stdio: 'inherit', timeout: PREPARE_TIMEOUT_MS });
   return path;

@@ -8,7 +8,7 @@ import { test, type TestContext } from 'node:test';
 import { parse } from 'yaml';
 import { version } from '../../src/base/own-build.ts';
 import { repository } from '../cluster/run-script.ts';
-import { goProgram } from './go-programs.ts';
+import { cachedProgram } from '../cluster/programs.ts';
 import { helm, program } from './helm.ts';
 
 interface Job {
@@ -21,7 +21,7 @@ const TIMEOUT_MS = 60_000;
 const REGISTRY = 'registry.example:5000/team';
 const text = readFileSync(join(repository, '.github/workflows/release.yaml'), 'utf8');
 const workflow = parse(text) as { permissions: object; jobs: Record<string, Job> };
-const actionlint = await goProgram('actionlint');
+const actionlint = await cachedProgram('actionlint');
 
 /** The optional linters are off, so that the result does not depend on what is installed. */
 function lint(input: string): SpawnSyncReturns<string> {

@@ -9,29 +9,6 @@ import { cached } from '../support/second-mariadb.ts';
 
 const run = promisify(execFile);
 
-function findProgram(name: string, ...more: readonly string[]): string | undefined {
-  const folders = [...(process.env['PATH'] ?? '').split(':'), ...more];
-  return folders.map((folder) => join(folder, name)).find((file) => existsSync(file));
-}
-
-/** Debian has no Gitea, so it comes from the PATH, or else from conda-forge. */
-export async function giteaProgram(): Promise<string | undefined> {
-  const prefix = cached('gitea');
-  const found = findProgram('gitea', join(prefix, 'bin'));
-  if (found !== undefined || findProgram('micromamba') === undefined) return found;
-  await run('micromamba', [
-    'create',
-    '--yes',
-    '--no-deps',
-    '--prefix',
-    prefix,
-    '--channel',
-    'conda-forge',
-    'gitea',
-  ]);
-  return join(prefix, 'bin', 'gitea');
-}
-
 /** Returns the `node_modules` of examples/queue. */
 export async function queuePackages(): Promise<string> {
   const manifest = await readFile(new URL('../../examples/queue/package.json', import.meta.url), 'utf8');

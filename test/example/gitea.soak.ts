@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { until } from '../cluster/until.ts';
 import { freePort } from '../support/free-port.ts';
-import { giteaProgram } from './downloads.ts';
+import { cachedProgram } from '../cluster/programs.ts';
 import { exampleFolder, killPrimary } from './example-folder.ts';
 
 const run = promisify(execFile);
@@ -16,9 +16,8 @@ const PATH = process.env['PATH'] ?? '';
 const NOBODY = 65_534;
 const PASSWORD = 'only-for-this-test';
 const WITHIN = 240_000;
-test('pushes to Gitea survive a release and a killed primary', async (t) => {
-  const gitea = await giteaProgram();
-  if (gitea === undefined) return t.skip('it needs gitea or micromamba on the PATH');
+test('pushes to Gitea survive a release and a killed primary', async () => {
+  const gitea = await cachedProgram('gitea');
   const ssh = await freePort();
   await using app = await exampleFolder('gitea', process.getuid?.() === 0 ? { user: NOBODY } : {});
   await app.edit('publish: 2222', `publish: ${ssh}`);

@@ -153,8 +153,7 @@ describe('a first deploy from the installed package', () => {
     await writeFile(KUBECONFIG, await readFile(cluster.kubeconfig));
     const current = (await cluster.kubectl(['config', 'current-context'])).trim();
     await succeed([
-      join(CACHE, 'kube'),
-      'kubectl',
+      join(CACHE, 'kubectl'),
       `--kubeconfig=${KUBECONFIG}`,
       'config',
       'rename-context',

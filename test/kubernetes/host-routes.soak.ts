@@ -3,14 +3,10 @@
  * API's own CRD. The cluster has no ingress controller, gateway controller or cert-manager.
  */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { promisify } from 'node:util';
 import { valueAt } from '../../src/base/raw-value.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';
-import { cacheFolder, repository } from '../cluster/run-script.ts';
+import { cachedProgram } from '../cluster/programs.ts';
 import { ask } from '../routing/load.ts';
 import { makeCertificate, shownCertificate } from '../support/certificates.ts';
 import type { Community } from './support/community.ts';
@@ -35,13 +31,6 @@ const FILE = {
     gateway: { name: 'public', namespace: 'edge', sectionName: 'https' },
   },
 };
-
-async function gatewayCrd(): Promise<string> {
-  const [cache, name] = [cacheFolder(process.env), 'httproutes.yaml'];
-  if (!existsSync(join(cache, name)))
-    await promisify(execFile)(join(repository, 'test/cluster/source/build'), [cache, name]);
-  return join(cache, name);
-}
 
 describe('host routes on a cluster', () => {
   let holdfast: Holdfast;
@@ -69,7 +58,7 @@ describe('host routes on a cluster', () => {
 
   it('says that the Gateway API is missing, and continues once it is installed', async () => {
     await says(app, 'Ready', 'False', /router\.gateway: the cluster has no HTTPRoute/);
-    await holdfast.cluster.kubectl(['apply', '--server-side', '-f', await gatewayCrd()]);
+    await holdfast.cluster.kubectl(['apply', '--server-side', '-f', await cachedProgram('httproutes.yaml')]);
     await app.ready();
     assert.deepEqual(valueAt(await route(), 'spec', 'hostnames'), [
       'blog.example',

@@ -40,7 +40,7 @@ case $1 in
 esac
 exit 127\n`,
   'bin/helm': `#!/bin/sh\nexec "${CACHE}/helm4" "$@"\n`,
-  'bin/kubectl': `#!/bin/sh\nexec "${CACHE}/kube" kubectl "$@"\n`,
+  'bin/kubectl': `#!/bin/sh\nexec "${CACHE}/kubectl" "$@"\n`,
 };
 
 const page = readFileSync(join(repository, 'docs/kubernetes.md'), 'utf8');

@@ -7,8 +7,8 @@ import { readdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { environment, installPrograms, root, run } from '../../scripts/set-up.js';
-import { buildGoPrograms } from '../charts/go-programs.ts';
-import { giteaProgram, queuePackages } from '../example/downloads.ts';
+import { fetchPrograms } from '../cluster/programs.ts';
+import { queuePackages } from '../example/downloads.ts';
 import { compile } from './compiled.ts';
 import { holdClusters } from './held-clusters.ts';
 import { untilIdle } from './idle-cpus.ts';
@@ -17,7 +17,6 @@ import { inLanes, type Lanes } from './lanes.ts';
 import { summary, type Outcome } from './outcome.ts';
 import { runJob, type Job } from './process-run.ts';
 import { makeServerData } from './server-data.ts';
-import { s3Program } from '../backup/s3-server.ts';
 import { fetchPrometheus } from '../metrics/prometheus.ts';
 import { newerMariadb, secondMariadb } from '../support/second-mariadb.ts';
 import { isTestFile, matching, needOf, needOfAll } from './test-files.ts';
@@ -90,11 +89,9 @@ async function runTheOthers(): Promise<void> {
     makeServerData(root, stop.signal),
     isOnTwo && secondMariadb(),
     isOnNewer && newerMariadb(),
-    files.some((file) => /^test\/.*backup/.test(file)) && s3Program(),
-    files.includes('test/example/gitea.soak.ts') && giteaProgram(),
     files.includes('test/example/queue.soak.ts') && queuePackages(),
     fetchPrometheus(files),
-    buildGoPrograms(files),
+    fetchPrograms(files),
   ]);
   const env = { HOLDFAST_TEST_COMPILED: compiled, HOLDFAST_TEST_DATA: data };
   const onMachine = files.filter((file) => ['programs', 'helm'].includes(needOf(file)));

@@ -10,7 +10,7 @@ host_setup() {
   mkdir -p "$RUN/bin" "$RUN/volumes"
   with_host_lock register_cluster
   sysctl -qw fs.inotify.max_user_instances=8192 fs.inotify.max_user_watches=524288
-  ln -sf "$KUBE" "$RUN/bin/kubectl"
+  ln -sf "$CACHE/kubectl" "$RUN/bin/kubectl"
   cgroup_make control
   ip link show "$BRIDGE" >/dev/null 2>&1 || ip -batch - <<EOF
 link add $BRIDGE address 02:68:66:00:00:fe type bridge
@@ -45,13 +45,13 @@ start_apiserver() {
     advertised=$HOST6 services=$V6:5::/112$([ "$IPV6" = only ] || echo ",$services")
     ensure control apiserver-ipv6 socat "TCP6-LISTEN:6443,bind=[$HOST6],fork,reuseaddr" "TCP4:$HOST:6443"
   fi
-  ensure control etcd "$KUBE" etcd --name=e --data-dir="$RUN/etcd" --unsafe-no-fsync --logger=zap --log-level=warn \
+  ensure control etcd "$CACHE/etcd" --name=e --data-dir="$RUN/etcd" --unsafe-no-fsync --logger=zap --log-level=warn \
     --listen-client-urls="https://$HOST:2379" --advertise-client-urls="https://$HOST:2379" \
     --listen-peer-urls="https://$HOST:2380" --initial-advertise-peer-urls="https://$HOST:2380" --initial-cluster="e=https://$HOST:2380" \
     --client-cert-auth --trusted-ca-file="$PKI/ca.crt" --cert-file="$PKI/etcd.crt" --key-file="$PKI/etcd.key" \
     --peer-client-cert-auth --peer-trusted-ca-file="$PKI/ca.crt" --peer-cert-file="$PKI/etcd.crt" --peer-key-file="$PKI/etcd.key"
   audit_policy > "$RUN/audit-policy.yaml"
-  ensure control kube-apiserver "$KUBE" kube-apiserver --bind-address="$HOST" --advertise-address="$advertised" --secure-port=6443 \
+  ensure control kube-apiserver "$CACHE/kube-apiserver" --bind-address="$HOST" --advertise-address="$advertised" --secure-port=6443 \
     --etcd-servers="https://$HOST:2379" --etcd-cafile="$PKI/ca.crt" --etcd-certfile="$PKI/etcd.crt" --etcd-keyfile="$PKI/etcd.key" \
     --tls-cert-file="$PKI/apiserver.crt" --tls-private-key-file="$PKI/apiserver.key" --client-ca-file="$PKI/ca.crt" \
     --authorization-mode=Node,RBAC --enable-admission-plugins=NodeRestriction --anonymous-auth=true \
@@ -80,18 +80,18 @@ rules:
 EOF
 }
 api() { curl -sSf --max-time 2 --noproxy '*' --cacert "$PKI/ca.crt" --cert "$PKI/admin.crt" --key "$PKI/admin.key" "https://$HOST:6443$1"; }
-kubectl() { "$KUBE" kubectl --kubeconfig "$RUN/kubeconfig" "$@"; }
+kubectl() { "$CACHE/kubectl" --kubeconfig "$RUN/kubeconfig" "$@"; }
 start_controllers() {
   local serving=(--bind-address="$HOST" --tls-cert-file="$PKI/host-services.crt" --tls-private-key-file="$PKI/host-services.key"
     --client-ca-file="$PKI/ca.crt" --leader-elect=false --profiling=false)
   ensure control kube-controller-manager unshare --mount sh -c 'mount --bind "$1" "$2"; shift 2; exec "$@"' - "$RUN/volumes" "$VOLUMES" \
-    "$KUBE" kube-controller-manager "${serving[@]}" "${CONTROLLER_TIMING[@]}" \
+    "$CACHE/kube-controller-manager" "${serving[@]}" "${CONTROLLER_TIMING[@]}" \
     --kubeconfig="$PKI/controller-manager.conf" --authentication-kubeconfig="$PKI/controller-manager.conf" --authorization-kubeconfig="$PKI/controller-manager.conf" \
     --root-ca-file="$PKI/ca.crt" --cluster-signing-cert-file="$PKI/ca.crt" --cluster-signing-key-file="$PKI/ca.key" \
     --service-account-private-key-file="$PKI/sa.key" --use-service-account-credentials=true \
     --enable-hostpath-provisioner=true --flex-volume-plugin-dir="$RUN/volumeplugins"
   # Now and then a pod whose PVC is bound while it is being scheduled is forgotten for this long (stock: 5 min).
-  ensure control kube-scheduler "$KUBE" kube-scheduler "${serving[@]}" --pod-max-in-unschedulable-pods-duration=5s \
+  ensure control kube-scheduler "$CACHE/kube-scheduler" "${serving[@]}" --pod-max-in-unschedulable-pods-duration=5s \
     --kubeconfig="$PKI/scheduler.conf" --authentication-kubeconfig="$PKI/scheduler.conf" --authorization-kubeconfig="$PKI/scheduler.conf"
   # Real storage honours fsGroup; hostpath volumes are root's, 0750. So each new one is opened to every group;
   # the setgid bit says that it has been done. Only shell builtins: this runs five times a second.
@@ -116,8 +116,8 @@ cluster.local:53 in-addr.arpa:53 ip6.arpa:53 {
   }
 }
 EOF
-  ensure control coredns "$ADDONS" coredns -conf "$RUN/Corefile"
-  [ "$METRICS" = 0 ] || ensure control metrics-server "$ADDONS" metrics-server --kubeconfig="$PKI/metrics-server.conf" --bind-address="$SERVED" --secure-port=4443 \
+  ensure control coredns "$CACHE/coredns" -conf "$RUN/Corefile"
+  [ "$METRICS" = 0 ] || ensure control metrics-server "$CACHE/metrics-server" --kubeconfig="$PKI/metrics-server.conf" --bind-address="$SERVED" --secure-port=4443 \
     --authentication-kubeconfig="$PKI/metrics-server.conf" --authorization-kubeconfig="$PKI/metrics-server.conf" \
     --tls-cert-file="$PKI/host-services.crt" --tls-private-key-file="$PKI/host-services.key" \
     --kubelet-certificate-authority="$PKI/ca.crt" --kubelet-preferred-address-types=InternalIP --metric-resolution=10s --kubelet-request-timeout=5s

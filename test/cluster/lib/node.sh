@@ -125,9 +125,9 @@ boot_node() { # N
   [ "$TIMING" = stock ] || export HTTP2_READ_IDLE_TIMEOUT_SECONDS=3 HTTP2_PING_TIMEOUT_SECONDS=2
   # As an init system would, it starts them again when they end.
   local always='while :; do "$@"; sleep 1; done'
-  ensure "$g" "kubelet$n" nsenter -t "$(pid_of "node$n")" --mount --net --uts -- bash -c "$always" - "$KUBE" kubelet --config=/var/lib/kubelet/config.yaml \
+  ensure "$g" "kubelet$n" nsenter -t "$(pid_of "node$n")" --mount --net --uts -- bash -c "$always" - "$CACHE/kubelet" --config=/var/lib/kubelet/config.yaml \
     --kubeconfig=/var/lib/kubelet/kubeconfig --hostname-override="node$n" --node-ip="$(both "$ip" "$(node_ip6 "$n")")" --root-dir=/var/lib/kubelet --cert-dir=/var/lib/kubelet
-  ensure "$g" "kube-proxy$n" nsenter -t "$(pid_of "node$n")" --mount --net --uts -- bash -c "$always" - "$KUBE" kube-proxy --config=/var/lib/kubelet/proxy.yaml
+  ensure "$g" "kube-proxy$n" nsenter -t "$(pid_of "node$n")" --mount --net --uts -- bash -c "$always" - "$CACHE/kube-proxy" --config=/var/lib/kubelet/proxy.yaml
 }
 # The process below the loop that starts it.
 kubelet_of() { local loop pid; loop=$(pid_of "kubelet$1"); read -r pid _ < "/proc/$loop/task/$loop/children"; echo "$pid"; }
@@ -163,7 +163,7 @@ node_joined() { # N: as mend_node left it
 enforce_policies() { # N
   local account=$RUN/node$1/run/secrets/kubernetes.io/serviceaccount server
   [ "$POLICIES" = 1 ] && ! alive "policies$1" || return 0
-  [ -x "$CACHE/kube-network-policies" ] || "$HERE/source/build" "$CACHE" kube-network-policies
+  "$HERE/programs" kube-network-policies
   if ! kubectl get clusterrolebinding network-policies >/dev/null 2>&1; then
     kubectl -n kube-system create serviceaccount network-policies >/dev/null
     kubectl create clusterrolebinding network-policies --clusterrole=view --serviceaccount=kube-system:network-policies >/dev/null

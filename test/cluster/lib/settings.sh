@@ -14,7 +14,7 @@ OWNER_SECONDS=${HOLDFAST_CLUSTER_OWNER_SECONDS:-1800}
 POLICIES=${HOLDFAST_CLUSTER_POLICIES:-0}
 IPV6=${HOLDFAST_CLUSTER_IPV6:-0}
 HOST=$NET.1 BRIDGE=${NAME}0
-KUBE=$CACHE/kube ADDONS=$CACHE/addons PAUSE=$CACHE/pause.tar
+PAUSE=$CACHE/pause.tar
 PKI=$RUN/pki
 # With IPV6=1 Services have IPv6 addresses unless they say otherwise, and pods those of both families; with `only` neither has
 # others. Their prefix is fd10:79:0 for NET=10.79.0. SERVED: where pods find what runs on the host.

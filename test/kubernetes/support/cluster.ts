@@ -190,9 +190,9 @@ function ownCluster(env: NodeJS.ProcessEnv, keeper: ChildProcess | undefined): T
 async function foreignCluster(context: string): Promise<TestCluster> {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-context-'));
   const kubeconfig = join(folder, 'kubeconfig');
-  const program = join(cacheFolder(process.env), 'kube');
+  const program = join(cacheFolder(process.env), 'kubectl');
   const kubectl = (args: readonly string[], stdin?: string): Promise<string> =>
-    runScript(program, ['kubectl', ...args], {
+    runScript(program, args, {
       env: process.env,
       timeoutMs: commandTimeoutMs,
       ...(stdin === undefined ? {} : { stdin }),
