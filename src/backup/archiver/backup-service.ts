@@ -206,19 +206,25 @@ export class BackupService {
 
   /**
    * Waits until the archive has everything that has committed so far.
-   * @returns the time up to which it is complete, as the machine's clock shows it
+   * @returns a time that restores all of that, as the machine's clock shows it
    */
   async flush(timeout: number = TIMING.flush): Promise<number> {
     const { archiver, state } = await this.#current(timeout);
     const [time, failedBefore] = [this.#clock.now(), archiver.failedWrites];
     await state.store(true);
     archiver.flush(time);
-    const isDone = (): boolean =>
-      (archiver.head?.time ?? 0) >= time && archiver.head?.state === archiver.state;
+    // An entry that is later than `time` proves nothing, because the poll that it is from may have begun earlier.
+    let until: number | undefined;
+    const isDone = (): boolean => {
+      until ??= archiver.follower.covering(time);
+      if (until === undefined) return false;
+      archiver.flush(until);
+      return (archiver.head?.time ?? 0) >= until && archiver.head?.state === archiver.state;
+    };
     const isHopeless = (): boolean =>
       archiver.refusal !== undefined || archiver.failedWrites >= failedBefore + FLUSH_ATTEMPTS;
     await pollUntil(() => isDone() || isHopeless(), { interval: TIMING.poll, timeout });
-    if (isDone()) return time + this.#clock.skew;
+    if (isDone()) return (until ?? time) + this.#clock.skew;
     if (archiver.problem !== undefined) throw new OperationError(archiver.problem);
     throw new CatchingUp('the archive has not caught up with the database');
   }

@@ -32,6 +32,11 @@ export class CommitTimes {
     [this.#clock, this.#last, this.#known] = [clock, start, { time: start }];
   }
 
+  /** The latest time that was given out, or at which the server had nothing more. */
+  get last(): number {
+    return this.#last;
+  }
+
   /** Returns a time that is later than all that were given out. */
   next(time: number = this.#clock.now()): number {
     return (this.#last = Math.max(this.#last + 1, time));

@@ -93,6 +93,11 @@ export class LogFollower {
     return this.#times.completeUntil;
   }
 
+  /** Returns an archive time that covers all commits before `time`, once they have been returned. */
+  covering(time: number): number | undefined {
+    return this.completeUntil >= time ? this.#times.last : undefined;
+  }
+
   /**
    * Returns what has happened since the last call.
    * @throws OperationError while nothing can be read

@@ -1,9 +1,10 @@
-/** The archiver, its store, clocks, retention and restores under seeded faults. `npm run soak -- backup` tells more stories. */
+/** The archiver, its store, clocks, retention and restores under seeded faults. The soak tells more stories. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { ArchiveClock } from '../../../src/backup/archive/archive-clock.ts';
 import { Archive } from '../../../src/backup/archive/archive.ts';
 import type { EntryHeader } from '../../../src/backup/archive/format.ts';
+import { LogFollower } from '../../../src/backup/archiver/log-follower.ts';
 import { MemoryStore } from '../made-up-log.ts';
 import { SimulatedDatabase } from './simulated-database.ts';
 import { compressSynchronously } from './simulated-store.ts';
@@ -49,6 +50,11 @@ const BROKEN: Record<string, [sabotage: (t: TestContext) => void, faults: Fault[
     followWallClock,
     ['excursion'],
     /has other rows/,
+  ],
+  'a flush that is content with any later entry': [
+    (t) => void t.mock.method(LogFollower.prototype, 'covering', (time: number) => time),
+    ['slow', 'slow'],
+    /a flush has left rows out/,
   ],
   'a writer that has only its id': [
     (t) => rewriteHeaders(t, () => ({ token: undefined })),

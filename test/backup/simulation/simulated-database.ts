@@ -1,5 +1,6 @@
 /** A database whose state is a list of rows, with a binary log that can be purged, and the data that restores have replaced. */
 import { Readable } from 'node:stream';
+import { sleep } from '../../../src/base/sleep.ts';
 import type { BackupServer, FollowResult } from '../../../src/database/backup/backup-server.ts';
 import type { LogBatch, LogPosition, LogRead } from '../../../src/database/backup/binlog-scan.ts';
 import { restoredPosition, SEQUENCES_PER_RESTORE } from '../../../src/database/backup/restored-data.ts';
@@ -22,6 +23,8 @@ export class SimulatedDatabase implements BackupServer {
   data: Data = { rows: [], start: { gtid: '', print: 'binlog.000001' }, log: [], sequence: 0 };
   readonly replaced = new Map<number, Data>();
   isRunning = true;
+  /** How long a response takes after the log has been read, in ms. */
+  latency = 0;
   onDiscard: (restore: number, data: Data) => Promise<void> = () => Promise.resolve();
   readonly #clock: () => number;
   #base = { gtid: '', bytes: 0 };
@@ -82,7 +85,9 @@ export class SimulatedDatabase implements BackupServer {
   async follow({ after }: Parameters<BackupServer['follow']>[0]): Promise<FollowResult> {
     if (!this.isRunning) return { kind: 'not-primary' };
     const read = after && this.#read(this.data, after);
-    if (read !== undefined) return { kind: 'read', run: String(this.#run), ...read };
+    const run = String(this.#run);
+    if (this.latency > 0) await sleep(this.latency);
+    if (read !== undefined) return { kind: 'read', run, ...read };
     const positions = this.data.log.map(positionOf);
     return { kind: 'broken', first: positions[0], last: positions.at(-1) ?? this.data.start };
   }

@@ -27,6 +27,7 @@ const [SECOND, MINUTE, HOUR, DAY] = [1_000, 60_000, 3_600_000, 86_400_000];
 
 export const FAULTS = [
   'idle',
+  'slow',
   'excursion',
   'jump',
   'kill',
@@ -163,6 +164,22 @@ export class Story {
 
   async idle(): Promise<void> {
     await sleep(this.#between(MINUTE, 3 * MINUTE));
+  }
+
+  /** The database responds slowly, so a row can commit between the read of the log and the response. */
+  async slow(): Promise<void> {
+    const machine = this.#machine;
+    machine.database.latency = 600;
+    for (let count = 0; count < 10; count += 1) {
+      await sleep(200);
+      this.#write();
+    }
+    assert.ok(await machine.ask('flush'));
+    machine.kill();
+    machine.database.latency = 0;
+    const { rows } = await machine.read(machine.open(this.#objects), { kind: 'latest' });
+    assert.deepEqual(rows, machine.database.data.rows, 'a flush has left rows out');
+    machine.start();
   }
 
   /** The clock is wrong for some seconds, in which the process may restart. */
