@@ -175,5 +175,7 @@ test('a changed setting counts if it is not sent and the statement may read it',
   assert.ok(!counts('time_zone', 'CREATE TABLE t (a TIMESTAMP DEFAULT NOW())', true));
   assert.ok(counts('default_storage_engine', 'CREATE TABLE IF NOT EXISTS t (a INT)'));
   assert.ok(!counts('default_storage_engine', 'CREATE TABLE t (a INT) ENGINE = InnoDB'));
+  const converting = "SET STATEMENT old_mode = '' FOR ALTER TABLE t CONVERT TO CHARACTER SET utf8";
+  assert.deepEqual([counts('none', converting, true), counts('none', converting)], [true, false]);
   assert.ok(!counts('constructor', 'CREATE TABLE t (a INT)'));
 });

@@ -68,7 +68,7 @@ function termsOf(sql: string, server: number, escapes: Escapes): readonly Term[]
   const start = leadingTokens(sql, 4, server, escapes).map(({ text }) => text.toUpperCase());
   // Most statements end here, so megabytes of data are not split into tokens.
   if (!/^(?:ALTER|CREATE (?:OR REPLACE )?TABLE|SET STATEMENT) /.test(start.join(' '))) return [];
-  return withoutPrefix(grouped(leadingTokens(sql, Number.POSITIVE_INFINITY, server, escapes)));
+  return grouped(leadingTokens(sql, Number.POSITIVE_INFINITY, server, escapes));
 }
 
 function withoutPrefix(terms: readonly Term[]): readonly Term[] {
@@ -80,9 +80,10 @@ const tableStatement =
   /^(?:ALTER (?:ONLINE |IGNORE )*|CREATE (?:OR REPLACE )?)TABLE(?: IF(?: NOT)? EXISTS)?(?= )/;
 
 function dependenceOf(
-  terms: readonly Term[],
+  statement: readonly Term[],
   { isGalera = false, changedSettings = [] }: Circumstances,
 ): ServerDependence | undefined {
+  const terms = withoutPrefix(statement);
   const [start] = tableStatement.exec(keysOf(terms.slice(0, 9))) ?? [];
   if (start === undefined) return undefined;
   const { table, rest } = takeTable(terms.slice(start.split(' ').length));
@@ -94,7 +95,9 @@ function dependenceOf(
     };
   const why = start.startsWith('ALTER') ? whyOfClauses(splitAtCommas(rest), isGalera) : undefined;
   if (why) return { table, ...why };
-  const setting = unsentSetting(terms, changedSettings, isGalera);
+  // Galera members of MariaDB 11.8 have been seen to ignore this setting of a SET STATEMENT.
+  const hasOldMode = isGalera && /\bOLD_MODE\b/.test(keysOf(statement.slice(0, -terms.length)));
+  const setting = unsentSetting(terms, [...changedSettings, ...(hasOldMode ? ['old_mode'] : [])], isGalera);
   return setting === undefined
     ? undefined
     : { table, cause: 'setting', reason: `the session's ${setting} is not sent with the statement` };
