@@ -33,7 +33,7 @@ async function runAgent(context: DaemonContext): Promise<number> {
   const about = { log, signal: over.signal, hasCertificate: (await certificate()) !== undefined };
   const agent = new DatabaseAgent({
     settings,
-    meeting: membership && (await meetingOf(membership, context, about)),
+    coordination: membership && (await meetingOf(membership, context, about)),
     searchPath: context.env['PATH'] ?? '',
     log,
     output: (text) => void context.stdout.write(text),

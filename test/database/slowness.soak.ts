@@ -144,6 +144,6 @@ test('a replica whose fresh clone fails in the same way is not cloned again', ()
       () => `it says that it has stopped cloning: ${database.told()}`,
       async () => /not cloned again/.test((await database.stateOf(third))?.problem ?? ''),
     );
-    assert.equal(database.told().match(/it is copied anew/g)?.length, 1);
+    assert.equal(database.told().match(/its data needs a re-clone/g)?.length, 1);
     migrator.destroy();
   }));

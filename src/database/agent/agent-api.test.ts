@@ -6,24 +6,24 @@ import { agentStateSchema, type AgentState } from './agent-state.ts';
 
 const MIGRATOR = { user: 'migrator', password: 'new', also: ['old'] };
 
-async function ask(
+async function request(
   path: string,
   state: AgentState,
   init?: RequestInit,
 ): Promise<{ status: number; text: string }> {
-  const answer = await agentApi({
+  const response = await agentApi({
     member: undefined,
     state: () => Promise.resolve(state),
     metrics: () => Promise.resolve(''),
     mayWatch: (proof) => provesWatch(proof, MIGRATOR),
     watch: () => Promise.resolve(undefined),
   }).request(path, init);
-  return { status: answer.status, text: await answer.text() };
+  return { status: response.status, text: await response.text() };
 }
 
 test('it is ready only when the server is, and otherwise says why', async () => {
-  assert.equal((await ask('/ready', { state: 'ready', starts: 1 })).status, 200);
-  assert.deepEqual(await ask('/ready', { state: 'failing', starts: 2, problem: 'the volume is full' }), {
+  assert.equal((await request('/ready', { state: 'ready', starts: 1 })).status, 200);
+  assert.deepEqual(await request('/ready', { state: 'failing', starts: 2, problem: 'the volume is full' }), {
     status: 503,
     text: 'failing: the volume is full',
   });
@@ -31,7 +31,7 @@ test('it is ready only when the server is, and otherwise says why', async () => 
 
 test('it is live while the server is not', async () => {
   for (const state of ['starting', 'unready', 'failing', 'stopping'] as const)
-    assert.equal((await ask('/live', { state, starts: 1 })).status, 200);
+    assert.equal((await request('/live', { state, starts: 1 })).status, 200);
 });
 
 test('the state can be read back', async () => {
@@ -42,13 +42,13 @@ test('the state can be read back', async () => {
     volume: { size: 10, free: 5, used: 5 },
     version: '10.11.19',
   };
-  assert.deepEqual(agentStateSchema.parse(JSON.parse((await ask('/state', state)).text)), state);
+  assert.deepEqual(agentStateSchema.parse(JSON.parse((await request('/state', state)).text)), state);
 });
 
 test("watching statements needs the migrator's password, and is limited in time", async () => {
   const status = async (proof: string, ms = 100): Promise<number> => {
     const init = { method: 'POST', headers: { [PROOF_HEADER]: proof } };
-    return (await ask(`/watch?for=${ms}`, { state: 'unready', starts: 1 }, init)).status;
+    return (await request(`/watch?for=${ms}`, { state: 'unready', starts: 1 }, init)).status;
   };
   for (const wrong of ['', 'new', watchProof('other')]) assert.equal(await status(wrong), 403);
   for (const password of ['new', 'old']) assert.equal(await status(watchProof(password)), 503);

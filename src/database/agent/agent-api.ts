@@ -45,7 +45,7 @@ export type AgentApi = Hono<{ Bindings: HttpBindings }>;
  * - `/exit`, which responds only when its server has exited.
  * - `/member` (a MemberState), `/logged` (the last GTID of each writer), `/events` (its scheduled events) and `/copy` (a clone of
  *   its data). Other members request these with the shared certificate.
- * - `POST /compare`, which answers the primary's questions about its data, and needs that certificate too.
+ * - `POST /compare`, which serves the primary's comparison requests, and needs that certificate too.
  *
  * With backups, `/backup` serves a BackupServer to clients that have the shared certificate.
  *
@@ -81,7 +81,7 @@ export function agentApi(
     );
   });
   api.get('/logged', async (c) => {
-    if (!hasCertificate(c) && (await agent.member?.hasPlainMember()) === false)
+    if (!hasCertificate(c) && (await agent.member?.peers.hasPlainMember()) === false)
       return c.text(ONLY_MEMBERS, 403);
     const logged = await agent.member?.logged().catch(() => undefined);
     return logged === undefined ? c.text('its server does not respond', 503) : c.text(logged);

@@ -1,34 +1,24 @@
-/**
- * Assembles a replication or Galera member from the agent's settings, and switches between the two on a topology
- * change.
- */
+/** Assembles a member of a database with several servers from the agent's settings, and shows it to the agent's API. */
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { SeveralServers } from '../../app/several-servers.ts';
-import { messageOf } from '../../base/errors.ts';
 import { hostAndPort } from '../../base/host-and-port.ts';
 import type { Log } from '../../base/log.ts';
-import { pollUntil } from '../../base/poll.ts';
-import { sleep } from '../../base/sleep.ts';
 import { liveAccount, type DatabaseAccounts } from '../accounts.ts';
 import type { BackupRole } from '../backup/local-server.ts';
 import { memberRole } from '../backup/member-role.ts';
 import { abandonRestore, pendingRestore, swapInRestore } from '../backup/restored-data.ts';
-import { unblockClone } from '../cluster/unblock-clone.ts';
-import { AgentServer, type ServerStart } from '../cluster/agent-server.ts';
+import { AgentServer } from '../cluster/agent-server.ts';
 import { nextReplaced, sendClone, stageClone, type CloneTarget } from '../cluster/clone.ts';
 import { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { Coordination } from '../cluster/lease-store.ts';
-import type { DatabaseLease } from '../cluster/lease.ts';
-import type { ClusterMember, CoWriterHealth, MemberAddress, MemberState } from '../cluster/member.ts';
+import type { MemberDependencies } from '../cluster/member-dependencies.ts';
+import type { ClusterMember, CoWriterHealth, MemberState } from '../cluster/member.ts';
 import { checkTimeout } from '../cluster/proxy-config.ts';
-import { longWrite } from '../cluster/switchover-gate.ts';
 import { EventKeeper } from '../events/event-keeper.ts';
 import { mayStartScheduler } from '../events/event-plan.ts';
-import type { GaleraDependencies } from '../galera/dependencies.ts';
 import { GaleraMember } from '../galera/galera-member.ts';
 import { GaleraServer } from '../galera/galera-server.ts';
-import { guardDonor } from '../galera/hung-donor.ts';
 import type { GaleraOptions } from '../galera/options.ts';
 import { requireGalera } from '../galera/provider.ts';
 import { ErrantFiles } from '../replication/errant-files.ts';
@@ -40,15 +30,15 @@ import { volumeOf } from '../server/volume.ts';
 import { DiskWatch } from '../storage/disk-watch.ts';
 import { TableWatch } from '../tables/table-watch.ts';
 import type { AgentSettings, Membership } from './agent-settings.ts';
-import type { MemberSettings } from '../cluster/member-settings.ts';
 import { requestClone } from './clone-request.ts';
+import { asDonor } from './donor.ts';
 import { watchExit } from './exit-watch.ts';
 import { MemberAuth } from './member-auth.ts';
+import { MemberLifecycle } from './member-lifecycle.ts';
 import { Peers } from './peers.ts';
 import { ProxyRoutes } from './proxy-routes.ts';
 import { recordServer } from './recorded-server.ts';
-import { allWantTopology, commitTopologyChange } from './topology-change.ts';
-import { differs, mayDiffer } from '../verify/comparison-record.ts';
+import { differs } from '../verify/comparison-record.ts';
 import { requireCloneRoom } from '../verify/clone-room.ts';
 import { MemberComparison } from '../verify/member-comparison.ts';
 import { OwnRepair } from '../verify/own-repair.ts';
@@ -56,20 +46,15 @@ import { OwnRepair } from '../verify/own-repair.ts';
 const SESSION_TIMEOUT = 10_000;
 /** A comparison reads a table without a key in one statement, which may take this many ms. */
 const COMPARISON_TIMEOUT = 6 * 3_600_000;
-/** The interval between checks for a topology change or a restore, and that of a member that can lead neither, in ms. */
-const CHANGE_POLL = 200;
-const FOLLOWER_POLL = 2_000;
 /** At rest, the proxies' checks of a replica share one state for this many ms. */
 const STATE_MAX_AGE = 900;
 /** The interval between checks whether the lease holder has started to accept writes, in ms. */
 const OPEN_POLL = 10;
-/** How long the primary waits for the other members to stop after a restore, in ms. */
-const FOLLOW_TIMEOUT = 20_000;
 const clock = (): number => performance.now();
 
 export interface AgentMemberDependencies {
   readonly membership: Membership;
-  readonly meeting: Coordination;
+  readonly coordination: Coordination;
   readonly accounts: DatabaseAccounts;
   readonly child: ChildServer;
   readonly supervisor: ServerSupervisor;
@@ -79,246 +64,197 @@ export interface AgentMemberDependencies {
   readonly signal: AbortSignal;
 }
 
-/** A change for which all members restart from the primary's data. */
-type Restart = Parameters<typeof commitTopologyChange>[0];
-
 export class AgentMember {
   readonly proxies = new ProxyRoutes(clock);
+  readonly peers: Peers;
   readonly logins: MemberAuth;
   readonly events: EventKeeper;
   readonly comparison: MemberComparison;
-  readonly #repair: OwnRepair;
   readonly #deps: AgentMemberDependencies;
-  readonly #members: Peers;
-  /** The roles keep these two lists, so they are updated in place. */
-  readonly #others: MemberSettings[] = [];
-  readonly #order: string[] = [];
+  readonly #admin = liveAccount(() => this.#accounts.admin);
+  readonly #cloneTarget: CloneTarget;
   readonly #server: AgentServer;
-  readonly #unshared: ErrantFiles;
+  readonly #errantFiles: ErrantFiles;
   readonly #disk: DiskWatch;
   readonly #tables: TableWatch;
-  /** The topology that this member currently runs. */
-  #topology: SeveralServers;
-  /** The last restore that this member has followed. */
-  #restore = 0;
-  #member: ClusterMember;
+  readonly #repair: OwnRepair;
+  readonly #lifecycle: MemberLifecycle;
   #galera: GaleraServer | undefined;
-  #keeper: LeaseKeeper;
-  #start: ServerStart | undefined;
   #lastState: { readonly state: MemberState; readonly at: number } | undefined;
 
   constructor(deps: AgentMemberDependencies) {
-    const { membership, meeting, child, supervisor, settings, log, signal } = deps;
+    const { membership, coordination, settings, searchPath, log, signal } = deps;
+    const [{ self }, { dataFolder: folder, scratchFolder: scratch, database }] = [membership, settings];
     this.#deps = deps;
-    this.#members = new Peers(membership.members, {
-      meeting,
-      stretch: (ms) => this.#keeper.stretch(ms),
-      certificate: () => this.logins.certificate(),
-      log,
-    });
-    this.#followMembers();
+    const certificate = (): Promise<string | undefined> => this.logins.certificate();
+    const stretch = (ms: number): number => this.#lifecycle.keeper.stretch(ms);
+    this.peers = new Peers(membership.members, { self, coordination, stretch, certificate, log });
     this.logins = new MemberAuth({
-      self: membership.self,
-      members: this.#members,
+      self,
+      members: this.peers,
       accounts: () => this.#accounts,
       accountsFolder: settings.accountsFolder,
-      isEncrypted: () => this.#start?.isEncrypted === true,
+      isEncrypted: () => this.#server.lastStart?.isEncrypted === true,
     });
-    const target = this.#copyPlace();
-    this.#unshared = new ErrantFiles({ ...target, serverId: this.#serverId, log, clock, signal });
-    this.#server = new AgentServer({
-      child,
-      supervisor,
-      place: target,
-      socketPath: join(settings.scratchFolder, 'mariadb.sock'),
-      recordFile: settings.recordFile,
-      admin: async () => this.#accounts.admin,
-      certificate: () => this.logins.certificate(),
-      onStart: (start) => (this.#start = start),
-      onStarted: (pid, start) => this.#recordIdentity(pid, start),
-      onReplace: ({ id }) => this.#unshared.save(id, () => this.#members.logged(id)),
+    this.#cloneTarget = {
+      folder,
+      scratch,
+      searchPath,
+      openCloneStream: async ({ id }, signal) => requestClone(await this.logins.cloneRequest(id), signal),
+    };
+    this.#errantFiles = new ErrantFiles({
+      ...this.#cloneTarget,
+      serverId: this.#serverId,
+      log,
+      clock,
       signal,
     });
-    const upkeep = {
-      folder: settings.dataFolder,
-      connect: () => this.#server.connect(this.#accounts.admin, SESSION_TIMEOUT),
-      topology: () => this.#topology,
-      log,
-    };
-    this.#disk = new DiskWatch(upkeep);
-    this.#tables = new TableWatch({
-      ...upkeep,
-      database: settings.database,
-      isPrimary: () => this.acceptsWrites,
-      others: () => this.#otherStates(),
+    this.#server = new AgentServer({
+      ...deps,
+      target: this.#cloneTarget,
+      socketPath: join(scratch, 'mariadb.sock'),
+      recordFile: settings.recordFile,
+      admin: async () => this.#accounts.admin,
+      certificate,
+      onStarted: async (pid, { isEncrypted }) => {
+        const { identity } = this.peers.of(self);
+        if (identity !== undefined) await recordServer(identity, pid, isEncrypted);
+      },
+      onReplace: ({ id }) => this.#errantFiles.save(id, () => this.peers.logged(id)),
     });
-    this.events = new EventKeeper({
-      ...upkeep,
-      database: settings.database,
-      isRunning: () => this.#server.isRunning,
+    const maintenance = {
+      folder,
+      database,
+      connect: () => this.#server.connect(this.#accounts.admin, SESSION_TIMEOUT),
+      topology: () => this.#lifecycle.generation.topology,
       isPrimary: () => this.acceptsWrites,
-      isResting: () => this.#member.isResting,
-      mayStart: async () => mayStartScheduler(await this.#member.state(), await this.#otherStates()),
-      peerEvents: async () =>
-        (await Promise.all(this.#others.map(({ id }) => this.#members.events(id)))).flat(),
+      log,
       clock,
+    };
+    this.#disk = new DiskWatch(maintenance);
+    this.#tables = new TableWatch({ ...maintenance, others: () => this.#lifecycle.otherStates() });
+    this.events = new EventKeeper({
+      ...maintenance,
+      isRunning: () => this.#server.isRunning,
+      isResting: () => this.#lifecycle.member.isResting,
+      mayStart: async () =>
+        mayStartScheduler(await this.#lifecycle.member.state(), await this.#lifecycle.otherStates()),
+      peerEvents: async () =>
+        (await Promise.all(this.peers.others.map(({ id }) => this.peers.events(id)))).flat(),
     });
     this.#repair = this.#newRepair();
-    this.comparison = this.#newComparison();
-    this.#topology = membership.topology;
-    this.#keeper = this.#newKeeper();
-    this.#member = this.#newMember();
-  }
-
-  #newComparison(): MemberComparison {
-    const { membership, settings, log } = this.#deps;
-    return new MemberComparison({
-      self: membership.self,
+    this.comparison = new MemberComparison({
+      ...maintenance,
+      self,
       schedule: membership.verify,
-      folder: settings.dataFolder,
-      database: settings.database,
       connect: () => this.#server.connect(this.#accounts.admin, COMPARISON_TIMEOUT),
-      topology: () => this.#topology,
       lastRepair: () => this.#repair.outcome,
-      keeper: () => this.#keeper,
-      isPrimary: () => this.acceptsWrites,
-      others: () => this.#others.map(({ id }) => id),
-      stateOf: (id) => this.#stateOf(this.#members.of(id)),
-      send: (id, question, signal) => this.#members.ask(id, question, signal),
-      log,
-      clock,
+      keeper: () => this.#lifecycle.keeper,
+      others: () => this.peers.others.map(({ id }) => id),
+      stateOf: (id) => this.#lifecycle.stateOf(this.peers.of(id)),
+      send: (id, request, signal) => this.peers.compare(id, request, signal),
     });
+    this.#lifecycle = this.#newLifecycle();
   }
 
   #newRepair(): OwnRepair {
     const { membership, settings, log } = this.#deps;
     return new OwnRepair({
       self: membership.self,
-      life: () => (this.#server.isRunning ? this.#start?.life : undefined),
+      life: () => (this.#server.isRunning ? this.#server.lastStart?.life : undefined),
       untilExit: (signal) => this.untilExit(signal),
       stage: async (donor, signal) => {
         await requireCloneRoom(serverPaths(settings.dataFolder).data, await volumeOf(settings.dataFolder));
-        return stageClone(this.#members.of(donor), this.#copyPlace(), signal);
+        return stageClone(this.peers.of(donor), this.#cloneTarget, signal);
       },
       install: async (donor, staged, { history }) => {
         const kept = nextReplaced(settings.dataFolder);
-        await (this.#galera ?? this.#server).cloneFrom(this.#members.of(donor), {
-          isRedundant: false,
-          staged,
-        });
+        await (this.#galera ?? this.#server).cloneFrom(this.peers.of(donor), { isRedundant: false, staged });
         if (this.#galera === undefined) await this.#server.noteHistory(history, 0);
         return kept;
       },
-      isPrimary: async (id) => (await this.#stateOf(this.#members.of(id)))?.role === 'primary',
+      isPrimary: async (id) => (await this.#lifecycle.stateOf(this.peers.of(id)))?.role === 'primary',
       log,
     });
   }
 
-  #otherStates(): Promise<(MemberState | undefined)[]> {
-    return Promise.all(this.#others.map((member) => this.#stateOf(member)));
-  }
-
-  /** A member that has yet to follow a restore still has the former database, so it counts as unresponsive. */
-  async #stateOf(member: MemberAddress): Promise<MemberState | undefined> {
-    const state = await this.#members.fetchState(member);
-    return (state?.restore ?? 0) === this.#restore ? state : undefined;
-  }
-
-  #newKeeper(): LeaseKeeper {
-    const { membership, meeting } = this.#deps;
-    const [{ self }, { store }, topology] = [membership, meeting, this.#topology];
-    const onLease = (lease: DatabaseLease): void => this.#followMembers(lease);
-    return new LeaseKeeper({
+  #newLifecycle(): MemberLifecycle {
+    const { membership, coordination, supervisor, settings } = this.#deps;
+    const [{ self, failoverTimeout: baseTimeout }, { store }] = [membership, coordination];
+    return new MemberLifecycle({
+      ...this.#deps,
       self,
-      store,
+      desired: membership.topology,
+      isArchived: settings.isArchived,
+      others: this.peers.others,
+      admin: this.#admin,
+      server: this.#server,
+      stopServer: () => supervisor.stop(settings.graceMs, new AbortController().signal),
+      fetchState: (member) => this.peers.fetchState(member),
+      newKeeper: (generation) =>
+        new LeaseKeeper({
+          self,
+          store,
+          clock,
+          baseTimeout,
+          generation,
+          onLease: (one) => this.peers.follow(one),
+        }),
+      newMember: (topology, keeper) => this.#newMember(topology, keeper),
+      allows: (topology) => this.#tables.allows(topology),
+      pendingRestore: () => pendingRestore(settings.dataFolder),
+      abandonRestore: () => abandonRestore(settings.dataFolder),
+      swapInRestore: () => swapInRestore(settings.dataFolder),
+      repair: this.#repair,
+      installRepair: () => this.#repair.install(() => store.read(AbortSignal.timeout(SESSION_TIMEOUT))),
       clock,
-      baseTimeout: membership.failoverTimeout,
-      topology,
-      restore: this.#restore,
-      onLease,
     });
   }
 
-  #followMembers(lease?: DatabaseLease): void {
-    if (lease !== undefined) this.#members.follow(lease);
-    const { all } = this.#members;
-    this.#order.splice(0, Infinity, ...all.map(({ id }) => id));
-    this.#others.splice(0, Infinity, ...all.filter(({ id }) => id !== this.#deps.membership.self));
-  }
-
-  /** All members, including those that were added after this agent had started. */
-  get members(): readonly MemberSettings[] {
-    return this.#members.all;
-  }
-
-  #newMember(): ClusterMember {
+  #newMember(topology: SeveralServers, keeper: LeaseKeeper): ClusterMember {
+    const { membership, log, signal } = this.#deps;
+    const shared: MemberDependencies = {
+      self: this.peers.of(membership.self),
+      others: this.peers.others,
+      order: this.peers.order,
+      admin: this.#admin,
+      keeper,
+      fetchState: (member) => this.#lifecycle.stateOf(member),
+      hasExited: (member) => this.peers.hasExited(member),
+      watchExit: ({ id }, signal) => watchExit(this.peers.of(id), signal),
+      agreement: (id) => this.comparison.agreement(id),
+      withdrawn: () => this.proxies.withdrawn(),
+      clock,
+      log,
+    };
+    if (topology === 'galera') {
+      const provider = requireGalera();
+      this.#galera = new GaleraServer({ server: this.#server, target: this.#cloneTarget, provider, signal });
+      return new GaleraMember({ ...shared, server: this.#galera, isMultiPrimary: membership.isMultiPrimary });
+    }
     this.#galera = undefined;
-    if (this.#topology === 'replication') return this.#replicationMember();
-    const [place, provider] = [this.#copyPlace(), requireGalera()];
-    this.#galera = new GaleraServer({ server: this.#server, place, provider, signal: this.#deps.signal });
-    return this.#galeraMember(this.#galera);
-  }
-
-  #replicationMember(): ReplicationMember {
-    const { membership } = this.#deps;
     return new ReplicationMember({
-      ...this.#sharedDeps(),
+      ...shared,
       node: membership.node,
       writesAlone: membership.writesAlone,
       heartbeat: liveAccount(() => this.#accounts.members?.heartbeat ?? this.#accounts.admin),
       replicaAccounts: () => this.logins.replicas.map(({ user }) => user),
       upstream: (member) => this.logins.upstream(member),
       server: this.#server,
-      logged: ({ id }) => this.#members.logged(id),
-      inspect: (member) => this.#stateOf(member),
-      fetchState: async (member) => {
-        const state = await this.#stateOf(member);
+      logged: ({ id }) => this.peers.logged(id),
+      fetchRunning: async (member) => {
+        const state = await this.#lifecycle.stateOf(member);
         return state?.life === undefined ? undefined : state;
       },
     });
   }
 
-  #galeraMember(server: GaleraServer): GaleraMember {
-    return new GaleraMember({
-      ...this.#sharedDeps(),
-      server,
-      isMultiPrimary: this.#deps.membership.isMultiPrimary,
-      fetchState: (member) => this.#stateOf(member),
-    });
-  }
-
-  #sharedDeps(): Omit<GaleraDependencies, 'server' | 'fetchState' | 'isMultiPrimary'> {
-    const { membership, log } = this.#deps;
-    return {
-      self: this.#members.of(membership.self),
-      others: this.#others,
-      order: this.#order,
-      admin: liveAccount(() => this.#accounts.admin),
-      keeper: this.#keeper,
-      hasEnded: (member) => this.#members.hasEnded(member),
-      watchExit: ({ id }, signal) => watchExit(this.#members.of(id), signal),
-      agreement: (id) => this.comparison.agreement(id),
-      withdrawn: () => this.proxies.withdrawn(),
-      clock,
-      log,
-    };
-  }
-
-  #copyPlace(): CloneTarget {
-    const { settings, searchPath } = this.#deps;
-    return {
-      folder: settings.dataFolder,
-      scratch: settings.scratchFolder,
-      searchPath,
-      openCloneStream: async ({ id }, signal) => requestClone(await this.logins.cloneRequest(id), signal),
-    };
-  }
-
   /** The options for the server's next start. */
   get options(): { readonly replication?: ReplicationOptions; readonly galera?: GaleraOptions } {
-    if (this.#start === undefined) return {};
+    const { lastStart } = this.#server;
+    if (lastStart === undefined) return {};
     if (this.#galera !== undefined) return { galera: this.#galeraOptions(this.#galera) };
-    return { replication: { serverId: this.#serverId, ...this.#start } };
+    return { replication: { serverId: this.#serverId, ...lastStart } };
   }
 
   get #serverId(): number {
@@ -327,12 +263,9 @@ export class AgentMember {
   }
 
   #galeraOptions({ start, provider }: GaleraServer): GaleraOptions {
-    const { membership } = this.#deps;
-    const { host, port } = this.#members.of(membership.self);
-    const places = this.#members.all.flatMap(({ id, host, group }) =>
-      group ? [{ id, host, ...group }] : [],
-    );
-    const { self: id, failoverTimeout, isMultiPrimary } = membership;
+    const { self: id, failoverTimeout, isMultiPrimary } = this.#deps.membership;
+    const { host, port } = this.peers.of(id);
+    const members = this.peers.all.flatMap(({ id, host, group }) => (group ? [{ id, host, ...group }] : []));
     return {
       ...start,
       provider,
@@ -340,31 +273,27 @@ export class AgentMember {
       isMultiPrimary,
       id,
       address: hostAndPort(host, port),
-      places,
+      members,
     };
   }
 
-  hasPlainMember(): Promise<boolean> {
-    return this.#members.hasPlainMember();
-  }
-
   get acceptsWrites(): boolean {
-    return this.#member.acceptsWrites;
+    return this.#lifecycle.member.acceptsWrites;
   }
 
   get coWriter(): CoWriterHealth {
-    const health = this.#member.coWriter ?? 'down';
+    const health = this.#lifecycle.member.coWriter ?? 'down';
     return health === 'up' && this.differs ? 'draining' : health;
   }
 
   /** Its data is known to differ from the primary's, so it gets no new connections and gives no clones. */
   get differs(): boolean {
-    const [{ lease }, { self }] = [this.#keeper, this.#deps.membership];
+    const [{ lease }, { self }] = [this.#lifecycle.keeper, this.#deps.membership];
     return lease?.primary !== self && differs(lease, self);
   }
 
   get mayDonate(): boolean {
-    return this.#member.mayDonate && !this.differs;
+    return this.#lifecycle.member.mayDonate && !this.differs;
   }
 
   /** Resolves when this member accepts writes, or shortly before the proxy's health check would time out. */
@@ -372,8 +301,8 @@ export class AgentMember {
     const { self, failoverTimeout } = this.#deps.membership;
     const end = clock() + 0.85 * checkTimeout(failoverTimeout);
     while (!this.acceptsWrites && clock() < end) {
-      const pause = this.#keeper.lease?.primary === self ? this.#keeper.relax(OPEN_POLL) : end - clock();
-      await this.#keeper.nextChange(pause);
+      const { keeper } = this.#lifecycle;
+      await keeper.nextChange(keeper.lease?.primary === self ? keeper.relax(OPEN_POLL) : end - clock());
     }
   }
 
@@ -387,124 +316,8 @@ export class AgentMember {
     const stopped = new AbortController();
     void this.events.run(stopped.signal);
     void this.comparison.run(stopped.signal);
-    await this.#runTopologies().finally(() => stopped.abort());
+    await this.#lifecycle.run().finally(() => stopped.abort());
     this.#repair.abandon('its agent stops');
-  }
-
-  async #runTopologies(): Promise<void> {
-    const { membership, signal } = this.#deps;
-    for (;;) {
-      const over = new AbortController();
-      const running = this.#member.run(over.signal);
-      const lead = await this.#untilChange();
-      if (signal.aborted && this.acceptsWrites) await switchOverBeforeStop(this.#keeper, membership.self);
-      over.abort();
-      if (signal.aborted) return this.#prepareStop(running);
-      await this.#change(running, lead);
-    }
-  }
-
-  async #prepareStop(running: Promise<void>): Promise<void> {
-    await running;
-    await this.#member.prepareStop?.().catch((error: unknown) => this.#deps.log(messageOf(error), 'warn'));
-  }
-
-  /**
-   * Resolves when the topology has to change, the data is restored or repaired, or the agent stops.
-   * @returns the change, if this member has to write it to the lease
-   */
-  async #untilChange(): Promise<Restart | undefined> {
-    const { signal, membership } = this.#deps;
-    while (!signal.aborted && !this.#isSuperseded && !this.#repair.reconcile(this.#keeper.lease)) {
-      const restore = await this.#dueRestore();
-      if (restore !== undefined) return { topology: this.#topology, restore };
-      if (await this.#mayLead()) return { topology: membership.topology };
-      // The lease may have changed during these checks.
-      if (this.#isSuperseded) break;
-      await this.#keeper.nextChange(this.#expectsChange ? CHANGE_POLL : FOLLOWER_POLL, signal);
-    }
-    return undefined;
-  }
-
-  get #expectsChange(): boolean {
-    const { membership, settings } = this.#deps;
-    const mayLead = settings.isArchived || membership.topology !== this.#topology;
-    return this.#repair.isActive || (mayLead && this.#keeper.lease?.primary === membership.self);
-  }
-
-  /** The lease names another topology or restore than this member runs. */
-  get #isSuperseded(): boolean {
-    return this.#keeper.stored !== undefined && this.#keeper.lease === undefined;
-  }
-
-  /** Only the primary may replace the database, so any other member abandons its restore. */
-  async #dueRestore(): Promise<number | undefined> {
-    const { settings, log } = this.#deps;
-    if (!settings.isArchived) return undefined;
-    const restore = await pendingRestore(settings.dataFolder);
-    if (restore === undefined || this.#keeper.lease === undefined) return undefined;
-    if (this.acceptsWrites) return restore;
-    log('abandons a restore: it is no longer the primary', 'warn');
-    await abandonRestore(settings.dataFolder);
-    return undefined;
-  }
-
-  async #mayLead(): Promise<boolean> {
-    const { topology } = this.#deps.membership;
-    if (topology === this.#topology || !this.acceptsWrites) return false;
-    const { state, standby = null } = this.#keeper.lease ?? {};
-    if (state !== 'active' || standby === null) return false;
-    if (!allWantTopology(topology, await this.#otherStates())) return false;
-    return (await this.#tables.allows(topology)) && !(await this.#hasLongWrite().catch(() => true));
-  }
-
-  async #hasLongWrite(): Promise<boolean> {
-    const session = await this.#server.connect(this.#accounts.admin, SESSION_TIMEOUT);
-    return (await longWrite(session).finally(() => session.close())) !== undefined;
-  }
-
-  async #change(running: Promise<void>, lead: Restart | undefined): Promise<void> {
-    const { meeting, log } = this.#deps;
-    const [server, keeper, { admin }] = [this.#server, this.#keeper, this.#accounts];
-    if (lead !== undefined) {
-      await running;
-      await commitTopologyChange(lead, { server, keeper, admin }).catch((error: unknown) => {
-        log(
-          `can't ${lead.restore === undefined ? `change to ${lead.topology}` : 'restore'} yet: ${messageOf(error)}`,
-          'warn',
-        );
-        // A server that hangs would not shut down cleanly either.
-        server.kill();
-      });
-    }
-    await this.#stopServer();
-    await running;
-    // The old member may have started a server in the meantime.
-    await this.#stopServer();
-    await this.#repair.install(() => meeting.store.read(AbortSignal.timeout(SESSION_TIMEOUT)));
-    const { topology = this.#topology } = keeper;
-    if (topology !== this.#topology) log(`switches to the ${topology} topology`);
-    this.#topology = topology;
-    await this.#followRestore(keeper.stored?.restore ?? 0);
-    this.#keeper = this.#newKeeper();
-    this.#member = this.#newMember();
-  }
-
-  /** The server must not be running. */
-  async #followRestore(restore: number): Promise<void> {
-    const { settings, log, signal } = this.#deps;
-    this.#restore = restore;
-    if ((await pendingRestore(settings.dataFolder)) !== restore) return;
-    await swapInRestore(settings.dataFolder);
-    log(`continues with the data of restore ${restore}`);
-    // Servers of the former Galera cluster would try to reconnect to the new one.
-    const haveFollowed = async (): Promise<boolean> => !(await this.#otherStates()).includes(undefined);
-    await pollUntil(haveFollowed, { interval: CHANGE_POLL, timeout: FOLLOW_TIMEOUT, signal });
-  }
-
-  async #stopServer(): Promise<void> {
-    const { supervisor, settings } = this.#deps;
-    await supervisor.stop(settings.graceMs, new AbortController().signal);
   }
 
   /** Resolves when this member has no running server, or the signal is aborted. */
@@ -516,22 +329,22 @@ export class AgentMember {
   async recentState(): Promise<MemberState> {
     if (this.acceptsWrites) return { role: 'primary' };
     const last = this.#lastState;
-    const isRecent = last !== undefined && this.#member.isResting && clock() - last.at < STATE_MAX_AGE;
+    const isRecent =
+      last !== undefined && this.#lifecycle.member.isResting && clock() - last.at < STATE_MAX_AGE;
     return isRecent ? last.state : this.#freshState();
   }
 
   async #freshState(): Promise<MemberState> {
     const at = clock();
-    const state = await this.#member.state();
+    const state = await this.#lifecycle.member.state();
     this.#lastState = { state, at };
     return state;
   }
 
   async state(): Promise<MemberState> {
-    const { topology: wanted } = this.#deps.membership;
     const state = await this.#freshState();
     // A member without a server is waiting for its peers, so an unreachable peer is its problem and not just a warning.
-    const peers = this.#members.warnings;
+    const peers = this.peers.warnings;
     const cause = state.role === 'down' ? peers[0] : undefined;
     const server = this.#deps.supervisor.observe();
     const warnings = [
@@ -543,13 +356,11 @@ export class AgentMember {
     ];
     return {
       ...state,
-      problem: state.problem ?? this.#unshared.problem ?? cause,
+      problem: state.problem ?? this.#errantFiles.problem ?? cause,
       warnings: warnings.length === 0 ? undefined : warnings,
       runsEvents: this.events.isScheduling || undefined,
-      topology: this.#topology,
-      wanted,
-      restore: this.#restore || undefined,
-      knows: this.#order,
+      ...this.#lifecycle.report,
+      knows: this.peers.order,
       compares: true,
     };
   }
@@ -568,42 +379,28 @@ export class AgentMember {
    * a peer may have.
    */
   async withCertificates(accounts: DatabaseAccounts): Promise<DatabaseAccounts> {
-    if (this.#start?.isEncrypted === true) await this.#server.followCertificate();
+    if (this.#server.lastStart?.isEncrypted === true) await this.#server.followCertificate();
     return this.logins.withCertificates(accounts);
   }
 
   serveClone(send: (stream: Readable) => Promise<void>, signal: AbortSignal): Promise<void> {
-    const { settings, searchPath } = this.#deps;
-    const place = { searchPath, scratch: settings.scratchFolder };
-    const socketPath = join(settings.scratchFolder, 'mariadb.sock');
-    return this.#asDonor(() => sendClone({ place, socketPath, admin: this.#accounts.admin }, send, signal));
+    const socketPath = join(this.#cloneTarget.scratch, 'mariadb.sock');
+    const source = { tools: this.#cloneTarget, socketPath, admin: this.#admin };
+    return this.#asDonor(() => sendClone(source, send, signal));
   }
 
-  /** Runs mariadb-backup's `work`, and ends the deadlocks that its locks can cause. */
-  async #asDonor<Result>(work: () => Promise<Result>): Promise<Result> {
-    const { admin } = this.#accounts;
-    const session = await this.#server.connect(admin, SESSION_TIMEOUT);
-    const over = new AbortController();
-    if (this.#galera !== undefined)
-      void guardDonor(this.#server, { admin, log: this.#deps.log }, over.signal);
-    // If the connection is lost, the backup fails too and reports the error.
-    const options = { admin: admin.user, hasStandby: () => this.#keeper.hasStandby };
-    const freeing = unblockClone(session, options, over.signal).catch(() => undefined);
-    try {
-      return await work();
-    } finally {
-      over.abort();
-      await freeing;
-      session.close();
-    }
+  #asDonor<Result>(work: () => Promise<Result>): Promise<Result> {
+    const hasStandby = (): boolean => this.#lifecycle.keeper.hasStandby;
+    const donor = { server: this.#server, admin: this.#accounts.admin, isGalera: this.#galera !== undefined };
+    return asDonor({ ...donor, hasStandby, log: this.#deps.log }, work);
   }
 
   get backupRole(): BackupRole {
     return memberRole({
-      lease: () => this.#keeper.lease,
+      lease: () => this.#lifecycle.keeper.lease,
       acceptsWrites: () => this.acceptsWrites,
-      stateOf: (id) => this.#stateOf(this.#members.of(id)),
-      otherStates: () => this.#otherStates(),
+      stateOf: (id) => this.#lifecycle.stateOf(this.peers.of(id)),
+      otherStates: () => this.#lifecycle.otherStates(),
       asDonor: (work) => this.#asDonor(work),
     });
   }
@@ -612,31 +409,4 @@ export class AgentMember {
   get #accounts(): DatabaseAccounts {
     return this.#deps.supervisor.accounts ?? this.#deps.accounts;
   }
-
-  async #recordIdentity(pid: number, { isEncrypted }: ServerStart): Promise<void> {
-    const { identity } = this.#members.of(this.#deps.membership.self);
-    if (identity !== undefined) await recordServer(identity, pid, isEncrypted);
-  }
-}
-
-/** How long the switchover before a shutdown may take, in ms. */
-const SWITCHOVER_TIMEOUT = 10_000;
-/** It may take this long if the standby has to be compared or repaired first, which stays within the usual grace period. */
-const REPAIR_TIMEOUT = 35_000;
-const SWITCHOVER_POLL = 10;
-
-/** Switches over before a primary stops, so that writes barely pause. Resolves when that is done or impossible. */
-async function switchOverBeforeStop(keeper: LeaseKeeper, self: string): Promise<void> {
-  const began = clock();
-  const { lease } = keeper;
-  if (lease === undefined || lease.standby === null) return;
-  const change = { wanted: lease.standby.id };
-  // The member's own updates of the lease can get in between.
-  if (!(await keeper.change(change, lease)) && !(await keeper.change(change, lease))) return;
-  const isOver = (): boolean => {
-    const { primary, state, wanted } = keeper.lease ?? {};
-    return primary === self ? wanted === null : state === 'active';
-  };
-  for (let limit = SWITCHOVER_TIMEOUT; !isOver() && clock() - began < limit; await sleep(SWITCHOVER_POLL))
-    if (mayDiffer(keeper.lease, change.wanted)) limit = REPAIR_TIMEOUT;
 }

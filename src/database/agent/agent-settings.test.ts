@@ -19,7 +19,7 @@ test('a name and a folder of accounts are enough', () => {
   });
 });
 
-test('what is missing or wrong is named', () => {
+test('an error names the missing or invalid variable', () => {
   const wrong = [
     { HOLDFAST_DATABASE_NAME: '' },
     { HOLDFAST_ACCOUNTS_FOLDER: undefined },

@@ -54,7 +54,7 @@ const NO_RECORD =
 export interface AgentDependencies {
   readonly settings: AgentSettings;
   /** Set only for a member of a database with several servers. */
-  readonly meeting?: Coordination | undefined;
+  readonly coordination?: Coordination | undefined;
   /** The directories to search for programs, in the format of PATH. */
   readonly searchPath: string;
   /** Receives the agent's own log messages. */
@@ -147,7 +147,7 @@ export class DatabaseAgent {
    * @throws UserError for settings, accounts or data that the user must fix, and OperationError otherwise
    */
   async run(): Promise<boolean> {
-    const { settings, meeting, searchPath, output, end: signal, hurry } = this.#deps;
+    const { settings, coordination, searchPath, output, end: signal, hurry } = this.#deps;
     const { dataFolder: folder, scratchFolder: scratch } = settings;
     for (const path of [folder, scratch]) await makeFolder(path);
     const lock = await lockFolder(folder, { searchPath, waitSeconds: lockWaitSeconds, signal });
@@ -167,7 +167,7 @@ export class DatabaseAgent {
         searchPath,
         ...listening(settings),
       },
-      wanted: () => this.#wanted(),
+      wanted: () => this.#desiredServer(),
       beforeStart: async () => this.#guard?.beforeStart(),
       clock,
       onChange: () => this.#logState(),
@@ -181,8 +181,9 @@ export class DatabaseAgent {
     try {
       await this.#refuseDowngrade();
       await this.#awaitRecord();
-      if (settings.membership === undefined || meeting === undefined) await this.#keepRunning(child, server);
-      else await this.#runMember(settings.membership, child, server, meeting);
+      if (settings.membership === undefined || coordination === undefined)
+        await this.#keepRunning(child, server);
+      else await this.#runMember(settings.membership, child, server, coordination);
       const wasRunning = isRunning(child.life);
       await server.stop(settings.graceMs, hurry);
       if (wasRunning) await this.#guard?.afterStop();
@@ -220,28 +221,18 @@ export class DatabaseAgent {
 
   /** The proxy runs until the server has stopped, because clients also reach the next primary through it. */
   async #runProxy(signal: AbortSignal): Promise<void> {
-    const { settings, meeting, searchPath, log } = this.#deps;
+    const { settings, coordination, searchPath, log } = this.#deps;
     const { membership, scratchFolder: folder } = settings;
-    const { addressOf } = meeting ?? {};
+    const { addressOf } = coordination ?? {};
     if (membership?.proxy === undefined || addressOf === undefined) return;
-    const { members, self, proxy, isMultiPrimary, failoverTimeout } = membership;
-    const currentMembers = (): Membership['members'] | undefined => this.#member?.members;
-    const host = addressOf(self) ?? '';
-    await runMemberProxy(
-      {
-        ...proxy,
-        isMultiPrimary,
-        failoverTimeout,
-        host,
-        members,
-        currentMembers,
-        folder,
-        searchPath,
-        addressOf,
-        log,
-      },
-      signal,
-    );
+    const currentMembers = (): Membership['members'] | undefined => this.#member?.peers.all;
+    const addresses = {
+      ...membership.proxy,
+      host: addressOf(membership.self) ?? '',
+      addressOf,
+      currentMembers,
+    };
+    await runMemberProxy({ ...membership, ...addresses, folder, searchPath, log }, signal);
   }
 
   /** Returns the server as backups see it, or undefined if the database is not backed up. */
@@ -309,25 +300,22 @@ export class DatabaseAgent {
     membership: Membership,
     child: ChildServer,
     supervisor: ServerSupervisor,
-    meeting: Coordination,
+    coordination: Coordination,
   ): Promise<void> {
-    const { settings, searchPath, log, end: signal } = this.#deps;
-    const accounts = (await this.#wanted()).accounts;
+    const [{ accounts }, signal] = [await this.#desiredServer(), this.#deps.end];
     this.#member = new AgentMember({
+      ...this.#deps,
       membership,
-      meeting,
+      coordination,
       accounts,
       child,
       supervisor,
-      settings,
-      searchPath,
-      log,
       signal,
     });
     await this.#member.run();
   }
 
-  async #wanted(): Promise<DesiredServer> {
+  async #desiredServer(): Promise<DesiredServer> {
     const { accountsFolder, database, port, memory, recordFile, restartSettings, isArchived } =
       this.#deps.settings;
     const read = parseAccounts(database, await readAccountFiles(accountsFolder));

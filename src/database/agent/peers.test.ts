@@ -34,7 +34,7 @@ async function agent(
     state: () => Promise.resolve({ role: 'replica', applies: true, behind: 0, problem }),
     recentState: () => Promise.resolve({ role: 'replica', applies: true, behind: 0 }),
     logged: () => Promise.resolve('0-1-7'),
-    hasPlainMember: async () => others?.hasPlainMember() ?? true,
+    peers: others ?? ({ hasPlainMember: async () => true } as Peers),
   };
   const unused = (): never => assert.fail('not part of this test');
   const parts = {
@@ -60,7 +60,8 @@ function knowing(
   { lacksCertificate = false, certificate = (): string => GROUP } = {},
 ): Peers {
   return new Peers([{ ...DB_2, agentPort }], {
-    meeting: { lacksCertificate: () => lacksCertificate },
+    self: 'db-1',
+    coordination: { lacksCertificate: () => lacksCertificate },
     stretch: () => 60_000,
     certificate: async () => certificate(),
     log: () => undefined,
@@ -112,12 +113,12 @@ test('an unauthenticated client learns that a replica has failed, but no row val
   ];
   for (const problem of problems) {
     const port = await agent(t, { self: 'db-2', certificate: GROUP, problem });
-    const told = (await (await fetch(`http://${HOST}:${port}/member`)).json()) as MemberState;
+    const reported = (await (await fetch(`http://${HOST}:${port}/member`)).json()) as MemberState;
     assert.match(
-      told.problem ?? '',
+      reported.problem ?? '',
       /(error 1062|mariadb failed) \(the log of this server has the details\)$/,
     );
-    assert.doesNotMatch(JSON.stringify(told), /ann@/);
+    assert.doesNotMatch(JSON.stringify(reported), /ann@/);
   }
 });
 

@@ -4,7 +4,7 @@ import { OperationError } from '../../base/errors.ts';
 import type { Log } from '../../base/log.ts';
 import { addedMembers } from '../cluster/added-members.ts';
 import type { Coordination } from '../cluster/lease-store.ts';
-import type { DatabaseLease } from '../cluster/lease.ts';
+import { NO_LEASE, type DatabaseLease } from '../cluster/lease.ts';
 import type { MemberAddress, MemberState } from '../cluster/member.ts';
 import type { StoredEvent } from '../events/event-plan.ts';
 import type { MemberSettings } from '../cluster/member-settings.ts';
@@ -18,7 +18,8 @@ const RESPONSE_TIMEOUT = 300;
 const LOGGED_TIMEOUT = 10_000;
 
 export interface PeersDependencies {
-  readonly meeting: Omit<Coordination, 'store'>;
+  readonly self: string;
+  readonly coordination: Omit<Coordination, 'store'>;
   /** Scales a timeout to the load of the host. */
   readonly stretch: (ms: number) => number;
   /** Returns the members' shared certificate, which can be rotated at any time. */
@@ -28,22 +29,27 @@ export interface PeersDependencies {
 
 export class Peers {
   /** All members, in a stable order. The first one is the initial primary. */
-  all: readonly MemberSettings[];
+  all: readonly MemberSettings[] = [];
+  /** The roles keep these two lists, so they are updated in place. */
+  readonly others: MemberSettings[] = [];
+  readonly order: string[] = [];
   readonly #startedWith: readonly MemberSettings[];
   readonly #deps: PeersDependencies;
   readonly #client = new MemberClient();
   readonly #wrongPeers = new Map<string, string>();
 
   constructor(members: readonly MemberSettings[], deps: PeersDependencies) {
-    this.all = members.map((member) => located(member, deps.meeting));
-    this.#startedWith = this.all;
+    this.#startedWith = members;
     this.#deps = deps;
+    this.follow(NO_LEASE);
   }
 
   /** Learns of the members that were added after this agent had started. */
   follow(lease: DatabaseLease): void {
-    const added = addedMembers(this.#startedWith.length, lease);
-    this.all = [...this.#startedWith, ...added.map((member) => located(member, this.#deps.meeting))];
+    const members = [...this.#startedWith, ...addedMembers(this.#startedWith.length, lease)];
+    this.all = members.map((member) => located(member, this.#deps.coordination));
+    this.order.splice(0, Infinity, ...members.map(({ id }) => id));
+    this.others.splice(0, Infinity, ...this.all.filter(({ id }) => id !== this.#deps.self));
   }
 
   of(id: string): MemberSettings {
@@ -86,8 +92,8 @@ export class Peers {
     }
   }
 
-  /** Sends a question about a member's data, and returns the reply. */
-  async ask(id: string, body: string, signal: AbortSignal): Promise<string> {
+  /** Sends a comparison request to a member, and returns the body of its response. */
+  async compare(id: string, body: string, signal: AbortSignal): Promise<string> {
     return (await this.#get(id, COMPARE_PATH, Infinity, { body, signal })).body;
   }
 
@@ -130,7 +136,7 @@ export class Peers {
    * is not recorded yet counts only once it holds the lease. On Kubernetes a refused connection shows that the agent
    * has exited, and the server dies with it.
    */
-  async hasEnded({ id }: MemberAddress): Promise<boolean> {
+  async hasExited({ id }: MemberAddress): Promise<boolean> {
     const { identity, host, agentPort } = this.of(id);
     return identity === undefined ? isRefused(host, agentPort) : hasServerExited(identity);
   }
@@ -142,13 +148,13 @@ export class Peers {
   async lacksCertificate(id: string): Promise<boolean> {
     const { identity } = this.of(id);
     return identity === undefined
-      ? this.#deps.meeting.lacksCertificate?.(id) === true
+      ? this.#deps.coordination.lacksCertificate?.(id) === true
       : startedWithoutTls(identity);
   }
 }
 
 /** Resolves the member's host on every access, because its address may change at each restart. */
-function located(member: MemberSettings, { addressOf }: PeersDependencies['meeting']): MemberSettings {
+function located(member: MemberSettings, { addressOf }: PeersDependencies['coordination']): MemberSettings {
   if (addressOf === undefined) return member;
   return {
     ...member,

@@ -6,7 +6,7 @@ import { ProxyRoutes } from './proxy-routes.ts';
 const STATE = 'UP; address=10.0.0.1; port=3306; name=replicas/db-1; node=a';
 const CHECK = `GET /replica?behind=10 HTTP/1.1\r\nhost: agent\r\nconnection: close\r\nx-haproxy-server-state: ${STATE}\r\n\r\n`;
 
-test('only one whole check of a proxy is answered without the HTTP server', () => {
+test('only a single complete health check bypasses the HTTP server', () => {
   assert.deepEqual(parseCheck(CHECK, 'a'), {
     path: '/replica',
     behind: '10',

@@ -15,7 +15,7 @@ test('a proxy routes to a member until its checks fail or it stops', () => {
   proxies.recordCheck('10.0.0.1', false);
   assert.equal(proxies.count, 1);
   now = 1_400;
-  assert.equal(proxies.count, 1, 'it may still wait for an answer');
+  assert.equal(proxies.count, 1, 'it may still wait for a response');
   now = 1_600;
   assert.equal(proxies.count, 0);
 });

@@ -26,12 +26,12 @@ test('a rotation can be interrupted anywhere and resumed, and every value in use
   assert.notEqual(next, 'a');
   for (const brokenOff of steps(begun, activateNextValues(begun))) {
     assert.deepEqual(valid(brokenOff).toSorted(), ['a', next].toSorted());
-    assert.deepEqual(generateNextValues(brokenOff), {}, 'it is not begun anew');
+    assert.deepEqual(generateNextValues(brokenOff), {}, 'it does not start again');
     const used = steps(brokenOff, activateNextValues(brokenOff)).at(-1) ?? {};
     assert.deepEqual(valid(used), [next, 'a']);
-    const ended = steps(used, revokeOldValues(used)).at(-1) ?? {};
-    assert.deepEqual(Object.keys(ended).toSorted(), Object.keys(OLD).toSorted());
-    assert.deepEqual(valid(ended), [next]);
-    for (const [name, value] of Object.entries(ended)) assert.notEqual(value, OLD[name], name);
+    const finished = steps(used, revokeOldValues(used)).at(-1) ?? {};
+    assert.deepEqual(Object.keys(finished).toSorted(), Object.keys(OLD).toSorted());
+    assert.deepEqual(valid(finished), [next]);
+    for (const [name, value] of Object.entries(finished)) assert.notEqual(value, OLD[name], name);
   }
 });

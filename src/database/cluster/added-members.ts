@@ -20,11 +20,11 @@ export interface RunningMembers {
 
 /** Returns the change that the controller has to write to the lease, if any. A blank lease is left to the members. */
 export function membersUpdate(
-  wanted: readonly MemberSettings[],
+  desired: readonly MemberSettings[],
   { startedWith, hasSurplus }: RunningMembers,
   lease: DatabaseLease,
 ): LeaseChange | undefined {
-  const members = startedWith.some((count) => count < wanted.length) ? wanted : null;
+  const members = startedWith.some((count) => count < desired.length) ? desired : null;
   if (lease.epoch === 0 || hasSurplus || isDeepStrictEqual(members, lease.members)) return undefined;
   return { members };
 }

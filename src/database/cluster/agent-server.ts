@@ -46,7 +46,7 @@ export interface ServerStart {
 export interface AgentServerDependencies {
   readonly child: ChildServer;
   readonly supervisor: ServerSupervisor;
-  readonly place: CloneTarget;
+  readonly target: CloneTarget;
   readonly socketPath: string;
   /** The file with the platform's record of the database, if it keeps one. */
   readonly recordFile: string | undefined;
@@ -54,8 +54,6 @@ export interface AgentServerDependencies {
   readonly admin: () => Promise<Account>;
   /** Returns the members' shared certificate, if there is one. */
   readonly certificate: () => Promise<string | undefined>;
-  /** Called before each start. */
-  readonly onStart: (start: ServerStart) => void;
   /** Called once the process has been spawned. */
   readonly onStarted: (pid: number, start: ServerStart) => Promise<void>;
   /** Called when a clone is complete, before it replaces the data of a former replica or primary. */
@@ -81,6 +79,8 @@ export class AgentServer implements MemberServer {
   #failedStarts = 0;
   #damage: string | undefined;
   obstacle: string | undefined;
+  /** The settings of the most recent start. */
+  lastStart: ServerStart | undefined;
 
   constructor(deps: AgentServerDependencies) {
     this.#deps = deps;
@@ -115,7 +115,7 @@ export class AgentServer implements MemberServer {
   }
 
   async #systemTablespace(): Promise<string | undefined> {
-    const found = await stat(join(serverPaths(this.#deps.place.folder).data, 'ibdata1')).catch(
+    const found = await stat(join(serverPaths(this.#deps.target.folder).data, 'ibdata1')).catch(
       () => undefined,
     );
     return found && `${found.dev} ${found.ino}`;
@@ -123,9 +123,9 @@ export class AgentServer implements MemberServer {
 
   /** The stamp takes precedence over the history file, which is outside the data directory and may outlive it. */
   async #read(): Promise<DataReport> {
-    const { place, recordFile } = this.#deps;
-    await (this.#settled ??= settleSwap(place.folder).catch(() => undefined));
-    const stored = await storedData(place.folder);
+    const { target, recordFile } = this.#deps;
+    await (this.#settled ??= settleSwap(target.folder).catch(() => undefined));
+    const stored = await storedData(target.folder);
     const { hasData, stamp } = stored;
     const noted = await readIfThere(this.#history);
     const history = noted === GALERA ? GALERA : (stamp?.history ?? noted);
@@ -151,7 +151,7 @@ export class AgentServer implements MemberServer {
   }
 
   async hasRoom(): Promise<boolean> {
-    const { free = Infinity } = (await volumeOf(this.#deps.place.folder)) ?? {};
+    const { free = Infinity } = (await volumeOf(this.#deps.target.folder)) ?? {};
     return free > MIN_FREE_BYTES;
   }
 
@@ -174,24 +174,24 @@ export class AgentServer implements MemberServer {
   }
 
   async stamp(history: string, epoch: number): Promise<void> {
-    await writeStamp(this.#deps.place.folder, { history, epoch, isSingle: false });
+    await writeStamp(this.#deps.target.folder, { history, epoch, isSingle: false });
     this.#stored = await this.#read();
   }
 
   async start(as: ServerStart['as'], life: string): Promise<void> {
-    const { supervisor, child, onStart, onStarted } = this.#deps;
-    const { folder } = this.#deps.place;
+    const { supervisor, child, onStarted } = this.#deps;
+    const { folder } = this.#deps.target;
     // A replica has only what a primary sent it, so truncating its binary log could drop acknowledged writes.
     const wasReplica = (await relayLogs(folder)).length > 0;
     const start = {
       as: wasReplica ? 'primary' : as,
       life,
-      isEncrypted: await this.#placeCertificate(),
+      isEncrypted: await this.#writeCertificate(),
     } as const;
     // A clean shutdown removes the pid file and flushes the relay log to disk.
     if (!wasReplica || !existsSync(join(serverPaths(folder).data, 'mariadbd.pid')))
       await rm(this.#boot, { force: true });
-    onStart(start);
+    this.lastStart = start;
     this.#opened = undefined;
     await supervisor.start().catch((error: unknown) => {
       // Before an upgrade, another server is the first to open the data.
@@ -219,7 +219,7 @@ export class AgentServer implements MemberServer {
       limit.throwIfAborted();
       const session = await this.connect(await admin(), CONNECT_TIMEOUT).catch(() => undefined);
       if (session !== undefined) {
-        await this.#beginWhereCopied(session).finally(() => session.close());
+        await this.#setClonePosition(session).finally(() => session.close());
         return this.#checkTables();
       }
       await sleep(POLL);
@@ -237,10 +237,10 @@ export class AgentServer implements MemberServer {
    * the folder is moved.
    * @returns whether there is a certificate
    */
-  async #placeCertificate(): Promise<boolean> {
+  async #writeCertificate(): Promise<boolean> {
     const certificate = await this.#deps.certificate();
     if (certificate === undefined) return false;
-    await writeFileSafely(join(this.#deps.place.folder, GROUP_CERTIFICATE), certificate);
+    await writeFileSafely(join(this.#deps.target.folder, GROUP_CERTIFICATE), certificate);
     this.#certificate = certificate;
     return true;
   }
@@ -249,7 +249,7 @@ export class AgentServer implements MemberServer {
   async followCertificate(): Promise<void> {
     const { certificate, admin } = this.#deps;
     const before = this.#certificate;
-    if (!this.isRunning || (await certificate()) === before || !(await this.#placeCertificate())) return;
+    if (!this.isRunning || (await certificate()) === before || !(await this.#writeCertificate())) return;
     try {
       const session = await this.connect(await admin(), CONNECT_TIMEOUT);
       await session.run('FLUSH LOCAL SSL').finally(() => session.close());
@@ -274,8 +274,8 @@ export class AgentServer implements MemberServer {
   }
 
   async replay(server: ServerSession): Promise<void> {
-    const { place, socketPath, admin } = this.#deps;
-    await replayRelayLog(server, { ...place, socketPath, admin: await admin() });
+    const { target, socketPath, admin } = this.#deps;
+    await replayRelayLog(server, { ...target, socketPath, admin: await admin() });
     if (existsSync(this.#outrun))
       throw new OperationError('it went on acknowledging writes while its clone was taken');
     const before = await readIfThere(this.#boot);
@@ -286,41 +286,41 @@ export class AgentServer implements MemberServer {
   }
 
   async cloneFrom(member: MemberAddress, choice: CloneChoice): Promise<void> {
-    const { place, onReplace, signal } = this.#deps;
-    const inspect = async (copy: string): Promise<string> => {
-      const position = await clonedPosition(copy);
+    const { target, onReplace, signal } = this.#deps;
+    const inspect = async (clone: string): Promise<string> => {
+      const position = await clonedPosition(clone);
       if (![undefined, GALERA].includes(await readIfThere(this.#history))) await onReplace(member);
       if (choice.staged !== undefined) await writeFileSafely(this.#outrun, '');
       return position;
     };
-    const position = await receiveClone(member, place, { inspect, ...choice }, signal);
+    const position = await receiveClone(member, target, { inspect, ...choice }, signal);
     this.acceptDamage();
-    await writeFile(this.#copied, position, { mode: 0o600 });
+    await writeFile(this.#clonePosition, position, { mode: 0o600 });
   }
 
   /** Sets the replication position of a fresh clone, which its server does not know. */
-  async #beginWhereCopied(session: ServerSession): Promise<void> {
-    const position = await readFile(this.#copied, 'utf8').catch(() => undefined);
+  async #setClonePosition(session: ServerSession): Promise<void> {
+    const position = await readFile(this.#clonePosition, 'utf8').catch(() => undefined);
     if (position === undefined) return;
     await session.rows('SET GLOBAL gtid_slave_pos = ?', [position]);
-    await rm(this.#copied, { force: true });
+    await rm(this.#clonePosition, { force: true });
   }
 
   get #history(): string {
-    return historyFile(this.#deps.place.folder);
+    return historyFile(this.#deps.target.folder);
   }
 
   /** The file with the host's boot id from when the relay log was last known to be complete. */
   get #boot(): string {
-    return join(this.#deps.place.folder, 'relay-boot-id');
+    return join(this.#deps.target.folder, 'relay-boot-id');
   }
 
   /** This file says that the data is a clone which may lack writes that the former data had, so it is no witness in an election. */
   get #outrun(): string {
-    return join(this.#deps.place.folder, 'clone-is-older');
+    return join(this.#deps.target.folder, 'clone-is-older');
   }
 
-  get #copied(): string {
-    return join(this.#deps.place.folder, 'copied-at');
+  get #clonePosition(): string {
+    return join(this.#deps.target.folder, 'copied-at');
   }
 }

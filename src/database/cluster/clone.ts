@@ -30,19 +30,19 @@ const INFO_FILES = ['mariadb_backup_binlog_info', 'xtrabackup_binlog_info'];
 const REPLACING = '.replacing';
 
 interface CloneSource {
-  readonly place: ToolEnvironment;
+  readonly tools: ToolEnvironment;
   readonly socketPath: string;
   readonly admin: Account;
 }
 
 /** Streams a backup of the running server to `send`. */
 export async function sendClone(
-  { place, socketPath, admin }: CloneSource,
+  { tools, socketPath, admin }: CloneSource,
   send: (stream: Readable) => Promise<void>,
   signal: AbortSignal,
 ): Promise<void> {
-  await withLogin(place, admin, socketPath, async (login) => {
-    const target = await mkdtemp(join(place.scratch, 'copy-'));
+  await withLogin(tools, admin, socketPath, async (login) => {
+    const target = await mkdtemp(join(tools.scratch, 'copy-'));
     try {
       const args = [
         'mariadb-backup',
@@ -51,7 +51,7 @@ export async function sendClone(
         '--stream=mbstream',
         `--target-dir=${target}`,
       ];
-      const { child, done } = startTool(args, place, signal);
+      const { child, done } = startTool(args, tools, signal);
       if (child.stdout === null) throw new OperationError('mariadb-backup has no output');
       await Promise.all([send(Readable.from(withoutGarbage(child.stdout), { objectMode: false })), done]);
     } finally {

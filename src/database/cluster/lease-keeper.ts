@@ -4,10 +4,9 @@
  * may consider it expired.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { SeveralServers } from '../../app/several-servers.ts';
 import { sleep } from '../../base/sleep.ts';
 import type { LeaseStore } from './lease-store.ts';
-import { showsLife, topologyOf, type DatabaseLease, type LeaseChange } from './lease.ts';
+import { isOfGeneration, showsLife, type DatabaseLease, type Generation, type LeaseChange } from './lease.ts';
 import {
   DEFAULT_TIMEOUT,
   factorFor,
@@ -34,7 +33,7 @@ const HELD_POLL = 10_000;
 const RESTORE_TIMEOUT = 5_000;
 /** The period of the timer that measures the scheduling delay, in ms. It is longer on a host that has no delays. */
 const TICK = 100;
-const CALM_TICK = 500;
+const IDLE_TICK = 500;
 /** A timer that is this many ms late shows that the host is busy. The short period then lasts for `BUSY_FOR` ms. */
 const LATE = 10;
 const BUSY_FOR = 10_000;
@@ -56,10 +55,7 @@ export interface LeaseKeeperDependencies {
   readonly clock: () => number;
   /** `database.failoverTimeout`, in ms. */
   readonly baseTimeout: number;
-  /** The topology that this keeper's member runs. */
-  readonly topology: SeveralServers;
-  /** The last restore that this keeper's member has followed. */
-  readonly restore?: number;
+  readonly generation: Generation;
   /** Called with each new lease, before anything can act on it. */
   readonly onLease?: (lease: DatabaseLease) => void;
 }
@@ -74,7 +70,7 @@ export class LeaseKeeper {
   #held: number | undefined;
   #validUntil = 0;
   /** A write without a response. It may still take effect, as long as the store has this version. */
-  #unanswered: { readonly version: number; readonly change: LeaseChange } | undefined;
+  #unconfirmed: { readonly version: number; readonly change: LeaseChange } | undefined;
   /** When the store first returned an older lease than this member knows. */
   #lostSince: number | undefined;
   readonly #listeners = new Set<LeaseListener>();
@@ -84,15 +80,9 @@ export class LeaseKeeper {
     this.#aliveAt = deps.clock();
   }
 
-  /**
-   * The last known lease. It is undefined before the store's first response, and while the lease names another
-   * topology or restore.
-   */
+  /** The last known lease. It is undefined before the store's first response, and while it is of another generation. */
   get lease(): DatabaseLease | undefined {
-    const { topology = this.#deps.topology } = this;
-    return topology === this.#deps.topology && this.#lease?.restore === (this.#deps.restore ?? 0)
-      ? this.#lease
-      : undefined;
+    return this.#lease && isOfGeneration(this.#lease, this.#deps.generation) ? this.#lease : undefined;
   }
 
   /** The last known lease, whatever it names. */
@@ -128,19 +118,14 @@ export class LeaseKeeper {
     }
   }
 
-  /** The active topology according to the lease, if it names one. */
-  get topology(): SeveralServers | undefined {
-    return (this.#lease && topologyOf(this.#lease)) ?? undefined;
-  }
-
   /** Whether the lease names a standby, or may name one because of a write that got no response. */
   get hasStandby(): boolean {
-    return (this.lease?.standby ?? this.#unanswered?.change.standby ?? null) !== null;
+    return (this.lease?.standby ?? this.#unconfirmed?.change.standby ?? null) !== null;
   }
 
   /** Whether this member may have become the primary through a write that got no response. */
   get mayHaveClaimed(): boolean {
-    return this.#unanswered?.change.primary === this.#deps.self;
+    return this.#unconfirmed?.change.primary === this.#deps.self;
   }
 
   /** The epoch in which this member holds the lease. */
@@ -214,7 +199,7 @@ export class LeaseKeeper {
     const { clock } = this.#deps;
     let busyUntil = 0;
     while (!signal.aborted) {
-      const tick = clock() < busyUntil ? TICK : CALM_TICK;
+      const tick = clock() < busyUntil ? TICK : IDLE_TICK;
       const due = clock() + tick;
       await sleep(tick, signal);
       this.#delay.note(clock() - due, clock());
@@ -249,19 +234,19 @@ export class LeaseKeeper {
     const before = this.lease;
     if (before === undefined || !isBasis(basis, before)) return false;
     // A renewal counts from before the request was sent.
-    const asked = this.#deps.clock();
+    const sentAt = this.#deps.clock();
     // The store may apply the change before the response arrives.
-    const pending = { version: before.version, change: { ...this.#unanswered?.change, ...change } };
-    if (change.standby !== undefined) this.#unanswered = pending;
+    const pending = { version: before.version, change: { ...this.#unconfirmed?.change, ...change } };
+    if (change.standby !== undefined) this.#unconfirmed = pending;
     try {
       const never = new AbortController().signal;
       const { isDone, lease } = await this.#deps.store.change(
         before,
-        { topology: this.#deps.topology, ...change },
+        { topology: this.#deps.generation.topology, ...change },
         this.#limit(never),
       );
       this.#see(lease);
-      if (isDone) this.#take(lease, asked);
+      if (isDone) this.#take(lease, sentAt);
       return isDone;
     } catch {
       return false;
@@ -297,24 +282,19 @@ export class LeaseKeeper {
     this.#held = undefined;
   }
 
-  #take(lease: DatabaseLease, asked: number): void {
+  #take(lease: DatabaseLease, sentAt: number): void {
     const isMine = lease.primary === this.#deps.self && lease.state !== 'released';
     this.#held = isMine ? lease.epoch : undefined;
     // Only a write that the standby counts as a sign of life is a renewal.
-    if (this.#aliveAt >= asked) this.#validUntil = asked + this.term;
+    if (this.#aliveAt >= sentAt) this.#validUntil = sentAt + this.term;
   }
 
   #see(lease: DatabaseLease): void {
     const before = this.#lease;
     if (before !== undefined && (lease.version === before.version || isOlder(lease, before))) return;
     if (before === undefined || showsLife(before, lease)) this.#aliveAt = this.#deps.clock();
-    if (lease.version > (this.#unanswered?.version ?? Infinity)) this.#unanswered = undefined;
-    this.#adopt(lease);
-  }
-
-  #adopt(lease: DatabaseLease): void {
+    if (lease.version > (this.#unconfirmed?.version ?? Infinity)) this.#unconfirmed = undefined;
     this.#deps.onLease?.(lease);
-    const before = this.#lease;
     this.#lease = lease;
     for (const listener of this.#listeners) listener(before, lease);
   }

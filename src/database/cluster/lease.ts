@@ -5,14 +5,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import type { SeveralServers } from '../../app/several-servers.ts';
-import { memberSchema, type MemberSettings } from './member-settings.ts';
-import type { FailoverTimeouts } from './timeouts.ts';
-import {
-  comparisonRecordSchema,
-  verifyRequestSchema,
-  type ComparisonRecord,
-  type VerifyRequest,
-} from '../verify/comparison-record.ts';
+import { memberSchema } from './member-settings.ts';
+import { comparisonRecordSchema, verifyRequestSchema } from '../verify/comparison-record.ts';
 
 /** The point at which an elected primary's writes begin. See branches.ts. */
 export interface HistoryBranch {
@@ -21,107 +15,86 @@ export interface HistoryBranch {
   readonly marker: number;
 }
 
-export interface DatabaseLease {
+const leaseSchema = z.object({
   /** Incremented by the store at each write. */
-  readonly version: number;
+  version: z.int(),
   /** Increases with each new primary. */
-  readonly epoch: number;
+  epoch: z.int(),
   /** The primary's member id. It is null before the first primary. */
-  readonly primary: string | null;
+  primary: z.string().nullable(),
   /**
    * While `promoting`, the primary does not accept writes yet. Once `released`, it has stopped, and the standby may
    * take over at once.
    */
-  readonly state: 'promoting' | 'active' | 'released';
+  state: z.enum(['promoting', 'active', 'released']),
   /** The primary increments this to renew the lease when no acknowledgement has renewed it recently. */
-  readonly renewals: number;
+  renewals: z.int(),
   /**
    * The only replica that has every acknowledged write, and so may be promoted. `life` is its server's run id, since a
    * restart may lose received writes. If it is null, no replica may be promoted, and any replica may acknowledge
    * writes.
    */
-  readonly standby: { readonly id: string; readonly life: string } | null;
+  standby: z.object({ id: z.string(), life: z.string() }).nullable(),
   /** The target of a requested switchover. */
-  readonly wanted: string | null;
+  wanted: z.string().nullable(),
   /**
    * The id of the database that the data belongs to. Each new database gets a new one. It is null in a lease from an
    * older release.
    */
-  readonly history: string | null;
+  history: z.string().nullable().default(null),
   /**
    * The primary accepts writes without semi-synchronous acknowledgement, because no replica is available and the app's
    * settings allow it.
    */
-  readonly alone: boolean;
+  alone: z.boolean().default(false),
   /**
    * A lower bound for the acknowledged writes: a GTID, or `UUID:SEQNO` on Galera. It is null until a primary records
    * it.
    */
-  readonly position: string | null;
+  position: z.string().nullable().default(null),
   /** The active topology, or null if none was recorded. See `topologyOf`. */
-  readonly topology: SeveralServers | null;
+  topology: z.enum(['replication', 'galera']).nullable().default(null),
   /** Why the members cannot choose a primary, and what to do. While it is set, `wanted` is the operator's choice of the data. */
-  readonly blocked: string | null;
+  blocked: z.string().nullable().default(null),
   /** A replica has acknowledged writes that the primary lacks, so only the operator may choose the next primary. */
-  readonly disputed: boolean;
+  disputed: z.boolean().default(false),
   /** On replication, the branches of the most recent elections in this history. */
-  readonly branches: readonly HistoryBranch[];
-  readonly timeouts: FailoverTimeouts | null;
+  branches: z
+    .array(z.object({ after: z.int(), marker: z.int() }))
+    .readonly()
+    .default([]),
+  timeouts: z.object({ base: z.number(), current: z.number(), failovers: z.int() }).nullable().default(null),
   /** The standby's apply lag, in seconds. */
-  readonly lag: number;
+  lag: z.number().default(0),
   /** What the last requested switchover is waiting for, or why it was abandoned. */
-  readonly obstacle: string | null;
+  obstacle: z.string().nullable().default(null),
   /** On Galera: `idle` when nothing is being written beyond `position`, and `final` when the writer has stopped there cleanly. */
-  readonly activity: 'busy' | 'idle' | 'final';
+  activity: z.enum(['busy', 'idle', 'final']).default('busy'),
   /**
    * On Galera, whether the other members accept writes too. The primary sets `all` before they may, and `closing` to make them
    * stop. It sets `one` only when it has all of their writes on its own disk.
    */
-  readonly writers: 'one' | 'all' | 'closing';
+  writers: z.enum(['one', 'all', 'closing']).default('one'),
   /**
    * On Galera, the members whose volumes may have the only copy of an acknowledged write. Each has a position that it had on its
    * disk, by which an older volume is told from one that lagged. A member is listed before its first write, and a single writer
    * stays until its successor has all of its writes on disk.
    */
-  readonly flushed: Readonly<Record<string, string>>;
-  /** All members, while some agents were started with fewer. The controller writes it. See added-members.ts. */
-  readonly members: readonly MemberSettings[] | null;
-  /** The number of the last restore from a backup. When it changes, all members restart from the primary's restored data. */
-  readonly restore: number;
-  /** Whether the servers have the same data. It is null until a primary has begun to compare them. */
-  readonly comparison: ComparisonRecord | null;
-  /** The last request of `holdfast database verify`. */
-  readonly verify: VerifyRequest | null;
-}
-
-/** The stored form of the lease. */
-const leaseSchema: z.ZodType<DatabaseLease> = z.object({
-  version: z.int(),
-  epoch: z.int(),
-  primary: z.string().nullable(),
-  state: z.enum(['promoting', 'active', 'released']),
-  renewals: z.int(),
-  standby: z.object({ id: z.string(), life: z.string() }).nullable(),
-  wanted: z.string().nullable(),
-  history: z.string().nullable().default(null),
-  alone: z.boolean().default(false),
-  position: z.string().nullable().default(null),
-  topology: z.enum(['replication', 'galera']).nullable().default(null),
-  blocked: z.string().nullable().default(null),
-  disputed: z.boolean().default(false),
-  timeouts: z.object({ base: z.number(), current: z.number(), failovers: z.int() }).nullable().default(null),
-  branches: z.array(z.object({ after: z.int(), marker: z.int() })).default([]),
-  lag: z.number().default(0),
-  obstacle: z.string().nullable().default(null),
-  activity: z.enum(['busy', 'idle', 'final']).default('busy'),
-  writers: z.enum(['one', 'all', 'closing']).default('one'),
   flushed: z.record(z.string(), z.string()).default({}),
-  members: z.array(memberSchema).nullable().default(null),
+  /** All members, while some agents were started with fewer. The controller writes it. See added-members.ts. */
+  members: z.array(memberSchema).readonly().nullable().default(null),
+  /** The number of the last restore from a backup. When it changes, all members restart from the primary's restored data. */
   restore: z.int().default(0),
-  // A record that another release cannot read must not make the whole lease count as lost.
+  /**
+   * Whether the servers have the same data. It is null until a primary has begun to compare them. A record of another release
+   * that cannot be read must not make the whole lease count as lost.
+   */
   comparison: comparisonRecordSchema.nullable().catch(null),
+  /** The last request of `holdfast database verify`. */
   verify: verifyRequestSchema.nullable().catch(null),
 });
+
+export type DatabaseLease = Readonly<z.infer<typeof leaseSchema>>;
 
 /** Only the restore of a lost lease sets `version`. Otherwise the store increments it. */
 export type LeaseChange = Partial<DatabaseLease>;
@@ -136,7 +109,7 @@ export function parseLease(text: string): DatabaseLease {
 }
 
 /** The blank lease, before any was written. */
-export const NO_LEASE: DatabaseLease = {
+export const NO_LEASE: DatabaseLease = leaseSchema.parse({
   version: 0,
   epoch: 0,
   primary: null,
@@ -144,24 +117,7 @@ export const NO_LEASE: DatabaseLease = {
   renewals: 0,
   standby: null,
   wanted: null,
-  history: null,
-  alone: false,
-  position: null,
-  topology: null,
-  blocked: null,
-  disputed: false,
-  branches: [],
-  timeouts: null,
-  lag: 0,
-  obstacle: null,
-  activity: 'busy',
-  writers: 'one',
-  flushed: {},
-  members: null,
-  restore: 0,
-  comparison: null,
-  verify: null,
-};
+});
 
 /** Returns the change that makes a member the primary. */
 export function claimOf(primary: string, epoch: number): LeaseChange {
@@ -192,21 +148,20 @@ export function topologyOf({ topology, primary, position }: DatabaseLease): Seve
   return primary === null ? null : 'replication';
 }
 
-/** Returns whether the difference between two leases is a sign of life from the primary. */
-export function showsLife(before: DatabaseLease, after: DatabaseLease): boolean {
-  return !isDeepStrictEqual(signsOfLife(before), signsOfLife(after));
+/** The topology that a member runs, and the last restore that it has followed. All members restart when either changes. */
+export interface Generation {
+  readonly topology: SeveralServers;
+  readonly restore: number;
 }
 
-function signsOfLife({
-  primary,
-  epoch,
-  renewals,
-  state,
-  standby,
-  position,
-  timeouts,
-}: DatabaseLease): unknown[] {
-  return [primary, epoch, renewals, state, standby, position, timeouts];
+export function isOfGeneration(lease: DatabaseLease, { topology, restore }: Generation): boolean {
+  return (topologyOf(lease) ?? topology) === topology && lease.restore === restore;
+}
+
+/** Returns whether the difference between two leases is a sign of life from the primary. */
+export function showsLife(before: DatabaseLease, after: DatabaseLease): boolean {
+  const signs = ['primary', 'epoch', 'renewals', 'state', 'standby', 'position', 'timeouts'] as const;
+  return signs.some((field) => !isDeepStrictEqual(before[field], after[field]));
 }
 
 /** Returns whether the server with this run id is the standby. */

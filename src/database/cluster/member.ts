@@ -36,7 +36,7 @@ export interface MemberState {
   readonly life?: string | undefined;
   readonly role: 'primary' | 'replica' | 'down';
   /**
-   * For a replica: its upstream (see `placeOf`), whether its I/O and SQL threads run, and the last GTID that it
+   * For a replica: its upstream (see `addressKey`), whether its I/O and SQL threads run, and the last GTID that it
    * received.
    */
   readonly follows?: string | undefined;
@@ -66,7 +66,7 @@ export interface MemberState {
   readonly restore?: number | undefined;
   /** The ids of the members that it knows. */
   readonly knows?: readonly string[];
-  /** It answers the primary's questions about its data, which a member of an earlier release does not. */
+  /** It serves the primary's comparison requests, which a member of an earlier release does not. */
   readonly compares?: boolean;
 }
 

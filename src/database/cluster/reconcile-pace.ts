@@ -1,7 +1,7 @@
 /**
  * Paces a member's reconcile loop. A member that has nothing to do rests between reconciliations, and whatever may need
  * a reaction ends the rest at once: a change of the lease, the exit of a server, or a late heartbeat. These events only
- * decide when the member looks. What it then decides never depends on them, so a lost one costs time and nothing else.
+ * decide when the member reconciles. What it then decides never depends on them, so a lost one costs time and nothing else.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { sleep } from '../../base/sleep.ts';
@@ -33,7 +33,7 @@ export interface Rest {
 
 export class ReconcilePace {
   readonly #deps: PaceDependencies;
-  readonly #round: number;
+  readonly #interval: number;
   #alertUntil = 0;
   #writes: { readonly count: number; readonly at: number } | undefined;
   #watch: AbortController | undefined;
@@ -41,10 +41,10 @@ export class ReconcilePace {
   /** The last pause was a rest, and nothing has happened since. */
   isResting = false;
 
-  /** @param round the pause of a member that is not resting, in ms */
-  constructor(deps: PaceDependencies, round: number) {
+  /** @param interval the pause of a member that is not resting, in ms */
+  constructor(deps: PaceDependencies, interval: number) {
     this.#deps = deps;
-    this.#round = round;
+    this.#interval = interval;
   }
 
   /** Follows the lease until the signal is aborted. */
@@ -86,12 +86,12 @@ export class ReconcilePace {
    */
   async pause(rest: Rest | undefined, signal: AbortSignal): Promise<void> {
     const { keeper, clock } = this.#deps;
-    const round = keeper.relax(this.#round);
+    const interval = keeper.relax(this.#interval);
     this.isResting = rest !== undefined && clock() >= this.#alertUntil && !signal.aborted;
-    if (rest === undefined || !this.isResting) return sleep(round, signal);
+    if (rest === undefined || !this.isResting) return sleep(interval, signal);
     if (rest.watching !== undefined) this.#watch ??= this.#startWatch(rest.watching);
     const { promise, resolve } = Promise.withResolvers<void>();
-    const timer = setTimeout(resolve, Math.max(round, rest.ms));
+    const timer = setTimeout(resolve, Math.max(interval, rest.ms));
     this.#wake = resolve;
     await promise;
     clearTimeout(timer);

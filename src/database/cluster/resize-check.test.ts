@@ -10,52 +10,52 @@ const pods = (count: number): string[] => Array.from({ length: count }, (_, n) =
 const by = (primary: string | null): DatabaseLease => ({ ...NO_LEASE, epoch: 3, primary, state: 'active' });
 
 /** Returns the decision for a database that currently has three servers. */
-function verdict(wanted: number, facts: Partial<ResizeFacts>): ResizeDecision {
+function decide(count: number, facts: Partial<ResizeFacts>): ResizeDecision {
   const there = { running: 'members', present: pods(3), replicas: 3, lease: undefined } as const;
-  return checkResize({ wanted: pods(wanted), ...there, ...facts });
+  return checkResize({ wanted: pods(count), ...there, ...facts });
 }
 
 test('servers without a lease may change to any topology', () => {
   for (const lease of [undefined, NO_LEASE])
     for (const running of ['alone', 'members', 'none'] as const)
-      assert.deepEqual(verdict(3, { running, lease }), FINE);
+      assert.deepEqual(decide(3, { running, lease }), FINE);
 });
 
 test('a single server has more writes than an older lease covers, so the lease is deleted first', () => {
   for (const count of [1, 3])
-    assert.deepEqual(verdict(count, { running: 'alone', present: pods(1), lease: by('db-1') }), OUTDATED);
+    assert.deepEqual(decide(count, { running: 'alone', present: pods(1), lease: by('db-1') }), OUTDATED);
 });
 
 test('members continue with their lease, even after the App was deleted and recreated', () => {
   for (const running of ['members', 'none'] as const)
-    for (const primary of ['db-2', null]) assert.deepEqual(verdict(3, { running, lease: by(primary) }), FINE);
+    for (const primary of ['db-2', null]) assert.deepEqual(decide(3, { running, lease: by(primary) }), FINE);
 });
 
 test('a primary that is being removed switches over first, and that is requested once', () => {
   for (const count of [1, 2]) {
-    const { successor, problem = '', isOutdated } = verdict(count, { lease: by('db-2') });
+    const { successor, problem = '', isOutdated } = decide(count, { lease: by('db-2') });
     assert.deepEqual([successor, isOutdated], ['db-0', false]);
     assert.match(problem, /switching over to db-0 from db-2/);
-    const asked = verdict(count, { lease: { ...by('db-2'), wanted: 'db-0' } });
-    assert.deepEqual([asked.successor, asked.problem], [undefined, problem]);
+    const requested = decide(count, { lease: { ...by('db-2'), wanted: 'db-0' } });
+    assert.deepEqual([requested.successor, requested.problem], [undefined, problem]);
   }
 });
 
 test('a member becomes a single server only after all others have stopped, so that none can take over', () => {
   const lease = by('db-0');
   assert.match(
-    verdict(1, { lease: { ...lease, state: 'promoting' } }).problem ?? '',
+    decide(1, { lease: { ...lease, state: 'promoting' } }).problem ?? '',
     /does not accept writes/,
   );
-  assert.deepEqual(verdict(1, { lease }), FINE, 'the others are ended');
-  assert.match(verdict(1, { lease, replicas: 1 }).problem ?? '', /waiting for db-1, db-2 to stop/);
-  assert.deepEqual(verdict(1, { lease, replicas: 1, present: pods(1) }), OUTDATED);
+  assert.deepEqual(decide(1, { lease }), FINE, 'the others are stopped');
+  assert.match(decide(1, { lease, replicas: 1 }).problem ?? '', /waiting for db-1, db-2 to stop/);
+  assert.deepEqual(decide(1, { lease, replicas: 1, present: pods(1) }), OUTDATED);
 });
 
 test('a stopped database restarts only with the server that has the latest data', () => {
   const gone = { running: 'none', present: [], replicas: 0 } as const;
-  assert.deepEqual(verdict(1, { ...gone, lease: by('db-0') }), OUTDATED);
+  assert.deepEqual(decide(1, { ...gone, lease: by('db-0') }), OUTDATED);
   for (const count of [1, 2])
-    assert.match(verdict(count, { ...gone, lease: by('db-2') }).problem ?? '', /db-2 has the latest/);
-  assert.match(verdict(1, { lease: by(null) }).problem ?? '', /not known which server/);
+    assert.match(decide(count, { ...gone, lease: by('db-2') }).problem ?? '', /db-2 has the latest/);
+  assert.match(decide(1, { lease: by(null) }).problem ?? '', /not known which server/);
 });

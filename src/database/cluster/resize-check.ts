@@ -27,16 +27,16 @@ export interface ResizeDecision {
 const FINE: ResizeDecision = { isOutdated: false };
 
 export function checkResize(facts: ResizeFacts): ResizeDecision {
-  const { wanted, running, lease } = facts;
+  const { wanted: desired, running, lease } = facts;
   if (lease === undefined || lease.epoch === 0) return FINE;
   if (running === 'alone') return { isOutdated: true };
   const { primary } = lease;
-  if (wanted.length > 1 && (primary === null || wanted.includes(primary))) return FINE;
+  if (desired.length > 1 && (primary === null || desired.includes(primary))) return FINE;
   if (primary === null)
     return held(
       'it is not known which server has the latest data. Choose one: holdfast database switchover --to ID',
     );
-  return fewerServers(wanted[0] ?? '', primary, facts, lease);
+  return fewerServers(desired[0] ?? '', primary, facts, lease);
 }
 
 /**
@@ -60,15 +60,15 @@ function primaryRemoved(
   first: string,
   primary: string,
   { running }: ResizeFacts,
-  { topology, wanted }: DatabaseLease,
+  { topology, wanted: target }: DatabaseLease,
 ): ResizeDecision {
   if (running === 'none')
     return held(
       `${primary} has the latest data of the previous servers. ` +
         `Set topology: ${topology ?? 'replication'}, with as many instances as before`,
     );
-  const verdict = held(`switching over to ${first} from ${primary}, which is being removed`);
-  return wanted === null ? { ...verdict, successor: first } : verdict;
+  const decision = held(`switching over to ${first} from ${primary}, which is being removed`);
+  return target === null ? { ...decision, successor: first } : decision;
 }
 
 /**

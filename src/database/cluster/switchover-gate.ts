@@ -33,21 +33,19 @@ export type Agreement =
 
 export interface GateDependencies {
   readonly keeper: LeaseKeeper;
+  /** Returns whether another member has this primary's values. */
   readonly agreement: (server: string) => Promise<Agreement>;
+  /** A monotonic clock, in ms. */
   readonly clock: () => number;
 }
 
 export class SwitchoverGate {
-  readonly #agreement: GateDependencies['agreement'];
-  readonly #keeper: LeaseKeeper;
-  readonly #clock: () => number;
+  readonly #deps: GateDependencies;
   #since: number | undefined;
   #nextTry = 0;
 
-  constructor({ keeper, agreement, clock }: GateDependencies) {
-    this.#agreement = agreement;
-    this.#keeper = keeper;
-    this.#clock = clock;
+  constructor(deps: GateDependencies) {
+    this.#deps = deps;
   }
 
   /** Called when no switchover is requested. */
@@ -60,12 +58,12 @@ export class SwitchoverGate {
    * by themselves, so only a difference that nobody repairs makes it give up.
    */
   async isHeld(target: string, lease: DatabaseLease): Promise<boolean> {
-    const agreement = await this.#agreement(target);
+    const agreement = await this.#deps.agreement(target);
     if (agreement.kind === 'differs') await this.#wait(agreement.obstacle, lease);
     if (agreement.kind !== 'pending') return agreement.kind === 'differs';
     const { obstacle = lease.obstacle } = agreement;
     if (agreement.obstacle !== undefined) this.reset();
-    if (obstacle !== lease.obstacle) await this.#keeper.change({ obstacle }, lease);
+    if (obstacle !== lease.obstacle) await this.#deps.keeper.change({ obstacle }, lease);
     return true;
   }
 
@@ -74,7 +72,7 @@ export class SwitchoverGate {
    * @returns whether the server now rejects writes
    */
   async closeFor(target: string, session: ServerSession, lease: DatabaseLease): Promise<boolean> {
-    const agrees = async (): Promise<boolean> => (await this.#agreement(target)).kind === 'agrees';
+    const agrees = async (): Promise<boolean> => (await this.#deps.agreement(target)).kind === 'agrees';
     if (!(await agrees()) || !(await this.close(session, lease))) return false;
     if (await agrees().catch(() => false)) return true;
     await session.run('SET GLOBAL read_only = 0');
@@ -88,7 +86,7 @@ export class SwitchoverGate {
   async isClear(session: ServerSession, lease: DatabaseLease): Promise<boolean> {
     const obstacle = await longWrite(session);
     if (obstacle !== undefined) await this.#wait(obstacle, lease);
-    return obstacle === undefined && this.#clock() >= this.#nextTry;
+    return obstacle === undefined && this.#deps.clock() >= this.#nextTry;
   }
 
   /**
@@ -96,22 +94,22 @@ export class SwitchoverGate {
    * @returns whether the server now rejects writes
    */
   async close(session: ServerSession, lease: DatabaseLease): Promise<boolean> {
-    const seconds = Math.ceil(this.#keeper.stretch(1_000) / 1_000);
+    const seconds = Math.ceil(this.#deps.keeper.stretch(1_000) / 1_000);
     try {
       await session.run(`SET STATEMENT lock_wait_timeout = ${seconds} FOR SET GLOBAL read_only = 1`);
       return true;
     } catch (error) {
       if (errorNumber(error) !== LOCK_WAIT_TIMEOUT) throw error;
-      this.#nextTry = this.#clock() + this.#keeper.stretch(PAUSE);
+      this.#nextTry = this.#deps.clock() + this.#deps.keeper.stretch(PAUSE);
       await this.#wait('a write or a table lock does not finish', lease);
       return false;
     }
   }
 
   async #wait(obstacle: string, lease: DatabaseLease): Promise<void> {
-    this.#since ??= this.#clock();
-    const givesUp = this.#clock() - this.#since > LONG_WRITE_PATIENCE;
+    this.#since ??= this.#deps.clock();
+    const givesUp = this.#deps.clock() - this.#since > LONG_WRITE_PATIENCE;
     if (givesUp || obstacle !== lease.obstacle)
-      await this.#keeper.change({ obstacle, ...(givesUp ? { wanted: null } : {}) }, lease);
+      await this.#deps.keeper.change({ obstacle, ...(givesUp ? { wanted: null } : {}) }, lease);
   }
 }

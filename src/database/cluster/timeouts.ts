@@ -2,6 +2,7 @@
  * How long a primary may be unresponsive before a failover. The timeout starts at `database.failoverTimeout` and grows while the host is
  * overloaded, or when failovers follow each other: another member of an overloaded host is just as slow. Pure.
  */
+import { restartDelay } from '../../base/backoff.ts';
 
 /** The default of `database.failoverTimeout`, in ms. All other member timeouts are written for this value. */
 export const DEFAULT_TIMEOUT = 2_000;
@@ -64,4 +65,11 @@ export class SchedulingDelay {
   get recent(): number {
     return this.#samples[OUTLIERS]?.delay ?? 0;
   }
+}
+
+/** The attempts to start or clone since the last success, and the earliest time for the next one. */
+export const NO_BACKOFF: { readonly attempts: number; readonly until: number } = { attempts: 0, until: 0 };
+
+export function afterAttempt({ attempts }: typeof NO_BACKOFF, now: number): typeof NO_BACKOFF {
+  return { attempts: attempts + 1, until: now + restartDelay(attempts + 1) };
 }

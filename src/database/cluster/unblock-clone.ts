@@ -34,16 +34,16 @@ export async function unblockClone(
 ): Promise<void> {
   for (let heldUp = 0; !signal.aborted;) {
     const statements = await server.rows(
-      `SELECT ID AS id, USER AS user, STATE AS state, INFO LIKE 'BACKUP STAGE BLOCK%' AS copies
+      `SELECT ID AS id, USER AS user, STATE AS state, INFO LIKE 'BACKUP STAGE BLOCK%' AS isBackup
        FROM information_schema.PROCESSLIST WHERE INFO IS NOT NULL AND COMMAND <> 'Killed'`,
     );
     const writes = blockingConnections(statements, admin);
     heldUp = writes.length === 0 ? 0 : heldUp + 1;
-    const copy = statements.filter(({ copies }) => copies === 1).map(({ id }) => Number(id));
+    const backups = statements.filter(({ isBackup }) => isBackup === 1).map(({ id }) => Number(id));
     if (!hasStandby()) await killConnections(server, writes);
     // The backup lock also prevents a dead standby from being dismissed, so the backup is killed. The recipient
     // retries.
-    else if (heldUp > STANDBY_POLLS) await killConnections(server, copy);
+    else if (heldUp > STANDBY_POLLS) await killConnections(server, backups);
     await sleep(POLL_INTERVAL, signal);
   }
 }

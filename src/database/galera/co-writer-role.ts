@@ -15,10 +15,10 @@ import { durablePosition, readWsrepStatus, type WsrepStatus } from './wsrep-stat
 
 /** All values are in ms. */
 const TIMING = {
-  round: 100,
-  answer: 5_000,
+  reconcile: 100,
+  response: 5_000,
   /** A server that takes longer than this to report its status gets no clients. */
-  silent: 1_000,
+  unresponsive: 1_000,
   /** How often `flushed` advances. */
   flush: 1_000,
 } as const;
@@ -28,7 +28,7 @@ export class CoWriterRole {
   #session: ServerSession | undefined;
   #status: WsrepStatus | undefined;
   /** When the status query was sent that is still waiting for its response. */
-  #askedAt: number | undefined;
+  #sentAt: number | undefined;
   /** The fingerprint of the tables on which the services have their privileges. */
   #tables: string | undefined;
   /** The server is writable because of this role. */
@@ -42,15 +42,15 @@ export class CoWriterRole {
   }
 
   /** Whether every member should accept writes now. */
-  get isWanted(): boolean {
+  get isDesired(): boolean {
     return this.#deps.isMultiPrimary && this.#deps.keeper.lease?.writers === 'all';
   }
 
   /** A donor lags behind, so it gets no new connections. */
   get health(): CoWriterHealth {
     const { clock, keeper, server } = this.#deps;
-    const isSilent = clock() - (this.#askedAt ?? Infinity) > keeper.stretch(TIMING.silent);
-    if (!this.isOpen || !this.isWanted || !server.process.isRunning || isSilent) return 'down';
+    const hangs = clock() - (this.#sentAt ?? Infinity) > keeper.stretch(TIMING.unresponsive);
+    if (!this.isOpen || !this.isDesired || !server.process.isRunning || hangs) return 'down';
     if (this.#status?.isSynced === true) return 'up';
     return this.#status?.isDonor === true ? 'draining' : 'down';
   }
@@ -65,7 +65,7 @@ export class CoWriterRole {
     while (!signal.aborted) {
       // The member's own loop reports a server that fails.
       if (hasJoined()) await this.#reconcile().catch(() => this.#disconnect());
-      await sleep(keeper.relax(TIMING.round), signal);
+      await sleep(keeper.relax(TIMING.reconcile), signal);
     }
     this.#disconnect();
   }
@@ -80,12 +80,12 @@ export class CoWriterRole {
 
   async #reconcile(): Promise<void> {
     const { server, admin, keeper, clock, self } = this.#deps;
-    this.#askedAt = clock();
-    const session = (this.#session ??= await server.process.connect(admin, keeper.stretch(TIMING.answer)));
+    this.#sentAt = clock();
+    const session = (this.#session ??= await server.process.connect(admin, keeper.stretch(TIMING.response)));
     const status = await readWsrepStatus(session);
-    [this.#status, this.#askedAt] = [status, undefined];
-    if (this.isWanted && status.isSynced && this.#isKnown) await this.#open(session);
-    else if (!this.isWanted && this.isOpen && keeper.lease?.primary !== self.id) await this.#close(session);
+    [this.#status, this.#sentAt] = [status, undefined];
+    if (this.isDesired && status.isSynced && this.#isKnown) await this.#open(session);
+    else if (!this.isDesired && this.isOpen && keeper.lease?.primary !== self.id) await this.#close(session);
     await this.#flush(session, status);
   }
 
@@ -97,7 +97,7 @@ export class CoWriterRole {
 
   async #flush(session: ServerSession, status: WsrepStatus): Promise<void> {
     const { clock } = this.#deps;
-    if (!(this.isOpen || this.isWanted) || !status.isSynced || clock() - this.#flushedAt < TIMING.flush)
+    if (!(this.isOpen || this.isDesired) || !status.isSynced || clock() - this.#flushedAt < TIMING.flush)
       return;
     this.#flushedAt = clock();
     this.flushed = (await durablePosition(session, status)) ?? undefined;

@@ -17,7 +17,7 @@ const ROWS = Object.entries(SYNCED).map(([name, Value]) => ({ Variable_name: `ws
 const done = async (): Promise<boolean> => true;
 const PROMOTING: DatabaseLease = { ...NO_LEASE, primary: 'a', state: 'promoting', position: `${UUID}:17` };
 
-interface Surroundings {
+interface Context {
   readonly lease: () => DatabaseLease;
   readonly run: (...statements: string[]) => Promise<void>;
   readonly clock: () => number;
@@ -29,15 +29,7 @@ interface Surroundings {
 }
 
 /** Creates the member `a`, which bootstraps the cluster. By default its server reports that it is synced. */
-function memberWith({
-  lease,
-  run,
-  clock,
-  kill,
-  change = done,
-  onStart,
-  rows = ROWS,
-}: Surroundings): GaleraMember {
+function memberWith({ lease, run, clock, kill, change = done, onStart, rows = ROWS }: Context): GaleraMember {
   const session = { run, rows: async () => rows, close: () => undefined };
   const keeper = {
     follow: done,
@@ -63,7 +55,7 @@ function memberWith({
     self: { id: 'a' },
     others: [],
     fetchState: async () => undefined,
-    hasEnded: done,
+    hasExited: done,
     order: ['a'],
     keeper: Object.defineProperty(keeper, 'lease', { get: lease }),
     server: {
@@ -78,7 +70,7 @@ function memberWith({
 
 test("a writer that waited for the previous writer's eviction keeps the clients that it has accepted", async () => {
   const over = new AbortController();
-  const answers: boolean[] = [];
+  const observed: boolean[] = [];
   let now = 0;
   const run = async (...statements: string[]): Promise<void> => {
     // Catching up takes about as long as a server status stays fresh.
@@ -86,15 +78,15 @@ test("a writer that waited for the previous writer's eviction keeps the clients 
   };
   const change = async ({ state }: LeaseChange): Promise<boolean> => {
     if (state !== 'active') return true;
-    answers.push(member.acceptsWrites);
+    observed.push(member.acceptsWrites);
     now += 50;
-    answers.push(member.acceptsWrites);
+    observed.push(member.acceptsWrites);
     over.abort();
     return true;
   };
   const member = memberWith({ lease: () => PROMOTING, run, clock: () => now, change });
   await member.run(AbortSignal.any([over.signal, AbortSignal.timeout(30_000)]));
-  assert.deepEqual(answers, [true, true]);
+  assert.deepEqual(observed, [true, true]);
 });
 
 test('a writer keeps its clients when a slow disk and a slow lease store together outlast its status', async () => {
@@ -119,7 +111,7 @@ test('a writer keeps its clients when a slow disk and a slow lease store togethe
 
 test('a writer whose server hangs during a failover kills that server', async () => {
   const over = new AbortController();
-  let [lease, now, unanswered, isKilled] = [PROMOTING, 0, 0, false];
+  let [lease, now, timeouts, isKilled] = [PROMOTING, 0, 0, false];
   const change = async ({ state }: LeaseChange): Promise<boolean> => {
     if (state === 'active') [lease, now] = [{ ...lease, primary: 'b', epoch: 2 }, now + 5_000];
     return true;
@@ -127,7 +119,7 @@ test('a writer whose server hangs during a failover kills that server', async ()
   const run = async (): Promise<void> => {
     if (lease.primary === 'a') return;
     now += 5_000;
-    if ((unanswered += 1) > 5) over.abort();
+    if ((timeouts += 1) > 5) over.abort();
     throw Object.assign(new Error('no response within 5000 ms'), { fatal: true });
   };
   const kill = (): void => {

@@ -3,7 +3,7 @@
  * quorum continues. The members use the lease to decide which server is the primary, and which one bootstraps after all
  * have stopped. Only the primary accepts writes, unless the file says `writers: all`.
  */
-import { errorCode } from '../../base/errors.ts';
+import { errorCode, messageOf } from '../../base/errors.ts';
 import type { DatabaseLease } from '../cluster/lease.ts';
 import type {
   ClusterMember,
@@ -19,29 +19,24 @@ import type { GaleraDependencies } from './dependencies.ts';
 import { JoinerRole } from './joiner-role.ts';
 import { evsTimeouts } from './options.ts';
 import { positionText } from './position.ts';
-import { RecentProblems } from './recent-problems.ts';
+import { RecentProblems, type TimedStatus } from './recent-problems.ts';
 import { WriterRole } from './writer-role.ts';
 import { readWsrepStatus, type WsrepStatus } from './wsrep-status.ts';
 
 /** All values are in ms. */
 const TIMING = {
-  round: 50,
+  reconcile: 50,
   /** The pause at rest. The primary never rests, because the lease must say at once that it takes writes again. */
   rest: 250,
-  answer: 5_000,
+  response: 5_000,
   /** A server status older than this is stale. */
   fresh: 1_000,
 } as const;
 
-interface TimedStatus {
-  readonly status: WsrepStatus;
-  readonly at: number;
-}
-
 export class GaleraMember implements ClusterMember {
   readonly #deps: GaleraDependencies;
   readonly #pace: ReconcilePace;
-  readonly #entry: JoinerRole;
+  readonly #joiner: JoinerRole;
   readonly #writer: WriterRole;
   readonly #coWriter: CoWriterRole;
   readonly #problems = new RecentProblems();
@@ -55,10 +50,10 @@ export class GaleraMember implements ClusterMember {
 
   constructor(deps: GaleraDependencies) {
     this.#deps = deps;
-    this.#pace = new ReconcilePace(deps, TIMING.round);
-    this.#entry = new JoinerRole(deps, (problem) => this.#report(problem));
+    this.#pace = new ReconcilePace(deps, TIMING.reconcile);
+    this.#joiner = new JoinerRole(deps, (problem) => this.#report(problem));
     this.#coWriter = new CoWriterRole(deps);
-    this.#writer = new WriterRole(deps, () => this.#coWriter.isWanted);
+    this.#writer = new WriterRole(deps, () => this.#coWriter.isDesired);
   }
 
   /**
@@ -67,7 +62,7 @@ export class GaleraMember implements ClusterMember {
   get acceptsWrites(): boolean {
     const { isSynced = false, isDonor = false } = this.#status ?? {};
     const { keeper, self } = this.#deps;
-    return this.#writer.isOpen && keeper.lease?.primary === self.id && (isSynced || isDonor);
+    return this.#writer.state === 'open' && keeper.lease?.primary === self.id && (isSynced || isDonor);
   }
 
   get coWriter(): CoWriterHealth {
@@ -87,7 +82,7 @@ export class GaleraMember implements ClusterMember {
     const galera = this.#galeraState();
     return {
       life: this.#running?.life,
-      role: !galera.isPart ? 'down' : this.#writer.isReachable ? 'primary' : 'replica',
+      role: !galera.isPart ? 'down' : this.#writer.state === 'closed' ? 'replica' : 'primary',
       applies: galera.isSynced,
       gtid: galera.position ?? undefined,
       behind: galera.isSynced ? 0 : undefined,
@@ -101,8 +96,8 @@ export class GaleraMember implements ClusterMember {
     const runs = this.#deps.server.process.isRunning;
     const { isPart = false, isSynced = false, keptFrom, size, position: running } = this.#status ?? {};
     // A server that is still joining has no acknowledged write that the others lack.
-    const position = this.#running === undefined ? this.#entry.position : running;
-    const about = { runs, isPart, isSynced, keptFrom, size, copies: this.#entry.isCloning };
+    const position = this.#running === undefined ? this.#joiner.position : running;
+    const about = { runs, isPart, isSynced, keptFrom, size, copies: this.#joiner.isCloning };
     const { isOpen: isCoWriter, flushed } = this.#coWriter;
     return { ...about, isCoWriter, flushed, position: position && positionText(position) };
   }
@@ -122,10 +117,11 @@ export class GaleraMember implements ClusterMember {
   /** Returns undefined while there is something to do. */
   #rest(): Rest | undefined {
     const { keeper, others } = this.#deps;
-    const { state, wanted, primary } = keeper.lease ?? {};
+    const { state, wanted: target, primary } = keeper.lease ?? {};
     const watching = others.find(({ id }) => id === primary);
-    const isLed = watching !== undefined && state === 'active' && wanted === null && this.#writer.isLed;
-    return isLed && this.#status?.isSynced === true ? { ms: TIMING.rest, watching } : undefined;
+    const isFollowing =
+      watching !== undefined && state === 'active' && target === null && this.#writer.isFollowing;
+    return isFollowing && this.#status?.isSynced === true ? { ms: TIMING.rest, watching } : undefined;
   }
 
   async prepareStop(): Promise<void> {
@@ -148,20 +144,18 @@ export class GaleraMember implements ClusterMember {
     if (this.#running !== undefined && !server.process.isRunning) await this.#onExited(lease);
     if (this.#running === undefined) await this.#begin(lease);
     else await this.#reconcileServer(lease, this.#running);
-    if (!this.#entry.needsOperator) this.#problem = undefined;
+    if (!this.#joiner.needsOperator) this.#problem = undefined;
   }
 
   /** Runs while this member has no server. */
   async #begin(lease: DatabaseLease): Promise<void> {
-    const { server, admin, log } = this.#deps;
-    const started = await this.#entry.begin(lease);
+    const { server, admin, keeper, log } = this.#deps;
+    const started = await this.#joiner.begin(lease);
     if (started === undefined) return;
     void server.process.ended.then(() => this.#pace.alert());
-    this.#running = {
-      session: await server.process.connect(admin, this.#deps.keeper.stretch(TIMING.answer)),
-      life: started.life,
-    };
-    this.#entry.onJoined();
+    const session = await server.process.connect(admin, keeper.stretch(TIMING.response));
+    this.#running = { session, life: started.life };
+    this.#joiner.onJoined();
     log(started.begins ? 'its server has bootstrapped the cluster' : 'its server has joined the cluster');
   }
 
@@ -169,8 +163,8 @@ export class GaleraMember implements ClusterMember {
     await this.#followTimeout(lease, running);
     const status = await this.#pollStatus(lease, running);
     if (!status.isPart) await this.#writer.release(lease);
-    if (!status.isConnected) return this.#entry.restoreQuorum(lease, running, status);
-    this.#entry.onJoined();
+    if (!status.isConnected) return this.#joiner.restoreQuorum(lease, running, status);
+    this.#joiner.onJoined();
     if (!status.isPart || (await this.#leaveIfCorrupt())) return;
     await this.#stamp(lease);
     await this.#writer.reconcile(lease, running, status, () => this.#pollStatus(lease, running));
@@ -178,10 +172,10 @@ export class GaleraMember implements ClusterMember {
 
   /** Galera evicts a slow server by timeouts of its own, which have to grow under overload as the agents' do. */
   async #followTimeout({ state }: DatabaseLease, { session, life }: RunningServer): Promise<void> {
-    const { keeper, others, hasEnded } = this.#deps;
+    const { keeper, others, hasExited } = this.#deps;
     // The next writer waits until the previous one is evicted, so eviction must be quick when that server has certainly
     // stopped.
-    const isDead = state !== 'active' && (await Promise.all(others.map(hasEnded))).includes(true);
+    const isDead = state !== 'active' && (await Promise.all(others.map(hasExited))).includes(true);
     const timeout = isDead ? DEFAULT_TIMEOUT : keeper.timeout;
     if (this.#timeout === `${timeout} ${life}`) return;
     this.#timeout = `${timeout} ${life}`;
@@ -219,7 +213,7 @@ export class GaleraMember implements ClusterMember {
     const at = this.#deps.clock();
     const status = await readWsrepStatus(running.session);
     // A server that was frozen reports itself as synced until it notices that the others have moved on.
-    if (!hasCaughtUp && this.#writer.isOpen && status.isPart && this.#status === undefined) {
+    if (!hasCaughtUp && this.#writer.state === 'open' && status.isPart && this.#status === undefined) {
       await this.#writer.revalidate(lease, running);
       return this.#pollStatus(lease, running, true);
     }
@@ -236,7 +230,7 @@ export class GaleraMember implements ClusterMember {
     this.#running = undefined;
     this.#lastStatus = undefined;
     this.#problems.forget();
-    this.#entry.onExited();
+    this.#joiner.onExited();
     this.#coWriter.onExited();
     await this.#writer.onExited(lease);
   }
@@ -247,7 +241,7 @@ export class GaleraMember implements ClusterMember {
   }
 
   #failed(error: unknown): void {
-    this.#report(error instanceof Error ? error.message : String(error));
+    this.#report(messageOf(error));
     void this.#reconnect();
   }
 
@@ -259,10 +253,10 @@ export class GaleraMember implements ClusterMember {
     running.session.close();
     this.#isConnecting = true;
     const session = await server.process
-      .connect(admin, this.#deps.keeper.stretch(TIMING.answer))
+      .connect(admin, this.#deps.keeper.stretch(TIMING.response))
       .catch((error: unknown) => {
         if (errorCode(error) !== 'ETIMEDOUT') return undefined;
-        log('ends its server: it does not answer any more', 'error');
+        log('kills its server: it no longer responds', 'error');
         server.process.kill();
       });
     this.#isConnecting = false;

@@ -25,10 +25,10 @@ async function serverWith(
   }
   await writeFile(join(folder, 'mariadbd'), `#!/bin/sh\n${mariadbd}\n`, { mode: 0o700 });
   const searchPath = [folder, process.env['PATH']].join(delimiter);
-  const place = { folder, scratch: folder, searchPath } as CloneTarget;
-  const agent = new AgentServer({ child: {}, place } as AgentServerDependencies);
+  const target = { folder, scratch: folder, searchPath } as CloneTarget;
+  const agent = new AgentServer({ child: {}, target } as AgentServerDependencies);
   await agent.noteGalera();
-  return { server: new GaleraServer({ server: agent, place, provider: '', signal: t.signal }), folder };
+  return { server: new GaleraServer({ server: agent, target, provider: '', signal: t.signal }), folder };
 }
 
 test('data counts as corrupt if its recovery keeps failing, but not if that is killed', async (t) => {

@@ -17,7 +17,7 @@ import { writeSstScript } from './sst-script.ts';
 
 export interface GaleraServerDependencies {
   readonly server: AgentServer;
-  readonly place: CloneTarget;
+  readonly target: CloneTarget;
   /** The path of the Galera library. */
   readonly provider: string;
   readonly signal: AbortSignal;
@@ -48,7 +48,7 @@ export class GaleraServer {
 
   /** Returns a value that changes when a table is created or dropped. */
   tablesFingerprint(): Promise<string> {
-    return tablesFingerprint(serverPaths(this.#deps.place.folder).data);
+    return tablesFingerprint(serverPaths(this.#deps.target.folder).data);
   }
 
   /**
@@ -56,14 +56,14 @@ export class GaleraServer {
    * running.
    */
   async position(): Promise<GaleraPosition | undefined> {
-    const { place, provider, signal } = this.#deps;
-    const { data } = serverPaths(place.folder);
+    const { target, provider, signal } = this.#deps;
+    const { data } = serverPaths(target.folder);
     const { history, damage } = await this.process.describe();
     // Writes made outside Galera have no sequence numbers.
     if (history !== GALERA || damage !== undefined) return undefined;
     const args = [
       ...DIES_WITH_PARENT,
-      ...offlineServer(data, place),
+      ...offlineServer(data, target),
       '--binlog-format=ROW',
       '--wsrep-on=ON',
       `--wsrep-provider=${provider}`,
@@ -75,7 +75,7 @@ export class GaleraServer {
         : []),
     ];
     try {
-      return recoveredPosition(await startTool(args, place, signal).done);
+      return recoveredPosition(await startTool(args, target, signal).done);
     } catch (error) {
       if (error instanceof ToolFailure)
         this.process.noteFailure(diagnose({ code: 1, signal: error.signal, log: error.stderr }));
@@ -85,8 +85,8 @@ export class GaleraServer {
 
   /** Starts the server and resolves when it responds. A bootstrap without a position creates a new cluster. */
   async run(start: GaleraStart, life: string): Promise<void> {
-    const { place } = this.#deps;
-    const { folder, scratch } = place;
+    const { target } = this.#deps;
+    const { folder, scratch } = target;
     const state = join(serverPaths(folder).data, 'grastate.dat');
     if (start.position === undefined) await rm(state, { force: true });
     else await writeFileSafely(state, savedState(start.position, start.begins));
@@ -98,8 +98,8 @@ export class GaleraServer {
 
   /** Replaces the data with a clone of another member's. */
   async cloneFrom(member: MemberAddress, choice: CloneChoice): Promise<void> {
-    const { place, signal } = this.#deps;
-    await receiveClone(member, place, { inspect: async () => undefined, ...choice }, signal);
+    const { target, signal } = this.#deps;
+    await receiveClone(member, target, { inspect: async () => undefined, ...choice }, signal);
     this.process.acceptDamage();
     await this.process.noteGalera();
   }

@@ -44,7 +44,7 @@ export async function guardDonor(
     }
     if (pause['isEarly'] === 1) continue;
     if (await yieldToSchemaChange(session, Number(pause['id'])).catch(() => false))
-      log('has given up a copy of its data, because a schema change was waiting for it', 'warn');
+      log('has aborted a clone or base backup, because a schema change was waiting for it', 'warn');
   }
   session.close();
 }

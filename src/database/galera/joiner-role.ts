@@ -10,6 +10,7 @@ import type { DataReport, MemberReport, Undecided } from '../recovery/data-repor
 import { nextEpoch } from '../recovery/first-start.ts';
 import { claimOf, type DatabaseLease } from '../cluster/lease.ts';
 import type { MemberState, RunningServer } from '../cluster/member.ts';
+import { afterAttempt, NO_BACKOFF } from '../cluster/timeouts.ts';
 import type { WsrepStatus } from './wsrep-status.ts';
 import type { GaleraDependencies } from './dependencies.ts';
 import { flushedPositions } from './last-writers.ts';
@@ -41,18 +42,17 @@ export class JoinerRole {
   readonly #deps: GaleraDependencies;
   readonly #report: (problem: string) => void;
   #position: GaleraPosition | null | undefined;
-  #aloneSince: number | undefined;
+  /** Set while the server runs without quorum. */
+  #isolation: { readonly since: number; bootstrappedAt?: number } | undefined;
   readonly #notice: BlockedNotice;
   /** The members' data reports at the time of the last decision. */
   #reports: readonly MemberReport[] = [];
   /** The number of clones since the server was last in the cluster. */
   #clones = 0;
   #clonedAt = 0;
-  #bootstrappedAt: number | undefined;
   #waitsSince: number | undefined;
   #isCloning = false;
-  #failures = 0;
-  #startsAt = 0;
+  #backoff = NO_BACKOFF;
   #nextReadAt = 0;
 
   /** @param report receives problems that only an operator can fix */
@@ -77,8 +77,7 @@ export class JoinerRole {
 
   /** Called when the server is connected to the primary component. */
   onJoined(): void {
-    this.#aloneSince = undefined;
-    this.#bootstrappedAt = undefined;
+    this.#isolation = undefined;
     this.#clones = 0;
     this.#notice.clear();
   }
@@ -87,8 +86,7 @@ export class JoinerRole {
   onExited(): void {
     this.#position = undefined;
     this.#nextReadAt = 0;
-    this.#aloneSince = undefined;
-    this.#bootstrappedAt = undefined;
+    this.#isolation = undefined;
   }
 
   /** Takes the next step while this member has no running server. */
@@ -96,7 +94,7 @@ export class JoinerRole {
     const { clock } = this.#deps;
     // The other members need this position even while this one is backing off.
     await this.#readPosition();
-    if (this.#position === undefined || clock() < this.#startsAt) return undefined;
+    if (this.#position === undefined || clock() < this.#backoff.until) return undefined;
     const next = await this.#next(lease, this.#position);
     if (next.kind !== 'ask') this.#notice.clear();
     if (next.kind !== 'wait') this.#waitsSince = undefined;
@@ -107,14 +105,14 @@ export class JoinerRole {
       case 'ask':
         await this.#askOperator(next, lease);
         break;
-      case 'copy':
+      case 'clone':
         await this.#clone(next);
         break;
       case 'join':
         await this.#deps.withdrawn();
         return this.#start(false);
       case 'begin':
-      case 'begin-anew':
+      case 'new-cluster':
         if (await this.#claim(lease, next.kind)) return this.#start(true);
     }
     return undefined;
@@ -135,22 +133,23 @@ export class JoinerRole {
    * bootstraps a new primary component. Otherwise it stops, so that the member with every write can bootstrap.
    */
   async restoreQuorum(lease: DatabaseLease, running: RunningServer, status: WsrepStatus): Promise<void> {
-    const { clock, others, fetchState, hasEnded, log, server, keeper } = this.#deps;
-    this.#aloneSince ??= clock();
-    const mayReunite = clock() - this.#aloneSince < keeper.stretch(TIMING.reunion);
+    const { clock, others, fetchState, hasExited, log, server, keeper } = this.#deps;
+    const isolation = (this.#isolation ??= { since: clock() });
+    const mayReunite = clock() - isolation.since < keeper.stretch(TIMING.reunion);
     // Only a server that was running at the time of the partition, and still is, can reconnect.
     const mayReturn = others.map(async (member) => {
       const state = await fetchState(member);
-      return state === undefined ? !(await hasEnded(member)) : state.life !== undefined;
+      return state === undefined ? !(await hasExited(member)) : state.life !== undefined;
     });
     if (mayReunite && (await Promise.all(mayReturn)).includes(true)) return;
     // A server that has no position yet says nothing about its volume, so it stops and the position is read from there.
     const next: NextStart =
       status.position === undefined ? { kind: 'wait' } : await this.#next(lease, status.position);
     if (next.kind === 'ask') return this.#askOperator(next, lease);
-    if (next.kind === 'begin' && this.#bootstrappedAt === undefined) return this.#bootstrap(lease, running);
+    if (next.kind === 'begin' && isolation.bootstrappedAt === undefined)
+      return this.#bootstrap(lease, running);
     // A server whose donor left in the middle of IST ignores the bootstrap, and only a restart helps.
-    if (clock() - (this.#bootstrappedAt ?? -Infinity) < keeper.stretch(TIMING.reunion)) return;
+    if (clock() - (isolation.bootstrappedAt ?? -Infinity) < keeper.stretch(TIMING.reunion)) return;
     log('kills its server to rejoin the other members', 'warn');
     server.process.kill();
   }
@@ -158,7 +157,7 @@ export class JoinerRole {
   async #bootstrap(lease: DatabaseLease, { session }: RunningServer): Promise<void> {
     if (!(await this.#claim(lease, 'begin'))) return;
     await session.run("SET GLOBAL wsrep_provider_options = 'pc.bootstrap=YES'");
-    this.#bootstrappedAt = this.#deps.clock();
+    if (this.#isolation !== undefined) this.#isolation.bootstrappedAt = this.#deps.clock();
     this.#deps.log('bootstraps a primary component without the servers that have stopped', 'warn');
   }
 
@@ -182,10 +181,10 @@ export class JoinerRole {
   }
 
   /** Takes the lease, which ensures that only one member bootstraps. */
-  async #claim(lease: DatabaseLease, how: 'begin' | 'begin-anew'): Promise<boolean> {
+  async #claim(lease: DatabaseLease, how: 'begin' | 'new-cluster'): Promise<boolean> {
     const { keeper, self } = this.#deps;
     const epoch = nextEpoch(lease, this.#reports);
-    const isNew = how === 'begin-anew';
+    const isNew = how === 'new-cluster';
     const own = this.#reports.find(({ id }) => id === self.id)?.data?.position ?? null;
     // Only a position that was read from the disk survives the next crash.
     const flushed = this.#position === undefined ? {} : { flushed: flushedPositions(lease, [self.id, own]) };
@@ -198,7 +197,7 @@ export class JoinerRole {
     return isDone;
   }
 
-  async #clone({ from, isRedundant }: Extract<NextStart, { kind: 'copy' }>): Promise<void> {
+  async #clone({ from, isRedundant }: Extract<NextStart, { kind: 'clone' }>): Promise<void> {
     const { others, server, log, clock } = this.#deps;
     const member = others.find(({ id }) => id === from);
     if (member === undefined) return;
@@ -206,7 +205,7 @@ export class JoinerRole {
       return this.#report(
         `it could not join after ${this.#clones} clones, and waits before the next one. Its log says why; under heavy writes, pause them`,
       );
-    this.#backOff();
+    this.#backoff = afterAttempt(this.#backoff, clock());
     log(`clones the data of ${from}`);
     this.#isCloning = true;
     await server.cloneFrom(member, { isRedundant }).catch((error: unknown) => {
@@ -215,13 +214,13 @@ export class JoinerRole {
     });
     this.#position = undefined;
     [this.#clones, this.#clonedAt] = [this.#clones + 1, clock()];
-    [this.#failures, this.#startsAt] = [0, 0];
+    this.#backoff = NO_BACKOFF;
   }
 
   async #start(begins: boolean): Promise<Started | undefined> {
-    const { server } = this.#deps;
+    const { server, clock } = this.#deps;
     const life = randomUUID().slice(0, 8);
-    this.#backOff();
+    this.#backoff = afterAttempt(this.#backoff, clock());
     const started = server.run({ begins, position: this.#position ?? undefined }, life);
     const isThere = begins || !(await killIfClusterGone(this.#deps, started));
     try {
@@ -231,14 +230,8 @@ export class JoinerRole {
       this.#position = undefined;
       this.#nextReadAt = 0;
     }
-    [this.#failures, this.#startsAt] = [0, 0];
+    this.#backoff = NO_BACKOFF;
     return isThere ? { life, begins } : undefined;
-  }
-
-  /** Increases the delay before the next start. */
-  #backOff(): void {
-    this.#failures += 1;
-    this.#startsAt = this.#deps.clock() + restartDelay(this.#failures);
   }
 
   /** Publishes that the members are blocked, which lets the operator choose a server. */
@@ -280,7 +273,7 @@ async function killIfClusterGone(
   started: Promise<void>,
 ): Promise<boolean> {
   const over = new AbortController();
-  const ended = started.catch(() => undefined).finally(() => over.abort());
+  const settled = started.catch(() => undefined).finally(() => over.abort());
   let seenAt = clock();
   while (!over.signal.aborted && clock() - seenAt < JOIN_TIMING.vanished) {
     await sleep(JOIN_TIMING.poll, over.signal);
@@ -291,6 +284,6 @@ async function killIfClusterGone(
   if (over.signal.aborted) return false;
   log('kills its server: the cluster that it was joining is gone', 'warn');
   server.process.kill();
-  await ended;
+  await settled;
   return true;
 }

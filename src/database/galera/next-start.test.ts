@@ -33,17 +33,17 @@ function next(
 test('a server joins by IST as long as another one has the write-sets that it lacks', () => {
   assert.deepEqual(next([standing('b', 7), part('a', 9)]), { kind: 'join' });
   assert.deepEqual(next([standing('b', 7), part('a', 99, 9)]), {
-    kind: 'copy',
+    kind: 'clone',
     from: 'a',
     isRedundant: true,
   });
   assert.deepEqual(next([standing('b', null), part('a', 9), part('c', 9)]), {
-    kind: 'copy',
+    kind: 'clone',
     from: 'c',
     isRedundant: false,
   });
   const strange = standing('b', 7, { position: { uuid: ANOTHER, seqno: 7 } });
-  assert.deepEqual(next([strange, part('a', 9)]), { kind: 'copy', from: 'a', isRedundant: false });
+  assert.deepEqual(next([strange, part('a', 9)]), { kind: 'clone', from: 'a', isRedundant: false });
   assert.equal(next([standing('b', 12), part('a', 9)]).kind, 'wait', 'the others apply what they have');
 });
 
@@ -60,16 +60,16 @@ test('servers clone one at a time, so that the next one has another donor', () =
   const copying = standing('b', null, { copies: true });
   for (const isInTurn of [true, false])
     assert.deepEqual(next([fresh, writer, copying], {}, { isInTurn }), { kind: 'wait', for: 'b' });
-  const late = { kind: 'copy', from: 'a', isRedundant: false } as const;
+  const late = { kind: 'clone', from: 'a', isRedundant: false } as const;
   assert.deepEqual(next([fresh, writer, standing('b', null)], {}, { isInTurn: false }), late);
   assert.deepEqual(next([standing('b', null), writer, fresh]), late);
-  assert.deepEqual(next([fresh, writer, part('b', 9)]), { kind: 'copy', from: 'b', isRedundant: false });
+  assert.deepEqual(next([fresh, writer, part('b', 9)]), { kind: 'clone', from: 'b', isRedundant: false });
 });
 
 test('a new cluster starts from the data of the previous primary', () => {
   const fresh = { primary: null, position: null };
   const none = [standing('a', null), standing('b', null), standing('c', null)];
-  assert.deepEqual(next(none, fresh), { kind: 'begin-anew' });
+  assert.deepEqual(next(none, fresh), { kind: 'new-cluster' });
   assert.deepEqual(next(none.toReversed(), fresh), { kind: 'wait', for: 'a' });
   const replicas = none.map((one) => ({ ...one, data: { hasData: true, history: 'h', position: null } }));
   assert.deepEqual(next(replicas, { primary: 'b', position: null }), { kind: 'wait', for: 'b' });
@@ -155,7 +155,7 @@ test('no server bootstraps while another may have later writes, or when writes a
 
 test('the operator may choose a server only while it is unknown which one has every write', () => {
   const all = [standing('b', 4), standing('a', 3), standing('c', undefined)];
-  assert.deepEqual(next(all, { primary: null, wanted: 'b' }), { kind: 'begin-anew' });
+  assert.deepEqual(next(all, { primary: null, wanted: 'b' }), { kind: 'new-cluster' });
   assert.equal(next(all, { primary: 'a', wanted: 'b' }).kind, 'ask');
 });
 

@@ -4,6 +4,7 @@
  * is lost. Pure.
  */
 import type { DatabaseLease } from '../cluster/lease.ts';
+import type { GaleraState } from '../cluster/member.ts';
 import type { DataReport, MemberReport, Undecided } from '../recovery/data-report.ts';
 import { chosenByOperator, firstStart, isRolledBack, type NewHistory } from '../recovery/first-start.ts';
 import { lastWriters } from './last-writers.ts';
@@ -11,32 +12,24 @@ import { parsePosition, type GaleraPosition } from './position.ts';
 import { differs, mayDiffer } from '../verify/comparison-record.ts';
 
 /** What is known about a member. */
-export interface GaleraPeer {
+export interface GaleraPeer extends Pick<GaleraState, 'isPart' | 'runs' | 'keptFrom' | 'copies'> {
   readonly id: string;
-  /** Its server is ready and in the primary component. */
-  readonly isPart: boolean;
-  /** Its server is running, in any state. */
-  readonly runs: boolean;
   /**
    * The position of its data. Null means that the data belongs to no cluster, and undefined that it has not reported
    * yet.
    */
   readonly position: GaleraPosition | null | undefined;
-  /** The oldest write-set that it can serve by IST. */
-  readonly keptFrom?: number | undefined;
-  /** It is currently cloning another member. */
-  readonly copies?: boolean;
   readonly data?: DataReport | undefined;
 }
 
 export type NextStart =
   | { readonly kind: 'join' }
   /** The member clones a donor first. */
-  | { readonly kind: 'copy'; readonly from: string; readonly isRedundant: boolean }
+  | { readonly kind: 'clone'; readonly from: string; readonly isRedundant: boolean }
   /** The member bootstraps with the cluster's existing UUID and sequence numbers. */
   | { readonly kind: 'begin' }
   /** The member bootstraps a new cluster from its data, whatever the others have. */
-  | { readonly kind: 'begin-anew' }
+  | { readonly kind: 'new-cluster' }
   | { readonly kind: 'wait'; readonly for?: string }
   | Undecided;
 
@@ -59,7 +52,7 @@ export function nextStart(view: GaleraView): NextStart {
   if (parts.length > 0) return joining(view, parts);
   const first = newCluster(lease, reportsOf(view));
   if (first?.kind !== 'begin') return first ?? restartCluster(view);
-  return first.id === self.id ? { kind: 'begin-anew' } : { kind: 'wait', for: first.id };
+  return first.id === self.id ? { kind: 'new-cluster' } : { kind: 'wait', for: first.id };
 }
 
 /** Decides who bootstraps a new cluster. Returns undefined if the members have already formed one. */
@@ -106,7 +99,7 @@ function chooseDonor(view: GaleraView, parts: readonly GaleraPeer[]): NextStart 
   const from = agreeing.find(({ id }) => id !== lease.primary) ?? agreeing[0] ?? intact[0] ?? parts[0];
   if (from === undefined) return { kind: 'wait', for: self.id };
   return {
-    kind: 'copy',
+    kind: 'clone',
     from: from.id,
     isRedundant: hasReached(from, self.position) && !mayDiffer(lease, self.id),
   };
@@ -131,8 +124,8 @@ function hasReached({ position }: GaleraPeer, least: GaleraPosition | null | und
 /** Decides who bootstraps when all servers have stopped or lost quorum. */
 function restartCluster({ self, others, order, lease }: GaleraView): NextStart {
   const all = [self, ...others];
-  const silent = all.filter(({ position }) => position === undefined);
-  if (silent.length > 0) return awaited(silent);
+  const unreported = all.filter(({ position }) => position === undefined);
+  if (unreported.length > 0) return awaited(unreported);
   // Without a position in the lease, all members must belong to the same cluster.
   const least = parsePosition(lease.position) ?? { uuid: self.position?.uuid ?? '', seqno: 0 };
   const preferred = order.toSorted(
@@ -168,9 +161,9 @@ function isComplete(all: readonly GaleraPeer[], lease: DatabaseLease, least: Gal
   return isUnchanged || activity === 'final' || current.some(({ runs }) => runs);
 }
 
-function awaited(silent: readonly GaleraPeer[]): Undecided {
-  const why = `${silent.map(({ id }) => id).join(', ')} may have later writes`;
-  return { kind: 'ask', why, awaited: silent.every(({ runs }) => runs) ? 'starting' : 'unresponsive' };
+function awaited(unreported: readonly GaleraPeer[]): Undecided {
+  const why = `${unreported.map(({ id }) => id).join(', ')} may have later writes`;
+  return { kind: 'ask', why, awaited: unreported.every(({ runs }) => runs) ? 'starting' : 'unresponsive' };
 }
 
 function whyNot({ position }: DatabaseLease, isBehind: boolean): string {

@@ -6,7 +6,7 @@ const options = {
   provider: '/galera.so',
   id: 'a',
   address: 'a:1',
-  places: [],
+  members: [],
   begins: true,
   position: undefined,
 };

@@ -22,7 +22,7 @@ export interface GaleraOptions {
   /** The address at which clients reach the server. */
   readonly address: string;
   /** The addresses of all members. */
-  readonly places: readonly GaleraAddress[];
+  readonly members: readonly GaleraAddress[];
   /**
    * Whether the server bootstraps the cluster instead of joining it. Without a position it bootstraps a new cluster.
    */
@@ -103,8 +103,8 @@ function providerOptions(options: Readonly<Record<string, string | number>>): st
  * @param gcacheSize in bytes
  */
 export function galeraLines(options: GaleraOptions, gcacheSize: number): string {
-  const { provider, id, address, places, begins, position, failoverTimeout = DEFAULT_TIMEOUT } = options;
-  const { host = '', groupPort = 0, transferPort = 0 } = places.find((address) => address.id === id) ?? {};
+  const { provider, id, address, members, begins, position, failoverTimeout = DEFAULT_TIMEOUT } = options;
+  const { host = '', groupPort = 0, transferPort = 0 } = members.find((address) => address.id === id) ?? {};
   const provided = {
     base_port: groupPort,
     'gmcast.listen_addr': `tcp://${hostAndPort(host, groupPort)}`,
@@ -117,7 +117,7 @@ export function galeraLines(options: GaleraOptions, gcacheSize: number): string 
     'gcache.size': gcacheSize,
   };
   const settings = `${providerOptions(provided)};${evsTimeouts(failoverTimeout)}`;
-  const members = places.map((member) => hostAndPort(member.host, member.groupPort));
+  const cluster = members.map((member) => hostAndPort(member.host, member.groupPort));
   return `
 read-only = ON
 binlog-format = ROW
@@ -128,7 +128,7 @@ loose-plugin-wsrep-provider = OFF
 wsrep-provider = ${quotedOption(provider)}
 wsrep-provider-options = ${quotedOption(settings)}
 wsrep-cluster-name = holdfast
-wsrep-cluster-address = gcomm://${members.join(',')}
+wsrep-cluster-address = gcomm://${cluster.join(',')}
 wsrep-node-name = ${id}
 wsrep-node-address = ${hostAndPort(host, groupPort)}
 wsrep-node-incoming-address = ${address}

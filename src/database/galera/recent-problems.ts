@@ -9,8 +9,10 @@ const TIMING = {
   report: 30_000,
 } as const;
 
+export type TimedStatus = Readonly<{ status: WsrepStatus; at: number }>;
+
 export class RecentProblems {
-  #before: { readonly status: WsrepStatus; readonly at: number } | undefined;
+  #before: TimedStatus | undefined;
   #reported: { readonly text: string; readonly at: number } | undefined;
 
   get text(): string | undefined {

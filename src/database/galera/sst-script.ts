@@ -27,7 +27,7 @@ if [ "$role" = joiner ]; then
 elif [ "$bypass" = yes ]; then
   echo "done $gtid"
 else
-  echo 'the other server lacks more than this one has kept: its agent has to copy the data anew' >&2
+  echo 'the other server lacks more than this one has kept: its agent has to re-clone the data' >&2
   exit 61
 fi
 `;

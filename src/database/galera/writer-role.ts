@@ -9,7 +9,7 @@ import { messageOf } from '../../base/errors.ts';
 import { migratorUser } from '../accounts.ts';
 import { connectionsExcept, connectionsOf, killConnections } from '../cluster/connections.ts';
 import { timeoutsChange } from '../cluster/lease-keeper.ts';
-import { claimOf, type DatabaseLease } from '../cluster/lease.ts';
+import { claimOf, type DatabaseLease, type LeaseChange } from '../cluster/lease.ts';
 import type { MemberState, RunningServer } from '../cluster/member.ts';
 import { SwitchoverGate } from '../cluster/switchover-gate.ts';
 import { isFatal } from '../server-error.ts';
@@ -22,7 +22,7 @@ import { differs } from '../verify/comparison-record.ts';
 /** All values are in ms. */
 const TIMING = {
   /** How long the writer may be unresponsive, or not synced, before a failover. */
-  silent: 1_000,
+  unresponsive: 1_000,
   behind: 5_000,
   /** The head start of the standby that the lease names. */
   turn: 200,
@@ -43,6 +43,12 @@ const TIMING = {
  */
 const CATCH_UP = 'SET STATEMENT wsrep_sync_wait = 1 FOR SELECT 1';
 
+/**
+ * An `open` member accepts writes. A `fenced` one fails the proxies' checks, but its server may be writable or a proxy may still
+ * route writes to it. No other member may become writable until this one is `closed`.
+ */
+type WriterState = 'closed' | 'open' | 'fenced';
+
 export class WriterRole {
   readonly #deps: GaleraDependencies;
   readonly #gate: SwitchoverGate;
@@ -55,17 +61,9 @@ export class WriterRole {
     at: 0,
     position: null,
   };
-  /** The last writer was replaced for being unresponsive. */
-  #hasTimedOut = false;
   #missingSince: number | undefined;
   #behindSince: number | undefined;
-  /** This member accepts writes, and the proxies should route them here. */
-  isOpen = false;
-  /**
-   * The server is writable, or a proxy may still route writes here. No other member may become writable until this is
-   * false.
-   */
-  isReachable = false;
+  state: WriterState = 'closed';
 
   /** @param staysWritable returns whether the server accepts writes without this role too */
   constructor(deps: GaleraDependencies, staysWritable: () => boolean) {
@@ -75,13 +73,17 @@ export class WriterRole {
   }
 
   /** Another member is the writer, and was synced at the last poll. */
-  get isLed(): boolean {
-    return !this.isReachable && this.#behindSince === undefined && this.#missingSince === undefined;
+  get isFollowing(): boolean {
+    return this.state === 'closed' && this.#behindSince === undefined && this.#missingSince === undefined;
+  }
+
+  #fence(): void {
+    if (this.state === 'open') this.state = 'fenced';
   }
 
   /** Called when the server has exited. */
   async onExited(lease: DatabaseLease): Promise<void> {
-    this.isReachable = false;
+    this.state = 'closed';
     await this.release(lease);
   }
 
@@ -92,7 +94,7 @@ export class WriterRole {
   async release(lease: DatabaseLease): Promise<void> {
     const { keeper, self } = this.#deps;
     const { primary, state } = lease;
-    this.isOpen = false;
+    this.#fence();
     this.#missingSince = undefined;
     if (primary === self.id && state === 'active') await keeper.change({ state: 'released' }, lease);
   }
@@ -113,7 +115,7 @@ export class WriterRole {
       if ((await pollStatus()).size > 1) return;
     }
     if (!(await this.#gate.close(running.session, lease))) return;
-    this.isOpen = false;
+    this.#fence();
     const status = await pollStatus();
     this.#followWrites(status);
     // The server may still be killed during its shutdown, and the lease must not get ahead of its disk.
@@ -147,7 +149,7 @@ export class WriterRole {
       }
       throw error;
     });
-    this.isOpen = await this.#isOnlyWriter(lease);
+    if (!(await this.#isOnlyWriter(lease))) this.#fence();
   }
 
   /** @param pollStatus refreshes the server's status */
@@ -159,9 +161,9 @@ export class WriterRole {
   ): Promise<void> {
     const { self, log } = this.#deps;
     if (lease.primary !== self.id) {
-      if (this.isReachable) await this.#stepDown(running);
-      else if (status.isSynced && (await this.#isFree(lease))) await this.#takeOver(lease);
-    } else if (this.isOpen) {
+      if (this.state !== 'closed') await this.#stepDown(running);
+      else if (status.isSynced) await this.#watchWriter(lease);
+    } else if (this.state === 'open') {
       if (!(await this.#switchOver(lease, running)))
         await this.#recordProgress(lease, running, status, pollStatus);
     } else if (status.isSynced && (await this.#isOnlyWriter(lease))) {
@@ -174,21 +176,17 @@ export class WriterRole {
     }
   }
 
-  /** Returns whether the writer is gone and this member may claim the lease. */
-  async #isFree(lease: DatabaseLease): Promise<boolean> {
+  /** Claims the lease once the writer is gone and it is this member's turn. */
+  async #watchWriter(lease: DatabaseLease): Promise<void> {
     const { primary, state } = lease;
-    const { others, fetchState, hasEnded, clock } = this.#deps;
+    const { others, fetchState, hasExited, keeper, clock } = this.#deps;
     const writer = others.find(({ id }) => id === primary);
     const now = clock();
-    const hasLeft = writer === undefined || state === 'released' || (await hasEnded(writer));
+    const hasLeft = writer === undefined || state === 'released' || (await hasExited(writer));
     const isGone = hasLeft || this.#isLost(await fetchState(writer));
-    this.#hasTimedOut = !hasLeft;
-    if (!isGone) {
-      this.#missingSince = undefined;
-      return false;
-    }
-    this.#missingSince ??= now;
-    return now - this.#missingSince >= this.#turn(lease);
+    this.#missingSince = isGone ? (this.#missingSince ?? now) : undefined;
+    if (this.#missingSince === undefined || now - this.#missingSince < this.#turn(lease)) return;
+    await this.#failOver(lease, hasLeft ? {} : keeper.backoff());
   }
 
   /** Returns how many ms this member leaves to the others. */
@@ -203,13 +201,12 @@ export class WriterRole {
     const { isPart = false, isSynced = false } = state?.galera ?? {};
     this.#behindSince = isSynced ? undefined : (this.#behindSince ?? now);
     const behindFor = now - (this.#behindSince ?? now);
-    return behindFor > this.#deps.keeper.stretch(isPart ? TIMING.behind : TIMING.silent);
+    return behindFor > this.#deps.keeper.stretch(isPart ? TIMING.behind : TIMING.unresponsive);
   }
 
-  async #takeOver(lease: DatabaseLease): Promise<void> {
+  async #failOver(lease: DatabaseLease, backoff: LeaseChange): Promise<void> {
     const { epoch, primary, history } = lease;
     const { keeper, self, log } = this.#deps;
-    const backoff = this.#hasTimedOut ? keeper.backoff() : {};
     // A lease that was lost needs a new history.
     const next = { ...claimOf(self.id, epoch + 1), history: history ?? randomUUID(), ...backoff };
     if (await keeper.change(next, { epoch }))
@@ -223,14 +220,14 @@ export class WriterRole {
    * A member in an unknown state may have taken over, unless this one can still update the lease.
    */
   async #isOnlyWriter(lease: DatabaseLease): Promise<boolean> {
-    const { others, fetchState, hasEnded, keeper, isMultiPrimary } = this.#deps;
+    const { others, fetchState, hasExited, keeper, isMultiPrimary } = this.#deps;
     if (!isMultiPrimary && lease.writers === 'all') {
       await keeper.change({ writers: 'closing' }, lease);
       return false;
     }
     const roles = await Promise.all(
       others.map(async (other) => {
-        const [isOver, state] = await Promise.all([hasEnded(other), fetchState(other)]);
+        const [isOver, state] = await Promise.all([hasExited(other), fetchState(other)]);
         if (isOver) return 'ended';
         return !isMultiPrimary && state?.galera?.isCoWriter === true ? 'primary' : state?.role;
       }),
@@ -259,8 +256,7 @@ export class WriterRole {
 
   async #open(lease: DatabaseLease, { session }: RunningServer): Promise<void> {
     await session.run('SET GLOBAL read_only = 0');
-    this.isOpen = true;
-    this.isReachable = true;
+    this.state = 'open';
     this.#recordedAt = 0;
     this.#openedAt = this.#deps.clock();
     this.#lastWrite = { count: -1, at: 0, position: null };
@@ -273,13 +269,13 @@ export class WriterRole {
     const { admin, withdrawn } = this.#deps;
     const staysWritable = this.#staysWritable();
     if (!staysWritable) await session.run('SET GLOBAL read_only = 1');
-    this.isOpen = false;
+    this.#fence();
     await withdrawn();
     const connections = staysWritable
       ? connectionsOf(session, [migratorUser])
       : connectionsExcept(session, [admin.user]);
     await killConnections(session, await connections);
-    this.isReachable = false;
+    this.state = 'closed';
   }
 
   /**
@@ -295,32 +291,32 @@ export class WriterRole {
   }
 
   async #switchOver(lease: DatabaseLease, running: RunningServer): Promise<boolean> {
-    const { wanted, epoch, blocked } = lease;
+    const { wanted: target, epoch, blocked } = lease;
     const { self, keeper } = this.#deps;
     // The request is fulfilled. If it stayed, it would move the writer back here after the next failover.
-    if (wanted === self.id) await keeper.change({ wanted: null }, { epoch });
-    if (wanted === null) this.#gate.reset();
-    if (wanted === null || wanted === self.id || blocked !== null) return false;
-    return !(await this.#gate.isHeld(wanted, lease)) && this.#handOver(wanted, lease, running);
+    if (target === self.id) await keeper.change({ wanted: null }, { epoch });
+    if (target === null) this.#gate.reset();
+    if (target === null || target === self.id || blocked !== null) return false;
+    return !(await this.#gate.isHeld(target, lease)) && this.#switchOverTo(target, lease, running);
   }
 
-  async #handOver(wanted: string, lease: DatabaseLease, running: RunningServer): Promise<boolean> {
+  async #switchOverTo(target: string, lease: DatabaseLease, running: RunningServer): Promise<boolean> {
     const [{ epoch }, { others, fetchState, keeper, log }] = [lease, this.#deps];
-    const states = await Promise.all(others.filter(({ id }) => id === wanted).map(fetchState));
+    const states = await Promise.all(others.filter(({ id }) => id === target).map(fetchState));
     if (!states.some((state) => state?.galera?.isSynced)) {
       if (await keeper.change({ wanted: null }, { epoch }))
-        log(`can't switch over to ${wanted}: it is not synced`, 'warn');
+        log(`can't switch over to ${target}: it is not synced`, 'warn');
       return false;
     }
-    if (!(await this.#closeForSwitchover(wanted, lease, running))) return false;
-    if (await keeper.insist(claimOf(wanted, epoch + 1), { epoch })) log(`switches over to ${wanted}`);
+    if (!(await this.#closeForSwitchover(target, lease, running))) return false;
+    if (await keeper.insist(claimOf(target, epoch + 1), { epoch })) log(`switches over to ${target}`);
     return true;
   }
 
-  async #closeForSwitchover(wanted: string, lease: DatabaseLease, running: RunningServer): Promise<boolean> {
+  async #closeForSwitchover(target: string, lease: DatabaseLease, running: RunningServer): Promise<boolean> {
     const { session } = running;
     const mayClose = !(await this.#isAnotherJoining()) && (await this.#gate.isClear(session, lease));
-    if (!mayClose || !(this.#staysWritable() || (await this.#gate.closeFor(wanted, session, lease))))
+    if (!mayClose || !(this.#staysWritable() || (await this.#gate.closeFor(target, session, lease))))
       return false;
     await this.#close(running);
     return true;

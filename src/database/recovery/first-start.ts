@@ -12,8 +12,8 @@ export interface NewHistory {
 }
 
 /** Returns the member that the operator chose. The choice counts only while Holdfast cannot decide by itself. */
-export function chosenByOperator({ primary, blocked, wanted }: DatabaseLease): string | undefined {
-  return primary === null || blocked !== null ? (wanted ?? undefined) : undefined;
+export function chosenByOperator({ primary, blocked, wanted: chosen }: DatabaseLease): string | undefined {
+  return primary === null || blocked !== null ? (chosen ?? undefined) : undefined;
 }
 
 /** Returns the next primary's epoch. A lease that was lost or rolled back has a lower epoch than the members' data. */

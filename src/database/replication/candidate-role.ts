@@ -46,18 +46,18 @@ export class CandidateRole {
   }
 
   /** Called when there is a primary. */
-  rest(): void {
+  reset(): void {
     this.#notice.clear();
   }
 
   /** Returns whether the lease names another member, and that member confirms that it is the primary. */
-  async isLed({ state, primary }: DatabaseLease): Promise<boolean> {
-    const { others, fetchState } = this.#deps;
-    const leader = others.find(({ id }) => id === primary);
-    const isLed =
-      state === 'active' && leader !== undefined && (await fetchState(leader))?.role === 'primary';
-    if (isLed) this.rest();
-    return isLed;
+  async hasPrimary({ state, primary }: DatabaseLease): Promise<boolean> {
+    const { others, fetchRunning } = this.#deps;
+    const named = others.find(({ id }) => id === primary);
+    const hasPrimary =
+      state === 'active' && named !== undefined && (await fetchRunning(named))?.role === 'primary';
+    if (hasPrimary) this.reset();
+    return hasPrimary;
   }
 
   /**
@@ -70,13 +70,13 @@ export class CandidateRole {
     const states = await Promise.all(order.map((id) => this.#stateOf(id)));
     this.#heldAt = clock();
     const members = order.map((id, index) => ({ id, data: states[index]?.data }));
-    const verdict = states.some((state) => state?.role === 'primary')
+    const result = states.some((state) => state?.role === 'primary')
       ? undefined
-      : this.verdictOn(lease, members);
-    if (verdict?.kind === 'ask') return this.#raise(verdict, members, lease);
-    this.rest();
-    if (verdict?.id !== self.id) return undefined;
-    const isNew = verdict.kind === 'begin';
+      : this.decide(lease, members);
+    if (result?.kind === 'ask') return this.#raise(result, members, lease);
+    this.reset();
+    if (result?.id !== self.id) return undefined;
+    const isNew = result.kind === 'begin';
     return isNew || this.#isTime(lease, states, hasSwitchedOver)
       ? this.#won(isNew, lease, members)
       : undefined;
@@ -94,7 +94,7 @@ export class CandidateRole {
   }
 
   /** Tests override this to show that their checks catch a member that trusts its own volume. */
-  verdictOn(lease: DatabaseLease, members: readonly MemberReport[]): ElectionResult {
+  decide(lease: DatabaseLease, members: readonly MemberReport[]): ElectionResult {
     return elect(lease, members);
   }
 
@@ -128,8 +128,8 @@ export class CandidateRole {
   }
 
   async #stateOf(id: string): Promise<MemberState | undefined> {
-    const { others, inspect } = this.#deps;
+    const { others, fetchState } = this.#deps;
     const other = others.find((member) => member.id === id);
-    return other === undefined ? this.#own() : inspect(other);
+    return other === undefined ? this.#own() : fetchState(other);
   }
 }

@@ -56,10 +56,10 @@ export class CloneRole {
    * @param running the member's server, if it is running
    */
   async isDue(cause: string, lease: DatabaseLease, running?: RunningServer): Promise<boolean> {
-    const { others, fetchState, server } = this.#deps;
+    const { others, fetchRunning, server } = this.#deps;
     const primary = others.find(({ id }) => id === lease.primary);
     if (lease.state !== 'active' || primary === undefined || this.problem !== undefined) return false;
-    const primaryState = await fetchState(primary);
+    const primaryState = await fetchRunning(primary);
     if (!isIntactPrimary(primaryState)) return false;
     const { hasData, history } = await server.describe();
     this.#due = { failure: undefined, isRedundant: false };
@@ -81,7 +81,7 @@ export class CloneRole {
     // Errant transactions are different each time, so they never count as a repeated failure.
     const failure = comparison === 'errant' ? undefined : cause.replaceAll(/\d+/g, '');
     if (this.#isRepeatedFailure(failure, lease)) return this.#refuse(cause, lease);
-    this.#deps.log(`its data needs a re-clone (${cause}): it is copied anew`, 'warn');
+    this.#deps.log(`its data needs a re-clone (${cause})`, 'warn');
     const isBehind = comparison === 'behind' && cause.startsWith(PURGED);
     this.#due = { failure, isRedundant: isBehind && !mayDiffer(lease, this.#deps.self.id) };
     return true;
@@ -143,7 +143,7 @@ export class CloneRole {
     const { primary, standby } = keeper.lease ?? {};
     const isSuspect = this.#prefersPrimary || mayDiffer(keeper.lease, standby?.id);
     const donors = isSuspect ? [primary] : [standby?.id, primary];
-    return donors.flatMap((wanted) => others.filter(({ id }) => id === wanted))[0];
+    return donors.flatMap((donor) => others.filter(({ id }) => id === donor))[0];
   }
 
   /** Clones a donor. The server must not be running. */

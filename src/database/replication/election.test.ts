@@ -28,9 +28,9 @@ const membersOf = (reports: readonly (DataReport | undefined)[]) =>
 
 /** The id of the winner, `new ID` for a new history, or `ask`. */
 function winner(reports: readonly (DataReport | undefined)[], lease: Partial<DatabaseLease> = {}): string {
-  const verdict = elect({ ...LEASE, ...lease }, membersOf(reports));
-  if (verdict.kind === 'ask') return 'ask';
-  return verdict.kind === 'begin' ? `new ${verdict.id}` : verdict.id;
+  const result = elect({ ...LEASE, ...lease }, membersOf(reports));
+  if (result.kind === 'ask') return 'ask';
+  return result.kind === 'begin' ? `new ${result.id}` : result.id;
 }
 
 test('with one bad volume the winner has every acknowledged write, and no operator is needed', () => {

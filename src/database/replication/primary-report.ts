@@ -70,9 +70,9 @@ export class PrimaryReport {
   }
 
   async #standbyProgress(lease: DatabaseLease): Promise<LeaseChange> {
-    const { others, fetchState, clock } = this.#deps;
+    const { others, fetchRunning, clock } = this.#deps;
     const standby = others.find(({ id }) => id === lease.standby?.id);
-    const state = standby && (await fetchState(standby));
+    const state = standby && (await fetchRunning(standby));
     if (state?.life === undefined || !isStandby(lease, state.life)) return {};
     const { gtid = '', behind = lease.lag } = state;
     const lag = behind < LEAST_LAG ? 0 : behind;

@@ -60,15 +60,15 @@ export class PrimaryRole {
   readonly #deps: ReplicationDependencies;
   readonly #pace: ReconcilePace;
   readonly #gate: SwitchoverGate;
-  #given = -1;
-  #givenAt = 0;
+  #acknowledged = -1;
+  #acknowledgedAt = 0;
   /**
    * When writes last made progress, when the last extra heartbeat was sent, and since when the standby has been
    * failing.
    */
   #progressedAt = 0;
   #nudgedAt = 0;
-  #lackingSince: number | undefined;
+  #failingSince: number | undefined;
   /** When the current switchover request was first seen. */
   #requestedSince: number | undefined;
   /** The primary has stopped accepting writes for a switchover. */
@@ -86,15 +86,15 @@ export class PrimaryRole {
 
   /** The standby is connected, and has acknowledged a write just now. */
   get isSteady(): boolean {
-    const isAcknowledged = this.#deps.clock() - this.#givenAt < this.#limit('steady');
-    return isAcknowledged && this.#lackingSince === undefined;
+    const isAcknowledged = this.#deps.clock() - this.#acknowledgedAt < this.#limit('steady');
+    return isAcknowledged && this.#failingSince === undefined;
   }
 
   /** Resets the state when this member starts to accept writes. */
   begin(): void {
     this.#progressedAt = this.#deps.clock();
     this.#nudgedAt = 0;
-    this.#lackingSince = undefined;
+    this.#failingSince = undefined;
     this.#requestedSince = undefined;
     this.#gate.reset();
     this.isClosed = false;
@@ -108,7 +108,7 @@ export class PrimaryRole {
       this.#gate.reset();
     }
     const waiting = await acknowledgements(running.session);
-    this.#pace.noteWrites(waiting.given);
+    this.#pace.noteWrites(waiting.total);
     this.#releaseStuckWrites(waiting, now);
     if (lease.standby === null) {
       await this.#chooseStandby(lease, running);
@@ -117,17 +117,17 @@ export class PrimaryRole {
       await this.#dismiss(lease, running, 'it does not acknowledge writes');
     else if (await this.#hasBetterStandby(lease)) await this.#dismiss(lease, running, 'its data differs');
     // No write is waiting, yet no heartbeat is acknowledged. The disk may be full, so that heartbeats fail.
-    else if (now - this.#givenAt > this.#limit('stall')) await this.#killIfDiskFull();
+    else if (now - this.#acknowledgedAt > this.#limit('stall')) await this.#killIfDiskFull();
   }
 
   /** Returns whether the standby differs from the primary, and a replica that agrees could take its place. */
   async #hasBetterStandby(lease: DatabaseLease): Promise<boolean> {
-    const { others, fetchState, clock } = this.#deps;
+    const { others, fetchRunning, clock } = this.#deps;
     // A clone would block the change.
     if (!differs(lease, lease.standby?.id) || lease.comparison?.repair !== undefined) return false;
     const agreeing = others.filter(({ id }) => !mayDiffer(lease, id));
     if (agreeing.length === 0 || clock() - this.#replacedAt < this.#limit('replace')) return false;
-    const states = await Promise.all(agreeing.map(fetchState));
+    const states = await Promise.all(agreeing.map(fetchRunning));
     const isThere = states.some((state) => isFit(state) && (state.behind ?? Infinity) <= 1);
     if (isThere) this.#replacedAt = clock();
     return isThere;
@@ -151,16 +151,16 @@ export class PrimaryRole {
    * @returns whether this member is no longer the primary
    */
   async switchOver(lease: DatabaseLease, running: RunningServer): Promise<boolean> {
-    const { wanted, standby } = lease;
+    const { wanted: target, standby } = lease;
     const { keeper, log, others, withdrawn } = this.#deps;
     const { session } = running;
-    const member = others.find(({ id }) => id === wanted);
+    const member = others.find(({ id }) => id === target);
     if (member === undefined || !(await this.#isClear(member, lease, running))) return false;
-    if (standby !== null && standby.id !== wanted) {
+    if (standby !== null && standby.id !== target) {
       await this.#dismiss(lease, running, `${member.id} is the switchover target`);
       this.#expectedSince = this.#deps.clock();
     }
-    if (standby?.id !== wanted || !(await this.#gate.closeFor(member.id, session, lease))) return false;
+    if (standby?.id !== target || !(await this.#gate.closeFor(member.id, session, lease))) return false;
     this.isClosed = true;
     await withdrawn();
     if (!(await keeper.insist({ state: 'released' }, lease))) return true;
@@ -189,11 +189,11 @@ export class PrimaryRole {
     lease: DatabaseLease,
     { session }: RunningServer,
   ): Promise<boolean> {
-    const { fetchState, keeper, log, clock } = this.#deps;
+    const { fetchRunning, keeper, log, clock } = this.#deps;
     this.#requestedSince ??= clock();
     const waitedFor = clock() - this.#requestedSince;
     const [patience, catchUpFirst] = [this.#limit('patience'), this.#limit('catchUpFirst')];
-    const state = await fetchState(member);
+    const state = await fetchRunning(member);
     if (state !== undefined) {
       const lacks = (await binlogSequence(session)) - sequenceOf(state.gtid);
       return lacks <= MAX_SWITCHOVER_LAG || waitedFor > catchUpFirst;
@@ -207,10 +207,10 @@ export class PrimaryRole {
    * Sends an extra heartbeat if writes are stuck. A replica does not acknowledge what it received before
    * semi-synchronous replication began, but acknowledging a later write releases the earlier ones too.
    */
-  #releaseStuckWrites({ given, waiting, replicas }: Acknowledgements, now: number): void {
-    if (given !== this.#given || waiting === 0) this.#progressedAt = now;
-    if (given !== this.#given) this.#givenAt = now;
-    this.#given = given;
+  #releaseStuckWrites({ total, waiting, replicas }: Acknowledgements, now: number): void {
+    if (total !== this.#acknowledged || waiting === 0) this.#progressedAt = now;
+    if (total !== this.#acknowledged) this.#acknowledgedAt = now;
+    this.#acknowledged = total;
     const [after, nudgeAgain] = [this.#limit('nudge'), this.#limit('nudgeAgain')];
     if (now - this.#progressedAt <= after || replicas === 0 || now - this.#nudgedAt <= nudgeAgain) return;
     this.#nudgedAt = now;
@@ -226,16 +226,16 @@ export class PrimaryRole {
     { session }: RunningServer,
     now: number,
   ): Promise<boolean> {
-    const { others, fetchState } = this.#deps;
+    const { others, fetchRunning } = this.#deps;
     const stalledFor = now - this.#progressedAt;
     if ((await connectedRunIds(session)).has(life) && stalledFor < this.#limit('stall')) {
-      this.#lackingSince = undefined;
+      this.#failingSince = undefined;
       return false;
     }
-    this.#lackingSince ??= now;
-    if (now - this.#lackingSince < this.#limit('gone')) return false;
+    this.#failingSince ??= now;
+    if (now - this.#failingSince < this.#limit('gone')) return false;
     // A standby that has restarted counts as another member, because its data must be verified again.
-    const states = await Promise.all(others.map(fetchState));
+    const states = await Promise.all(others.map(fetchRunning));
     const hasAnother = states.some((state) => state?.life !== undefined && state.life !== life);
     return hasAnother || stalledFor >= 4 * this.#limit('stall');
   }
@@ -304,10 +304,10 @@ export class PrimaryRole {
   }
 
   async #hasEverything({ member, state }: Candidate, everything: number): Promise<boolean> {
-    const { clock, fetchState } = this.#deps;
+    const { clock, fetchRunning } = this.#deps;
     const since = clock();
     while (clock() - since < this.#limit('catchUp')) {
-      const now = await fetchState(member);
+      const now = await fetchRunning(member);
       if (now === undefined || now.life !== state.life) return false;
       if (sequenceOf(now.received) >= everything) return true;
       await sleep(this.#deps.keeper.relax(POLL));
@@ -328,19 +328,19 @@ export class PrimaryRole {
    * then the most advanced.
    */
   async #bestReplica(session: RunningServer['session']): Promise<Candidate | undefined> {
-    const { others, fetchState, self, node } = this.#deps;
+    const { others, fetchRunning, self, node } = this.#deps;
     const connected = await replicationConnections(session);
-    const asked = others
+    const polls = others
       .filter(({ id }) => connected.has(replicaUser(id)))
-      .map(async (member) => ({ member, state: await fetchState(member) }));
-    const candidates = (await Promise.all(asked)).flatMap(({ member, state }): Candidate[] =>
+      .map(async (member) => ({ member, state: await fetchRunning(member) }));
+    const candidates = (await Promise.all(polls)).flatMap(({ member, state }): Candidate[] =>
       isFit(state) && state.follows === addressKey(self) ? [{ member, state }] : [],
     );
     const { lease } = this.#deps.keeper;
     const agreeing = candidates.filter(({ member }) => !differs(lease, member.id));
     // The replica that is to replace a differing standby has yet to connect.
     const isReplacing = this.#deps.clock() - this.#replacedAt < this.#limit('patience');
-    const wanted = lease?.wanted;
+    const target = lease?.wanted;
     const isBeside = ({ state }: Candidate): number =>
       Number(state.node !== undefined && state.node === node);
     const most = (agreeing.length > 0 || isReplacing ? agreeing : candidates).toSorted(
@@ -348,7 +348,7 @@ export class PrimaryRole {
         isBeside(one) - isBeside(other) || sequenceOf(other.state.received) - sequenceOf(one.state.received),
     );
     return (
-      most.find(({ member }) => member.id === wanted) ?? ((await this.#isExpected()) ? undefined : most[0])
+      most.find(({ member }) => member.id === target) ?? ((await this.#isExpected()) ? undefined : most[0])
     );
   }
 
@@ -359,11 +359,11 @@ export class PrimaryRole {
   async #isExpected(): Promise<boolean> {
     const { keeper, log, clock } = this.#deps;
     const { lease } = keeper;
-    const { wanted = null } = lease ?? {};
-    if (this.#expectedSince === undefined || lease === undefined || wanted === null) return false;
+    const { wanted: target = null } = lease ?? {};
+    if (this.#expectedSince === undefined || lease === undefined || target === null) return false;
     if (clock() - this.#expectedSince < this.#limit('patience')) return true;
     if (await keeper.change({ wanted: null }, lease))
-      log(`can't switch over to ${wanted}: it is not replicating`, 'warn');
+      log(`can't switch over to ${target}: it is not replicating`, 'warn');
     return false;
   }
 

@@ -54,17 +54,19 @@ type ReplicaState = Pick<MemberState, 'follows' | 'receives' | 'applies' | 'rece
   readonly data: Pick<DataReport, 'position' | 'hasAll' | 'lacksRelayLog'>;
 };
 
+/** Whether the upstream is known to be able to continue from this server's position. */
+type PositionCheck =
+  | { readonly kind: 'unverified' | 'verified' }
+  | { readonly kind: 'probing'; readonly probe: UpstreamProbe };
+
 export class ReplicaRole {
   readonly #deps: ReplicationDependencies;
   #follows: string | undefined;
   /** The settings of the last CHANGE MASTER. */
   #upstream: Upstream | undefined;
-  /** It is not confirmed yet that the upstream can continue from this server's position. */
-  #mayLack = true;
-  /** The probe that confirms it, while it is in progress. */
-  #probe: UpstreamProbe | undefined;
+  #position: PositionCheck = { kind: 'unverified' };
   #connectedAt = 0;
-  #rounds = 0;
+  #reconciliations = 0;
   /** The number of retries of the current apply error. */
   #tries = 0;
   #triedAt = 0;
@@ -93,8 +95,12 @@ export class ReplicaRole {
 
   /** It replicates from a verified position, and the last status showed nothing to repair. */
   get isSteady(): boolean {
-    const isVerified = !this.#mayLack && !this.#lacksRelayLog && this.divergence === undefined;
-    return isVerified && this.#follows !== undefined && this.isReceiving && this.#isApplying;
+    const isIntact = this.#isVerified && !this.#lacksRelayLog && this.divergence === undefined;
+    return isIntact && this.#follows !== undefined && this.isReceiving && this.#isApplying;
+  }
+
+  get #isVerified(): boolean {
+    return this.#position.kind === 'verified';
   }
 
   /**
@@ -103,8 +109,7 @@ export class ReplicaRole {
    */
   begin({ hasAll = false } = {}): void {
     this.hasAll = hasAll;
-    this.#mayLack = !hasAll;
-    this.#probe = undefined;
+    this.#position = { kind: hasAll ? 'verified' : 'unverified' };
     this.#follows = undefined;
     this.#refusal = undefined;
     this.#tries = 0;
@@ -141,21 +146,21 @@ export class ReplicaRole {
       status.behind === undefined ? undefined : Math.max(status.behind, lag) + this.#upstreamLag.seconds;
     const pending = applies ? { position: received } : { lacksRelayLog: true };
     // Transactions received during the probe were not acknowledged.
-    const isPending = this.#probe === undefined && sequenceOf(received) > sequenceOf(applied);
+    const isPending = this.#position.kind !== 'probing' && sequenceOf(received) > sequenceOf(applied);
     return { follows, receives, applies, received, behind, data: { ...data, ...(isPending ? pending : {}) } };
   }
 
   /** Reconciles the replica. Call it only while the lease has an active primary. */
   async reconcile(lease: DatabaseLease, running: RunningServer, stored: DataReport): Promise<void> {
     this.hasAll = false;
-    const isAtRest = this.#mayLack && this.#follows === undefined;
+    const isAtRest = !this.#isVerified && this.#follows === undefined;
     if (isAtRest && (await hasForked(running.session, lease.branches))) {
       this.divergence = FORKED;
       return;
     }
     await this.#follow(lease, running);
     const isRestored = this.#lacksRelayLog && this.#hasCaughtUp;
-    if (!this.#mayLack && (isRestored || (stored.epoch ?? -1) < lease.epoch))
+    if (this.#isVerified && (isRestored || (stored.epoch ?? -1) < lease.epoch))
       await this.#deps.server.noteHistory(lease.history, lease.epoch);
     if (isRestored) this.#lacksRelayLog = false;
   }
@@ -175,7 +180,8 @@ export class ReplicaRole {
     const { session } = running;
     await this.stopReceiving(running);
     // Transactions received during the probe were not acknowledged.
-    const received = this.#probe === undefined ? ((await replicaStatus(session))?.received ?? '') : '';
+    const received =
+      this.#position.kind !== 'probing' ? ((await replicaStatus(session))?.received ?? '') : '';
     return (await this.#apply(received, session)) ? appliedPosition(session) : undefined;
   }
 
@@ -205,15 +211,14 @@ export class ReplicaRole {
       this.divergence = undefined;
       log(`replicates from ${upstream.id}`);
     }
-    if (this.#probe !== undefined && (await hasUpstreamAccepted(session, this.#probe))) {
+    if (this.#position.kind === 'probing' && (await hasUpstreamAccepted(session, this.#position.probe))) {
       // Its upstream has its last transaction, so other members may read from it from now on.
       await allowOnly(session, this.#deps.replicaAccounts(), this.#deps.replicaAccounts());
       await startReplicating(session);
-      this.#probe = undefined;
-      this.#mayLack = false;
+      this.#position = { kind: 'verified' };
     }
-    this.#rounds += 1;
-    if (this.#rounds % STATUS_EVERY !== 0) return;
+    this.#reconciliations += 1;
+    if (this.#reconciliations % STATUS_EVERY !== 0) return;
     const status = await replicaStatus(session);
     if (status !== undefined) await this.#repair(status, lease, running);
     await this.#measureLag(upstream, lease, running, status);
@@ -227,15 +232,15 @@ export class ReplicaRole {
     { session }: RunningServer,
     status: ReplicaStatus | undefined,
   ): Promise<void> {
-    const { fetchState, clock, keeper } = this.#deps;
+    const { fetchRunning, clock, keeper } = this.#deps;
     if (status === undefined || clock() - this.#measuredAt < keeper.relax(LAG_INTERVAL)) return;
     this.#measuredAt = clock();
     const applied = sequenceOf(await appliedPosition(session));
     this.#lag.note({ received: sequenceOf(status.received), applied }, clock());
     // Once the replica has caught up, it again has everything that its lost relay log held.
-    this.#hasCaughtUp = applied >= sequenceOf(lease.position) && !this.#mayLack && status.behind === 0;
+    this.#hasCaughtUp = applied >= sequenceOf(lease.position) && this.#isVerified && status.behind === 0;
     if (this.#upstreamLag.seconds === 0 && clock() - this.#upstreamLag.at < NO_LAG_INTERVAL) return;
-    const seconds = upstream.id === lease.primary ? 0 : ((await fetchState(upstream))?.behind ?? 0);
+    const seconds = upstream.id === lease.primary ? 0 : ((await fetchRunning(upstream))?.behind ?? 0);
     this.#upstreamLag = { seconds, at: clock() };
   }
 
@@ -259,8 +264,8 @@ export class ReplicaRole {
       }
     }
     await changeUpstream(session, upstream);
-    if (this.#mayLack) this.#probe = await probeUpstream(session);
-    else await startReplicating(session);
+    if (this.#isVerified) await startReplicating(session);
+    else this.#position = { kind: 'probing', probe: await probeUpstream(session) };
     this.#upstream = upstream;
     return true;
   }
@@ -271,7 +276,7 @@ export class ReplicaRole {
     this.problem = problemOf(status);
     this.isReceiving = receives;
     this.#isApplying = applies;
-    const isBusy = applies || this.#probe !== undefined;
+    const isBusy = applies || this.#position.kind === 'probing';
     if (applyError.code !== 0) await this.#applyAgain(errorText(applyError), lease, running);
     else if (receives && !isBusy && (await this.resign(STOPPED, lease, running)))
       await startApplying(running.session);
@@ -327,10 +332,10 @@ export class ReplicaRole {
    * from the primary, and is then waited for.
    */
   async #isAhead(lease: DatabaseLease, { session }: RunningServer): Promise<boolean> {
-    const { self, others, fetchState } = this.#deps;
+    const { self, others, fetchRunning } = this.#deps;
     const upstream = others.find(({ id }) => id === upstreamOf(lease, self.id));
     if (upstream === undefined || upstream.id === lease.primary) return false;
-    const state = await fetchState(upstream);
+    const state = await fetchRunning(upstream);
     return state === undefined || sequenceOf(state.gtid) < (await binlogSequence(session));
   }
 }

@@ -6,7 +6,6 @@
  *   with the other members' data.
  */
 import { randomUUID } from 'node:crypto';
-import { restartDelay } from '../../base/backoff.ts';
 import { messageOf } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import { GALERA, type DataReport } from '../recovery/data-report.ts';
@@ -18,16 +17,18 @@ import { heartbeatInterval, runHeartbeat } from './heartbeat.ts';
 import { isOpening, isStandby, type DatabaseLease } from '../cluster/lease.ts';
 import type { MemberAddress, MemberState, RunningServer, ClusterMember } from '../cluster/member.ts';
 import { ReconcilePace, type Rest } from '../cluster/reconcile-pace.ts';
+import { afterAttempt, NO_BACKOFF } from '../cluster/timeouts.ts';
 import { allowOnly, appliedPosition, openForWrites } from './replication-sql.ts';
 import { PrimaryRole } from './primary-role.ts';
 import { PrimaryReport } from './primary-report.ts';
 import { ReplicaRole } from './replica-role.ts';
+import { nextState, type ReplicationEvent, type ReplicationState } from './replication-state.ts';
 import { StandbyRole } from './standby-role.ts';
 
 /** All values are in ms. */
 const TIMING = {
   renewal: 300,
-  round: 20,
+  reconcile: 20,
   /** The pauses at rest. The standby's is the heartbeat's interval, since it has to time the last one. */
   primaryRest: 1_000,
   replicaRest: 250,
@@ -37,7 +38,7 @@ const TIMING = {
   failover: 4_000,
   /** The minimum interval between the starts of two clones, if the first one fails. */
   clone: 1_000,
-  answer: 30_000,
+  response: 30_000,
 } as const;
 
 export class ReplicationMember implements ClusterMember {
@@ -48,29 +49,31 @@ export class ReplicationMember implements ClusterMember {
   readonly #standby: StandbyRole;
   readonly #election: CandidateRole;
   readonly #clone: CloneRole;
-  #running: RunningServer | undefined;
-  #killed: RunningServer | undefined;
-  /** The server is writable. */
-  #isOpen = false;
-  /** The epoch that this member has claimed, or tried to, with the data that it has now. */
-  #claimed: number | undefined;
-  #downSince = 0;
+  #state: ReplicationState;
   /** How many ms the current reconciliation has lasted, not counting time in which the agent itself was paused. */
   #stuckFor = 0;
   #reconcilingSince: number | undefined;
   #hasHung = false;
-  #failures = 0;
-  #startsAt = 0;
+  #backoff = NO_BACKOFF;
   #problem: string | undefined;
 
   constructor(deps: ReplicationDependencies) {
     this.#deps = deps;
-    this.#pace = new ReconcilePace(deps, TIMING.round);
+    this.#state = { kind: 'down', since: deps.clock() };
+    this.#pace = new ReconcilePace(deps, TIMING.reconcile);
     this.#primary = new PrimaryRole(deps, this.#pace);
     this.#replica = new ReplicaRole(deps);
     this.#standby = new StandbyRole(deps, this.#replica, this.#pace);
     this.#election = new CandidateRole(deps, () => this.state());
     this.#clone = new CloneRole(deps);
+  }
+
+  #on(event: ReplicationEvent): void {
+    this.#state = nextState(this.#state, event);
+  }
+
+  get #isOpen(): boolean {
+    return this.#state.kind === 'writable';
   }
 
   /**
@@ -95,7 +98,7 @@ export class ReplicationMember implements ClusterMember {
 
   get mayDonate(): boolean {
     const { lease } = this.#deps.keeper;
-    const life = this.#running?.life;
+    const life = this.#state.running?.life;
     return this.#isPrimary || (lease !== undefined && life !== undefined && isStandby(lease, life));
   }
 
@@ -105,7 +108,7 @@ export class ReplicationMember implements ClusterMember {
 
   async state(): Promise<MemberState> {
     const { node, server } = this.#deps;
-    const running = server.isRunning ? this.#running : undefined;
+    const running = server.isRunning ? this.#state.running : undefined;
     const stored = await server.describe();
     const problem = this.#currentProblem ?? stored.damage;
     if (running === undefined) return { role: 'down', problem, node, data: this.#withoutServer(stored) };
@@ -131,8 +134,7 @@ export class ReplicationMember implements ClusterMember {
   /** Runs until the signal is aborted, and leaves the server running. */
   async run(signal: AbortSignal): Promise<void> {
     const { keeper, clock } = this.#deps;
-    this.#downSince = clock();
-    const serving = (): RunningServer | undefined => (this.#isPrimary ? this.#running : undefined);
+    const serving = (): RunningServer | undefined => (this.#isPrimary ? this.#state.running : undefined);
     this.#pace.start(signal);
     const others = [
       keeper.follow(signal),
@@ -152,7 +154,7 @@ export class ReplicationMember implements ClusterMember {
   /** Returns undefined while there is something to do. */
   #rest(): Rest | undefined {
     const { keeper, others } = this.#deps;
-    const [running, { lease }] = [this.#running, keeper];
+    const [running, { lease }] = [this.#state.running, keeper];
     if (running === undefined || lease?.state !== 'active' || lease.standby === null) return undefined;
     if (lease.wanted !== null) return undefined;
     const [primary, standby] = [lease.primary, lease.standby.id].map((id) =>
@@ -174,19 +176,19 @@ export class ReplicationMember implements ClusterMember {
     const { keeper, server, clock } = this.#deps;
     const { lease } = keeper;
     if (lease === undefined) return;
-    if (this.#running !== undefined && !server.isRunning) this.#onExited();
-    if (this.#isOpen && this.#running !== undefined) await this.#asPrimary(lease, this.#running);
+    if (this.#state.kind !== 'down' && !server.isRunning) this.#onExited();
+    if (this.#state.kind === 'writable') await this.#asPrimary(lease, this.#state.running);
     else await this.#asOther(lease);
-    if (clock() >= this.#startsAt) this.#problem = undefined;
+    if (clock() >= this.#backoff.until) this.#problem = undefined;
   }
 
   /** Reconciles a member that is not writable. */
   async #asOther(lease: DatabaseLease): Promise<void> {
     const isNamed = lease.primary === this.#deps.self.id && lease.state !== 'released';
-    if (isNamed && lease.epoch === this.#claimed) await this.#open(lease);
+    if (isNamed && lease.epoch === this.#state.claimed) await this.#open(lease);
     else if (isNamed && !isOpening(lease)) await this.#release(lease);
-    else if (this.#running === undefined) await this.#begin(lease);
-    else await this.#asReplica(lease, this.#running);
+    else if (this.#state.kind === 'down') await this.#begin(lease);
+    else await this.#asReplica(lease, this.#state.running);
   }
 
   async #asPrimary(lease: DatabaseLease, running: RunningServer): Promise<void> {
@@ -197,10 +199,9 @@ export class ReplicationMember implements ClusterMember {
       return this.#kill(`kills its server: its data is corrupt (${damage})`);
     // The request is fulfilled. If it stayed, it would move the primary back here after the next failover.
     if (lease.wanted === self.id) await keeper.change({ wanted: null }, lease);
-    const isAsked = lease.wanted !== null && lease.wanted !== self.id && lease.blocked === null;
-    if (isAsked && (await this.#primary.switchOver(lease, running))) {
-      this.#isOpen = false;
-      this.#claimed = undefined;
+    const isRequested = lease.wanted !== null && lease.wanted !== self.id && lease.blocked === null;
+    if (isRequested && (await this.#primary.switchOver(lease, running))) {
+      this.#on({ kind: 'switched-over' });
       this.#replica.begin({ hasAll: true });
     } else await this.#primary.reconcile(lease, running);
   }
@@ -216,19 +217,19 @@ export class ReplicationMember implements ClusterMember {
 
   async #asReplica(lease: DatabaseLease, running: RunningServer): Promise<void> {
     const stored = await this.#deps.server.describe();
-    if (await this.#standby.watch(lease, running, stored.damage)) return this.#takeOver(lease, running);
+    if (await this.#standby.watch(lease, running, stored.damage)) return this.#failOver(lease, running);
     const isActive = lease.state === 'active';
     if (isActive && belongsTo(lease, stored) && this.#standby.mayReceive)
       await this.#replica.reconcile(lease, running, stored);
     const cause = faultOf(lease, stored) ?? this.#replica.divergence;
     if (cause !== undefined && (await this.#clone.isDue(cause, lease, running))) await this.#replaceData();
-    else if (isActive && this.#replica.isReceiving) this.#election.rest();
+    else if (isActive && this.#replica.isReceiving) this.#election.reset();
     else await this.#elect(lease, running);
   }
 
   /** Promotes this member, which is the standby, because the primary is gone. */
-  async #takeOver(lease: DatabaseLease, running: RunningServer): Promise<void> {
-    this.#claimed = lease.epoch + 1;
+  async #failOver(lease: DatabaseLease, running: RunningServer): Promise<void> {
+    this.#on({ kind: 'claimed', epoch: lease.epoch + 1 });
     if (await this.#standby.claim(lease, running)) await this.#openNow();
   }
 
@@ -242,7 +243,7 @@ export class ReplicationMember implements ClusterMember {
         ? undefined
         : { position, branches: withBranch(lease.branches, position, Date.now()) };
     if (!won.isNew && reached === undefined) return;
-    this.#claimed = won.epoch;
+    this.#on({ kind: 'claimed', epoch: won.epoch });
     if (!(await keeper.change({ ...won.claim, ...reached }, lease))) return;
     log(
       reached === undefined
@@ -256,12 +257,12 @@ export class ReplicationMember implements ClusterMember {
   async #begin(lease: DatabaseLease): Promise<void> {
     const { server, clock } = this.#deps;
     const stored = await server.describe();
-    const isLed = await this.#election.isLed(lease);
-    if (clock() < this.#startsAt) return;
-    if (isLed) return this.#join(lease, stored);
+    const hasPrimary = await this.#election.hasPrimary(lease);
+    if (clock() < this.#backoff.until) return;
+    if (hasPrimary) return this.#join(lease, stored);
     await this.#elect(lease, undefined);
-    const mayStart = this.#running === undefined && canStartOn(stored);
-    if (mayStart && (await this.#isElectionDue(lease))) await this.#start('primary');
+    if (this.#state.kind !== 'down' || !canStartOn(stored)) return;
+    if (await this.#isElectionDue(lease, this.#state.since)) await this.#start('primary');
   }
 
   /**
@@ -278,14 +279,14 @@ export class ReplicationMember implements ClusterMember {
    * For an election the server keeps every transaction of its binary log, since it may have the only copy. A former primary then needs a
    * clone if another member wins, so it lets a failover that is under way finish first.
    */
-  async #isElectionDue({ state, primary, standby }: DatabaseLease): Promise<boolean> {
-    const { keeper, self, others, inspect, clock } = this.#deps;
-    const waited = Math.min(keeper.unresponsiveFor, clock() - this.#downSince);
+  async #isElectionDue({ state, primary, standby }: DatabaseLease, downSince: number): Promise<boolean> {
+    const { keeper, self, others, fetchState, clock } = this.#deps;
+    const waited = Math.min(keeper.unresponsiveFor, clock() - downSince);
     if (waited > keeper.stretch(TIMING.failover)) return true;
     if (state !== 'released') return false;
     const successor = others.find(({ id }) => id === standby?.id);
     if (primary !== self.id || successor === undefined) return true;
-    const successorState = await inspect(successor);
+    const successorState = await fetchState(successor);
     return successorState !== undefined && successorState.life !== standby?.life;
   }
 
@@ -294,9 +295,9 @@ export class ReplicationMember implements ClusterMember {
     server.kill();
     await server.ended;
     this.#onExited();
-    this.#startsAt = clock() + TIMING.clone;
+    this.#backoff = { ...this.#backoff, until: clock() + TIMING.clone };
     await this.#clone.clone();
-    [this.#failures, this.#startsAt] = [0, 0];
+    this.#backoff = NO_BACKOFF;
   }
 
   async #start(as: 'primary' | 'replica'): Promise<RunningServer> {
@@ -304,22 +305,20 @@ export class ReplicationMember implements ClusterMember {
     const life = randomUUID().slice(0, 8);
     // No proxy can be routing to a database that has never existed.
     if ((await server.describe()).hasData) await withdrawn();
-    // Each failed start increases the delay before the next one.
-    this.#failures += 1;
-    this.#startsAt = clock() + restartDelay(this.#failures);
+    this.#backoff = afterAttempt(this.#backoff, clock());
     await server.start(as, life);
     void server.ended.then(() => this.#pace.alert());
-    const running = { session: await server.connect(admin, TIMING.answer), life };
-    [this.#failures, this.#startsAt] = [0, 0];
+    const running = { session: await server.connect(admin, TIMING.response), life };
+    this.#backoff = NO_BACKOFF;
     await this.#replica.recover(running);
     log(`its server has started ${as === 'replica' ? 'as a replica' : 'read-only'}`);
-    this.#running = running;
+    this.#on({ kind: 'connected', running });
     return running;
   }
 
   async #openNow(): Promise<void> {
     const { lease } = this.#deps.keeper;
-    if (lease !== undefined && lease.epoch === this.#claimed) await this.#open(lease);
+    if (lease !== undefined && lease.epoch === this.#state.claimed) await this.#open(lease);
   }
 
   /**
@@ -331,7 +330,7 @@ export class ReplicationMember implements ClusterMember {
     const { epoch, history, alone, branches } = lease;
     // The response to its claim may have been lost.
     if (keeper.held !== epoch && !(await keeper.change({ renewals: lease.renewals + 1 }, lease))) return;
-    const { session } = this.#running ?? (await this.#start('primary'));
+    const { session } = this.#state.running ?? (await this.#start('primary'));
     await server.noteHistory(history, epoch);
     server.acceptDamage();
     const hasPosition =
@@ -343,21 +342,18 @@ export class ReplicationMember implements ClusterMember {
     await allowOnly(session, this.#deps.replicaAccounts(), this.#deps.replicaAccounts());
     this.#primary.begin();
     this.#replica.begin();
-    this.#election.rest();
+    this.#election.reset();
     this.#stuckFor = 0;
-    this.#isOpen = true;
+    this.#on({ kind: 'opened' });
     if (await keeper.insist({ state: 'active' }, { epoch })) log('is the primary and accepts writes');
   }
 
   #onExited(): void {
     const { keeper, clock } = this.#deps;
     keeper.dropHold();
-    this.#running?.session.close();
-    this.#running = undefined;
-    this.#claimed = undefined;
-    this.#isOpen = false;
+    this.#state.running?.session.close();
+    this.#on({ kind: 'exited', at: clock() });
     this.#replica.begin();
-    this.#downSince = clock();
   }
 
   /** Renews the lease through the store whenever the standby's acknowledgements do not renew it. */
@@ -371,7 +367,7 @@ export class ReplicationMember implements ClusterMember {
       await sleep(pause, signal);
       this.#stuckFor += Math.min(pause, clock() - (this.#reconcilingSince ?? clock()));
       const { held, lease } = keeper;
-      if (held !== undefined && held === this.#claimed && lease !== undefined)
+      if (held !== undefined && held === this.#state.claimed && lease !== undefined)
         await this.#keepLease(held, lease);
     }
   }
@@ -382,7 +378,7 @@ export class ReplicationMember implements ClusterMember {
       this.#kill('kills its server: another member is the primary');
     else if (await this.#isToBeReplaced(lease)) {
       this.#hasHung = true;
-      this.#kill('ends its server: it does not answer any more');
+      this.#kill('kills its server: it no longer responds');
     } else if (!this.#isOpen || keeper.validFor < keeper.term / 2)
       await keeper.change({ renewals: lease.renewals + 1 }, lease);
   }
@@ -394,19 +390,18 @@ export class ReplicationMember implements ClusterMember {
 
   /** A primary is killed only when the standby is there to replace it. */
   async #hasSuccessor({ standby }: DatabaseLease): Promise<boolean> {
-    const { others, fetchState } = this.#deps;
+    const { others, fetchRunning } = this.#deps;
     const successor = others.find(({ id }) => id === standby?.id);
-    const state = successor && (await fetchState(successor));
+    const state = successor && (await fetchRunning(successor));
     return state !== undefined && state.life === standby?.life && state.data?.damage === undefined;
   }
 
   #kill(message: string): void {
     const { keeper, server, log } = this.#deps;
     keeper.dropHold();
-    this.#claimed = undefined;
-    // The process takes a moment to exit, so it may already have been killed.
-    if (this.#running !== undefined && this.#killed === this.#running) return;
-    this.#killed = this.#running;
+    const wasKilled = this.#state.kind !== 'down' && this.#state.isKilled === true;
+    this.#on({ kind: 'killed' });
+    if (wasKilled) return;
     server.kill();
     log(message, 'error');
   }
@@ -416,7 +411,7 @@ export class ReplicationMember implements ClusterMember {
     this.#pace.alert();
     if (problem !== this.#problem) this.#deps.log(problem, 'warn');
     this.#problem = problem;
-    if (this.#running !== undefined) return void this.#reconnect(this.#running);
+    if (this.#state.running !== undefined) return void this.#reconnect(this.#state.running);
     // A start has failed, so whatever was claimed for it has to be decided again.
     this.#deps.server.kill();
     this.#onExited();
@@ -427,9 +422,9 @@ export class ReplicationMember implements ClusterMember {
     const { server, admin } = this.#deps;
     if (!server.isRunning) return;
     running.session.close();
-    const session = await server.connect(admin, TIMING.answer).catch(() => undefined);
+    const session = await server.connect(admin, TIMING.response).catch(() => undefined);
     if (session === undefined) return;
-    if (this.#running === running) this.#running = { ...running, session };
+    if (this.#state.running === running) this.#on({ kind: 'connected', running: { ...running, session } });
     else session.close();
   }
 }

@@ -7,7 +7,7 @@ import { addressKey, type Upstream } from '../cluster/member.ts';
 import type { ServerSession } from '../server/server-session.ts';
 
 export interface ReplicaStatus {
-  /** Its upstream, in the format of `placeOf`. */
+  /** Its upstream, in the format of `addressKey`. */
   readonly follows: string;
   readonly receives: boolean;
   readonly applies: boolean;
@@ -57,7 +57,7 @@ export async function changeUpstream(server: ServerSession, upstream: Upstream):
 /** A replica's position and its count of replication heartbeats when it began to probe an upstream. */
 export interface UpstreamProbe {
   readonly received: string;
-  readonly silences: number;
+  readonly heartbeats: number;
 }
 
 /**
@@ -66,18 +66,18 @@ export interface UpstreamProbe {
  * 10.11).
  */
 export async function probeUpstream(server: ServerSession): Promise<UpstreamProbe> {
-  const asking = {
+  const probe = {
     received: await server.text('@@gtid_slave_pos'),
-    silences: await receivedHeartbeats(server),
+    heartbeats: await receivedHeartbeats(server),
   };
   await server.run('SET GLOBAL rpl_semi_sync_slave_enabled = 0', 'START SLAVE IO_THREAD');
-  return asking;
+  return probe;
 }
 
 /** Returns whether the upstream has accepted the position, by sending a transaction or a heartbeat. */
-export async function hasUpstreamAccepted(server: ServerSession, asking: UpstreamProbe): Promise<boolean> {
+export async function hasUpstreamAccepted(server: ServerSession, probe: UpstreamProbe): Promise<boolean> {
   const { received = '' } = (await replicaStatus(server)) ?? {};
-  return !['', asking.received].includes(received) || (await receivedHeartbeats(server)) > asking.silences;
+  return !['', probe.received].includes(received) || (await receivedHeartbeats(server)) > probe.heartbeats;
 }
 
 /** Starts semi-synchronous replication. Transactions that were received during the probe are fetched again. */
@@ -143,7 +143,7 @@ async function hostsOf(server: ServerSession, user: string): Promise<string[]> {
 
 /** Semi-synchronous counters: acknowledged transactions, waiting sessions and connected replicas. */
 export interface Acknowledgements {
-  readonly given: number;
+  readonly total: number;
   readonly waiting: number;
   readonly replicas: number;
 }
@@ -154,7 +154,7 @@ export async function acknowledgements(server: ServerSession): Promise<Acknowled
     rows.map((row) => [String(row['Variable_name']).toLowerCase(), Number(row['Value'])]),
   );
   const valueOf = (name: string): number => values.get(`rpl_semi_sync_master_${name}`) ?? 0;
-  return { given: valueOf('yes_tx'), waiting: valueOf('wait_sessions'), replicas: valueOf('clients') };
+  return { total: valueOf('yes_tx'), waiting: valueOf('wait_sessions'), replicas: valueOf('clients') };
 }
 
 /** Returns the run ids of the connected replicas. */

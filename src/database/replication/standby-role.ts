@@ -76,9 +76,9 @@ export class StandbyRole {
 
   /** Returns why the primary is gone, or undefined while it may still be serving. */
   async #whyGone({ state, primary }: DatabaseLease): Promise<'stopped' | 'timeout' | undefined> {
-    const { keeper, others, hasEnded } = this.#deps;
+    const { keeper, others, hasExited } = this.#deps;
     const before = others.find(({ id }) => id === primary);
-    if (state === 'released' || (before !== undefined && (await hasEnded(before)))) return 'stopped';
+    if (state === 'released' || (before !== undefined && (await hasExited(before)))) return 'stopped';
     return keeper.unresponsiveFor > keeper.timeout ? 'timeout' : undefined;
   }
 

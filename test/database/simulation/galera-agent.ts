@@ -3,19 +3,21 @@ import { LeaseKeeper } from '../../../src/database/cluster/lease-keeper.ts';
 import type { MemberAddress, MemberState } from '../../../src/database/cluster/member.ts';
 import { DEFAULT_TIMEOUT } from '../../../src/database/cluster/timeouts.ts';
 import { GaleraMember } from '../../../src/database/galera/galera-member.ts';
-import type { GaleraServer, GaleraStart } from '../../../src/database/galera/galera-server.ts';
+import type { GaleraServer } from '../../../src/database/galera/galera-server.ts';
 import { GALERA } from '../../../src/database/recovery/data-report.ts';
-import type { ServerRow } from '../../../src/database/server/server-session.ts';
+import type { ServerRow, ServerSession } from '../../../src/database/server/server-session.ts';
 import { SimulatedProcess } from '../../simulation/virtual-time.ts';
 import type { PowerCutParts } from './power-cut.ts';
 import { GaleraNode, UUID, type GaleraVolume, type SimulatedGalera } from './simulated-galera.ts';
 
 /** The longest durations of a request, and of a recovery, a start or a clone, in ms. */
 const REQUEST = 6;
-const SLOW_STEP = 400;
+export const SLOW_STEP = 400;
 /** The interval between the attempts of a statement or a join that has to wait, and how long a join does so, in ms. */
 const RETRY = 50;
 const JOIN_TIMEOUT = 10_000;
+
+type Timing = Pick<PowerCutParts, 'time' | 'random'>;
 
 export interface GaleraSurroundings extends PowerCutParts {
   readonly cluster: SimulatedGalera;
@@ -70,13 +72,13 @@ export class GaleraAgent {
         store: store.for(this.#number),
         clock,
         baseTimeout: DEFAULT_TIMEOUT,
-        topology: 'galera',
+        generation: { topology: 'galera', restore: 0 },
       }),
       agreement: async () => ({ kind: 'agrees' }),
-      fetchState: (member) => this.#take(REQUEST).then(() => this.#agentOf(member).#state()),
-      hasEnded: async (member) => this.#agentOf(member).server?.isAlive !== true,
+      fetchState: (member) => take(this.#about, REQUEST).then(() => this.#agentOf(member).#state()),
+      hasExited: async (member) => this.#agentOf(member).server?.isAlive !== true,
       watchExit: async (member) => this.#agentOf(member).server?.ended,
-      withdrawn: () => this.#take(REQUEST),
+      withdrawn: () => take(this.#about, REQUEST),
       clock,
       log: (line) => say(`${id}: ${line}`),
     });
@@ -88,12 +90,6 @@ export class GaleraAgent {
 
   async #state(): Promise<MemberState | undefined> {
     return this.#process.isAlive ? this.#member?.state() : undefined;
-  }
-
-  /** Resolves after at most this many ms, unless the agent is killed first. */
-  #take(most: number): Promise<void> {
-    const { time, random } = this.#about;
-    return new Promise((resolve) => void time.after(most * random.next(), resolve));
   }
 
   #asServer(): GaleraServer {
@@ -109,56 +105,63 @@ export class GaleraAgent {
       describe: async () =>
         this.volume.seqno === undefined ? { hasData: false } : { hasData: true, history: GALERA },
       stamp: async () => undefined,
-      connect: async () => {
-        const server = own();
-        const rows = (sql: string): Promise<ServerRow[]> => this.#query(server, sql);
-        await rows('DO 1');
-        return {
-          rows,
-          run: rows,
-          text: async () => String(Number(server?.isReadOnly)),
-          close: () => undefined,
-        };
-      },
+      connect: () => connectToNode(own(), this.#about),
     };
     const server: Pick<GaleraServer, 'tablesFingerprint' | 'position' | 'run' | 'cloneFrom'> = {
       tablesFingerprint: async () => '',
       position: async () => {
-        await this.#take(SLOW_STEP);
+        await take(this.#about, SLOW_STEP);
         const { seqno } = this.volume;
         return seqno === undefined ? undefined : { uuid: UUID, seqno };
       },
-      run: (start) => this.#run(start),
+      run: ({ begins }) => {
+        this.server = new GaleraNode(this.#about.cluster, this.volume);
+        return startNode(this.server, begins, this.#about);
+      },
       cloneFrom: async (member) => {
         const donor = this.#agentOf(member).server;
-        await this.#take(SLOW_STEP);
+        await take(this.#about, SLOW_STEP);
         if (donor?.isAlive !== true) throw new Error(`${member.id} gives no clone`);
         this.volume.seqno = this.#about.cluster.seqno;
       },
     };
     return { ...server, process } as unknown as GaleraServer;
   }
+}
 
-  async #query(server: GaleraNode | undefined, sql: string): Promise<ServerRow[]> {
-    await this.#take(REQUEST);
+/** Resolves after at most this many ms, unless the agent is killed first. */
+export function take({ time, random }: Timing, most: number): Promise<void> {
+  return new Promise((resolve) => void time.after(most * random.next(), resolve));
+}
+
+export async function connectToNode(server: GaleraNode | undefined, timing: Timing): Promise<ServerSession> {
+  const rows = async (sql: string): Promise<ServerRow[]> => {
+    await take(timing, REQUEST);
     for (;;) {
-      const rows = server?.execute(sql);
-      if (rows !== undefined) return rows;
-      await this.#take(RETRY);
+      const result = server?.execute(sql);
+      if (result !== undefined) return result;
+      await take(timing, RETRY);
     }
-  }
+  };
+  await rows('DO 1');
+  const text = async (): Promise<string> => String(Number(server?.isReadOnly));
+  return { rows, run: rows, text, close: () => undefined } as unknown as ServerSession;
+}
 
-  async #run({ begins }: GaleraStart): Promise<void> {
-    const { cluster, time } = this.#about;
-    const server = (this.server = new GaleraNode(cluster, this.volume));
-    const end = time.now + JOIN_TIMEOUT;
-    await this.#take(SLOW_STEP);
-    if (server.isAlive && begins) return cluster.bootstrap(server);
-    while (server.isAlive && time.now < end) {
-      if (cluster.join(server)) return;
-      await this.#take(RETRY);
-    }
-    server.kill();
-    throw new Error('MariaDB has exited');
+/** Resolves when the server has bootstrapped or joined the cluster. */
+export async function startNode(
+  server: GaleraNode,
+  begins: boolean,
+  context: Timing & { cluster: SimulatedGalera },
+): Promise<void> {
+  const { cluster, time } = context;
+  const end = time.now + JOIN_TIMEOUT;
+  await take(context, SLOW_STEP);
+  if (server.isAlive && begins) return cluster.bootstrap(server);
+  while (server.isAlive && time.now < end) {
+    if (cluster.join(server)) return;
+    await take(context, RETRY);
   }
+  server.kill();
+  throw new Error('MariaDB has exited');
 }

@@ -3,7 +3,14 @@ import { ProxyRoutes } from '../../../src/database/agent/proxy-routes.ts';
 import { LeaseKeeper } from '../../../src/database/cluster/lease-keeper.ts';
 import type { LeaseStore } from '../../../src/database/cluster/lease-store.ts';
 import { ReplicationMember } from '../../../src/database/replication/replication-member.ts';
-import type { MemberAddress, MemberServer, MemberState } from '../../../src/database/cluster/member.ts';
+import type { Generation } from '../../../src/database/cluster/lease.ts';
+import type { MemberDependencies } from '../../../src/database/cluster/member-dependencies.ts';
+import type {
+  ClusterMember,
+  MemberAddress,
+  MemberServer,
+  MemberState,
+} from '../../../src/database/cluster/member.ts';
 import type { ServerSession } from '../../../src/database/server/server-session.ts';
 import { DEFAULT_TIMEOUT } from '../../../src/database/cluster/timeouts.ts';
 import type { Random } from '../../support/random.ts';
@@ -24,6 +31,9 @@ export interface AgentSurroundings extends Surroundings {
   readonly say: (line: string) => void;
 }
 
+/** What the proxies and the other agents see of a member. */
+export type MemberView = Pick<ClusterMember, 'acceptsWrites' | 'mayDonate' | 'state'>;
+
 export class SimulatedAgent {
   readonly number: number;
   readonly address: MemberAddress;
@@ -31,7 +41,7 @@ export class SimulatedAgent {
   process = new SimulatedProcess();
   data = new SimulatedData();
   server: SimulatedMariadb | undefined;
-  #member: ReplicationMember | undefined;
+  #member: MemberView | undefined;
   #keeper: LeaseKeeper | undefined;
   #proxies: ProxyRoutes | undefined;
 
@@ -62,9 +72,15 @@ export class SimulatedAgent {
       const started = time.now;
       const proxies = new ProxyRoutes(() => time.now - started);
       this.#proxies = proxies;
-      this.#member = this.#makeMember(proxies);
-      void this.#member.run(new AbortController().signal);
+      this.#member = this.launch(proxies);
     });
+  }
+
+  protected launch(proxies: ProxyRoutes): MemberView {
+    const keeper = this.newKeeper({ topology: 'replication', restore: 0 });
+    const member = this.newReplicationMember({ ...this.dependencies(proxies), keeper });
+    void member.run(new AbortController().signal);
+    return member;
   }
 
   /** Kills the agent, and with it its server. */
@@ -79,46 +95,56 @@ export class SimulatedAgent {
     Object.assign(this.data, { relay: [], hasLostPower: true });
   }
 
-  #makeMember(proxies: ProxyRoutes): ReplicationMember {
-    const { time, store, agents, isOneMachine, isReached, say } = this.#about;
+  protected newKeeper(generation: Generation): LeaseKeeper {
+    const { time, store } = this.#about;
+    const timing = { clock: () => time.now, baseTimeout: DEFAULT_TIMEOUT };
+    this.#keeper = new LeaseKeeper({
+      self: this.address.id,
+      store: store(this.number),
+      generation,
+      ...timing,
+    });
+    return this.#keeper;
+  }
+
+  protected newReplicationMember(shared: MemberDependencies): ReplicationMember {
+    const { agents } = this.#about;
+    const fetchRunning = async (member: MemberAddress): Promise<MemberState | undefined> => {
+      const state = await shared.fetchState(member);
+      return state?.life === undefined ? undefined : state;
+    };
+    return new ReplicationMember({
+      ...shared,
+      writesAlone: false,
+      heartbeat: account('holdfast-heartbeat'),
+      replicaAccounts: () => agents.map(({ address }) => `holdfast-replica-${address.id}`),
+      upstream: async ({ id: _id, ...address }) => ({
+        ...address,
+        ...account(`holdfast-replica-${this.address.id}`),
+        isEncrypted: true,
+      }),
+      server: this.replicationServer(),
+      fetchRunning,
+      logged: async (member) => {
+        if ((await fetchRunning(member)) === undefined) throw new Error(`${member.id} does not respond`);
+        return agents.find(({ address }) => address.id === member.id)?.data.logged ?? '';
+      },
+    });
+  }
+
+  protected dependencies(proxies: ProxyRoutes): Omit<MemberDependencies, 'keeper'> {
+    const { time, agents, isOneMachine, isReached, say } = this.#about;
     const { process } = this;
     const others = agents.filter((agent) => agent !== this);
     const agentOf = ({ id }: MemberAddress): SimulatedAgent | undefined =>
       others.find(({ address }) => address.id === id);
-    const account = (user: string): { user: string; password: string } => ({ user, password: '' });
-    this.#keeper = new LeaseKeeper({
-      self: this.address.id,
-      store: store(this.number),
-      clock: () => time.now,
-      baseTimeout: DEFAULT_TIMEOUT,
-      topology: 'replication',
-    });
-    return new ReplicationMember({
+    return {
       self: this.address,
       others: others.map(({ address }) => address),
-      writesAlone: false,
       order: agents.map(({ address }) => address.id),
       admin: account('holdfast'),
-      heartbeat: account('holdfast-heartbeat'),
-      replicaAccounts: () => agents.map(({ address }) => `holdfast-replica-${address.id}`),
-      upstream: async ({ id: _id, ...place }) => ({
-        ...place,
-        ...account(`holdfast-replica-${this.address.id}`),
-        isEncrypted: true,
-      }),
-      server: this.#asServer(process),
-      keeper: this.#keeper,
-      inspect: async (member) => agentOf(member)?.answer(this),
-      fetchState: async (member) => {
-        const state = await agentOf(member)?.answer(this);
-        return state?.life === undefined ? undefined : state;
-      },
-      logged: async (member) => {
-        const other = agentOf(member);
-        if ((await other?.answer(this))?.life === undefined) throw new Error(`${member.id} does not respond`);
-        return other?.data.logged ?? '';
-      },
-      hasEnded: async (member) => {
+      fetchState: async (member) => agentOf(member)?.answer(this),
+      hasExited: async (member) => {
         const other = agentOf(member);
         if (other === undefined) return false;
         if (isOneMachine) return other.server?.isAlive === false;
@@ -140,7 +166,7 @@ export class SimulatedAgent {
       withdrawn: () => proxies.withdrawn(),
       clock: () => time.now,
       log: (line) => say(`${this.address.id}: ${line}`),
-    });
+    };
   }
 
   /** Returns its state to another member, or undefined on a timeout. */
@@ -171,8 +197,8 @@ export class SimulatedAgent {
     });
   }
 
-  #asServer(process: SimulatedProcess): MemberServer {
-    const { time, random } = this.#about;
+  protected replicationServer(): MemberServer {
+    const [{ time, random }, { process }] = [this.#about, this];
     const own = (): SimulatedMariadb | undefined => (process.isAlive ? this.server : undefined);
     const dataNow = (): SimulatedData => this.data;
     const over = (): Promise<void> =>
@@ -221,7 +247,7 @@ export class SimulatedAgent {
         if (history !== null) Object.assign(dataNow(), { history, epoch, hasLostPower: false });
       },
       cloneFrom: async (member) => {
-        await this.#copy(member);
+        await this.#clone(member);
         damage = undefined;
       },
     };
@@ -246,21 +272,24 @@ export class SimulatedAgent {
     server.endWaiting();
   }
 
-  async #copy({ id }: MemberAddress): Promise<void> {
+  async #clone({ id }: MemberAddress): Promise<void> {
     const { time, random, agents, isReached } = this.#about;
     const from = agents.find(({ address }) => address.id === id);
     const server = from?.donor;
     await pause(time, 200 + 1_500 * random.next());
     const isWhole =
       server?.isAlive === true && !server.process.isFrozen && isReached(this.number, server.number);
-    if (from === undefined || server === undefined || !isWhole)
-      throw new Error(`${id} gives no copy of its data`);
+    if (from === undefined || server === undefined || !isWhole) throw new Error(`${id} gives no clone`);
     from.#freeClone(server);
     if (this.data.isFull) throw new Error('ENOSPC: no space left on device');
-    this.data = server.data.copy();
+    this.data = server.data.clone();
   }
 }
 
-function pause(time: VirtualTime, ms: number): Promise<void> {
+function account(user: string): { user: string; password: string } {
+  return { user, password: '' };
+}
+
+export function pause(time: VirtualTime, ms: number): Promise<void> {
   return new Promise((resolve) => void time.after(ms, resolve));
 }

@@ -92,7 +92,7 @@ export class SimulatedClients {
         if (isOver) return;
         isOver = true;
         if (made !== undefined) this.told.set(made, outcome);
-        if (outcome === 'acknowledged' && made !== undefined) this.#note(made);
+        if (outcome === 'acknowledged' && made !== undefined) this.note(made);
         this.#time.after(pause, next, this.#time.world);
       };
       this.#time.after(PATIENCE, () => end('unknown'), this.#time.world);
@@ -100,7 +100,7 @@ export class SimulatedClients {
     });
   }
 
-  #note(made: Transaction): void {
+  note(made: Transaction): void {
     this.acknowledged += 1;
     if (made.sequence > (this.latest?.sequence ?? 0)) this.latest = made;
   }

@@ -1,4 +1,5 @@
 /** A simulated member's disk. It survives any crash of its server, and storage-faults.ts replaces it. */
+import type { GaleraPosition } from '../../../src/database/galera/position.ts';
 
 /** One transaction, the same object at each server that has it. */
 export interface Transaction {
@@ -6,6 +7,8 @@ export interface Transaction {
   readonly server: number;
   /** The id of its heartbeat row, if it begins a branch. */
   readonly marker?: number;
+  /** The number of the restore whose data ends with it. */
+  readonly restore?: number;
 }
 
 export function positionOf(transaction: Transaction | undefined): string {
@@ -28,6 +31,8 @@ export class SimulatedData {
   /** Undefined if the data has never belonged to a member. */
   history: string | undefined;
   epoch: number | undefined;
+  /** The position that a Galera server has flushed. */
+  galera: GaleraPosition | undefined;
   /** No server can start on it. */
   isCorrupt = false;
   /** The data directory exists. */
@@ -72,13 +77,13 @@ export class SimulatedData {
   }
 
   /** Returns a clone, as a backup would take it. */
-  copy(): SimulatedData {
-    const copy = new SimulatedData();
-    copy.log = this.log.slice(0, this.committed);
-    copy.committed = this.committed;
-    copy.begins = this.committed;
-    copy.locked = new Set(this.locked);
-    copy.isThere = true;
-    return copy;
+  clone(): SimulatedData {
+    const clone = new SimulatedData();
+    clone.log = this.log.slice(0, this.committed);
+    clone.committed = this.committed;
+    clone.begins = this.committed;
+    clone.locked = new Set(this.locked);
+    clone.isThere = true;
+    return clone;
   }
 }

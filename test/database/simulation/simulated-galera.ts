@@ -49,6 +49,15 @@ export class GaleraNode {
     this.#cluster.evictLater();
   }
 
+  /** A server that shuts down cleanly applies what it has received, and costs the others no quorum. */
+  shutDown(): void {
+    if (this.isAlive && this.#cluster.component.delete(this)) {
+      this.applied = this.#cluster.seqno;
+      this.flush();
+    }
+    this.kill();
+  }
+
   flush(): void {
     this.#volume.seqno = this.applied;
   }
@@ -74,9 +83,9 @@ export class GaleraNode {
       ready: isPart ? 'ON' : 'OFF',
       local_state_comment: isPart ? 'Synced' : 'Initialized',
       cluster_size: this.#cluster.component.size,
-      cluster_state_uuid: UUID,
+      cluster_state_uuid: this.#cluster.uuid,
       last_committed: applied,
-      se_checkpoint: `${UUID}:${applied}`,
+      se_checkpoint: `${this.#cluster.uuid}:${applied}`,
       replicated: this.#cluster.seqno,
       received: this.#cluster.seqno,
       local_cached_downto: keptFrom,
@@ -95,6 +104,9 @@ export class SimulatedGalera {
   /** The last write or change of membership that the primary component has received. */
   seqno = 0;
   acknowledged = 0;
+  uuid = UUID;
+  /** Called for each write, before the writer flushes it. */
+  onWrite: (() => void) | undefined;
   #lastAcknowledged = 0;
   readonly #time: VirtualTime;
   readonly #random: Random;
@@ -162,6 +174,7 @@ export class SimulatedGalera {
       const writer = this.#random.pick(writable);
       this.#lastAcknowledged = writer.applied = this.seqno += 1;
       this.acknowledged += 1;
+      this.onWrite?.();
       writer.flush();
     }
     for (const node of this.#living) {

@@ -194,7 +194,8 @@ const STATEMENTS: readonly (readonly [RegExp, Statement])[] = [
     }),
   ],
   [/WHERE TIME >= 1 /, (_server, _asked, answer) => answer([])],
-  [/ FOR SET GLOBAL read_only = 1$/, (server, _, answer) => server.refuseWrites(() => answer([]))],
+  [/^FLUSH /, done(() => undefined)],
+  [/SET GLOBAL read_only = 1$/, (server, _, answer) => server.refuseWrites(() => answer([]))],
   [/^INSERT INTO /, write],
   [
     /^INSERT IGNORE INTO /,

@@ -6,12 +6,12 @@ import { CandidateRole } from '../../../src/database/replication/candidate-role.
 
 // The original is called with its own `this` below.
 // oxlint-disable-next-line unbound-method -- the original is kept because it is replaced
-const { verdictOn } = CandidateRole.prototype;
+const { decide } = CandidateRole.prototype;
 
 export function believeOwnVolume(): void {
-  CandidateRole.prototype.verdictOn = function (lease, members) {
+  CandidateRole.prototype.decide = function (lease, members) {
     const { primary, standby } = lease;
-    if (primary === null) return verdictOn.call(this, lease, members);
+    if (primary === null) return decide.call(this, lease, members);
     const successor = members.find(({ id }) => id === standby?.id);
     if (typeof successor?.data?.position === 'string') return { kind: 'promote', id: successor.id };
     const isEmpty = members.some(({ id, data }) => id === primary && data?.hasData === false);

@@ -1,0 +1,32 @@
+/** Protects a member's server while mariadb-backup reads it, for a clone or a base backup. */
+import type { MemberDependencies } from '../cluster/member-dependencies.ts';
+import type { MemberServer } from '../cluster/member.ts';
+import { unblockClone } from '../cluster/unblock-clone.ts';
+import { guardDonor } from '../galera/hung-donor.ts';
+
+const SESSION_TIMEOUT = 10_000;
+
+export interface Donor extends Pick<MemberDependencies, 'admin' | 'log'> {
+  readonly server: MemberServer;
+  readonly isGalera: boolean;
+  readonly hasStandby: () => boolean;
+}
+
+/** Runs mariadb-backup's `work`, and breaks the deadlocks that its locks can cause. */
+export async function asDonor<Result>(donor: Donor, work: () => Promise<Result>): Promise<Result> {
+  const { server, admin, hasStandby } = donor;
+  const session = await server.connect(admin, SESSION_TIMEOUT);
+  const over = new AbortController();
+  if (donor.isGalera) void guardDonor(server, donor, over.signal);
+  // If the connection is lost, the backup fails too and reports the error.
+  const freeing = unblockClone(session, { admin: admin.user, hasStandby }, over.signal).catch(
+    () => undefined,
+  );
+  try {
+    return await work();
+  } finally {
+    over.abort();
+    await freeing;
+    session.close();
+  }
+}

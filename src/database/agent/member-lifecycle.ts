@@ -1,0 +1,241 @@
+/** Does the work of each phase of member-phase.ts. It runs one replication or Galera member for each generation. */
+import { randomUUID } from 'node:crypto';
+import type { SeveralServers } from '../../app/several-servers.ts';
+import { messageOf } from '../../base/errors.ts';
+import { pollUntil } from '../../base/poll.ts';
+import { connectionsExcept, killConnections } from '../cluster/connections.ts';
+import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
+import { claimOf, type DatabaseLease, type Generation } from '../cluster/lease.ts';
+import type { MemberDependencies } from '../cluster/member-dependencies.ts';
+import type { ClusterMember, MemberAddress, MemberServer, MemberState } from '../cluster/member.ts';
+import { longWrite } from '../cluster/switchover-gate.ts';
+import { mayDiffer } from '../verify/comparison-record.ts';
+import {
+  allDesire,
+  CHANGE_POLL,
+  isSuperseded,
+  nextPhase,
+  type MemberPhase,
+  type PhaseResult,
+} from './member-phase.ts';
+
+/** All values are in ms. */
+const TIMING = {
+  /** The timeout of each statement, which includes waiting for writes in progress. */
+  statement: 10_000,
+  /** How long the primary waits for the other members to stop after a restore. */
+  follow: 20_000,
+  /** How long the switchover before a shutdown may take. With a comparison or repair it stays within the usual grace period. */
+  switchover: 10_000,
+  repair: 35_000,
+  poll: 10,
+} as const;
+
+export interface LifecycleDependencies extends Pick<
+  MemberDependencies,
+  'others' | 'admin' | 'fetchState' | 'clock' | 'log'
+> {
+  readonly self: string;
+  readonly desired: SeveralServers;
+  readonly isArchived: boolean;
+  readonly server: Pick<MemberServer, 'connect' | 'kill'>;
+  readonly stopServer: () => Promise<void>;
+  readonly newKeeper: (generation: Generation) => LeaseKeeper;
+  readonly newMember: (topology: SeveralServers, keeper: LeaseKeeper) => ClusterMember;
+  /** Returns whether every table is safe under this topology. */
+  readonly allows: (topology: SeveralServers) => Promise<boolean>;
+  /** See restored-data.ts and own-repair.ts. */
+  readonly pendingRestore: () => Promise<number | undefined>;
+  readonly abandonRestore: () => Promise<void>;
+  readonly swapInRestore: () => Promise<void>;
+  readonly repair: { isActive: boolean; reconcile(lease: DatabaseLease | undefined): boolean };
+  readonly installRepair: () => Promise<void>;
+  /** It is aborted when the agent stops. */
+  readonly signal: AbortSignal;
+}
+
+export class MemberLifecycle {
+  readonly #deps: LifecycleDependencies;
+  #phase: MemberPhase;
+  /** Stops the member's loops, and resolves when they have finished. */
+  #stopMember = (): Promise<void> => Promise.resolve();
+  keeper: LeaseKeeper;
+  member: ClusterMember;
+
+  constructor(deps: LifecycleDependencies) {
+    this.#deps = deps;
+    this.#phase = { kind: 'running', generation: { topology: deps.desired, restore: 0 } };
+    this.keeper = deps.newKeeper(this.generation);
+    this.member = deps.newMember(deps.desired, this.keeper);
+  }
+
+  get generation(): Generation {
+    return this.#phase.generation;
+  }
+
+  /** The part of the member's state by which the others follow changes. */
+  get report(): Pick<MemberState, 'topology' | 'wanted' | 'restore'> {
+    const { topology, restore } = this.generation;
+    return { topology, wanted: this.#deps.desired, restore: restore || undefined };
+  }
+
+  /** A member that has yet to follow a restore still has the former database, so it counts as unresponsive. */
+  async stateOf(member: MemberAddress): Promise<MemberState | undefined> {
+    const state = await this.#deps.fetchState(member);
+    return (state?.restore ?? 0) === this.generation.restore ? state : undefined;
+  }
+
+  otherStates(): Promise<(MemberState | undefined)[]> {
+    return Promise.all(this.#deps.others.map((member) => this.stateOf(member)));
+  }
+
+  /** Runs until the agent stops, and leaves the server running. A primary first switches over, if there is a standby. */
+  async run(): Promise<void> {
+    const { self, desired, isArchived, repair, signal, log } = this.#deps;
+    this.#runMember();
+    while (this.#phase.kind !== 'exiting') {
+      const [{ topology }, result] = [this.generation, await this.#work(this.#phase)];
+      const now = {
+        lease: this.keeper.stored,
+        acceptsWrites: this.member.acceptsWrites,
+        isExiting: signal.aborted,
+      };
+      this.#phase = nextPhase(this.#phase, {
+        self,
+        desired,
+        isArchived,
+        isRepairing: repair.isActive,
+        ...now,
+        ...result,
+      });
+      if (this.generation.topology !== topology) log(`switches to the ${this.generation.topology} topology`);
+    }
+    if (this.member.acceptsWrites) await this.#switchOver();
+    await this.#stopMember();
+    await this.member.prepareStop?.().catch((error: unknown) => log(messageOf(error), 'warn'));
+  }
+
+  #runMember(): void {
+    const over = new AbortController();
+    const running = this.member.run(over.signal);
+    this.#stopMember = () => {
+      over.abort();
+      return running;
+    };
+  }
+
+  async #work(phase: MemberPhase): Promise<PhaseResult | void> {
+    const { abandonRestore, newKeeper, newMember, log } = this.#deps;
+    switch (phase.kind) {
+      case 'running':
+        return this.#observe(phase.pause);
+      case 'checking':
+        return { isReady: await this.#isReady() };
+      case 'abandoning':
+        log('abandons a restore: it is no longer the primary', 'warn');
+        return abandonRestore();
+      case 'committing':
+        await this.#stopMember();
+        return this.#commit(phase.change).catch((error: unknown) => this.#giveUp(phase.change, error));
+      case 'stopping':
+        return this.#stop();
+      case 'swapping':
+        return this.#swap();
+      case 'starting':
+        this.keeper = newKeeper(phase.generation);
+        this.member = newMember(phase.generation.topology, this.keeper);
+        return this.#runMember();
+      case 'exiting':
+    }
+  }
+
+  async #observe(pause: number | undefined): Promise<PhaseResult> {
+    const { repair, pendingRestore, isArchived, signal } = this.#deps;
+    if (pause !== undefined) await this.keeper.nextChange(pause, signal);
+    if (signal.aborted || isSuperseded(this.generation, this.keeper.stored)) return {};
+    if (repair.reconcile(this.keeper.lease)) return { hasRepair: true };
+    return { pendingRestore: isArchived ? await pendingRestore() : undefined };
+  }
+
+  async #isReady(): Promise<boolean> {
+    const { desired, allows, server, admin } = this.#deps;
+    if (!allDesire(desired, await this.otherStates()) || !(await allows(desired))) return false;
+    const write = server
+      .connect(admin, TIMING.statement)
+      .then((session) => longWrite(session).finally(() => session.close()));
+    return (await write.catch(() => 'unknown')) === undefined;
+  }
+
+  /** No acknowledged write is lost, and no half-finished transaction is left to a server that could not recover it. */
+  async #commit(change: Partial<Generation>): Promise<void> {
+    const [{ server, admin }, { lease }] = [this.#deps, this.keeper];
+    if (lease === undefined || lease.primary === null) return;
+    const session = await server.connect(admin, TIMING.statement);
+    try {
+      // A restore discards the writes in progress anyway, so it need not wait for them.
+      if (change.restore !== undefined)
+        await killConnections(session, await connectionsExcept(session, [admin.user]));
+      // This waits for writes in progress, and rejects new ones with a definite error.
+      await session.run('SET GLOBAL read_only = 1');
+      await killConnections(session, await connectionsExcept(session, [admin.user]));
+      await session.run('FLUSH NO_WRITE_TO_BINLOG ENGINE LOGS');
+    } finally {
+      session.close();
+    }
+    // The primary is alone, because no other member has a clone yet.
+    const data = {
+      position: null,
+      branches: [],
+      writers: 'one',
+      history: randomUUID(),
+      alone: true,
+    } as const;
+    // If another member is promoted in the meantime, this one no longer holds the lease and gives up.
+    await this.keeper.insist({ ...change, ...claimOf(lease.primary, lease.epoch + 1), ...data }, lease);
+  }
+
+  #giveUp({ topology, restore }: Partial<Generation>, error: unknown): void {
+    const what = restore === undefined ? `change to ${topology}` : 'restore';
+    this.#deps.log(`can't ${what} yet: ${messageOf(error)}`, 'warn');
+    // A server that hangs would not shut down cleanly either.
+    this.#deps.server.kill();
+  }
+
+  async #stop(): Promise<PhaseResult> {
+    const { stopServer, installRepair, pendingRestore } = this.#deps;
+    const stopped = this.#stopMember();
+    await stopServer();
+    await stopped;
+    // The member may have started a server in the meantime.
+    await stopServer();
+    await installRepair();
+    return { pendingRestore: await pendingRestore() };
+  }
+
+  async #swap(): Promise<void> {
+    const { swapInRestore, log, signal } = this.#deps;
+    await swapInRestore();
+    log(`continues with the data of restore ${this.generation.restore}`);
+    // Servers of the former Galera cluster would try to reconnect to the new one.
+    const haveFollowed = async (): Promise<boolean> => !(await this.otherStates()).includes(undefined);
+    await pollUntil(haveFollowed, { interval: CHANGE_POLL, timeout: TIMING.follow, signal });
+  }
+
+  /** Switches over before a primary stops, so that writes barely pause. Resolves when that is done or impossible. */
+  async #switchOver(): Promise<void> {
+    const [{ self, clock }, { keeper }] = [this.#deps, this];
+    const [began, { lease }] = [clock(), keeper];
+    if (lease === undefined || lease.standby === null) return;
+    const change = { wanted: lease.standby.id };
+    // The member's own updates of the lease can get in between.
+    if (!(await keeper.change(change, lease)) && !(await keeper.change(change, lease))) return;
+    let limit: number = TIMING.switchover;
+    const isOver = (): boolean => {
+      const { primary, state, wanted: target } = keeper.lease ?? {};
+      if (clock() - began >= limit) return true;
+      if (mayDiffer(keeper.lease, change.wanted)) limit = TIMING.repair;
+      return primary === self ? target === null : state === 'active';
+    };
+    await pollUntil(isOver, { interval: TIMING.poll });
+  }
+}
