@@ -168,8 +168,9 @@ export class MemberLifecycle {
 
   /** No acknowledged write is lost, and no half-finished transaction is left to a server that could not recover it. */
   async #commit(change: Partial<Generation>): Promise<void> {
-    const [{ server, admin }, { lease }] = [this.#deps, this.keeper];
-    if (lease === undefined || lease.primary === null) return;
+    const [{ self, server, admin }, { lease }] = [this.#deps, this.keeper];
+    // A member that has taken over since the decision may lack writes, and has no restored data.
+    if (lease?.primary !== self) return;
     const session = await server.connect(admin, TIMING.statement);
     try {
       // A restore discards the writes in progress anyway, so it need not wait for them.
@@ -191,7 +192,7 @@ export class MemberLifecycle {
       alone: true,
     } as const;
     // If another member is promoted in the meantime, this one no longer holds the lease and gives up.
-    await this.keeper.insist({ ...change, ...claimOf(lease.primary, lease.epoch + 1), ...data }, lease);
+    await this.keeper.insist({ ...change, ...claimOf(self, lease.epoch + 1), ...data }, lease);
   }
 
   #giveUp({ topology, restore }: Partial<Generation>, error: unknown): void {

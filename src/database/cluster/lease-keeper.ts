@@ -294,6 +294,10 @@ export class LeaseKeeper {
     if (before !== undefined && (lease.version === before.version || isOlder(lease, before))) return;
     if (before === undefined || showsLife(before, lease)) this.#aliveAt = this.#deps.clock();
     if (lease.version > (this.#unconfirmed?.version ?? Infinity)) this.#unconfirmed = undefined;
+    this.#adopt(lease, before);
+  }
+
+  #adopt(lease: DatabaseLease, before: DatabaseLease | undefined): void {
     this.#deps.onLease?.(lease);
     this.#lease = lease;
     for (const listener of this.#listeners) listener(before, lease);

@@ -3,6 +3,7 @@ import { ProxyRoutes } from '../../../src/database/agent/proxy-routes.ts';
 import { LeaseKeeper } from '../../../src/database/cluster/lease-keeper.ts';
 import type { LeaseChange } from '../../../src/database/cluster/lease.ts';
 import { believeOwnVolume } from '../variants/believing.ts';
+import { ChangingAgent } from './changing-agent.ts';
 import { SimulatedMariadb } from './simulated-mariadb.ts';
 import type { Scenario } from './simulation.ts';
 
@@ -47,6 +48,27 @@ export const FAULTY: Readonly<Record<string, Faulty>> = {
     scenario: 'Galera power cuts',
     finding: /was acknowledged, and the cluster continues at/,
     makeFaulty: alsoWriting({ activity: 'final' }),
+  },
+  'a topology change that starts from the data of another member than the primary': {
+    seed: 1,
+    scenario: 'topology changes',
+    finding: /was acknowledged, and the database continues without it|did not show write/,
+    makeFaulty: replacing(LeaseKeeper.prototype, 'change', {
+      value: function (this: LeaseKeeper, ...[next, basis]: Parameters<typeof change>) {
+        const other = next.primary === 'db-1' ? 'db-2' : 'db-1';
+        return change.call(this, next.topology === undefined ? next : { ...next, primary: other }, basis);
+      },
+    }),
+  },
+  'a primary that announces a restore and keeps its former data': {
+    seed: 1,
+    scenario: 'restores',
+    finding: /without the data of restore/,
+    makeFaulty: replacing(ChangingAgent.prototype, 'swapInRestore', {
+      value: function (this: ChangingAgent) {
+        this.restored = undefined;
+      },
+    }),
   },
   'a member that does what it decided by an older lease': {
     seed: 3_013,

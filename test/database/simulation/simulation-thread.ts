@@ -3,6 +3,7 @@
  * node:test tracks every promise there.
  */
 import { parentPort, workerData } from 'node:worker_threads';
+import { simulateRestores, simulateTopologyChanges } from './change-simulation.ts';
 import { FAULTY } from './faulty-members.ts';
 import { simulateGalera } from './galera-simulation.ts';
 import { simulate, simulatePowerCuts, type Scenario } from './simulation.ts';
@@ -11,6 +12,8 @@ const SCENARIOS = {
   faults: simulate,
   'replication power cuts': simulatePowerCuts,
   'Galera power cuts': simulateGalera,
+  'topology changes': simulateTopologyChanges,
+  restores: simulateRestores,
 };
 
 export interface Runs {

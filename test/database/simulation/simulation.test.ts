@@ -1,6 +1,6 @@
 /**
  * Simulates a replicated database whose servers, agents, disks, network and lease store fail at any moment, and kills of all
- * members on both topologies.
+ * members on both topologies, topology changes and restores.
  * HOLDFAST_SIMULATIONS sets the number of runs, and HOLDFAST_SEED the first seed. A failure names its seed, which
  * reproduces the run.
  */
@@ -17,10 +17,13 @@ const FIRST_SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 const FAULTS = 40;
 const CUTS = 6;
 const CUT_RUNS = inSoak(300, 3);
+const CHANGES = 3;
+const CHANGE_RUNS = inSoak(30, 3);
 const RUNS_TO_FIND = 100;
 
 async function simulated(runs: Omit<Runs, 'faults'>): Promise<Findings> {
-  const workerData: Runs = { ...runs, faults: runs.scenario === 'faults' ? FAULTS : CUTS };
+  const others = runs.scenario.endsWith('power cuts') ? CUTS : CHANGES;
+  const workerData: Runs = { ...runs, faults: runs.scenario === 'faults' ? FAULTS : others };
   await using thread = new Worker(new URL('simulation-thread.ts', import.meta.url), {
     workerData,
     execArgv: [],
@@ -53,6 +56,18 @@ for (const scenario of ['Galera power cuts', 'replication power cuts'] as const)
     t.diagnostic(`${acknowledged} writes were acknowledged, and the primary changed ${changes} times`);
     assert.ok(changes > (CUT_RUNS * CUTS) / 2, 'something has happened');
   });
+
+for (const scenario of ['topology changes', 'restores'] as const)
+  test(`${CHANGE_RUNS * CHANGES} ${scenario} under faults leave every member with the right data`, async () => {
+    const { failed, changes } = await simulated({ scenario, firstSeed: FIRST_SEED, count: CHANGE_RUNS });
+    if (failed !== undefined) assert.fail([`seed ${failed.seed}`, ...failed.wrong, failed.said].join('\n'));
+    assert.ok(changes > CHANGE_RUNS * CHANGES, 'something has happened');
+  });
+
+test('a primary that is replaced while it hangs does not commit its topology change', async () => {
+  const { failed } = await simulated({ scenario: 'topology changes', firstSeed: 39, count: 1 });
+  assert.deepEqual(failed?.wrong, undefined);
+});
 
 for (const [faulty, { seed, scenario = 'faults', finding = /./ }] of Object.entries(FAULTY))
   test(`the checks find ${faulty}`, async (t) => {

@@ -24,7 +24,12 @@ const RESTART = 800;
 const SNAPSHOT = 700;
 const OPERATOR = 20_000;
 
-export type Scenario = 'faults' | 'replication power cuts' | 'Galera power cuts';
+export type Scenario =
+  | 'faults'
+  | 'replication power cuts'
+  | 'Galera power cuts'
+  | 'topology changes'
+  | 'restores';
 
 export interface Outcome {
   readonly wrong: readonly string[];
@@ -190,7 +195,7 @@ class Simulation {
   }
 
   #judge(isLate: boolean): string[] {
-    if (isLate) return [`it is not well again: ${JSON.stringify(this.#lease.lease)}`];
+    if (isLate) return [`it does not recover: ${JSON.stringify(this.#lease.lease)}`];
     const primary = this.#agents.find(({ address }) => address.id === this.#lease.lease.primary);
     const data = primary?.data;
     return [...this.#clients.told].flatMap(([transaction, outcome]) => {
@@ -232,9 +237,9 @@ class Simulation {
       'its server is killed': () => server?.kill(),
       'its agent is killed': () => agent.kill(),
       'all servers are killed': () => this.#agents.forEach((one) => one.server?.kill()),
-      'its server stands still': () => freeze(server?.process),
-      'its agent stands still': () => freeze(process),
-      'its machine stands still': () => freeze(process, server?.process),
+      'its server hangs': () => freeze(server?.process),
+      'its agent hangs': () => freeze(process),
+      'its machine hangs': () => freeze(process, server?.process),
       'it does not reach the others': () => cut(...pairsOf(agent.number)),
       'it does not reach one of them': () => cut(random.pick(pairsOf(agent.number))),
       'it does not reach the lease': () => unreach(agent.number),
