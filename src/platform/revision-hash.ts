@@ -9,6 +9,7 @@ import { getsDatabaseParts } from '../app/database-variables.ts';
 import type { Service } from '../app/model.ts';
 import { defined } from '../base/defined.ts';
 import { shortDigest } from '../base/digest.ts';
+import { VARIABLES_ORDER, withSortedKeys } from './key-order.ts';
 
 type ServiceKey = keyof Service | `stateful.${keyof NonNullable<Service['stateful']>}`;
 
@@ -87,7 +88,16 @@ export function kubernetesRevisionHash(
     ...others
   } = hashedKeys(service, 'kubernetes');
   const optOut = getsDatabaseParts(service) ? [] : ['databaseVariables: url'];
-  const layout = [image, environment, health, resources, stateful, stop, externalState, ...optOut];
+  const layout = [
+    image,
+    withSortedKeys(environment, VARIABLES_ORDER),
+    withSortedKeys(health, { '': 'ready start live timeout headers check', check: 'kind' }),
+    withSortedKeys(resources, { '': 'cpu memory limits' }),
+    withSortedKeys(stateful),
+    stop,
+    externalState,
+    ...optOut,
+  ];
   return shortDigest(JSON.stringify(isEmpty(others) ? layout : [...layout, withSortedKeys(others)]));
 }
 
@@ -104,7 +114,7 @@ export function machineRevisionHash(
   const others = stateful === undefined || isEmpty(stateful) ? rest : { ...rest, stateful };
   const layout = {
     run,
-    env: sortedEntries(environment),
+    env: Object.entries(environment).toSorted(([a], [b]) => (a < b ? -1 : 1)),
     restarts,
     contract,
     stateful: stateful !== undefined,
@@ -128,15 +138,4 @@ function hashedKeys(service: Service, platform: keyof KeysByPlatform): Partial<S
 
 function isEmpty(group: object): boolean {
   return Object.keys(group).length === 0;
-}
-
-function sortedEntries(group: object): [string, unknown][] {
-  return Object.entries(group).toSorted(([a], [b]) => (a < b ? -1 : 1));
-}
-
-/** Reordering the keys of a map in the file must not restart anything. */
-function withSortedKeys(value: unknown): unknown {
-  if (typeof value !== 'object' || value === null) return value;
-  if (Array.isArray(value)) return value.map(withSortedKeys);
-  return Object.fromEntries(sortedEntries(value).map(([key, inner]) => [key, withSortedKeys(inner)]));
 }

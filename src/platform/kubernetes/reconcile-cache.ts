@@ -17,7 +17,7 @@ import {
   type RenderContext,
 } from './objects/application-objects.ts';
 import type { Manifest, DesiredObject } from './objects/manifest.ts';
-import { withHashAnnotation, type ClusterResolvedApp } from './objects/resolved-app.ts';
+import { withHashAnnotation, type ClusterResolvedApp, appliedHash } from './objects/resolved-app.ts';
 import { routingStructure } from './objects/routing-structure.ts';
 import { driftOf } from './observe/drift.ts';
 
@@ -98,7 +98,8 @@ export class ReconcileCache {
   drift(wanted: DesiredObject, live: KubeObject): string | undefined {
     const known = this.#compared.get(wanted);
     if (known?.live === live) return known.drift;
-    const marked = known?.marked ?? withHashAnnotation(wanted).manifest;
+    const isSameHash = known !== undefined && appliedHash(known.live) === appliedHash(live);
+    const marked = isSameHash ? known.marked : withHashAnnotation(wanted, live).manifest;
     const drift = driftOf(marked, live);
     this.#compared.set(wanted, { marked, live, drift });
     return drift;

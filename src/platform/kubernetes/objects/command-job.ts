@@ -4,7 +4,9 @@
  */
 import type { App, Service } from '../../../app/model.ts';
 import { defined } from '../../../base/defined.ts';
-import { digest, manifest, type ManifestMeta, type Manifest } from './manifest.ts';
+import { shortDigest } from '../../../base/digest.ts';
+import { PLACEMENT_ORDER, VARIABLES_ORDER, withSortedKeys, type KeyOrder } from '../../key-order.ts';
+import { manifest, type ManifestMeta, type Manifest } from './manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from './names.ts';
 import { jobSpec, onePodAtATime } from './pod.ts';
 import { seconds } from './container-settings.ts';
@@ -24,6 +26,13 @@ export function migrationCommand({ migrations, services }: App): MigrationJobCom
   return { run, service };
 }
 
+/** The hash names the Job, so another order would run the command again. */
+const INPUTS_ORDER: KeyOrder = {
+  '': 'workingDir user runAsRoot envFrom files volumes',
+  user: 'uid',
+  'files.*': 'kind secret configMap',
+};
+
 /**
  * Returns the hash that stands in for a migration set. Holdfast cannot know what the command will do, so the hash
  * covers the command and its inputs.
@@ -32,11 +41,17 @@ export function commandSetOf(app: App, { run, service }: MigrationJobCommand): s
   // A Job that has timed out is not restarted, so changing the timeout must create a new Job.
   const limit = app.migrations?.timeout === undefined ? [] : [app.migrations.timeout];
   const { workingDir, user, runAsRoot, envFrom, files, volumes, placement } = service;
-  const settings = Object.entries(
-    defined({ workingDir, user, runAsRoot, envFrom, files, volumes, placement }),
+  const inputs = withSortedKeys(
+    defined({ workingDir, user, runAsRoot, envFrom, files, volumes }),
+    INPUTS_ORDER,
   );
-  const environment = containerEnvironment(app, asMigrator(service));
-  return digest([run, service.image, environment, app.database?.topology, ...limit, ...settings]);
+  const settings = Object.entries(
+    defined({ ...inputs, placement: withSortedKeys(placement, PLACEMENT_ORDER) }),
+  );
+  const environment = withSortedKeys(containerEnvironment(app, asMigrator(service)), VARIABLES_ORDER);
+  return shortDigest(
+    JSON.stringify([run, service.image, environment, app.database?.topology, ...limit, ...settings]),
+  );
 }
 
 /**

@@ -1,6 +1,7 @@
 /** The additions that a database with several servers needs compared with a single server. Pure. */
 import type { StatefulSetSpec } from 'kubernetes-types/apps/v1.js';
 import type { Affinity, Container, ContainerPort, EnvVar, PodSpec } from 'kubernetes-types/core/v1.js';
+import { PLACEMENT_ORDER, type KeyOrder } from '../../key-order.ts';
 import type { App, Placement } from '../../../app/model.ts';
 import { hasSeveralServers, isMultiPrimary } from '../../../app/several-servers.ts';
 import type { MemberSettings } from '../../../database/cluster/member-settings.ts';
@@ -45,16 +46,49 @@ export function memberSettings(app: App): MemberSettings[] {
   }));
 }
 
+const PROBE_ORDER = 'httpGet periodSeconds timeoutSeconds';
+const PREFERRED = 'affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution';
+
+/** The annotation is in the pod template, so another order would restart the servers. */
+const SERVER_ORDER: KeyOrder = {
+  ...PLACEMENT_ORDER,
+  '': `automountServiceAccountToken enableServiceLinks imagePullSecrets terminationGracePeriodSeconds tolerations nodeSelector
+    priorityClassName securityContext containers volumes serviceAccountName affinity podLabels`,
+  securityContext: 'runAsNonRoot seccompProfile',
+  containers:
+    'name image imagePullPolicy args env ports resources startupProbe readinessProbe livenessProbe volumeMounts',
+  'containers.ports': 'name',
+  'containers.resources': 'requests',
+  'containers.startupProbe': PROBE_ORDER,
+  'containers.readinessProbe': PROBE_ORDER,
+  'containers.livenessProbe': PROBE_ORDER,
+  'containers.volumeMounts': 'name',
+  'containers.securityContext':
+    'allowPrivilegeEscalation capabilities readOnlyRootFilesystem runAsNonRoot runAsUser',
+  volumes: 'name',
+  affinity: 'podAntiAffinity',
+};
+
+/** The order of `preferSeparateNodes`. The user's own anti-affinity was hashed with sorted keys. */
+const OWN_AFFINITY_ORDER: KeyOrder = {
+  [PREFERRED]: 'weight',
+  [`${PREFERRED}.podAffinityTerm`]: 'topologyKey',
+};
+
 /** Returns the annotation by which the controller recognizes a pod that differs only in its list of members. */
 export function serverAnnotation(
   pod: PodSpec,
-  { podLabels, podAnnotations }: Placement = {},
+  { podLabels, podAnnotations, affinity }: Placement = {},
 ): Record<string, string> {
   const containers = pod.containers.map((container) => ({
     ...container,
     env: container.env?.filter(({ name }) => name !== MEMBERS_VARIABLE),
   }));
-  return { [ANNOTATIONS.server]: digest({ ...pod, containers, podLabels, podAnnotations }) };
+  const order = {
+    ...SERVER_ORDER,
+    ...(affinity?.['podAntiAffinity'] === undefined ? OWN_AFFINITY_ORDER : {}),
+  };
+  return { [ANNOTATIONS.server]: digest({ ...pod, containers, podLabels, podAnnotations }, order) };
 }
 
 /** Returns undefined for a single server. */

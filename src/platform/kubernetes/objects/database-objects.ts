@@ -205,7 +205,6 @@ function databasePod(
     ],
     ...members?.pod,
     placement: database.placement ?? {},
-    trailingKeys: ['serviceAccountName', 'affinity'],
   });
 }
 

@@ -13,6 +13,7 @@ import type { Ingress, NetworkPolicy } from 'kubernetes-types/networking/v1.js';
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.js';
 import type { PolicyRule, Role, RoleBinding } from 'kubernetes-types/rbac/v1.js';
 import { shortDigest } from '../../../base/digest.ts';
+import { withSortedKeys, type KeyOrder } from '../../key-order.ts';
 import type { HttpRoute } from '../../../kube/http-route.ts';
 import type { KubeObject, OwnerReference } from '../../../kube/kube-object.ts';
 
@@ -112,9 +113,9 @@ export function disruptionBudget(
   });
 }
 
-/** Returns a short digest of a value's JSON, which depends on the order of keys. */
-export function digest(value: unknown): string {
-  return shortDigest(JSON.stringify(value));
+/** Returns a short digest of a value, whatever the order of its keys. */
+export function digest(value: unknown, order?: KeyOrder): string {
+  return shortDigest(JSON.stringify(withSortedKeys(value, order)));
 }
 
 /** Returns an owner reference to this object, which makes Kubernetes delete the dependents with it. */

@@ -29,11 +29,6 @@ export interface PodOptions extends PodFields {
   readonly volumeOwner?: { readonly fsGroup: number; readonly fsGroupChangePolicy?: 'OnRootMismatch' };
   /** How long the pod stays on an unreachable node after Kubernetes has noticed, in seconds. `cluster-default` adds no toleration. */
   readonly deadNodeSeconds?: number | 'cluster-default';
-  /**
-   * Fields that are written last, in this order. The hash annotations cover the order of keys, so a pod that earlier releases
-   * wrote in another order must keep it. A new kind of pod does not need this.
-   */
-  readonly trailingKeys?: readonly (keyof PodSpec)[];
 }
 
 const DEAD_NODE_SECONDS = 5;
@@ -52,18 +47,15 @@ export function podSpec(app: App, options: PodOptions): PodSpec {
   const {
     volumeOwner,
     deadNodeSeconds = DEAD_NODE_SECONDS,
-    trailingKeys = [],
     hasLowPort,
     placement = app.placement,
     ...fields
   } = options;
-  const { tolerations = [], initContainers, containers, volumes, ...others } = placed(fields, placement);
+  const { tolerations = [], containers, ...others } = placed(fields, placement);
   const spec: PodSpec = {
-    ...defined({ restartPolicy: others.restartPolicy, serviceAccountName: others.serviceAccountName }),
     automountServiceAccountToken: others.serviceAccountName !== undefined,
     enableServiceLinks: false,
     imagePullSecrets: app.imagePullSecrets.map((name) => ({ name })),
-    ...defined({ terminationGracePeriodSeconds: others.terminationGracePeriodSeconds }),
     tolerations: [...deadNodeTolerations(deadNodeSeconds, tolerations), ...tolerations],
     ...defined(others),
     securityContext: {
@@ -72,14 +64,9 @@ export function podSpec(app: App, options: PodOptions): PodSpec {
       ...volumeOwner,
       ...(hasLowPort === true ? { sysctls: [UNPRIVILEGED_PORTS] } : {}),
     },
-    ...defined({ initContainers }),
     containers,
-    ...defined({ volumes }),
   };
-  const position = (key: string): number => trailingKeys.indexOf(key as keyof PodSpec);
-  const entries = Object.entries(spec)
-    .filter(([, value]) => !Array.isArray(value) || value.length > 0)
-    .toSorted(([a], [b]) => position(a) - position(b));
+  const entries = Object.entries(spec).filter(([, value]) => !Array.isArray(value) || value.length > 0);
   return Object.fromEntries(entries) as unknown as PodSpec;
 }
 

@@ -1,6 +1,8 @@
 /**
  * A resolved application on Kubernetes, and the choice between the objects of the desired and the active spec. Pure.
  */
+import { shortDigest } from '../../../base/digest.ts';
+import type { KubeObject } from '../../../kube/kube-object.ts';
 import type { ResolvedApp } from '../../platform.ts';
 import { digest, type DesiredObject } from './manifest.ts';
 import { ANNOTATIONS } from './names.ts';
@@ -11,7 +13,7 @@ export interface ClusterResolvedApp extends ResolvedApp {
 }
 
 export function desiredObjects(wanted: ClusterResolvedApp, inForce: ClusterResolvedApp): DesiredObject[] {
-  return effectiveObjects(wanted, inForce).map(withHashAnnotation);
+  return effectiveObjects(wanted, inForce).map((object) => withHashAnnotation(object));
 }
 
 /** Returns one desired object, without the cost of hashing all of them. */
@@ -84,11 +86,20 @@ function dataOf({ manifest }: DesiredObject): Readonly<Record<string, unknown>> 
 /**
  * Adds the hash annotation. Only this reveals a removed field, because the comparison with the live object ignores
  * extra fields.
+ *
+ * @param live keeps its annotation if an earlier release, whose hash covered the order of keys, wrote it for the same manifest.
+ * Applying the object again would let admission change its pods.
  */
-export function withHashAnnotation(object: DesiredObject): DesiredObject {
+export function withHashAnnotation(object: DesiredObject, live?: KubeObject): DesiredObject {
   const { manifest } = object;
   // A digest of a Secret's values would show everyone who can read annotations that a value has changed.
-  const mark = digest(manifest.kind === 'Secret' ? Object.keys(dataOf(object)).toSorted() : manifest);
-  const annotations = { ...manifest.metadata.annotations, [ANNOTATIONS.applied]: mark };
+  const hashed = manifest.kind === 'Secret' ? Object.keys(dataOf(object)).toSorted() : manifest;
+  const applied = live && appliedHash(live);
+  const hash = applied === shortDigest(JSON.stringify(hashed)) ? applied : digest(hashed);
+  const annotations = { ...manifest.metadata.annotations, [ANNOTATIONS.applied]: hash };
   return { ...object, manifest: { ...manifest, metadata: { ...manifest.metadata, annotations } } };
+}
+
+export function appliedHash({ metadata }: KubeObject): string | undefined {
+  return metadata.annotations?.[ANNOTATIONS.applied];
 }

@@ -2,6 +2,7 @@
 import type { DeploymentStrategy } from 'kubernetes-types/apps/v1.js';
 import type { MetricSpec } from 'kubernetes-types/autoscaling/v2.js';
 import type { PodTemplateSpec } from 'kubernetes-types/core/v1.js';
+import { withSortedKeys } from '../../key-order.ts';
 import { isRouted } from '../../../app/listening-services.ts';
 import type { Service } from '../../../app/model.ts';
 import { portsOf } from '../../../app/service-variables.ts';
@@ -134,7 +135,7 @@ function workload(input: ServiceInput): Manifest {
   const name = namesOf(app.name).service(service.name);
   const selector = { matchLabels: selectorOf(app.name, service.name, service.name) };
   const hash = revisionHashOf(input);
-  const template = input.kept ?? instancePod(input, hash);
+  const template = input.kept ?? withSortedKeys(instancePod(input, hash));
   const about = {
     ...aboutOf(input),
     annotations: { [ANNOTATIONS.template]: hash, [ANNOTATIONS.pod]: JSON.stringify(template) },

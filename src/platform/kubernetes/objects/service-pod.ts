@@ -57,13 +57,6 @@ export function instancePod(input: InstancePodInput, revisionHash: string): PodT
       initContainers: injected.initContainers,
       containers: [instanceContainer(input, volumeMounts)],
       volumes: [...injected.volumes, ...volumes],
-      trailingKeys: [
-        'imagePullSecrets',
-        'topologySpreadConstraints',
-        'initContainers',
-        'containers',
-        'volumes',
-      ],
     }),
   };
   return patchedPod(pod, service.podPatch);

@@ -1,6 +1,7 @@
 /** The user's own Secrets and ConfigMaps that a service refers to. Pure. */
 import type { Service, ValueSource } from '../../../app/model.ts';
 import { shortDigest } from '../../../base/digest.ts';
+import { withSortedKeys } from '../../key-order.ts';
 import type { KubeObject } from '../../../kube/kube-object.ts';
 
 export interface UserObjectRef {
@@ -33,14 +34,16 @@ function refOf(source: ValueSource): UserObjectRef[] {
 
 function contentOf({ kind, name, key }: UserObjectRef, find: FindUserObject): unknown {
   const object = find(kind, name);
-  const all = { ...object?.data, ...object?.binaryData };
+  const all = { ...withSortedKeys(object?.data), ...withSortedKeys(object?.binaryData) };
   return object && (key === undefined ? all : all[key]);
 }
 
 /** Returns a digest of each content, so that a change replaces the instances. */
 export function userObjectDigests(service: Service, find: FindUserObject): string[] {
   return userObjectsOf(service)
-    .map((ref) => shortDigest(JSON.stringify([ref, contentOf(ref, find)])))
+    .map((ref) =>
+      shortDigest(JSON.stringify([withSortedKeys(ref, { '': 'kind name' }), contentOf(ref, find)])),
+    )
     .toSorted();
 }
 

@@ -49,7 +49,7 @@ function neededJobs(input: PreflightInput, owner?: ManifestMeta['owner']): Neede
   const server = databasePreflightJob({ ...wanted.app, database }, change, about);
   if (live === undefined) return { server };
   // Drift is checked last, because it is the slowest check. Admission may have changed the live image or requests.
-  const isAsApplied = (): boolean => driftOf(withHashAnnotation(set).manifest, live) === undefined;
+  const isAsApplied = (): boolean => driftOf(withHashAnnotation(set, live).manifest, live) === undefined;
   const sets = { wanted: set.manifest, live, lease: leaseOf(view, input) };
   return {
     server: server && (change.hasNewSettings || !isAsApplied()) ? server : undefined,
