@@ -7,7 +7,7 @@ import { StepRefused, type ResolvedApp } from '../platform/platform.ts';
 import type { ClusterStep, ReleaseStep } from '../platform/step.ts';
 import { conditionsOf } from './conditions.ts';
 import { LoadScaling } from './load-scaling.ts';
-import { reconcile, type ReconcileResult } from './reconcile.ts';
+import { reconcile, type ReconcileResult, type ReconcileInput } from './reconcile.ts';
 
 const APP = parseApp(
   'name: shop\nservices:\n  web: { image: web:1 }\n  pay: { image: pay:1 }\nroutes: { /: web }\n',
@@ -35,9 +35,29 @@ test('what was carried out before a round was overtaken is told all the same', a
   assert.deepEqual(done, ['shop-web', 'shop-web']);
 });
 
+test('upkeep comes before the phases, and a denied step skips only the rest of its own part', async () => {
+  const calls: string[] = [];
+  const steps = (['record', 'record', 'volumes'] as const).map((part) => ({ part }));
+  const apply = ({ part }: UpkeepStep): Promise<void> => {
+    calls.push(part);
+    return part === 'record' ? Promise.reject(new StepRefused('exceeded quota')) : Promise.resolve();
+  };
+  const { denied } = await round(() => Promise.resolve(), calls, {
+    upkeep: { steps, apply },
+    warn: (text) => calls.push(text),
+  });
+  assert.deepEqual(calls.slice(0, 4), ['record', 'exceeded quota', 'volumes', 'shop-web']);
+  assert.equal(denied, undefined);
+});
+
 /** @param done gets the names of the objects that were applied */
-function round(apply: (step: ClusterStep) => Promise<void>, done: string[]): Promise<ReconcileResult> {
+function round(
+  apply: (step: ClusterStep) => Promise<void>,
+  done: string[],
+  more: Pick<ReconcileInput<never>, 'upkeep' | 'warn'> = {},
+): Promise<ReconcileResult> {
   return reconcile({
+    ...more,
     scaling: new LoadScaling(),
     platform: {
       prepare,

@@ -14,7 +14,7 @@ import {
   type ControllerStateStore,
 } from '../platform/platform.ts';
 import type { Status } from '../platform/status.ts';
-import { componentOfStep, type ClusterStep, type ReleaseStep } from '../platform/step.ts';
+import { componentOfStep, type ClusterStep, type ReleaseStep, type Upkeep } from '../platform/step.ts';
 import type { OwnerTable } from '../routing/owner-table.ts';
 import type { TableChange } from '../routing/table-history.ts';
 import { scalesByTraffic } from '../scaling/load.ts';
@@ -47,6 +47,9 @@ export interface ReconcileInput<P extends ResolvedApp> {
   readonly store: ControllerStateStore;
   /** The desired version, or the reason why the spec is invalid. */
   readonly wanted: App | UserError;
+  readonly upkeep?: Upkeep;
+  /** Called for a denied upkeep step. */
+  readonly warn?: (text: string) => void;
   /** It is kept between reconciliations. */
   readonly scaling: LoadScaling;
   /** Checked before each step. It is false once this controller no longer leads. */
@@ -83,6 +86,7 @@ export interface ReconcileResult extends HealthFacts {
 /** @throws the platform's error when a step fails; the caller must then reconcile again */
 export async function reconcile<P extends ResolvedApp>(input: ReconcileInput<P>): Promise<ReconcileResult> {
   const { platform, store, scaling } = input;
+  await keepUp(input);
   const settings = await store.load();
   const { desired, ...wrong } = prepared(input, settings);
   const known = { ...wrong, ...defined({ refused: settings.refused }) };
@@ -112,6 +116,23 @@ export async function reconcile<P extends ResolvedApp>(input: ReconcileInput<P>)
       ? {}
       : defined({ stuck: stuckServices(desired, observed), unready: unreadyInstances(desired, observed) })),
   };
+}
+
+/** A quota or policy may deny a step. Its object is then stale, which must not block the rest of the application. */
+async function keepUp({
+  upkeep,
+  mayAct,
+  warn,
+}: Pick<ReconcileInput<ResolvedApp>, 'upkeep' | 'mayAct' | 'warn'>): Promise<void> {
+  if (upkeep === undefined) return;
+  const denied = new Set<string>();
+  for (const step of upkeep.steps) {
+    if (denied.has(step.part) || !mayAct()) continue;
+    const refusal = await refusalOf(upkeep.apply(step));
+    if (refusal === undefined) continue;
+    denied.add(step.part);
+    warn?.(refusal);
+  }
 }
 
 /** The preflight Job finds mistakes in the spec that only a real MariaDB can see. */

@@ -143,6 +143,21 @@ export type ClusterJobStep =
   /** Starts the suspended Job `id`, which `holdfast job run` has created. */
   | { readonly kind: 'start-requested-job'; readonly job: string; readonly id: string };
 
+/**
+ * A write on Kubernetes that says nothing about readiness, such as the database's data record. These steps come before all
+ * others, and are planned even if no spec is usable.
+ */
+export interface UpkeepStep {
+  /** A denied step skips the remaining ones of the same part. */
+  readonly part: 'record' | 'volumes' | 'backup';
+}
+
+export interface Upkeep<S extends UpkeepStep = UpkeepStep> {
+  readonly steps: readonly S[];
+  /** @throws StepRefused */
+  apply(step: S): Promise<void>;
+}
+
 export type MachineStep = SharedStep | ProcessStep | SessionStep | MachineJobStep;
 export type ClusterStep = SharedStep | ObjectStep | SessionStep | ClusterJobStep;
 export type Step = ReleaseStep | MachineStep | ClusterStep;

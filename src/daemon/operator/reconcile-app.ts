@@ -5,10 +5,7 @@ import { conditionsOf } from '../../controller/conditions.ts';
 import type { LoadScaling } from '../../controller/load-scaling.ts';
 import { reconcile, type ReconcileInput, type ReconcileResult } from '../../controller/reconcile.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
-import { KubeApiError } from '../../kube/kube-error.ts';
 import { keyOf } from '../../kube/kube-object.ts';
-import type { ReconcileInputs } from '../../platform/kubernetes/reconcile-inputs.ts';
-import { isDenial } from '../../platform/kubernetes/cluster-platform.ts';
 import type { ClusterSessions } from '../../platform/kubernetes/handoff/cluster-sessions.ts';
 import type { ConfirmedRouters } from '../../platform/kubernetes/routers/confirmed-routers.ts';
 import { roleEvents } from '../../platform/kubernetes/database/role-events.ts';
@@ -52,10 +49,7 @@ export interface ReconcileContext {
   /** Builds the inputs of one reconciliation. */
   readonly parts: (
     object: AppObject,
-  ) => Promise<
-    Omit<ReconcileInput<ClusterResolvedApp>, 'scaling' | 'mayAct' | 'tell' | 'done'> &
-      Pick<ReconcileInputs, 'keepRecord'>
-  >;
+  ) => Promise<Omit<ReconcileInput<ClusterResolvedApp>, 'scaling' | 'mayAct' | 'tell' | 'done'>>;
   readonly agents?: SingleAgents | undefined;
   readonly probes?: PerApp<UnreadyProbes> | undefined;
   readonly primaries?: PerApp<LastPrimary> | undefined;
@@ -91,19 +85,16 @@ export async function reconcileApp(
   }
   // Applying a Helm release changes the App, which triggers another reconciliation.
   if (mayAct() && (await adoptRelease(context.client, object))) return undefined;
-  const { platform, store, wanted, keepRecord } = await context.parts(object);
+  const inputs = await context.parts(object);
   const paused = isPaused(object);
-  const mayChange = (): boolean => !paused && mayAct();
-  if (mayChange()) await keepRecord().catch(unlessDenied((text) => log(key, text, 'warn')));
   const done: PlannedStep[] = [];
   let result: ReconcileResult;
   try {
     result = await reconcile({
-      platform,
-      store,
-      wanted,
+      ...inputs,
       scaling: scaling.of(key),
-      mayAct: mayChange,
+      mayAct: () => !paused && mayAct(),
+      warn: (text) => log(key, text, 'warn'),
       tell: (step) => log(key, `${componentOfStep(step)}: ${describeStep(step)}`),
       done: (step) => done.push(step),
     });
@@ -126,17 +117,6 @@ function forget(key: string, context: ReconcileContext): void {
   const { confirmed, sessions, loadLooks, computed, scaling, agents, probes } = context;
   for (const kept of [confirmed, sessions, loadLooks, computed, scaling, agents, probes]) kept?.forget(key);
   context.primaries?.forget(key);
-}
-
-/**
- * A quota or policy may deny the database record. The record is then stale, which must not block the rest of the
- * application.
- */
-function unlessDenied(log: (text: string) => void): (error: unknown) => void {
-  return (error) => {
-    if (!(error instanceof KubeApiError) || !isDenial(error)) throw error;
-    log(error.message);
-  };
 }
 
 /** Returns the time until instances and routers must be polled for sessions and load, which no watch reports, in ms. */

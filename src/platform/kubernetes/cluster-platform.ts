@@ -79,9 +79,15 @@ export interface ClusterPlatformInput {
 /** Bad Request, Forbidden and Unprocessable Entity, which a retry cannot fix. */
 const DENIALS: ReadonlySet<number> = new Set([400, 403, 422]);
 
-/** A terminating namespace is not a denial of this one step, because no other object could be created there either. */
-export function isDenial(error: KubeApiError): boolean {
-  return DENIALS.has(error.code) && !isNamespaceTerminating(error);
+/** Turns a denial into a StepRefused. A terminating namespace is not one, because no other object could be created there either. */
+export async function asStep(write: Promise<unknown>): Promise<void> {
+  try {
+    await write;
+  } catch (error) {
+    if (!(error instanceof KubeApiError) || !DENIALS.has(error.code) || isNamespaceTerminating(error))
+      throw error;
+    throw new StepRefused(error.message, { cause: error });
+  }
 }
 
 /**
@@ -233,12 +239,11 @@ export class ClusterPlatform {
     inForce: ClusterResolvedApp | undefined,
   ): Promise<void> {
     try {
-      await this.#writes.carryOut(step, wanted, inForce);
+      await asStep(this.#writes.carryOut(step, wanted, inForce));
     } catch (error) {
       if (step.kind === 'apply-object' && step.object === 'HTTPRoute' && isNotFound(error))
         throw new StepRefused(NO_GATEWAY_API, { cause: error });
-      if (!(error instanceof KubeApiError) || !isDenial(error)) throw error;
-      throw new StepRefused(error.message, { cause: error });
+      throw error;
     }
   }
 

@@ -1,22 +1,25 @@
 /** Assembles the platform and the state store for one reconciliation of one App. */
 import { defined } from '../../base/defined.ts';
 import { UserError } from '../../base/errors.ts';
+import { claimOwnerSteps } from './volumes/volume-claims.ts';
+import { agentSteps } from './volumes/plan-agents.ts';
+import { applyUpkeep, type ClusterUpkeepStep } from './upkeep.ts';
 import type { App } from '../../app/model.ts';
 import { tlsSecrets } from '../../app/tls-secrets.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
-import { syncBackupNotes } from './backup/backup-notes.ts';
-import { ClusterPlatform } from './cluster-platform.ts';
+import { backupNoteSteps } from './backup/backup-notes.ts';
+import { ClusterPlatform, asStep } from './cluster-platform.ts';
 import type { ClusterSessions } from './handoff/cluster-sessions.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { ConfirmedRouters } from './routers/confirmed-routers.ts';
-import { hasOwnDatabase, syncDataRecord } from './database/cluster-record.ts';
+import { hasOwnDatabase, recordSteps } from './database/cluster-record.ts';
 import type { SingleAgents } from './database/single-agents.ts';
 import type { DatabaseUpgradeQueue } from './database/upgrade-queue.ts';
 import { ConfigMapStateStore } from './state/config-map-state-store.ts';
 import { ownerOf } from './objects/manifest.ts';
 import type { LoadSampler } from '../../scaling/load-sampler.ts';
-import { databaseServers, namesOf } from './objects/names.ts';
+import { databaseServers, namesOf, ANNOTATIONS } from './objects/names.ts';
 import { issuedSecret } from './objects/router-ingress.ts';
 import { userObjectsOf, type UserObjectRef } from './objects/user-objects.ts';
 import type { PerApp } from './per-app.ts';
@@ -25,14 +28,14 @@ import type { AppObject, ConfigMap, Pod, Secret } from './observe/kinds.ts';
 import type { ReconcileCache } from './reconcile-cache.ts';
 import type { ConnectRouters } from './routers/router-states.ts';
 import type { UnreadyProbes } from './observe/unready-probes.ts';
-import { syncVolumes } from './volumes/sync-volumes.ts';
+import type { Upkeep } from '../step.ts';
 
 export interface ReconcileInputs {
   readonly platform: ClusterPlatform;
   readonly store: ConfigMapStateStore;
   readonly wanted: App | UserError;
-  /** Makes the writes outside the plan: the database's data record, the owners of claims, volume agents, and the backup's notes. */
-  readonly keepRecord: () => Promise<void>;
+  /** The steps for the database's data record, the owners of claims, volume agents, and the backup's notes. */
+  readonly upkeep: Upkeep<ClusterUpkeepStep>;
 }
 
 /** The dependencies that the reconciliations of all Apps share. */
@@ -101,23 +104,28 @@ export async function reconcileInputs(
     agent,
     probes: probes?.of(key),
   });
-  const record = {
+  const known = {
     view,
     object,
     namespace,
     name,
-    memory: defined({ inForce, accepted }),
-    stamp: agent?.stamp,
+    owner: ownerOf(object),
+    images: shared.images,
+    now: shared.now(),
   };
+  const record = { ...known, memory: defined({ inForce, accepted }), stamp: agent?.stamp };
+  const deleteData = object.metadata.annotations?.[ANNOTATIONS.deleteData] === 'true';
+  const upkeep = [
+    ...(hasOwnDatabase(current) ? recordSteps(record) : []),
+    ...claimOwnerSteps(view.of('PersistentVolumeClaim', known), known.owner, deleteData),
+    ...(current === undefined ? [] : agentSteps({ ...known, app: current })),
+    ...backupNoteSteps({ ...known, app: current, accepted }),
+  ];
   return {
     platform,
     store,
     wanted,
-    async keepRecord() {
-      if (hasOwnDatabase(current)) await syncDataRecord(client, record);
-      await syncVolumes(client, { view, object, app: current, images: shared.images, now: shared.now() });
-      await syncBackupNotes(client, { view, namespace, name, app: current, accepted, now: shared.now() });
-    },
+    upkeep: { steps: upkeep, apply: (step) => asStep(applyUpkeep(client, step)) },
   };
 }
 

@@ -1,9 +1,8 @@
-/** What the controller notes in the backup's ConfigMap, outside the plan, because a restore needs it after the evidence is gone. */
+/** What the controller notes in the backup's ConfigMap, because a restore needs it after the evidence is gone. Pure. */
 import type { App } from '../../../app/model.ts';
 import { NOT_ENDED } from '../../../backup/archive/application-state.ts';
 import { defined } from '../../../base/defined.ts';
-import type { KubeClient } from '../../../kube/kube-client.ts';
-import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
+import type { ClusterUpkeepStep } from '../upkeep.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { MIGRATED_KEY, SECRETS_LOST_KEY } from '../objects/backup-objects.ts';
 import { migrationCommand } from '../objects/command-job.ts';
@@ -20,11 +19,11 @@ export interface NotesInput extends AppRef {
   readonly now: number;
 }
 
-/** Call this before the steps of a reconciliation, which generate a missing Secret again. */
-export async function syncBackupNotes(client: KubeClient, input: NotesInput): Promise<void> {
+/** These steps come before the phases, which generate a missing Secret again. */
+export function backupNoteSteps(input: NotesInput): ClusterUpkeepStep[] {
   const { view, namespace, name, app, now } = input;
   const map = view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(name).backup });
-  if (app?.backup === undefined || map === undefined) return;
+  if (app?.backup === undefined || map === undefined) return [];
   const notes = defined({
     [MIGRATED_KEY]: migrationCommand(app) && commandEnd(input),
     [SECRETS_LOST_KEY]: hasLostSecrets(input) && secretsLostAt(map, now) === undefined ? now : undefined,
@@ -32,8 +31,10 @@ export async function syncBackupNotes(client: KubeClient, input: NotesInput): Pr
   const changed = Object.entries(notes)
     .map(([key, value]) => [key, String(value)] as const)
     .filter(([key, text]) => map.data?.[key] !== text);
-  if (changed.length > 0)
-    await client.mergePatch(RESOURCE_TYPES.ConfigMap, map.metadata, { data: Object.fromEntries(changed) });
+  const patch = { data: Object.fromEntries(changed) };
+  return changed.length === 0
+    ? []
+    : [{ kind: 'patch', part: 'backup', object: 'ConfigMap', ref: map.metadata, patch }];
 }
 
 /** Returns when `migrations.run` last ended, or undefined if none of its Jobs is left. */

@@ -1,17 +1,17 @@
 /**
  * Maintains the database's data record (see data-stamp.ts) on Kubernetes, in a ConfigMap that the pods mount and that
- * lives as long as the data. It is updated outside the plan, because an App that receives writes would otherwise become
- * unready once a minute.
+ * lives as long as the data. It is upkeep and not part of a phase, because an App that receives writes would
+ * otherwise become unready once a minute. Pure.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { defined } from '../../../base/defined.ts';
 import type { App } from '../../../app/model.ts';
 import { valueAt } from '../../../base/raw-value.ts';
+import type { ClusterUpkeepStep } from '../upkeep.ts';
 import { parseStamp, type DataStamp } from '../../../database/data-stamp.ts';
 import { advanced, EXISTED, nextStamp, stampOfLease } from '../../../database/server/data-record.ts';
 import type { ControllerState } from '../../platform.ts';
-import type { KubeClient } from '../../../kube/kube-client.ts';
-import { RESOURCE_TYPES, versionOf, type KubeObject } from '../../../kube/kube-object.ts';
+import { versionOf, type KubeObject } from '../../../kube/kube-object.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { RECORD_KEY } from '../objects/database-objects.ts';
 import { manifest, ownerOf, type Manifest } from '../objects/manifest.ts';
@@ -27,24 +27,28 @@ export interface RecordInput extends AppRef {
   readonly stamp: DataStamp | undefined;
 }
 
-/**
- * Call this before the steps of a reconciliation, so that the record exists before any pod.
- * @throws KubeApiError
- */
-export async function syncDataRecord(client: KubeClient, input: RecordInput): Promise<void> {
+/** These steps come before the phases, so that the record exists before any pod. */
+export function recordSteps(input: RecordInput): ClusterUpkeepStep[] {
   const { view, namespace, name } = input;
+  const steps: ClusterUpkeepStep[] = [];
   const lease = view.get('ConfigMap', { namespace, name: namesOf(name).database });
   if (lease !== undefined && (leaseOf(view, input)?.epoch ?? 0) > 0 && isDataRemoved(input))
-    await client.remove(RESOURCE_TYPES.ConfigMap, lease.metadata, versionOf(lease));
+    steps.push({
+      kind: 'delete',
+      part: 'record',
+      object: 'ConfigMap',
+      ref: lease.metadata,
+      precondition: versionOf(lease),
+    });
   const next = recordChange(input);
-  if (next === undefined) return;
-  if (next.metadata.resourceVersion === undefined) await client.create(next);
-  else await client.replace(next);
+  if (next === undefined) return steps;
+  const kind = next.metadata.resourceVersion === undefined ? 'create' : 'replace';
+  return [...steps, { kind, part: 'record', manifest: next }];
 }
 
 /**
  * Returns the ConfigMap to write, or undefined if it is up to date. A record of `null` tells the agent that the
- * database is new. Pure.
+ * database is new.
  */
 export function recordChange(input: RecordInput): Manifest | undefined {
   const { object, namespace, name } = input;

@@ -1,4 +1,5 @@
 /** Decides which volume agents exist, and what the backup pod is told about them. Pure. */
+import type { ClusterUpkeepStep } from '../upkeep.ts';
 import type { App } from '../../../app/model.ts';
 import { findVolume, volumeId } from '../../../backup/volumes/files/volume-files.ts';
 import type { OwnerReference } from '../../../kube/kube-object.ts';
@@ -22,6 +23,7 @@ import {
   type AgentRequest,
   type VolumeResponse,
   type VolumeResponses,
+  RESPONSES_KEY,
 } from './agent-protocol.ts';
 import { claimManifest, claimName, SHARED, volumeClaims } from './volume-claims.ts';
 
@@ -56,6 +58,26 @@ export function stoppedServices(view: ClusterView, ref: AppRef, now: number): st
   return requestsIn(backupMap(view, ref)?.data, now).flatMap(([, request]) =>
     request?.purpose === 'stop' ? request.services : [],
   );
+}
+
+/** Removes agents first, because a new one may need their volume. */
+export function agentSteps(input: AgentsInput): ClusterUpkeepStep[] {
+  const { create: all, remove, expired, responses } = planAgents(input);
+  const steps = remove.map(({ metadata: ref }): ClusterUpkeepStep => ({
+    kind: 'delete',
+    part: 'volumes',
+    object: 'Job',
+    ref,
+  }));
+  const map = backupMap(input.view, input);
+  if (map === undefined || input.app.volumes === undefined) return steps;
+  const create = [...all].filter(([, objects]) => objects.length > 0);
+  const published = map.data?.[RESPONSES_KEY];
+  if (create.length + expired.length === 0 && published === JSON.stringify(responses)) return steps;
+  return [
+    ...steps,
+    { kind: 'serve-volumes', part: 'volumes', ref: map.metadata, create, expired, responses, published },
+  ];
 }
 
 export function planAgents(input: AgentsInput): AgentsPlan {

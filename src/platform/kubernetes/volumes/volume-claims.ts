@@ -2,7 +2,8 @@
 import type { App, Volume } from '../../../app/model.ts';
 import { isUsedByMany } from '../../../app/volumes.ts';
 import { defined } from '../../../base/defined.ts';
-import type { OwnerReference } from '../../../kube/kube-object.ts';
+import type { ClusterUpkeepStep } from '../upkeep.ts';
+import { versionOf, type OwnerReference } from '../../../kube/kube-object.ts';
 import { binarySize } from '../objects/container-settings.ts';
 import { manifest, type DesiredObject, type Manifest } from '../objects/manifest.ts';
 import { labelsOf, namesOf, SERVICE_LABEL } from '../objects/names.ts';
@@ -83,4 +84,18 @@ export function changedOwners(
   const isOwned = others.length < ownerReferences.length;
   if (!isVolume || isOwned === deleteData) return undefined;
   return deleteData ? [...others, { ...app, controller: false, blockOwnerDeletion: false }] : others;
+}
+
+/** Makes the App own the claims that are to be deleted with it, and no others. */
+export function claimOwnerSteps(
+  claims: readonly PersistentVolumeClaim[],
+  owner: OwnerReference,
+  deleteData: boolean,
+): ClusterUpkeepStep[] {
+  return claims.flatMap((claim): ClusterUpkeepStep | [] => {
+    const ownerReferences = changedOwners(claim, owner, deleteData);
+    if (ownerReferences === undefined) return [];
+    const patch = { metadata: { ...versionOf(claim), ownerReferences } };
+    return { kind: 'patch', part: 'volumes', object: 'PersistentVolumeClaim', ref: claim.metadata, patch };
+  });
 }
