@@ -4,7 +4,7 @@ import type { App } from '../app/model.ts';
 import { parseApp } from '../app/parse.ts';
 import type { ObjectObservation, Observation } from '../platform/observation.ts';
 import { StepRefused, type ResolvedApp } from '../platform/platform.ts';
-import type { ClusterStep, ReleaseStep } from '../platform/step.ts';
+import type { ClusterStep, ReleaseStep, UpkeepStep } from '../platform/step.ts';
 import { conditionsOf } from './conditions.ts';
 import { LoadScaling } from './load-scaling.ts';
 import { reconcile, type ReconcileResult, type ReconcileInput } from './reconcile.ts';

@@ -79,7 +79,7 @@ export function isForbidden(error: unknown): error is KubeApiError {
 }
 
 /** The namespace is terminating, so nothing can be created in it. */
-export function isNamespaceTerminating(error: unknown): error is KubeApiError {
+export function isNamespaceTerminating(error: unknown): boolean {
   const causes = isForbidden(error) ? error.details?.causes : undefined;
   return causes?.some(({ reason }) => reason === 'NamespaceTerminating') ?? false;
 }

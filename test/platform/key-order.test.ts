@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PodSpec } from 'kubernetes-types/core/v1.js';
 import { appFromData } from '../../src/app/parse.ts';
 import { valueAt } from '../../src/base/raw-value.ts';

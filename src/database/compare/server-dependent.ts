@@ -95,12 +95,16 @@ function dependenceOf(
     };
   const why = start.startsWith('ALTER') ? whyOfClauses(splitAtCommas(rest), isGalera) : undefined;
   if (why) return { table, ...why };
-  // Galera members of MariaDB 11.8 have been seen to ignore this setting of a SET STATEMENT.
-  const hasOldMode = isGalera && /\bOLD_MODE\b/.test(keysOf(statement.slice(0, -terms.length)));
-  const setting = unsentSetting(terms, [...changedSettings, ...(hasOldMode ? ['old_mode'] : [])], isGalera);
+  const ignored = ignoredByMembers(statement.slice(0, -terms.length), isGalera);
+  const setting = unsentSetting(terms, [...changedSettings, ...ignored], isGalera);
   return setting === undefined
     ? undefined
     : { table, cause: 'setting', reason: `the session's ${setting} is not sent with the statement` };
+}
+
+/** Galera members of MariaDB 11.8 can ignore the `old_mode` of a SET STATEMENT. */
+function ignoredByMembers(prefix: readonly Term[], isGalera: boolean): string[] {
+  return isGalera && prefix.some(({ key }) => key === 'OLD_MODE') ? ['old_mode'] : [];
 }
 
 function takeTable(terms: readonly Term[]): Pick<ServerDependence, 'table'> & { rest: readonly Term[] } {
