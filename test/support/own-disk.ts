@@ -53,9 +53,10 @@ export class OwnDisk implements AsyncDisposable {
     execFileSync('perl', ['-e', SHUT_DOWN, this.folder]);
   }
 
-  /** Remounts the disk as after a reboot. No file on it may be open. */
+  /** Remounts the disk as after a reboot. It waits for killed processes to close their files. */
   startAgain(): void {
-    execFileSync('umount', [this.folder]);
+    const script = 'for _ in $(seq 300); do umount "$0" 2>/dev/null && exit; sleep 0.1; done; umount "$0"';
+    execFileSync('sh', ['-c', script, this.folder]);
     this.#mount();
   }
 
