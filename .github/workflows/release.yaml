@@ -60,11 +60,18 @@ jobs:
       volumes: [/var/cache/tests, /run/holdfast-cluster]
       env:
         XDG_CACHE_HOME: /var/cache/tests
+        HOLDFAST_NO_SKIPS: '1'
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: npm test
+          # The upgrade tests check out earlier releases.
+          fetch-depth: 0
+      - name: Test
+        run: |
+          # The checkout belongs to another user than the container's.
+          git config --global --add safe.directory "$PWD"
+          npm test
       - name: Pack
         run: |
           # npm's provenance must match the repository that the package names.
@@ -76,8 +83,14 @@ jobs:
           path: '*.tgz'
           if-no-files-found: error
 
+  gate:
+    needs: check
+    permissions:
+      contents: read
+    uses: ./.github/workflows/gate.yaml
+
   images-and-charts:
-    needs: test
+    needs: [test, gate]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     permissions:

@@ -1,4 +1,4 @@
-/** Checks the release workflow with actionlint, and runs those of its steps that need neither GitHub nor a registry. */
+/** Checks the workflows with actionlint, and runs those of their steps that need neither GitHub nor a registry. */
 import assert from 'node:assert/strict';
 import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -9,18 +9,21 @@ import { parse } from 'yaml';
 import { version } from '../../src/base/own-build.ts';
 import { repository } from '../cluster/run-script.ts';
 import { cachedProgram } from '../cluster/programs.ts';
+import { PARTS } from '../runner/gate/parts.ts';
 import { helm, program } from './helm.ts';
 
 interface Job {
-  readonly needs?: string;
+  readonly needs?: string | string[];
   readonly permissions: Readonly<Record<string, string>>;
-  readonly steps: readonly { readonly id?: string; readonly run?: string }[];
+  readonly steps?: readonly { readonly id?: string; readonly run?: string; readonly with?: object }[];
 }
 
 const TIMEOUT_MS = 60_000;
 const REGISTRY = 'registry.example:5000/team';
 const text = readFileSync(join(repository, '.github/workflows/release.yaml'), 'utf8');
 const workflow = parse(text) as { permissions: object; jobs: Record<string, Job> };
+const gateText = readFileSync(join(repository, '.github/workflows/gate.yaml'), 'utf8');
+const gate = parse(gateText) as typeof workflow;
 const actionlint = await cachedProgram('actionlint');
 
 /** The optional linters are off, so that the result does not depend on what is installed. */
@@ -41,8 +44,8 @@ function checkout(t: TestContext): string {
 
 /** Runs a step with the options that GitHub gives to bash. */
 function runStep(id: string, cwd: string, env: Record<string, string> = {}): SpawnSyncReturns<string> {
-  const step = Object.values(workflow.jobs)
-    .flatMap(({ steps }) => steps)
+  const step = Object.values({ ...workflow.jobs, ...gate.jobs })
+    .flatMap(({ steps = [] }) => steps)
     .find((one) => one.id === id);
   assert.ok(step?.run !== undefined, `no step ${id}`);
   return spawnSync('bash', ['--noprofile', '--norc', '-eo', 'pipefail', '-c', step.run], {
@@ -53,14 +56,23 @@ function runStep(id: string, cwd: string, env: Record<string, string> = {}): Spa
   });
 }
 
-test('actionlint accepts the workflow', () => {
-  const { status, stdout, stderr } = lint(text);
-  assert.equal(status, 0, stdout + stderr);
+test('actionlint accepts the workflows', () => {
+  for (const { status, stdout, stderr } of [text, gateText].map(lint))
+    assert.equal(status, 0, stdout + stderr);
 });
 
-test('actionlint catches broken variants of it', () => {
+test('the jobs that test have the whole history, and the gate has a job for each part', (t) => {
+  for (const job of [workflow.jobs['test'], gate.jobs['part']])
+    assert.partialDeepStrictEqual(job?.steps?.[0]?.with, { 'fetch-depth': 0 });
+  const HOME = checkout(t);
+  const { status, stderr } = runStep('parts', repository, { HOME, GITHUB_OUTPUT: join(HOME, 'output') });
+  assert.equal(status, 0, stderr);
+  assert.equal(readFileSync(join(HOME, 'output'), 'utf8'), `names=${JSON.stringify(Object.keys(PARTS))}\n`);
+});
+
+test('actionlint catches broken variants', () => {
   for (const [from, to, finding] of [
-    ['needs: test', 'needs: tests', /"tests" which does not exist/],
+    ['needs: [test,', 'needs: [tests,', /"tests" which does not exist/],
     ['packages: write', 'package: write', /unknown permission scope "package"/],
     ['github.token', 'github.tokn', /"tokn" is not defined/],
     ['persist-credentials:', 'persist-credential:', /input "persist-credential" is not defined/],
@@ -78,7 +90,8 @@ test('only the jobs that publish may write, and they follow the check and the te
     [
       ['check', undefined, { contents: 'read' }],
       ['test', 'check', { contents: 'read' }],
-      ['images-and-charts', 'test', { contents: 'read', packages: 'write' }],
+      ['gate', 'check', { contents: 'read' }],
+      ['images-and-charts', ['test', 'gate'], { contents: 'read', packages: 'write' }],
       ['npm', 'images-and-charts', { 'id-token': 'write' }],
     ],
   );

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { countsIn, summary, type Outcome } from './outcome.ts';
+import { countsIn, summary, withoutSkips, type Outcome } from './outcome.ts';
 
 const closing = (tests: number, failed: number): string =>
   `ℹ tests ${tests}\nℹ suites 0\nℹ pass ${tests - failed}\nℹ fail ${failed}\nℹ cancelled 0\nℹ skipped 0\nℹ todo 0\n`;
@@ -57,4 +57,11 @@ test('the linter counts as no test when it finds nothing, and as a failure when 
   const linter: Outcome = { ...green, name: 'lint', text: 'Found 0 warnings' };
   assert.match(summary([green, linter], 3), /ℹ tests 3\n(.*\n)*ℹ fail 0\n/);
   assert.match(summary([green, { ...linter, isGreen: false }], 3), /ℹ fail 1\n/);
+});
+
+test('where nothing may be skipped, a skipped test is a failure that names it', () => {
+  const skipping = { ...green, text: `﹣ upgrades (1ms) # no history\n${green.text}` };
+  assert.equal(withoutSkips(green), green);
+  assert.equal(withoutSkips(skipping).isGreen, false);
+  assert.match(summary([withoutSkips(skipping)], 1), /No test may be skipped here:\n {2}upgrades/);
 });
