@@ -15,7 +15,13 @@ export const FEATURES = {
   upgrade: [true, false],
 } as const;
 
-export type Application = { readonly [Name in keyof typeof FEATURES]: (typeof FEATURES)[Name][number] };
+type Features = { readonly [Name in keyof typeof FEATURES]: (typeof FEATURES)[Name][number] };
+
+export interface Application extends Features {
+  /** Without these, it runs on a machine. */
+  readonly platform?: 'deploy' | 'helm';
+  readonly source?: 'build' | 'image';
+}
 
 /** Each pair of values of two features is in one of these. A digit is the index of a value, in the order of `FEATURES`. */
 export const APPLICATIONS: readonly Application[] = [
@@ -27,7 +33,18 @@ export const APPLICATIONS: readonly Application[] = [
   '1111110110',
   '2001101111',
   '2110010000',
-].map((digits) => applicationOf((values, index) => values[Number(digits[index])]));
+].map(fromDigits);
+
+/** A life on a cluster is slow, so these have each feature, and not each pair. Helm cannot build, or upload migration files. */
+export const CLUSTER_APPLICATIONS: readonly Application[] = [
+  { ...fromDigits('1110000001'), platform: 'deploy', source: 'build' },
+  { ...fromDigits('2001110011'), platform: 'deploy', source: 'image' },
+  { ...fromDigits('0110001101'), platform: 'helm', source: 'image' },
+];
+
+function fromDigits(digits: string): Application {
+  return applicationOf((values, index) => values[Number(digits[index])]);
+}
 
 export function randomApplication(random: Random): Application {
   return applicationOf((values) => random.pick(values));
@@ -35,7 +52,7 @@ export function randomApplication(random: Random): Application {
 
 function applicationOf(choose: (values: readonly unknown[], index: number) => unknown): Application {
   const chosen = Object.entries(FEATURES).map(([name, values], index) => [name, choose(values, index)]);
-  return Object.fromEntries(chosen) as Application;
+  return Object.fromEntries(chosen) as Features;
 }
 
 export function nameOf(application: Application): string {
@@ -53,36 +70,125 @@ export interface Release {
   readonly rowFormat: 'dynamic' | 'compact';
 }
 
-export function fileOf(application: Application, release: Release, backup: object): object {
-  const { migrations, volume, job, secrets, settings, handoff, ledger } = application;
-  const env = {
-    VERSION: { value: release.version },
-    ...(migrations === 'command' && { SCHEMA: { value: JSON.stringify(release.schema) } }),
-    ...(secrets && { TOKEN: { generate: 16 }, MAIL: { secret: 'mail', key: 'password' } }),
-  };
-  const web = {
-    run: 'node server.cjs',
-    instances: { min: 2, max: 3 },
-    health: { ready: '/ready', start: '20s' },
-    stateful: { key: { header: 'x-user' }, handoff, drain: handoff ? '1m' : '1s' },
-    env,
-    ...(volume && { volumes: { receipts: { path: '/receipts' } } }),
-  };
+/** The addresses of the S3 server and of a cluster's registry. */
+export interface Surroundings {
+  readonly endpoint: string | undefined;
+  readonly registry?: string;
+}
+
+export function backupLocation({ store }: Application): string {
+  return store === 's3' ? 's3://backups/bank' : '../backups';
+}
+
+export function fileOf(application: Application, release: Release, surroundings: Surroundings): object {
+  const { migrations, job, settings, ledger, upgrade, platform } = application;
+  const rowFormat = { innodb_default_row_format: release.rowFormat, max_connections: 90 };
   return {
     name: 'bank',
-    services: { web },
-    router: { port: 0 },
+    services: { web: serviceOf(application, release, surroundings) },
+    routes: { '/': 'web' },
+    router: routerOf(application),
     database: {
       topology: release.topology,
+      name: 'payments',
       memory: '32Mi',
-      ...(settings && { settings: { innodb_default_row_format: release.rowFormat, max_connections: 90 } }),
+      storage: '1Gi',
+      ...(platform && { ...PLACEMENT, serviceAccount: 'default', resources: { cpu: '50m' } }),
+      ...(settings && { settings: rowFormat }),
+      ...(release.topology !== 'single' && {
+        instances: 3,
+        failoverTimeout: '10s',
+        ...(!upgrade && { verify: '0 4 * * *' }),
+      }),
     },
-    migrations: migrations === 'files' ? { path: './migrations' } : { run: 'node server.cjs migrate' },
-    backup,
+    migrations:
+      migrations === 'files'
+        ? { path: './migrations' }
+        : { run: 'node server.cjs migrate', service: 'web', timeout: '5m' },
+    backup: backupOf(application, surroundings),
     // The schedule is 29 February, so that the job runs only on request.
     ...(job && {
       jobs: { interest: { service: 'web', command: 'node server.cjs interest', schedule: '0 0 29 2 *' } },
     }),
     ...(ledger && { ledger: { store: 'database' } }),
+    logs: { size: '1Mi' },
+    testing: true,
+    smoke: [{ path: '/ready', headers: { 'x-user': 'smoke' } }],
+    ...(platform && clusterKeys(surroundings)),
+  };
+}
+
+const ON_LINUX = { matchExpressions: [{ key: 'kubernetes.io/os', operator: 'In', values: ['linux'] }] };
+const PLACEMENT = {
+  nodeSelector: { 'kubernetes.io/os': 'linux' },
+  affinity: {
+    nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [ON_LINUX] } },
+  },
+  tolerations: [{ key: 'dedicated', operator: 'Exists' }],
+  priorityClassName: 'system-cluster-critical',
+  podLabels: { team: 'bank' },
+  podAnnotations: { 'example.org/owner': 'bank' },
+};
+
+function routerOf({ platform }: Application): object {
+  const onCluster = {
+    instances: 1,
+    service: 'NodePort',
+    nodePort: 30_482,
+    externalTrafficPolicy: 'Cluster',
+    annotations: { 'example.org/owner': 'bank' },
+    resources: { cpu: '20m' },
+  };
+  return { ...(platform ? onCluster : { host: '127.0.0.1', port: 0 }), accessLog: true, retryReads: true };
+}
+
+function serviceOf(application: Application, release: Release, { registry }: Surroundings): object {
+  const { migrations, volume, secrets, handoff, platform, source } = application;
+  return {
+    run: 'node server.cjs',
+    ...(source === 'build' && { build: { context: '.' } }),
+    ...(source === 'image' && {
+      image: `${registry}/team/bank:1`,
+      command: 'node /server.cjs',
+      user: 10_001,
+    }),
+    instances: { min: 2, max: 3 },
+    health: { ready: '/ready', start: '20s' },
+    stateful: { key: { header: 'x-user' }, handoff, drain: handoff ? '1m' : '1s' },
+    stop: '5s',
+    databaseVariables: 'url',
+    ...(platform && { ...PLACEMENT, serviceAccount: 'default', port: 8000 }),
+    resources: { cpu: '50m', memory: '128Mi' },
+    env: {
+      VERSION: { value: release.version },
+      ...(migrations === 'command' && { SCHEMA: { value: JSON.stringify(release.schema) } }),
+      ...(secrets && { TOKEN: { generate: 16 }, MAIL: { secret: 'mail', key: 'password' } }),
+    },
+    ...(platform === 'deploy' && { files: { '/etc/motd': { file: './Dockerfile' } } }),
+    ...(volume && { volumes: { receipts: { path: '/receipts' } } }),
+  };
+}
+
+function backupOf(application: Application, { endpoint }: Surroundings): object {
+  const { store, platform, upgrade } = application;
+  return {
+    to: backupLocation(application),
+    keep: '7d',
+    schedule: '0 3 * * *',
+    verify: '0 5 1 1 *',
+    ...(platform && { serviceAccountAnnotations: { 'example.org/role': 'backup' } }),
+    ...(!upgrade && { userSecrets: true }),
+    ...(store === 's3' && { endpoint, region: 'us-east-1', ...(platform && { secret: 's3' }) }),
+    ...(store === 'folder' && platform && { storage: '1Gi', storageClass: 'standard' }),
+  };
+}
+
+function clusterKeys({ registry }: Surroundings): object {
+  return {
+    environments: { production: { context: '.', namespace: 'bank', registry: `http://${registry}/team` } },
+    networkPolicy: { enabled: true },
+    ...PLACEMENT,
+    serviceAccount: 'default',
+    resources: { cpu: '20m' },
   };
 }

@@ -1,16 +1,11 @@
 /** What can happen in an application's life. Each event changes the model as the manual promises. */
 import assert from 'node:assert/strict';
-import { rm } from 'node:fs/promises';
-import { killNow } from '../support/app-folder.ts';
-import { serverPids } from '../support/database-sql.ts';
-import { eventually } from '../support/haproxy.ts';
+import { until } from '../cluster/until.ts';
 import type { Random } from '../support/random.ts';
-import { FEATURES, type Release } from './applications.ts';
+import { backupLocation, FEATURES, type Release } from './applications.ts';
 import type { Owner } from './owner.ts';
 
 type Event = (owner: Owner, random: Random) => Promise<void>;
-
-const UP = 'holdfast up --detach';
 
 function instancesAreReplaced({ application, model }: Owner): void {
   if (!application.handoff) model.sessionsMayEnd();
@@ -23,7 +18,7 @@ async function release(owner: Owner, change: Partial<Release> = {}): Promise<voi
   const column = `token${model.version}`;
   const schema = [...owner.release.schema, `ALTER TABLE payments ADD ${column} CHAR(36) DEFAULT UUID()`];
   await owner.edit({ version: model.version, schema, ...change });
-  await owner.exits(0, UP);
+  await owner.up();
   model.columns.push(column);
   instancesAreReplaced(owner);
 }
@@ -31,11 +26,11 @@ async function release(owner: Owner, change: Partial<Release> = {}): Promise<voi
 async function failedRelease(owner: Owner, change: Partial<Release>): Promise<void> {
   const before = owner.release;
   await owner.edit(change);
-  await owner.exits(1, UP);
+  await owner.up(1);
   await owner.exits(1, 'holdfast status');
   await owner.check();
   await owner.edit(before);
-  await owner.exits(0, UP);
+  await owner.up();
 }
 
 /** Takes the data back to the present after `meanwhile`, with a command that gets the time. */
@@ -49,12 +44,6 @@ async function goBack(
   await owner.untilArchived();
   await owner.advised(line(time));
   owner.model.data = data;
-}
-
-/** Kills everything, as a power cut would. */
-async function killAll({ folder, model }: Owner): Promise<void> {
-  await eventually('nothing runs', () => folder.processes().map(({ pid }) => killNow(pid)).length === 0);
-  model.sessionsMayEnd();
 }
 
 async function untilComparedAndArchived(owner: Owner): Promise<void> {
@@ -76,7 +65,7 @@ export const EVENTS = {
     const { version } = owner.release;
     await release(owner);
     await owner.edit({ version });
-    await owner.exits(0, UP);
+    await (owner.application.platform === 'deploy' ? owner.exits(0, 'holdfast rollback') : owner.up());
     // The next release still needs a column name of its own.
     const next = owner.model.version;
     owner.model.version = version;
@@ -94,7 +83,7 @@ export const EVENTS = {
     if (!owner.application.secrets) return;
     owner.model.mail = `mail ${random.next()}`;
     await owner.exits(0, 'holdfast secret set mail password', owner.model.mail);
-    await owner.exits(0, UP);
+    await (owner.application.platform ? owner.exits(0, 'holdfast restart web') : owner.up());
     instancesAreReplaced(owner);
   },
   async job(owner) {
@@ -112,20 +101,21 @@ export const EVENTS = {
   },
   async 'crash of a server'(owner, random) {
     await owner.until('holdfast database status');
-    const pid = random.pick(serverPids(owner.folder));
-    const count = serverPids(owner.folder).length;
-    killNow(pid);
-    await owner.until('holdfast database status', ({ code }) => {
-      const pids = serverPids(owner.folder);
-      return code === 0 && pids.length === count && !pids.includes(pid);
+    const before = await owner.place.servers();
+    const [id, kill] = random.pick([...before]);
+    await kill();
+    await until('the server is replaced', 300_000, async () => {
+      const now = await owner.place.servers();
+      return now.size === before.size && !now.has(id);
     });
+    await owner.until('holdfast database status');
     await owner.until("holdfast database shell -e 'DO 1'");
   },
   async 'topology change'(owner, random) {
     await owner.edit({
       topology: random.pick(FEATURES.topology.filter((one) => one !== owner.release.topology)),
     });
-    await owner.exits(0, UP);
+    await owner.up();
     instancesAreReplaced(owner);
   },
   async import(owner) {
@@ -155,7 +145,7 @@ export const EVENTS = {
       () => release(owner),
       (time) => `holdfast restore --to ${time}`,
     );
-    await owner.advised(UP);
+    await owner.advised(owner.place.commands.up);
   },
   async 'restore of a table'(owner) {
     const time = await owner.untilArchived();
@@ -165,16 +155,21 @@ export const EVENTS = {
     await owner.exits(0, `holdfast database shell -e '${sql}'`);
   },
   async 'down and up'(owner) {
-    await owner.exits(0, 'holdfast down');
+    await owner.exits(0, owner.place.commands.down);
     assert.notEqual((await owner.run('holdfast status')).code, 0);
-    await owner.exits(0, UP);
+    await owner.up();
     owner.model.sessionsMayEnd();
   },
   async 'crash of everything'(owner) {
-    await killAll(owner);
-    await owner.exits(0, UP);
+    await owner.place.killAll();
+    owner.model.sessionsMayEnd();
+    await owner.up();
+    await owner.untilServed();
   },
-  async 'lost machine'(owner) {
+  async disaster(owner) {
+    const { application, place } = owner;
+    // On a cluster, a folder is a volume, which is lost with the namespace.
+    if (application.platform && application.store === 'folder') return;
     await owner.exits(0, 'holdfast backup key > ../key.txt');
     await untilComparedAndArchived(owner);
     const written = Date.now();
@@ -183,9 +178,13 @@ export const EVENTS = {
         'holdfast backup status --json',
         ({ stdout }) => Number(/"lastSnapshot": ?(\d+)/.exec(stdout)?.[1]) > written,
       );
-    await killAll(owner);
-    await rm(owner.folder.state.root, { recursive: true });
-    await owner.advised(UP);
+    // Secrets on a cluster are archived about a minute after a change, or when a command asks.
+    await owner.exits(0, 'holdfast backup list');
+    await place.lose();
+    owner.model.sessionsMayEnd();
+    if (!application.platform) return owner.advised(place.commands.up);
+    if (application.platform === 'helm') await owner.exits(0, `${place.commands.up} --no-hooks`);
+    await owner.advised(`holdfast restore --from ${backupLocation(application)} --key ../key.txt`);
   },
 } satisfies Record<string, Event>;
 

@@ -1,16 +1,20 @@
 /** One short life, and the negative controls of what judges a life. */
 import assert from 'node:assert/strict';
+import { existsSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { appJsonSchema } from '../../src/app/schema/json-schema.ts';
+import { valueAt } from '../../src/base/raw-value.ts';
 import { program } from '../support/programs.ts';
 import { adviceIn, followAdvice } from './advice.ts';
-import { APPLICATIONS, FEATURES, type Application } from './applications.ts';
+import { APPLICATIONS, CLUSTER_APPLICATIONS, FEATURES, fileOf, type Application } from './applications.ts';
+import { TESTED_ELSEWHERE } from './tested-elsewhere.ts';
 import { live } from './life.ts';
 import { Model, type Contents } from './model.ts';
 
-test('an application with every feature survives a release, a restore and the loss of its machine', () => {
+test('an application with every feature survives a release, a restore and the loss of its machine', async () => {
   const [first = assert.fail()] = APPLICATIONS;
   const application = { ...first, topology: 'replication', migrations: 'command', upgrade: false } as const;
-  return live({ application, events: ['restore before a migration', 'lost machine'], seed: 1 }, program);
+  await live({ application, events: ['restore before a migration', 'disaster'], seed: 1 }, program);
 });
 
 function missingPairs(applications: readonly Application[]): string[] {
@@ -26,6 +30,45 @@ function missingPairs(applications: readonly Application[]): string[] {
 test('the fixed applications have every pair of features', () => {
   assert.deepEqual(missingPairs(APPLICATIONS), []);
   assert.notDeepEqual(missingPairs(APPLICATIONS.slice(1)), []);
+});
+
+/** Returns the schema's keys at the top and in each section, such as `services.volumes`, that none of the applications has. */
+function unusedKeys(applications: readonly Application[]): string[] {
+  const files = applications.map((app) =>
+    fileOf(
+      app,
+      { version: '1', topology: app.topology, schema: [], rowFormat: 'compact' },
+      { endpoint: 'x' },
+    ),
+  );
+  const keysOf = (schema: unknown): string[] => Object.keys(valueAt(schema, 'properties') ?? {});
+  const schema = appJsonSchema();
+  const top = keysOf(schema).filter((key) => files.every((file) => !(key in file)));
+  const inner = ['services', 'router', 'database', 'migrations', 'backup'].flatMap((name) => {
+    const [section, isMap] = [valueAt(schema, 'properties', name), name === 'services'];
+    const keys = keysOf(isMap ? valueAt(section, 'additionalProperties') : section);
+    assert.notDeepEqual(keys, [], name);
+    return keys
+      .filter((key) =>
+        files.every((file) => valueAt(file, name, ...(isMap ? ['web'] : []), key) === undefined),
+      )
+      .map((key) => `${name}.${key}`);
+  });
+  return [...top, ...inner].toSorted();
+}
+
+test('every key of the schema is in an application, or in a test that is named for it', () => {
+  const elsewhere = Object.values(TESTED_ELSEWHERE).flat().toSorted();
+  assert.deepEqual(unusedKeys([...APPLICATIONS, ...CLUSTER_APPLICATIONS]), elsewhere);
+  assert.notDeepEqual(unusedKeys(APPLICATIONS), elsewhere);
+  const lacks = (file: string, key: string): boolean =>
+    !existsSync(file) || !readFileSync(file, 'utf8').includes(key.replace(/.*\./, ''));
+  assert.deepEqual(
+    Object.entries(TESTED_ELSEWHERE).flatMap(([file, keys]) =>
+      keys.filter((key) => lacks(`test/${file}`, key)),
+    ),
+    [],
+  );
 });
 
 test('the model notices every kind of loss', () => {

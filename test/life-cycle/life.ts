@@ -5,6 +5,7 @@ import { checkOut, PREVIOUS } from '../support/released.ts';
 import type { Application } from './applications.ts';
 import { EVENTS, type EventName } from './events.ts';
 import { Owner } from './owner.ts';
+import { onCluster, onMachine } from './places.ts';
 
 export interface Life {
   readonly application: Application;
@@ -20,12 +21,18 @@ export function* shuffledEvents(random: Random): Generator<EventName, never> {
   }
 }
 
-/** @param program the `bin/holdfast.js` to test */
-export async function live({ application, events, seed }: Life, program: string): Promise<void> {
+/**
+ * @param program the `bin/holdfast.js` to test on a machine
+ * @returns the steps with their durations
+ */
+export async function live({ application, events, seed }: Life, program = ''): Promise<string[]> {
   await using resources = new AsyncDisposableStack();
   const previous = application.upgrade ? resources.use(await checkOut(PREVIOUS)) : { program };
   assert.ok(previous !== undefined, `this clone lacks the commit ${PREVIOUS}: git fetch --unshallow`);
-  const owner = await Owner.of(application, previous.program, resources);
+  const place = await (application.platform
+    ? onCluster(application, resources)
+    : onMachine(application, previous.program, resources));
+  const owner = await Owner.of(application, place);
   const random = randomFrom(seed);
   const step = async (name: string, event: () => Promise<unknown>): Promise<void> => {
     const began = performance.now();
@@ -39,10 +46,13 @@ export async function live({ application, events, seed }: Life, program: string)
   };
   try {
     await step('first start', () => start(owner));
-    owner.program = program;
-    if (application.upgrade) await step('upgrade', () => owner.exits(0, 'holdfast up --detach'));
+    if (application.upgrade) {
+      place.program = program;
+      await step('upgrade', () => owner.up());
+    }
     for (const name of events) await step(name, () => EVENTS[name](owner, random));
     await step('audit', () => audit(owner));
+    return owner.history.filter((line) => !line.startsWith(' '));
   } catch (cause) {
     const status = await owner.run('holdfast status');
     throw new Error(`${owner.history.join('\n')}\n${String(cause)}\n${status.stdout}${status.stderr}`, {
@@ -53,11 +63,12 @@ export async function live({ application, events, seed }: Life, program: string)
 
 async function start(owner: Owner): Promise<void> {
   await owner.edit({});
+  await owner.exits(0, owner.place.commands.prepare);
   if (owner.application.secrets) {
     owner.model.mail = 'the first password';
     await owner.exits(0, 'holdfast secret set mail password', owner.model.mail);
   }
-  await owner.exits(0, 'holdfast up --detach');
+  await owner.up();
 }
 
 async function audit(owner: Owner): Promise<void> {

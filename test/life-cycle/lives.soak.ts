@@ -29,7 +29,9 @@ describe(`lives on a machine (seed ${seed})`, { concurrency: availableParallelis
   for (const [index, application] of [...APPLICATIONS, randomApplication(random)].entries()) {
     const events = Array.from({ length }, () => deck.next().value);
     if (only?.includes(index) ?? true)
-      it(`life ${index}: ${nameOf(application)}`, () =>
-        live({ application, events, seed }, join(home, 'node_modules/holdfast/bin/holdfast.js')));
+      it(`life ${index}: ${nameOf(application)}`, async (t) => {
+        const program = join(home, 'node_modules/holdfast/bin/holdfast.js');
+        t.diagnostic((await live({ application, events, seed }, program)).join(', '));
+      });
   }
 });

@@ -1,16 +1,16 @@
-/** The owner of an application on a machine, who has only its folder, the `holdfast` command and the router's URL. */
+/** The owner of an application, who has only its folder, the `holdfast` command and the router's URL. */
 import assert from 'node:assert/strict';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { build } from 'esbuild';
 import { stringify } from 'yaml';
-import { S3Server } from '../backup/s3-server.ts';
 import { until } from '../cluster/until.ts';
 import { runProgram } from '../kubernetes/support/new-user.ts';
-import { AppFolder, type Result } from '../support/app-folder.ts';
+import type { Result } from '../support/app-folder.ts';
 import { followAdvice } from './advice.ts';
 import { fileOf, type Application, type Release } from './applications.ts';
 import { Model, type Contents } from './model.ts';
+import type { Place } from './places.ts';
 
 /** How long a command or a recovery may take on a busy machine, in ms. */
 const WITHIN = 300_000;
@@ -19,18 +19,15 @@ const FIRST_TABLE = 'CREATE TABLE payments (id VARCHAR(40) PRIMARY KEY)';
 
 export class Owner {
   readonly application: Application;
-  readonly folder: AppFolder;
+  readonly place: Place;
   readonly model = new Model();
   /** The commands so far, with their exit codes. */
   readonly history: string[] = [];
-  /** The `bin/holdfast.js` that is installed. */
-  program: string;
   release: Release;
-  readonly #s3: S3Server | undefined;
   #payments = 0;
 
-  private constructor(application: Application, folder: AppFolder, program: string, s3?: S3Server) {
-    [this.application, this.folder, this.program, this.#s3] = [application, folder, program, s3];
+  private constructor(application: Application, place: Place) {
+    [this.application, this.place] = [application, place];
     this.release = {
       version: '1',
       topology: application.topology,
@@ -39,45 +36,41 @@ export class Owner {
     };
   }
 
-  static async of(
-    application: Application,
-    program: string,
-    resources: AsyncDisposableStack,
-  ): Promise<Owner> {
-    const s3 = application.store === 's3' ? resources.use(await S3Server.start()) : undefined;
-    const folder = resources.use(await AppFolder.create(''));
-    const [entry, outfile] = [join(import.meta.dirname, 'bank-server.ts'), join(folder.path, 'server.cjs')];
-    await build({ entryPoints: [entry], bundle: true, platform: 'node', outfile });
-    return new Owner(application, folder, program, s3);
-  }
-
-  get backup(): { to: string; endpoint?: string } {
-    return this.#s3 ? { to: 's3://backups/bank', endpoint: this.#s3.endpoint } : { to: '../backups' };
+  static async of(application: Application, place: Place): Promise<Owner> {
+    const entryPoints = [join(import.meta.dirname, 'bank-server.ts')];
+    const outfile = join(place.folder.path, 'server.cjs');
+    await build({ entryPoints, bundle: true, platform: 'node', outfile });
+    return new Owner(application, place);
   }
 
   /** Edits the files. */
   async edit(change: Partial<Release>): Promise<void> {
+    const { application, place } = this;
     this.release = { ...this.release, ...change };
-    await this.folder.write('holdfast.yaml', stringify(fileOf(this.application, this.release, this.backup)));
-    const migrations = join(this.folder.path, 'migrations');
+    await place.folder.write('holdfast.yaml', stringify(fileOf(application, this.release, place)));
+    const migrations = join(place.folder.path, 'migrations');
     await rm(migrations, { recursive: true, force: true });
     await mkdir(migrations);
     for (const [index, sql] of this.release.schema.entries())
       await writeFile(join(migrations, `V${index + 1}__change.sql`), `${sql};\n`);
   }
 
-  /** Runs a line in the shell. Advice names the key's file FILE, and leaves it to the user to keep `up` in the background. */
-  async run(line: string, input = ''): Promise<Result> {
+  /** Runs a line in the shell, with the flags that name the place. */
+  run(line: string, input = ''): Promise<Result> {
+    return this.#type(this.#withFlags(line), input);
+  }
+
+  #withFlags(line: string): string {
+    return line.replaceAll(/(?<![\w/.-])holdfast (?:'[^']*'|[^'])*?(?= >| &&|$)/g, `$&${this.place.flags}`);
+  }
+
+  /** Runs a line as it is. Advice names the key's file FILE, and leaves it to the user to keep `up` in the background. */
+  async #type(line: string, input = ''): Promise<Result> {
+    const { folder, env, program } = this.place;
     const filled = line.replace('--key FILE', '--key ../key.txt').replace(/^holdfast up$/, '$& --detach');
     const script = `holdfast() { timeout --signal=KILL ${WITHIN / 1000} node "$0" "$@"; }; ${filled}`;
-    const env = {
-      PATH: `${dirname(process.execPath)}:${process.env['PATH']}`,
-      TMPDIR: process.env['TMPDIR'],
-      HOME: dirname(this.folder.path),
-      ...this.#s3?.env,
-    };
-    const options = { cwd: this.folder.path, env, input };
-    const { code, stdout, output } = await runProgram(['bash', '-c', script, this.program], options);
+    const options = { cwd: folder.path, env, input };
+    const { code, stdout, output } = await runProgram(['bash', '-c', script, program], options);
     if (!/status|ledger (tail|append)/.test(line)) this.history.push(`  ${line} -> ${code}`);
     return { code, stdout, stderr: output.slice(0, output.length - stdout.length) };
   }
@@ -90,7 +83,12 @@ export class Owner {
 
   /** Runs a command that may stop with advice. */
   async advised(line: string): Promise<void> {
-    await followAdvice(line, await this.run(line), (advice) => this.run(advice));
+    await followAdvice(this.#withFlags(line), await this.run(line), (advice) => this.#type(advice));
+  }
+
+  /** Releases what the files say. */
+  up(code = 0): Promise<Result> {
+    return this.exits(code, this.place.commands.up);
   }
 
   /** Waits until a command's result is accepted, and shows the last one if it never is. */
@@ -114,13 +112,23 @@ export class Owner {
   }
 
   async #request(): Promise<(path: string, user?: string) => Promise<unknown>> {
-    const { url } = JSON.parse((await this.run('holdfast status --json')).stdout) as { url: string };
+    const url = await this.place.url();
     return async (path, user = 'auditor') => {
       const response = await fetch(`${url}${path}`, { method: 'POST', headers: { 'x-user': user } });
       const body = await response.text();
       assert.equal(response.status, 200, `${path}: ${body}`);
       return JSON.parse(body) as unknown;
     };
+  }
+
+  /** After a node has crashed, Kubernetes reports its pods as ready until the kubelet has looked at them. */
+  async untilServed(): Promise<void> {
+    await until('the application serves', WITHIN, () =>
+      this.check().then(
+        () => true,
+        () => false,
+      ),
+    ).catch(() => this.check());
   }
 
   /** Lets the users pay and visit. */

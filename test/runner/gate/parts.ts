@@ -22,6 +22,10 @@ export const PARTS: Readonly<Record<string, Part>> = {
     tests: ['test/life-cycle/'],
     sources: ['src/', 'bin/', 'package-lock.json', 'scripts/bundle.js'],
   },
+  'kubernetes-life-cycle': {
+    tests: ['test/kubernetes/life-'],
+    sources: ['src/', 'bin/', 'charts/', 'images/'],
+  },
   controller: {
     tests: ['test/simulation/', 'test/database/simulation/', 'test/backup/simulation/', 'src/'],
     sources: [...OPERATOR, 'src/scaling/', 'src/app/', 'src/base/', ...DATABASE, ...BACKUP],

@@ -1,0 +1,81 @@
+/** Deploys the `holdfast.yaml` of the README, fails its database over, and restores it. */
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { test } from 'node:test';
+import { stringify } from 'yaml';
+import { S3Server } from '../backup/s3-server.ts';
+import { until } from '../cluster/until.ts';
+import { AppFolder } from '../support/app-folder.ts';
+import { DeployedFolder, WITHIN } from './support/deployed-folder.ts';
+import { migrationsWithMembers } from './support/example.ts';
+import { startHoldfast } from './support/holdfast.ts';
+import { logInsWork } from './support/members.ts';
+import { Writer } from './support/writer.ts';
+
+const PAYMENTS = "SELECT idempotency_key FROM transfers WHERE purpose LIKE 'payment-%' ORDER BY 1";
+
+/** What the README leaves to its reader: the images, the example's own variable, and where S3 is. */
+function valuesFor({ endpoint }: S3Server): string {
+  return stringify({
+    services: {
+      login: { image: 'localhost/community/login:1', env: { TOKEN_KEY: { generate: 32 } } },
+      community: {
+        image: 'localhost/community/community:1',
+        env: { TOKEN_KEY: { service: 'login', key: 'TOKEN_KEY' } },
+      },
+    },
+    backup: { endpoint, secret: 's3' },
+  });
+}
+
+test("the README's file is deployed, keeps every payment through a failover, and is restored", async () => {
+  const [, file = ''] = /```yaml\n([^]*?)```/.exec(await readFile('README.md', 'utf8')) ?? [];
+  await using holdfast = await startHoldfast();
+  const { kubeconfig } = holdfast.cluster;
+  // Pods reach this machine at the address of the API server.
+  await using s3 = await S3Server.start(/https:\/\/([\d.]+):/.exec(await readFile(kubeconfig, 'utf8'))?.[1]);
+  await using namespace = await holdfast.namespace('readme');
+  const migrations = Object.entries(await migrationsWithMembers()).map(
+    ([name, sql]) => [`migrations/${name}`, sql] as const,
+  );
+  const files = { ...Object.fromEntries(migrations), 'test.yaml': valuesFor(s3) };
+  await using folder = await AppFolder.create(file, { files, env: { KUBECONFIG: kubeconfig } });
+  const app = new DeployedFolder(holdfast, folder, namespace.name);
+  const metadata = { name: 's3', namespace: namespace.name };
+  await holdfast.client.apply({ apiVersion: 'v1', kind: 'Secret', metadata, stringData: s3.env } as never);
+  const untilHealthy = (part: string): Promise<void> =>
+    until(`the ${part} is healthy`, WITHIN, async () => (await app.run(part, 'status')).code === 0);
+  const primary = async (): Promise<string | undefined> =>
+    (await app.status('community'))?.database.members?.find(({ role }) => role === 'primary')?.id;
+  const payments = async (): Promise<string[]> =>
+    (await app.must('database', 'shell', '-e', PAYMENTS)).match(/payment-\d+/g) ?? [];
+
+  await app.must('deploy', '--values', 'test.yaml');
+  await untilHealthy('database');
+  await untilHealthy('backup');
+  const url = (await app.url('community')).slice(0, -1);
+  await logInsWork(url);
+
+  const first = (await primary()) ?? assert.fail('there is no primary');
+  const writer = await Writer.start(url, 'member-1@example.org', 'member-2@example.org');
+  const untilPaid = (count = writer.acknowledged.length + 5): Promise<void> =>
+    until('payments are made', WITHIN, () => Promise.resolve(writer.acknowledged.length >= count));
+  try {
+    await untilPaid();
+    await app.kubectl('delete', 'pod', first, '--grace-period=0', '--force');
+    await until('another is the primary', WITHIN, async () => ((await primary()) ?? first) !== first);
+    await untilPaid();
+  } finally {
+    await writer.end();
+  }
+  const kept = await payments();
+  assert.deepEqual(
+    writer.acknowledged.filter((key) => !kept.includes(key)),
+    [],
+  );
+
+  await app.must('database', 'shell', '-e', 'TRUNCATE TABLE transfers');
+  assert.deepEqual(await payments(), []);
+  await app.must('restore', '--before', 'TRUNCATE TABLE transfers', '--yes');
+  assert.deepEqual(await payments(), kept);
+});

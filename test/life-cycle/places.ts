@@ -1,0 +1,122 @@
+/** Where an application lives: how its owner releases it there, and how the world around it fails. */
+import { rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { S3Server } from '../backup/s3-server.ts';
+import { startDistribution } from '../kubernetes/support/distribution.ts';
+import { CACHE, newUser, NODE, runProgram, succeeded } from '../kubernetes/support/new-user.ts';
+import { AppFolder, killNow } from '../support/app-folder.ts';
+import { serverPids } from '../support/database-sql.ts';
+import { eventually } from '../support/haproxy.ts';
+import type { Application, Surroundings } from './applications.ts';
+
+export interface Place extends Surroundings {
+  readonly folder: AppFolder;
+  readonly env: NodeJS.ProcessEnv;
+  /** The `bin/holdfast.js` that is installed. */
+  program: string;
+  /** What the owner adds to every command. */
+  readonly flags: string;
+  /** Lines for the shell. */
+  readonly commands: Readonly<Record<'prepare' | 'up' | 'down', string>>;
+  url(): Promise<string>;
+  /** Returns something that identifies each run of a database server, and how to kill it. */
+  servers(): Promise<Map<string, () => unknown>>;
+  /** Kills everything, as a power cut would. */
+  killAll(): Promise<void>;
+  /** Destroys everything but the application's folder and the backups. */
+  lose(): Promise<void>;
+}
+
+export async function onMachine(
+  { store }: Application,
+  program: string,
+  resources: AsyncDisposableStack,
+): Promise<Place> {
+  const s3 = store === 's3' ? resources.use(await S3Server.start()) : undefined;
+  const folder = resources.use(await AppFolder.create(''));
+  const killAll = (): Promise<void> =>
+    eventually('nothing runs', () => folder.processes().map(({ pid }) => killNow(pid)).length === 0);
+  const PATH = `${dirname(process.execPath)}:${process.env['PATH']}`;
+  return {
+    folder,
+    program,
+    env: { PATH, TMPDIR: process.env['TMPDIR'], HOME: dirname(folder.path), ...s3?.env },
+    endpoint: s3?.endpoint,
+    flags: '',
+    commands: { prepare: 'true', up: 'holdfast up --detach', down: 'holdfast down' },
+    url: async () => `http://127.0.0.1:${await folder.routerPort()}`,
+    servers: () => Promise.resolve(new Map(serverPids(folder).map((pid) => [`${pid}`, () => killNow(pid)]))),
+    killAll,
+    async lose() {
+      await killAll();
+      await rm(folder.state.root, { recursive: true });
+    },
+  };
+}
+
+const IMAGES = {
+  image: 'localhost/holdfast',
+  databaseImage: 'localhost/holdfast-database',
+};
+
+/** The controller is installed from the images that the nodes have, which spares `deploy` two builds. */
+export async function onCluster(application: Application, resources: AsyncDisposableStack): Promise<Place> {
+  const { cluster, folder: home, host, env } = await newUser(resources, 'bank', {});
+  const s3 = resources.use(await S3Server.start(host.replace(/:.*/, '')));
+  resources.use(await startDistribution(host, home, { hasLogin: false }));
+  const files = {
+    Dockerfile: `FROM ${NODE}\nCOPY server.cjs /\nUSER 10001\nCMD ["node", "/server.cjs"]\n`,
+    '.dockerignore': '*\n!server.cjs\n',
+  };
+  const folder = resources.use(await AppFolder.create('', { files }));
+  const [helm, installed] = [`${CACHE}/helm4`, join(home, 'node_modules/holdfast')];
+  const values = Object.entries(IMAGES).map(
+    ([key, name]) => `--set=${key}.repository=${name},${key}.tag=test`,
+  );
+  const install = ['install', 'holdfast', `${installed}/charts/holdfast`, '--set=replicas=1', ...values];
+  const where = ['--namespace=holdfast-system', '--create-namespace', '--wait'];
+  succeeded(await runProgram([helm, ...install, ...where], { cwd: home, env }));
+  const kubectl = (...args: string[]): Promise<string> => cluster.kubectl(['--namespace=bank', ...args]);
+  const image = `${host}/team/bank:1`;
+  const hooks = `--set=global.holdfast.image.repository=${IMAGES.image},global.holdfast.image.tag=test`;
+  const byHelm = {
+    up: `${helm} upgrade --install bank ${installed}/charts/app --namespace=bank --create-namespace -f holdfast.yaml ${hooks}`,
+    down: `${helm} uninstall bank --namespace=bank --wait`,
+  };
+  const prepare = [
+    ...Object.keys(s3.env)
+      .filter((name) => name.includes('ACCESS_KEY'))
+      .map((name) => `printenv ${name} | holdfast secret set s3 ${name}`),
+    ...(application.source === 'image'
+      ? [`buildah build --tag=${image} .`, `buildah push --tls-verify=false ${image}`]
+      : []),
+  ].join(' && ');
+  return {
+    folder,
+    program: join(installed, 'bin/holdfast.js'),
+    env: { ...env, ...s3.env },
+    endpoint: s3.endpoint,
+    registry: host,
+    flags: ' --environment production',
+    commands: {
+      prepare,
+      ...(application.platform === 'helm' ? byHelm : { up: 'holdfast deploy', down: 'holdfast down' }),
+    },
+    url: async () => `http://${await kubectl('get', 'service/bank-router', '-o=jsonpath={.spec.clusterIP}')}`,
+    async servers() {
+      const columns = '-o=custom-columns=NAME:.metadata.name,UID:.metadata.uid';
+      const pods = await kubectl('get', 'pods', '--no-headers', columns);
+      return new Map(
+        [...pods.matchAll(/^(bank-database-\d+) +(\S+)/gm)].map(([, name = '', uid = '']) => [
+          uid,
+          () => kubectl('delete', 'pod', name, '--grace-period=1', '--wait=false'),
+        ]),
+      );
+    },
+    async killAll() {
+      await cluster.killNode(1);
+      await cluster.reviveNode(1);
+    },
+    lose: async () => void (await cluster.kubectl(['delete', 'namespace/bank'])),
+  };
+}
