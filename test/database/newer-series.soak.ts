@@ -15,7 +15,7 @@ const FILES = [
   'power-cut.soak.ts',
   'encryption.test.ts',
   'topology-change.soak.ts',
-  'going-alone.test.ts',
+  'shrink-after-crash.test.ts',
 ];
 
 const { server, tools } = await newerMariadb();

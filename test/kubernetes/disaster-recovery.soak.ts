@@ -20,7 +20,7 @@ describe('a lost cluster', () => {
   before(async () => void (user = await RecoveringUser.start(resources)));
   after(() => resources.disposeAsync());
 
-  it('has a page whose commands are all run here, in lost-machine.soak.ts or in lost-parts.soak.ts', () => {
+  it('has a page whose commands are all run here, in lost-machine.soak.ts or in lost-resources.soak.ts', () => {
     assert.deepEqual(
       [...PAGE.keys()],
       [

@@ -3,7 +3,7 @@ export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
   'backup/restore.test.ts': ['backup.encrypt'],
   'backup/volumes.soak.ts': ['backup.snapshots'],
   'backup/topologies.soak.ts': ['database.writers'],
-  'database/alone.soak.ts': ['database.withoutReplicas'],
+  'database/without-replicas.soak.ts': ['database.withoutReplicas'],
   'machine/external-replicas.test.ts': ['database.url', 'database.replicas'],
   'machine-services/own-migrator.test.ts': ['services.changesSchema'],
   'routing/hosts.test.ts': [
@@ -12,7 +12,7 @@ export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
     'router.stripPrefix',
     'router.trustedProxies',
   ],
-  'routing/large-heads.test.ts': ['router.maxHeaderSize'],
+  'routing/large-headers.test.ts': ['router.maxHeaderSize'],
   'kubernetes/address-family.soak.ts': ['router.ipFamilyPolicy'],
   'kubernetes/application.test.ts': ['migrations.configMap'],
   'kubernetes/controller.soak.ts': ['paused'],

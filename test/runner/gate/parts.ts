@@ -59,7 +59,12 @@ export const PARTS: Readonly<Record<string, Part>> = {
     },
   },
   backup: {
-    tests: ['test/backup/troubles.', 'test/backup/topologies.', 'test/backup/points.', 'test/backup/'],
+    tests: [
+      'test/backup/store-and-restore-failures.',
+      'test/backup/topologies.',
+      'test/backup/point-in-time.',
+      'test/backup/',
+    ],
     sources: [...BACKUP, 'src/database/compare/', 'src/platform/machine/backup/'],
   },
   database: {
@@ -84,7 +89,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   'kubernetes-deploy': {
     tests: [
       ...cluster('first-deploy', 'install', 'upgrade', 'charts', 'export', 'registry', 'environments'),
-      ...cluster('manual', 'missing-prerequisites', 'permissions', 'api-client'),
+      ...cluster('documented-commands', 'missing-prerequisites', 'permissions', 'api-client'),
       'test/charts/',
       'test/cluster/',
     ],
@@ -98,7 +103,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     sources: [...DATABASE, 'src/platform/kubernetes/', 'src/migration/'],
   },
   'kubernetes-backup': {
-    tests: cluster('backup', 'disaster-recovery', 'lost-machine', 'lost-parts', 'volume-backup'),
+    tests: cluster('backup', 'disaster-recovery', 'lost-machine', 'lost-resources', 'volume-backup'),
     sources: [...BACKUP, 'src/client/kubernetes/restore/', 'src/platform/kubernetes/'],
   },
   'kubernetes-routing': {

@@ -6,7 +6,7 @@ import { after, before, describe, it } from 'node:test';
 import type { AppFolder } from '../support/app-folder.ts';
 import { write } from '../support/database-sql.ts';
 import { differingTables, independentDump, type Dump } from '../support/independent-dump.ts';
-import { answersOf, createEveryKind, fillEveryKind } from './every-kind.ts';
+import { answersOf, createEveryKind, fillEveryKind } from './object-types.ts';
 import {
   assertRefused,
   createShop,
