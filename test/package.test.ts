@@ -10,7 +10,7 @@ import { test } from 'node:test';
 import { version } from '../src/base/own-build.ts';
 import { SessionUnavailableError } from '../src/session/index.ts';
 
-test('services in CommonJS can require what they load for their sessions', async () => {
+test('CommonJS services can require the session modules', async () => {
   for (const [name, part] of [
     ['holdfast/session', 'createSessions'],
     ['holdfast/express-session', 'HoldfastStore'],
@@ -38,7 +38,7 @@ test('the lock file, the charts, the image tags and the changelog have the versi
   }
 });
 
-test('what Node 20 lacks is there', () => {
+test('the APIs that Node 20 lacks are provided', () => {
   const file = fileURLToPath(new URL('../bin/older-node.cjs', import.meta.url));
   const script = `
     for (const [of, name] of [[Promise, 'withResolvers'], [Map, 'groupBy'], [Object, 'groupBy']]) delete of[name];
@@ -59,7 +59,7 @@ test('what Node 20 lacks is there', () => {
   ]);
 });
 
-test('a session that cannot be reached is answered by Express with 503, and when to ask again', async () => {
+test('Express responds with 503 and Retry-After when a session is unreachable', async () => {
   const { default: express } = await import('express');
   const app = express().get('/', () => {
     throw new SessionUnavailableError('it is being moved');

@@ -102,7 +102,7 @@ for (const [how, reach] of [
     assert.deepEqual([(await restarted.scan()).time, bench.reads], [second.time, []]);
   });
 
-test('an agent that is gone is replaced within the round, and one that works outlasts failing requests', async () => {
+test('a lost agent is replaced within the same pass, and a working one survives failing requests', async () => {
   const agents: VolumeFiles[] = [];
   const bench = new Bench(
     async (files) => agents[agents.push(await throughAgent(files)) - 1] ?? assert.fail(),
@@ -141,7 +141,7 @@ test('a watch spares the scans of a quiet volume, but not where it could miss a 
   assert.equal(await scansUntil('from elsewhere'), 2);
 });
 
-test('a large file holds no other one back, and the snapshots say that they lack it until it is stored', async (t) => {
+test('a large file delays no other file, and snapshots report it as missing until it is stored', async (t) => {
   const bench = new Bench();
   await using following = follow(bench);
   const { follower, scan } = following;
@@ -246,7 +246,7 @@ async function cutOffAt(limit: number): Promise<boolean> {
   return count > limit;
 }
 
-test('a snapshot, a restore or retention that is cut off loses no file', async () => {
+test('a snapshot, a restore or retention that is interrupted loses no file', async () => {
   assert.deepEqual(await Promise.all([5, 22, 36].map(cutOffAt)), [true, true, true]);
 });
 

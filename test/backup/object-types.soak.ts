@@ -93,7 +93,7 @@ describe('a database with every kind of object', () => {
     assert.equal(await restoreByHand(app, variables, 'sql -N shop < ../check.sql'), await write(app, sql));
   });
 
-  it('comes back with the same rows and answers, and says that a transaction is prepared', async () => {
+  it('is restored with the same rows and query results, and reports a prepared transaction', async () => {
     await write(app, 'INSERT INTO `linked, aria` VALUES (1)');
     const [dump, answers, outside] = [
       await dumpOf(app),

@@ -145,7 +145,7 @@ test('generated secrets and the backup key are lost, and come back without touch
   await must(app, 'ledger', 'append', 'notes', '--key', 'a');
 });
 
-test('a key that turns up later recovers the secrets, and the installation opens those of both', async () => {
+test('a key that is found later recovers the secrets, and the installation opens those of both', async () => {
   await using app = await createShop();
   await start(app);
   await saveKey(app);

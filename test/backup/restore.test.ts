@@ -155,7 +155,7 @@ describe('an application with backups in S3', () => {
     );
   });
 
-  it('comes back with one command after its machine is lost', async () => {
+  it('is restored with one command after its machine is lost', async () => {
     const [greeting, key] = [await greetingOf(app), await signingKeyOf(app)];
     await loseMachine(app);
     const from = ['restore', '--from', `s3://${BUCKET}/shop`];

@@ -65,7 +65,7 @@ test('an idle application sends about one request a minute', async () => {
   await must(app, 'backup', 'status');
 });
 
-test('while the store is away, writes go on and the disk does not fill; a gap is recorded and healed', async (t) => {
+test('while the store is unreachable, writes continue and the disk does not fill; a gap is recorded and healed', async (t) => {
   await using s3 = await S3Server.start();
   await using app = await createShop({ backup: inBucket(s3), env: s3.env });
   await using _ = await SmallDisk.at(app.state.database, '500m');
@@ -349,7 +349,7 @@ test('without its key, an unencrypted archive gives the data but not the secrets
   assert.equal(await greetingOf(app), greeting);
 });
 
-test('a folder that disappears is reported, and is begun again only on request', async () => {
+test('a folder that disappears is reported, and is reinitialized only on request', async () => {
   await using app = await createShop();
   await start(app);
   await order(app, 1);

@@ -87,7 +87,7 @@ test('a wrong bucket or wrong credentials get advice, and no secret is shown', a
   });
 });
 
-test('a request that is cut once is repeated, and a store that stays away is named', async (t) => {
+test('an interrupted request is retried, and a store that stays unreachable is named', async (t) => {
   t.after(() => ([s3.behaviour, s3.onRequest] = ['correct', () => undefined]));
   const store = await inS3(`${BUCKET}/cut`);
   let count = 0;

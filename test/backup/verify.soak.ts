@@ -53,7 +53,7 @@ for (const database of [
   'topology: galera',
   'topology: galera, writers: all',
 ])
-  test(`${database}: a restore equals the live database under writes, until a row is changed in secret`, async () => {
+  test(`${database}: a restore equals the live database under writes, until a row is changed silently`, async () => {
     const isSingle = database.endsWith('single');
     await using app = await createShop({ database });
     await start(app);
@@ -153,7 +153,7 @@ test('a row that was changed inside the archive is found, as is every kind of de
   assert.doesNotMatch(said, /verified/i);
 });
 
-test('schema changes during a verification are neither held up nor taken for differences', async () => {
+test('schema changes during a verification are neither delayed nor mistaken for differences', async () => {
   await using app = await createShop();
   await start(app);
   await write(

@@ -86,7 +86,7 @@ describe('an application with volumes and encrypted backups in S3', () => {
     await s3?.[Symbol.asyncDispose]();
   });
 
-  it('stores each volume that wants a backup, and lists and verifies it', async () => {
+  it('stores each volume that has backups enabled, and lists and verifies it', async () => {
     await send(app, '/first=1', 'PUT');
     await send(app, '/cache/memory=early', 'PUT');
     await order(app, 1);
@@ -140,7 +140,7 @@ describe('an application with volumes and encrypted backups in S3', () => {
     await untilBackup(app);
   });
 
-  it('is as it was, and starts its stopped service again, when a restore is killed', async () => {
+  it('is unchanged, and restarts its stopped service, when a restore is killed', async () => {
     const restoring = app.start([...undo, '--yes']);
     await until(
       () => `the restore stops cache: ${restoring.output()}`,
@@ -166,7 +166,7 @@ describe('an application with volumes and encrypted backups in S3', () => {
     assert.equal(readFileSync(join(volumeFolder(copy.state, 'data', 1), 'memory'), 'utf8'), 'early');
   });
 
-  it('comes back after its machine is lost, and says which files it lacks', async () => {
+  it('is restored after its machine is lost, and reports which files are missing', async () => {
     await send(app, '/lost=4', 'PUT');
     await mark(app);
     await loseMachine(app);

@@ -97,7 +97,7 @@ for (const version of HELMS) {
     for (const [values, word] of HOLDFAST) assert.match(refusal(version, 'holdfast', values), word);
   });
 
-  test(`${version}: all problems of the values come at once`, () => {
+  test(`${version}: all problems of the values are reported at once`, () => {
     const values = withTop({ migrations: {}, routes: { '/': 'wbe' } });
     assert.match(refusal(version, 'app', values), /routes\.\/: .*\nmigrations: /);
   });

@@ -25,14 +25,14 @@ function allowed(role: KubernetesObject, verb: string): string[] {
 }
 
 for (const version of HELMS) {
-  test(`${version} finds nothing to complain about in the charts`, () => {
+  test(`${version} finds no problems in the charts`, () => {
     for (const { chart, file } of ciValues()) {
       const { code, stdout, stderr } = helm(version, ['lint', '--strict', `charts/${chart}`, '-f', file]);
       assert.equal(code, 0, `${file}: ${stdout}${stderr}`);
     }
   });
 
-  test(`${version}: an App is the values without the chart's own`, () => {
+  test(`${version}: an App's spec is the values without the chart's own keys`, () => {
     for (const { file, values } of ciValues().filter(({ chart }) => chart === 'app')) {
       const app = only(template(version, 'app', values), 'App');
       const { global: _, ...spec } = values;
@@ -145,7 +145,7 @@ for (const version of HELMS) {
     );
   });
 
-  test(`${version}: only with requests there is a test, and it has the file`, () => {
+  test(`${version}: a Helm test is rendered only with smoke requests, and includes the file`, () => {
     assert.deepEqual(ofKind(template(version, 'app', SMALL), 'Pod'), []);
     const values = { ...SMALL, smoke: [{ path: '/', headers: { a: '{{ b }}' } }] };
     const objects = template(version, 'app', values);

@@ -115,7 +115,7 @@ describe('the test cluster', () => {
     assert.equal(await cluster.kubectl(['get', '--raw', '/readyz']), 'ok');
   });
 
-  it('notices a node that is off, and a start mends what a test left', async () => {
+  it('detects a stopped node, and a start repairs what a test left behind', async () => {
     await cluster.killNode(2);
     await until('node2 is not Ready', 60_000, async () => !(await nodeIsReady(2)));
     await cluster.kubectl(['cordon', 'node1']);

@@ -101,7 +101,7 @@ describe('the dashboard', () => {
     assert.deepEqual(fake.changes.splice(0), ['web']);
   });
 
-  it('takes a token only on its page and from its own origin, and only once', async () => {
+  it('accepts a token only on its page and from its own origin, and only once', async () => {
     const link = new URL(newestLink());
     assert.equal(await send(at(`api/snapshot${link.search}`), 'GET', {}), 401);
     assert.equal(await send(link, 'GET', { origin: 'http://other.example' }), 403);
@@ -128,7 +128,7 @@ describe('the dashboard', () => {
     assert.deepEqual(fake.changes.splice(0), [{ web: 4 }]);
   });
 
-  it('changes nothing without --actions, and does not take the cookie of another dashboard', async () => {
+  it('changes nothing without --actions, and does not accept the cookie of another dashboard', async () => {
     await using readOnly = await fake.serve();
     const admitted = await admit(readOnly.link);
     for (const path of ['api/actions/preview', 'api/actions/run'])

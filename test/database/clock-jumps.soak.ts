@@ -76,7 +76,7 @@ for (const [topology, differences] of [
   ['replication', {}],
   ['galera', { isGalera: true }],
 ] as const)
-  test(`with ${topology} clocks that jump cause no failover, and hinder none`, async (t) => {
+  test(`with ${topology} clock jumps neither cause nor prevent a failover`, async (t) => {
     using clocks = new Clocks();
     await keepsWrites(
       async (database, writers) => {

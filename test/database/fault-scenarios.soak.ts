@@ -261,7 +261,7 @@ test('the primary dies in the middle of a switchover', () =>
     }
   }));
 
-test('long reads, open transactions and idle connections do not hold a switchover up', () =>
+test('long reads, open transactions and idle connections do not delay a switchover', () =>
   keepsWrites(async (database, writers) => {
     const lease = await database.healthy();
     const [idle, unfinished, long] = await Promise.all(

@@ -95,7 +95,7 @@ async function untilGranted(): Promise<void> {
   }
 }
 
-test('a switchover cuts no connection, and the events go on with the next primary', async () => {
+test('a switchover cuts no connection, and the events continue on the next primary', async () => {
   await createEvents(database);
   const clients = await connectionsAt(address.url, 3);
   const { standby, epoch } = await database.healthy();

@@ -22,7 +22,7 @@ const { server, tools } = await newerMariadb();
 const SERIES = { '11.4': [...(await secondMariadb()), tools], '11.8': [server, tools] };
 
 for (const [series, folders] of Object.entries(SERIES))
-  test(`what is promised of replication and Galera holds on MariaDB ${series}`, async (t) => {
+  test(`the replication and Galera guarantees hold on MariaDB ${series}`, async (t) => {
     const version = await programVersion(requireProgram('mariadbd', folders.join(':')));
     assert.ok(version.startsWith(`${series}.`), version);
     const env = { HOLDFAST_DATABASE_FAULTS: '12', HOLDFAST_POWER_CUTS: '10' };

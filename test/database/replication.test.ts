@@ -65,7 +65,7 @@ async function erasesWithoutLogging(database: ReplicatedDatabase, primary: strin
   assert.deepEqual(await copiesOnceItIs(null), before);
 }
 
-test('a primary whose server or agent is killed loses nothing, and another one takes over', async () => {
+test('a primary whose server or agent is killed fails over and loses nothing', async () => {
   await keepsWrites(async (database, writers) => {
     const first = await database.healthy();
     await erasesWithoutLogging(database, first.primary ?? '');

@@ -93,7 +93,7 @@ test('the migrator changes the schema, and may not grant its privileges', async 
   await refused(url, 'CREATE DATABASE other');
 });
 
-test('order, time and numbers are as the manual says of one server', async () => {
+test('ordering, time and numbering match the manual for a single server', async () => {
   const url = server.urlOf(accounts.migrator);
   await assertOrderAndTime({ writes: url, reads: url }, 'single');
 });

@@ -72,7 +72,7 @@ soak('with two lost volumes the members stop until the third is named', () =>
   }),
 );
 
-soak('the checker catches members that believe an older volume', () =>
+soak('the checker catches members that trust an older volume', () =>
   underWrites(
     async (database, writers) => {
       await redundant(database);

@@ -45,7 +45,7 @@ test('a donor whose clone has blocked all writes is killed', async () => {
   await Promise.all([writing, copying]);
 });
 
-test('on Galera, a schema change that arrives just before the pause of a backup goes first', async () => {
+test("on Galera, a schema change that arrives just before a backup's pause runs first", async () => {
   await using database = await ReplicatedDatabase.create(3, { isGalera: true });
   await begin(database);
   await database.complete();

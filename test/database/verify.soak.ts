@@ -283,7 +283,7 @@ for (const [name, differences] of chosen)
     test('servers with every kind of object are equal', findsNothingInEqualServers);
     test('rows that are written without a pause raise no alarm, and no write fails', raisesNoFalseAlarm);
     test(
-      'secret changes are named, keep a server from serving, and are repaired on request',
+      'silent changes are named, keep a server from serving, and are repaired on request',
       findsAndRepairsSecretChanges,
     );
     test('a switchover right after a schema change waits for the repair', holdsSwitchoverAfterSchemaChange);

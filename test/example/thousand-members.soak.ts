@@ -48,7 +48,7 @@ test('1,000 members keep their sessions while login is scaled, restarted and kil
       assert.equal(members.sessions.length, MEMBERS.length);
     });
 
-  await t.test('an instance that is killed takes no session with it', async () => {
+  await t.test('killing an instance loses no session', async () => {
     const [victim] = pidsOf(app, 'login');
     assert.ok(victim !== undefined);
     process.kill(victim, 'SIGKILL');
@@ -59,7 +59,7 @@ test('1,000 members keep their sessions while login is scaled, restarted and kil
   });
 });
 
-test('without hand-over 1,000 members lose no request, and no session before the drain time', async (t) => {
+test('without handoff 1,000 members lose no request, and no session before the drain time', async (t) => {
   // These members never go idle, so each leaving instance takes its whole drain time: 5 s are enough here.
   await using app = await exampleApp([
     ['drain: 30s', 'drain: 5s'],
@@ -71,7 +71,7 @@ test('without hand-over 1,000 members lose no request, and no session before the
   t.after(() => members.end());
   const homes = new Map(sessions.map(({ email, instance }) => [email, instance]));
 
-  await t.test('scaling up loses no request and no session, and moves nobody', async () => {
+  await t.test('scaling up loses no request and no session, and moves no user', async () => {
     await app.must('scale', 'login=4');
     await everybodyAnswered(members);
     assert.deepEqual([members.failed, members.lost], [[], []]);

@@ -129,7 +129,7 @@ describe('a service with handoff', () => {
     assert.deepEqual(await failures(), []);
   });
 
-  soak('an instance that hangs for good is restarted, and no user waits for it', async () => {
+  soak('an instance that hangs permanently is restarted, and no user waits for it', async () => {
     const { app, load } = scene;
     const id = someId();
     const pid = pidOf(app, id);

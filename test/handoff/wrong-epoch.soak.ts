@@ -13,7 +13,7 @@ const MOST_EPOCHS = 500;
 const LIES = ['newer', 'older'].slice(0, Number(process.env['HOLDFAST_LIES'] ?? 1));
 
 for (const lie of LIES) {
-  test(`an instance that reports an epoch ${lie} than its own is replaced, and rejoins when it reports the truth`, async (t) => {
+  test(`an instance that reports an epoch ${lie} than its own is replaced, and rejoins when it reports the right one`, async (t) => {
     await using scene = await underLoad({
       users: USERS,
       think: THINK_MS,

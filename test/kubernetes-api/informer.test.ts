@@ -151,7 +151,7 @@ for (const garbage of [
   });
 }
 
-test('a watch that is silent for too long is replaced', async (t) => {
+test('a watch that is idle for too long is replaced', async (t) => {
   const { cluster, api } = await watching(t, clusterWith('a'), { silence: 50 });
   await eventually('a third watch', () => watchVersions(api).length >= 3);
   assert.match(cluster.errors[0] ?? '', /silent for 0.05 s/);

@@ -173,7 +173,7 @@ const refusals: readonly (readonly [string, Entry, RegExp])[] = [
   ],
 ];
 for (const [what, entry, message] of refusals) {
-  test(`${what} is the user's mistake, said plainly`, async (t) => {
+  test(`${what} is a user error with a clear message`, async (t) => {
     const env = await kubeconfig(t, entry);
     await assert.rejects(kubeconfigConnection({ env }), (error) => {
       assert.ok(error instanceof UserError);

@@ -20,7 +20,7 @@ const SIX = {
 
 type Service = KubeObject & { readonly spec: { readonly clusterIPs: readonly string[] } };
 
-describe('an application on a cluster of IPv6', () => {
+describe('an application on an IPv6 cluster', () => {
   const resources = new AsyncDisposableStack();
   let holdfast: Holdfast;
   let app: Community;
@@ -33,14 +33,14 @@ describe('an application on a cluster of IPv6', () => {
   const addresses = async (): Promise<readonly string[]> =>
     (await app.get<Service>(RESOURCE_TYPES.Service, 'community-router'))?.spec.clusterIPs ?? [];
 
-  it('gets ready, and works by IPv6 alone', async () => {
+  it('becomes ready, and works over IPv6 alone', async () => {
     await app.apply();
     await app.ready();
     assert.deepEqual((await addresses()).map(isIPv6), [true]);
     await logInsWork(await app.url());
   });
 
-  it('takes users by either family if asked to', async () => {
+  it('accepts clients of both address families if configured to', async () => {
     await app.apply(({ router }) => Object.assign(router, { ipFamilyPolicy: 'PreferDualStack' }));
     await app.ready();
     const [six = '', four = ''] = await addresses();
@@ -49,7 +49,7 @@ describe('an application on a cluster of IPv6', () => {
   });
 });
 
-describe('an application on a cluster of IPv6 alone', () => {
+describe('an application on an IPv6-only cluster', () => {
   const resources = new AsyncDisposableStack();
   let app: Community;
   before(async () => {
@@ -58,7 +58,7 @@ describe('an application on a cluster of IPv6 alone', () => {
   });
   after(() => resources.disposeAsync());
 
-  it('hands sessions over between instances while users are at work', async () => {
+  it('hands off sessions between instances under load', async () => {
     await app.apply();
     await app.ready();
     const url = await app.url();

@@ -69,7 +69,7 @@ function meshed(pod: Pod & { readonly spec: PodSpec }): object {
   return { ...pod, spec: { ...pod.spec, initContainers: [mesh, ...initContainers] } };
 }
 
-describe('an application that admission changes', () => {
+describe('an application that admission controllers mutate', () => {
   const resources = new AsyncDisposableStack();
   let holdfast: Holdfast;
   let app: Community;
@@ -106,7 +106,7 @@ describe('an application that admission changes', () => {
         isWrite(request),
     ).length;
 
-  it('gets Ready with all that was changed, and works', async () => {
+  it('becomes Ready with all mutations, and works', async () => {
     await app.ready();
     await logInsWork(await app.url());
     assert.equal(cpuOf(await workload('Deployment', 'community-login')), LEAST_CPU);
@@ -123,7 +123,7 @@ describe('an application that admission changes', () => {
     assert.equal(await writes('community-database'), before);
   });
 
-  it('is left alone by another controller, which mends only what was changed by hand', async () => {
+  it('is left alone by another controller, which repairs only manual changes', async () => {
     const names = ['community-login', 'community-router', 'community-database'];
     const before = await Promise.all(names.map(writes));
     await killController(holdfast, await someLeader(holdfast));

@@ -49,7 +49,7 @@ function versionOf({ metadata }: KubeObject): string {
   return metadata.resourceVersion ?? assert.fail('no version');
 }
 
-test('every type but our own is known to the API server as we write it', async () => {
+test('the API server knows every type except our own as we declare it', async () => {
   const { App: _, ...types } = RESOURCE_TYPES;
   for (const { apiVersion, kind, plural, namespaced } of Object.values(types)) {
     const path = apiVersion === 'v1' ? '/api/v1' : `/apis/${apiVersion}`;
@@ -60,7 +60,7 @@ test('every type but our own is known to the API server as we write it', async (
   }
 });
 
-test('apply makes, changes, takes over and removes fields; a version is a precondition', async () => {
+test('apply creates, changes, takes over and removes fields; a version is a precondition', async () => {
   const first = await client.apply(configMap('applied', { mine: '1', gone: '1' }));
   await client.mergePatch(RESOURCE_TYPES.ConfigMap, first.metadata, {
     data: { theirs: '1', mine: 'changed' },
@@ -81,7 +81,7 @@ test('a dry run is checked and changes nothing', async () => {
   assert.equal(await client.get(RESOURCE_TYPES.ConfigMap, { namespace, name: 'dry' }), undefined);
 });
 
-test('create, replace and remove keep to their preconditions', async () => {
+test('create, replace and remove honour their preconditions', async () => {
   const first = await client.create(configMap('kept', { a: '1' }));
   await assert.rejects(client.create(configMap('kept', { a: '2' })), alreadyExists);
   const second = await client.replace(configMap('kept', { a: '2' }, versionOf(first)));
@@ -94,13 +94,13 @@ test('create, replace and remove keep to their preconditions', async () => {
   await remove({});
 });
 
-test('what the API server says of a Secret that is wrong is not repeated', async () => {
+test("the API server's message about an invalid Secret is not repeated", async () => {
   const secret = { ...configMap('wrong', { key: 'geheim!' }), kind: 'Secret' };
   for (const attempt of [() => client.apply(secret), () => client.create(secret)])
     await assert.rejects(attempt, (error: Error) => !error.message.includes('geheim'));
 });
 
-test('who lacks a right is told which', async () => {
+test('a missing permission is named', async () => {
   const path = `/api/v1/namespaces/${namespace}/serviceaccounts`;
   await client.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name: 'nobody' } });
   const body = JSON.stringify({ apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: {} });
@@ -117,7 +117,7 @@ test('who lacks a right is told which', async () => {
   nobody.close();
 });
 
-test('an informer has exactly what the API server has, also after that was away', async (t) => {
+test('an informer matches the API server exactly, also after an outage', async (t) => {
   const informer = new Informer<ConfigMap>(client, {
     type: RESOURCE_TYPES.ConfigMap,
     namespace,
@@ -158,7 +158,7 @@ test('an informer has exactly what the API server has, also after that was away'
   assert.deepEqual(told, [...wanted, `${namespace}/three=1`]);
 });
 
-test('a list of several pages is whole', async () => {
+test('a paginated list is complete', async () => {
   const many = `${namespace}-many`;
   await client.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: many } });
   const names = Array.from({ length: 520 }, (_, index) => `c${String(index)}`);
@@ -179,7 +179,7 @@ test('a list of several pages is whole', async () => {
   }
 });
 
-test('leadership goes from one to the next by a real Lease', async () => {
+test('leadership passes to the next candidate through a real Lease', async () => {
   const lease = { namespace, name: 'leader' };
   const terms: string[] = [];
   const stops = ['first', 'second'].map((identity) => {

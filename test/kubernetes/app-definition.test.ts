@@ -53,7 +53,7 @@ async function answer(service: object, top: object = {}): Promise<string | undef
   return cluster.refusal(appWith(JSON.parse(JSON.stringify(changed)) as Record<string, unknown>));
 }
 
-test('the definition of App is structural', async () => {
+test('the App CRD is structural', async () => {
   const text = await cluster.kubectl(['get', 'crd/apps.holdfast.dev', '--output=json']);
   const conditions = valueAt(JSON.parse(text), 'status', 'conditions') as { type: string }[];
   assert.deepEqual(
@@ -62,7 +62,7 @@ test('the definition of App is structural', async () => {
   );
 });
 
-test('an App with the keys of a file is taken as it is', async () => {
+test('an App with the keys of a file is accepted unchanged', async () => {
   assert.equal(await answer({}), undefined);
   const worker = { port: 'none', stateful: undefined, health: undefined };
   assert.equal(await answer(worker, { routes: undefined }), undefined);
@@ -140,11 +140,11 @@ const REFUSED: readonly (readonly [service: object, top: object, word: RegExp])[
   [{}, { paused: 'yes' }, /spec\.paused: expected boolean/],
 ];
 
-test('a wrong App is refused with a word that leads to the place', async () => {
+test('an invalid App is rejected with a message that locates the error', async () => {
   for (const [service, top, word] of REFUSED) assert.match((await answer(service, top)) ?? 'taken', word);
 });
 
-test('the keys for existing images are taken, and so are the objects and pods that they lead to', async () => {
+test('the keys for existing images are accepted, and so are the resulting objects and pods', async () => {
   const { values } = ciValues().find(({ file }) => file.endsWith('images-values.yaml')) ?? assert.fail();
   const spec = { ...values, name: 'community' };
   assert.equal(await cluster.refusal(appWith(spec)), undefined);
@@ -282,7 +282,7 @@ const STATUS: Complete<Status> = {
   redundancy: ['router: 1 of 2 pods are ready'],
 };
 
-test('a status is kept as it was written, or an unchanged App would be written for ever', async () => {
+test('a status is stored as written, so that an unchanged App is not rewritten forever', async () => {
   await cluster.apply(appWith(exampleSpec()));
   const condition = {
     type: 'Ready',

@@ -95,7 +95,7 @@ describe('an application on a cluster', () => {
     await nobodyNoticed();
   });
 
-  it('is released under load: it migrates, and only then starts new instances and lets old ones go', async () => {
+  it('is released under load: it migrates, and only then starts new instances and stops old ones', async () => {
     using history = await PodHistory.watch(app);
     await app.migrateBy('v2', {
       ...(await migrationsWithMembers()),
@@ -119,7 +119,7 @@ describe('an application on a cluster', () => {
     assert.deepEqual(history.fewest, { login: 2, community: 2 });
   });
 
-  it('goes back to the version before when a new one does not get ready', async () => {
+  it('rolls back to the previous version when a new one does not become ready', async () => {
     using history = await PodHistory.watch(app);
     const { health, image } = values.services.login;
     Object.assign(values.services.login, {
@@ -134,7 +134,7 @@ describe('an application on a cluster', () => {
     assert.deepEqual(history.fewest, { login: 2, community: 2 });
   });
 
-  it('is scaled by a verb, and its sessions are handed over', async () => {
+  it('is scaled by a command, and its sessions are handed off', async () => {
     await verb('scale', 'login=3');
     await nobodyNoticed();
     assert.match(await verb('status'), /login .*3 of 3 ready, stateful/);
@@ -155,7 +155,7 @@ describe('an application on a cluster', () => {
     }
   });
 
-  it('gets back what is deleted or edited by hand, also when the leading controller is killed meanwhile', async () => {
+  it('repairs manual deletions and edits, also when the leading controller is killed meanwhile', async () => {
     const ref = (name: string) => ({ namespace: app.namespace, name: `community-${name}` });
     const wanted = (await app.get(RESOURCE_TYPES.PodDisruptionBudget, 'community-login')) as {
       spec?: object;
@@ -219,7 +219,7 @@ describe('an application on a cluster', () => {
     });
   });
 
-  it('has a ledger that the verbs of a machine write, read and check', async () => {
+  it('has a ledger that the same commands as on a machine write, read and check', async () => {
     const receipt = JSON.parse(await verb('ledger', 'append', 'notes', '--key', 'first')) as Receipt;
     const [entry] = (await verb('ledger', 'tail', 'notes', '--json')).split('\n');
     const { hash, payload } = JSON.parse(entry ?? '') as Entry;

@@ -131,7 +131,7 @@ describe('backups on a cluster', () => {
       await shop.must('backup', 'verify');
     });
 
-    it('reports a store that is away in the exit code, a condition and an Event', async () => {
+    it('reports an unreachable store in the exit code, a condition and an Event', async () => {
       s3.behaviour = 'away';
       await shop.sql('INSERT INTO orders VALUES (4)');
       await shop.kubectl('wait', 'app/community', '--for=condition=BackedUp=False', '--timeout=120s');
@@ -158,7 +158,7 @@ describe('backups on a cluster', () => {
       await shop.must('backup', 'status');
     });
 
-    it('comes back with one command after its namespace is deleted', async () => {
+    it('is restored with one command after its namespace is deleted', async () => {
       const secrets = await shop.secrets();
       await shop.folder.write('key.txt', await shop.must('backup', 'key'));
       await namespace[Symbol.asyncDispose]();

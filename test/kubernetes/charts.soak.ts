@@ -24,7 +24,7 @@ function run(version: HelmVersion, args: readonly string[], values: unknown = {}
 }
 
 for (const version of HELMS)
-  test(`${version} installs, upgrades and removes the charts; the definition of App stays`, async () => {
+  test(`${version} installs, upgrades and removes the charts; the App CRD stays`, async () => {
     await cluster.kubectl(['delete', 'crd/apps.holdfast.dev', '--ignore-not-found']);
     const image = { repository: 'localhost/holdfast', tag: 'test', pullPolicy: 'Never' };
     assert.match(run(version, ['install', 'holdfast', 'charts/holdfast'], { image }), /manages the Apps of/);
@@ -51,7 +51,7 @@ for (const version of HELMS)
     run(version, ['uninstall', 'holdfast']);
   });
 
-test('the controller may do its work in the namespace that it is given, and nothing elsewhere', async () => {
+test('the controller has permissions in its configured namespace, and none elsewhere', async () => {
   run('helm4', ['install', 'holdfast', 'charts/holdfast'], { namespace: 'strict' });
   try {
     const who = '--as=system:serviceaccount:strict:holdfast';

@@ -20,7 +20,7 @@ import { onCluster, shopFolder } from './support/shop-folder.ts';
 const LOGIN = 'localhost/community/login';
 const FOLLOW_MS = 60_000;
 
-describe('the verbs on a cluster', () => {
+describe('the commands on a cluster', () => {
   let holdfast: Holdfast;
   let space: TestNamespace;
   let folder: AppFolder;
@@ -55,7 +55,7 @@ describe('the verbs on a cluster', () => {
     return (await holdfast.client.list<ConfigMap>(RESOURCE_TYPES.ConfigMap, selector)).items;
   };
 
-  it('doctor finds all that is needed', async () => {
+  it('doctor finds all prerequisites', async () => {
     const { code, stdout } = await run('doctor');
     assert.equal(code, 0, stdout);
     for (const check of [
@@ -70,14 +70,14 @@ describe('the verbs on a cluster', () => {
       assert.match(stdout, new RegExp(`✔ ${check}`));
   });
 
-  it('a verb says that there is nothing yet', async () => {
+  it('a command reports that nothing is deployed yet', async () => {
     const { code, stderr } = await run('status');
     assert.equal(code, 2);
     assert.match(stderr, /there is no App "community" in the namespace "verbs"; create it: holdfast deploy/);
     assert.equal((await run('diff')).code, 1);
   });
 
-  it('deploy brings the application up, with its migrations in a ConfigMap that goes when the App goes', async () => {
+  it('deploy starts the application, with its migrations in a ConfigMap that is deleted with the App', async () => {
     const status = await json<Status>('deploy');
     assert.equal(status.state, 'ready');
     const [map, ...others] = await files();
@@ -86,13 +86,13 @@ describe('the verbs on a cluster', () => {
     assert.match(await must('diff'), /matches the file/);
   });
 
-  it('deploy again changes nothing', async () => {
+  it('a second deploy changes nothing', async () => {
     const { generation } = (await app()).metadata;
     await must('deploy');
     assert.equal((await app()).metadata.generation, generation);
   });
 
-  it('status, explain, logs and migrate status tell what a machine would tell', async () => {
+  it('status, explain, logs and migrate status report the same as on a machine', async () => {
     assert.equal((await json<Status>('status')).services.length, 2);
     assert.match(await must('status'), /login .*ready.*2 of 2 ready, stateful/);
     const { owner } = await json<{ owner: string }>('explain', 'alice@example.org');
@@ -103,7 +103,7 @@ describe('the verbs on a cluster', () => {
     assert.match(await must('wait', '--app-resource', 'community'), /community is ready/);
   });
 
-  it('scale follows until the instances are there, within the bounds of the file', async () => {
+  it('scale waits until the instances are running, within the bounds of the file', async () => {
     const { services } = await json<Status>('scale', 'login=3');
     const login = services.find(({ name }) => name === 'login');
     assert.deepEqual([login?.wanted, login?.ready], [3, 3]);
@@ -113,7 +113,7 @@ describe('the verbs on a cluster', () => {
     await must('scale', 'login=2');
   });
 
-  it('restart replaces every instance, and logs --follow goes over to the new ones', async () => {
+  it('restart replaces every instance, and logs --follow switches to the new ones', async () => {
     const ids = async (): Promise<string[]> =>
       (await json<Status>('status')).services
         .flatMap(({ name, instances }) => (name === 'community' ? instances : []))
@@ -145,7 +145,7 @@ describe('the verbs on a cluster', () => {
     assert.equal((await logs.result).code, 0);
   });
 
-  it('release changes an image, rollback takes it back', async () => {
+  it('release changes an image, and rollback reverts it', async () => {
     const released = await run('release', `login=${LOGIN}:2`);
     assert.equal(released.code, 0, released.stderr);
     assert.match(released.stderr, /services\.login\.image: \S+login:1 -> \S+login:2/);
@@ -160,7 +160,7 @@ describe('the verbs on a cluster', () => {
   });
 
   soak(
-    'a release that does not get ready ends with the reason, and rollback puts the spec back',
+    'a release that does not become ready fails with the reason, and rollback restores the spec',
     async () => {
       const { code, stderr } = await run('release', `login=${LOGIN}:nope`);
       assert.equal(code, 1);
@@ -174,7 +174,7 @@ describe('the verbs on a cluster', () => {
     },
   );
 
-  it('a migration that fails is told with its statement, and the next one goes on from there', async () => {
+  it('a failed migration is reported with its statement, and the next run resumes there', async () => {
     await folder.write('migrations/V7__more.sql', 'INSERT INTO nonsense VALUES (1);\n');
     const failed = await run('deploy');
     assert.equal(failed.code, 1);
@@ -186,14 +186,14 @@ describe('the verbs on a cluster', () => {
     assert.match(await must('migrate', 'status'), /applied: 7 applied/);
   });
 
-  it('files of migrations that nothing refers to are removed at the next deployment', async () => {
+  it('unreferenced migration files are removed at the next deployment', async () => {
     await must('deploy');
     const texts = (await files()).map(({ data }) => data?.['V7__more.sql'] ?? '');
     assert.ok(texts.some((text) => text.includes('CREATE TABLE more')));
     assert.ok(!texts.some((text) => text.includes('nonsense')));
   });
 
-  soak('what somebody else has set is overruled with --force only, and wholly', async () => {
+  soak('fields of another manager are overridden only with --force, and then completely', async () => {
     const { apiVersion, kind, spec } = await app();
     const { services } = spec as { services: Record<string, object> };
     const foreign = { ...services, login: { ...services['login'], image: `${LOGIN}:2`, stop: '7s' } };
@@ -214,7 +214,7 @@ describe('the verbs on a cluster', () => {
     await must('deploy');
   });
 
-  it('a service that the file has no more is gone, also when a release has changed it', async () => {
+  it('a service that is removed from the file is deleted, also when a release has changed it', async () => {
     await must('release', `login=${LOGIN}:2`);
     await folder.edit('/login: login', '/login: community');
     await folder.edit(

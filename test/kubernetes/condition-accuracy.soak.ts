@@ -15,7 +15,7 @@ const REACTION = 60_000;
 /** A reconciliation in progress may have had this many of its writes refused. */
 const MOST_REFUSED = 3;
 
-describe('what an App says', () => {
+describe('the conditions of an App', () => {
   let holdfast: Holdfast;
   let app: Community;
   before(async () => {
@@ -51,7 +51,7 @@ describe('what an App says', () => {
     }
   });
 
-  it('runs a database on that can not start as it is wanted, and replaces it when it can', async () => {
+  it('keeps the database running while its desired spec cannot start, and replaces it when it can', async () => {
     const server = async (): Promise<Pod | undefined> => (await app.pods('database'))[0];
     const reserve = (memory: string): Promise<void> =>
       app.apply(({ database }) => Object.assign(database, { resources: { memory } }));
@@ -71,7 +71,7 @@ describe('what an App says', () => {
     await app.ready();
   });
 
-  it('tells of a volume that is to shrink, and is Ready all the same', async () => {
+  it('reports a volume that cannot shrink, and stays Ready', async () => {
     await app.apply(({ database }) => Object.assign(database, { storage: '512Mi' }));
     await app.until('it is told', REACTION, async () => {
       const { status, message = '' } = (await app.condition('VolumeAsWanted')) ?? {};

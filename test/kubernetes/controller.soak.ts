@@ -211,7 +211,7 @@ describe('the controller', () => {
     assert.equal(left['HorizontalPodAutoscaler/community-community'], undefined);
   });
 
-  soak('says why a spec can not be used, and the active version keeps running', async () => {
+  soak('says why a spec is unusable, and the active version keeps running', async () => {
     await app.apply(({ database }) => Object.assign(database, { existingSecret: 'nowhere' }));
     const words = await app.told('Stalled', 'InvalidSpec', REACTION);
     assert.match(words, /database\.existingSecret: the Secret "nowhere" does not exist/);
@@ -221,7 +221,7 @@ describe('the controller', () => {
     assert.equal((await fetch(await app.url())).status, 200);
   });
 
-  soak('is not missed for a minute without the API server, and then does what was missed', async () => {
+  soak('causes no outage during a minute without the API server, and catches up afterwards', async () => {
     const load = await startLoad(await app.url(), crew(0, 50));
     try {
       await holdfast.cluster.stopApiServer();
@@ -238,7 +238,7 @@ describe('the controller', () => {
     assert.equal((await app.pods('login')).filter(isReady).length, 3);
   });
 
-  it('undoes and doubles nothing when it wakes up after somebody else has taken over', async () => {
+  it('reverts and repeats nothing when it resumes after another controller has taken over', async () => {
     const frozen = await leadingPod();
     const { name } = frozen.metadata;
     const reading = new AbortController();
@@ -280,7 +280,7 @@ describe('the controller', () => {
     }
   });
 
-  it('brings back every kind of object that is deleted by hand', async () => {
+  it('recreates every kind of object that is deleted by hand', async () => {
     // Without these two all data would have to be given up.
     const kept = new Set(['community-database', 'community-generated']);
     const owned = await ownedObjects(app);
@@ -299,7 +299,7 @@ describe('the controller', () => {
     assert.equal((await fetch(await app.url())).status, 200);
   });
 
-  it(`ends at the same state when it is killed ${KILLS} times while it installs, scales and releases`, async () => {
+  it(`converges on the same state when it is killed ${KILLS} times while it installs, scales and releases`, async () => {
     await using killed = await Community.in(holdfast, 'controller-killed', await migrationsWithMembers(100));
     const secrets = watchSecrets(holdfast, killed.namespace);
     let kills = 0;

@@ -48,7 +48,7 @@ describe('a lost cluster', () => {
     assert.deepEqual([content.pages, content.mail], [pagesOf('a', 'b'), MAIL_PASSWORD]);
   });
 
-  it('comes back with one command on an empty cluster and an empty registry', async (t) => {
+  it('is restored with one command on an empty cluster and an empty registry', async (t) => {
     await user.loseClusterAndRegistry();
     const output = await user.follow(LOST_CLUSTER);
     t.diagnostic(output.replaceAll(/^ {4}.*\n/gm, ''));

@@ -108,7 +108,7 @@ describe('the commands of the Kubernetes page', () => {
   });
   after(() => resources.disposeAsync());
 
-  it('says which of them were not run', () => {
+  it('reports which of them were not run', () => {
     for (const notice of NOT_RUN.notices) assert.match(page.replaceAll('\n', ' '), notice);
     for (const command of NOT_RUN.commands) assert.ok(page.includes(`\n${command}\n`), command);
   });

@@ -80,7 +80,7 @@ describe('capacity and drill on a cluster', () => {
     return (await holdfast.client.list(RESOURCE_TYPES.Job, selector)).items.length;
   };
 
-  it('capacity says how many users are served, and takes its own away', async () => {
+  it('capacity reports how many users are served, and removes its virtual users', async () => {
     const { code, stdout, stderr } = await run('capacity', '--for', '10s', '--json');
     assert.equal(code, 0, stdout + stderr);
     const { users, low, high } = JSON.parse(stdout) as Record<'users' | 'low' | 'high', number>;
@@ -89,7 +89,7 @@ describe('capacity and drill on a cluster', () => {
     assert.deepEqual([await added(), await jobs()], [0, 0]);
   });
 
-  it('a verb that is killed leaves no users, and no Job', async () => {
+  it('a killed command leaves no virtual users and no Job', async () => {
     const verb = folder.start(onCluster(['capacity', '--for', '1m']), VERB_TIMEOUT);
     await until('there is load', VERB_TIMEOUT, () => Promise.resolve(verb.output().includes('requests/s')));
     assert.deepEqual([await added(), await jobs()], [USERS, 1]);
@@ -132,7 +132,7 @@ describe('capacity and drill on a cluster', () => {
     return items.filter((node) => valueAt(node, 'spec', 'unschedulable') === true).length;
   };
 
-  it('a drain-node that is killed leaves no node closed, also when another context is the current one by then', async () => {
+  it('a killed drain-node leaves no node cordoned, also when the current context has changed', async () => {
     // Of several files the first that names a current context counts.
     const kubeconfig = [join(folder.path, 'current-context'), holdfast.cluster.kubeconfig].join(delimiter);
     await using own = await shopFolder({ ...holdfast.cluster, kubeconfig });
@@ -187,7 +187,7 @@ describe('capacity and drill on a cluster', () => {
     assert.equal(await releasedImage(), before);
   });
 
-  it('a bad release holds the autoscaler, and is taken out of the App when its drill is killed', async () => {
+  it('a bad release holds the autoscaler, and is removed from the App when its drill is killed', async () => {
     await app.apply(({ services }) => (services.community.instances = { min: 2, max: 3, cpu: '70%' }));
     await app.ready();
     const before = await releasedImage();
@@ -219,7 +219,7 @@ describe('capacity and drill on a cluster', () => {
     );
   });
 
-  it('both refuse an App that is not there to be tested', async () => {
+  it('both refuse an App that is not meant for testing', async () => {
     await app.apply((spec) => Object.assign(spec, { testing: false }));
     for (const args of [['capacity'], ['drill', 'kill-instance']]) {
       const { code, stdout, stderr } = await run(...args);

@@ -100,7 +100,7 @@ describe('a first deploy from the installed package', () => {
     );
   });
 
-  it('builds, installs and deploys, and the application answers', async (t) => {
+  it('builds, installs and deploys, and the application responds', async (t) => {
     const { output } = await succeed(deploy());
     t.diagnostic(output.replaceAll(/^ {4}.*\n/gm, ''));
     await answers('first');

@@ -57,7 +57,7 @@ function spec(run: string, limit: object): object {
   };
 }
 
-describe('an application of a framework on a cluster', () => {
+describe('a framework application on a cluster', () => {
   const resources = new AsyncDisposableStack();
   let holdfast: Holdfast;
   let space: TestNamespace;
@@ -95,7 +95,7 @@ describe('an application of a framework on a cluster', () => {
     return (await fetch(`http://${spec.clusterIP}/`)).text();
   };
 
-  it('is migrated by its command before it starts, and its workers work', async () => {
+  it('is migrated by its command before it starts, and its workers run', async () => {
     await apply('node login/main.ts migrate');
     const { services } = await when('it is ready', ({ state }) => state === 'ready');
     const workers = services.find(({ name }) => name === 'mail')?.instances ?? [];
@@ -112,7 +112,7 @@ describe('an application of a framework on a cluster', () => {
     });
   });
 
-  it('goes on as it is when the command fails, and says what the command said', async () => {
+  it("keeps running unchanged when the command fails, and reports the command's output", async () => {
     await apply('echo no such column >&2; exit 3');
     const status = await when('it is held', ({ migrations }) => migrations.state === 'held');
     assert.match(status.migrations.problem ?? '', /no such column/);

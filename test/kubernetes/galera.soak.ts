@@ -43,7 +43,7 @@ describe('a Galera cluster', () => {
 
   const clusterOf = async (): Promise<string | undefined> => (await app.lease()).position?.split(':')[0];
 
-  it('is made of one server, whose data it keeps', (t) =>
+  it('is created from a single server, whose data it keeps', (t) =>
     under(t, async () => {
       await app.apply({ topology: 'galera', instances: SERVERS });
       await app.ready();
@@ -51,7 +51,7 @@ describe('a Galera cluster', () => {
       assert.match((await clusterOf()) ?? '', /^[0-9a-f-]{36}$/);
     }));
 
-  it('is seen by the verbs', async () => {
+  it('is reported by the commands', async () => {
     const { database } = JSON.parse(await app.verb('status', '--json')) as Status;
     assert.equal(database.topology, 'galera');
     assert.deepEqual(database.members?.map(({ role, state }) => `${role} ${state}`).toSorted(), [
@@ -66,7 +66,7 @@ describe('a Galera cluster', () => {
     assert.match(await app.verb('database', 'url', '--read'), /:3308\/ledger$/m);
   });
 
-  it('hands over when it is asked to', (t) =>
+  it('switches over on request', (t) =>
     under(t, async () => {
       const { standby } = await app.lease();
       await app.verb('database', 'switchover');
@@ -92,7 +92,7 @@ describe('a Galera cluster', () => {
     });
   }
 
-  it(`comes back by itself when all its pods are killed, ${ENDS} times (seed ${SEED})`, async (t) => {
+  it(`recovers by itself when all its pods are killed, ${ENDS} times (seed ${SEED})`, async (t) => {
     const random = randomFrom(SEED);
     const cluster = await clusterOf();
     for (let n = 0; n < ENDS; n += 1)
@@ -105,7 +105,7 @@ describe('a Galera cluster', () => {
     t.diagnostic(`${writers.acknowledged.length} writes were acknowledged`);
   });
 
-  it('starts its servers anew one after the other when they change, the one that takes writes last', (t) =>
+  it('restarts its servers one at a time when they change, the writer last', (t) =>
     under(t, async () => {
       const before = new Set((await app.pods()).map(({ metadata }) => metadata.uid));
       const last = (await app.primary()).metadata.name;
@@ -118,7 +118,7 @@ describe('a Galera cluster', () => {
       assert.equal(order.at(-1)?.name, last);
     }));
 
-  it('passes the drill that kills the server that takes writes', async () => {
+  it('passes the drill that kills the writer', async () => {
     const args = ['drill', 'kill-primary', '--yes', '--calm', '2s', '--json'];
     const { passed, drills } = JSON.parse(await app.verb(...args)) as {
       readonly passed: boolean;

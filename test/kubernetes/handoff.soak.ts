@@ -23,7 +23,7 @@ const STANDS_STILL = 4_500;
 /** The steps of a warm-up. On a busy machine some of them merge. */
 const STEPS = 10;
 
-describe('sessions that are handed over', () => {
+describe('session handoff', () => {
   const resources = new AsyncDisposableStack();
   let holdfast: Holdfast;
   let app: NotesApp;
@@ -69,7 +69,7 @@ describe('sessions that are handed over', () => {
     return nodeOf((await controllers(holdfast)).find(({ metadata }) => metadata.name === name));
   };
 
-  it('more instances, fewer, and all of them new: nobody notices', async (t) => {
+  it('scaling up, scaling down and replacing all instances go unnoticed', async (t) => {
     for (const count of [4, 2]) {
       const began = Date.now();
       await app.scale(count);
@@ -84,7 +84,7 @@ describe('sessions that are handed over', () => {
     assert.deepEqual(load.lost, []);
   });
 
-  it('a new instance of another service warms up by tenths, and never loses what it has', async (t) => {
+  it('a new instance of another service warms up in tenths, and its share never shrinks', async (t) => {
     const shares = await warming;
     t.diagnostic(shares.map((share) => share.toFixed(3)).join(', '));
     // So many tenths of what the other one has. A step that is due while the controller is busy is left out.
@@ -107,7 +107,7 @@ describe('sessions that are handed over', () => {
     'the pod is deleted without grace': (pod) => app.remove(pod),
   };
   for (const [what, crash] of inSoak(Object.entries(crashes), Object.entries(crashes).slice(0, 1)))
-    it(`${what}: what was acknowledged is there`, async (t) => {
+    it(`${what}: no acknowledged write is lost`, async (t) => {
       const [pod] = await app.pods();
       assert.ok(pod !== undefined);
       const epoch = (await app.service())?.epoch ?? 0;
@@ -146,7 +146,7 @@ describe('sessions that are handed over', () => {
     },
   };
   for (const [what, cut] of inSoak(Object.entries(cuts), Object.entries(cuts).slice(0, 1)))
-    it(`slots move, and ${what}: every session is at one owner afterwards`, async (t) => {
+    it(`slots move, and ${what}: every session has one owner afterwards`, async (t) => {
       const began = Date.now();
       const old = new Set((await app.pods()).map(({ metadata }) => metadata.uid ?? ''));
       const epoch = (await app.service())?.epoch ?? 0;
@@ -165,7 +165,7 @@ describe('sessions that are handed over', () => {
       await app.whole(2);
     });
 
-  soak('a controller that dies while slots move leaves nothing behind that stays', async (t) => {
+  soak('a controller that dies while slots move does no lasting harm', async (t) => {
     const began = Date.now();
     const epoch = (await app.service())?.epoch ?? 0;
     await app.scale(4);
@@ -183,7 +183,7 @@ describe('sessions that are handed over', () => {
     );
   });
 
-  it('a node is lost: its users are served by who has the copies, which are restored on the other', async (t) => {
+  it('a node is lost: the backup owners serve its users, and the replicas are rebuilt on the other node', async (t) => {
     await app.scale(4);
     await app.whole(4);
     // What is looked at is not which controller leads next.
@@ -215,7 +215,7 @@ describe('sessions that are handed over', () => {
     assert.deepEqual(load.lost.slice(0, 10), []);
   });
 
-  soak('a node whose kubelet stands still is given up: nobody notices', async (t) => {
+  soak('a node whose kubelet hangs is given up, and no user notices', async (t) => {
     const old = new Set((await app.pods()).map(({ metadata }) => metadata.uid ?? ''));
     await app.restart();
     await app.whole(4, { without: old });

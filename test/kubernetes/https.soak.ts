@@ -44,7 +44,7 @@ describe('HTTPS at the routers', () => {
     return shown.length === 2 && (await Promise.all(shown)).every((found) => found === name);
   };
 
-  it('says that the Secret is missing, and serves as soon as it is there', async () => {
+  it('reports a missing Secret, and serves as soon as it exists', async () => {
     await app.apply((spec) => Object.assign(spec.router, { tls: { secret: SECRET } }));
     await app.until('its condition names the Secret', 2 * REACTION, async () =>
       /router\.tls: the Secret "community-tls" does not exist/.test(
@@ -58,7 +58,7 @@ describe('HTTPS at the routers', () => {
     assert.equal(await shownCertificate(address, 443), 'first');
   });
 
-  it('takes a renewed certificate under load, with the same connections and the same pods', async () => {
+  it('loads a renewed certificate under load, with the same connections and the same pods', async () => {
     const pods = async (): Promise<string[]> =>
       (await app.pods()).map(({ metadata }) => metadata.uid ?? '').sort();
     const before = await pods();
@@ -72,7 +72,7 @@ describe('HTTPS at the routers', () => {
     assert.deepEqual(await pods(), before);
   });
 
-  soak('replaces its routers under clients of HTTP/2 without a failed request', async () => {
+  soak('replaces its routers under HTTP/2 clients without a failed request', async () => {
     const load = new Http2Load(`https://${address}`, ['ann', 'ben', 'cem', 'dora', 'eva', 'finn']);
     for (const { metadata } of await app.pods('router')) {
       await app.client.remove(RESOURCE_TYPES.Pod, { namespace: app.namespace, name: metadata.name });
@@ -88,7 +88,7 @@ describe('HTTPS at the routers', () => {
     assert.ok(load.clients.some(({ connections }) => connections > 1));
   });
 
-  it('sends users of HTTP to HTTPS, and lets services call by the name of the routers', async () => {
+  it('redirects HTTP to HTTPS, and lets services call the routers by name', async () => {
     const asked = async (host: string): Promise<readonly [number, string]> => {
       const outgoing = request(`http://${address}/`, { headers: { host } }).end();
       const [response] = (await once(outgoing, 'response')) as [IncomingMessage];

@@ -108,7 +108,7 @@ describe('the database commands on a cluster', () => {
     assert.deepEqual(await closed, [0, null]);
   });
 
-  it('carry 30 MB of binary rows out and back in', async (t) => {
+  it('dump and import 30 MB of binary rows', async (t) => {
     await sql(
       'CREATE TABLE big (id INT PRIMARY KEY, b BLOB) SELECT seq AS id, RANDOM_BYTES(1000) AS b FROM seq_1_to_30000',
     );

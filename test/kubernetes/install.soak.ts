@@ -154,7 +154,7 @@ describe('an installation with Helm', () => {
   };
 
   // They share nothing but the controllers, and wait for most of the time.
-  describe('side by side', { concurrency: true }, () => {
+  describe('concurrently', { concurrency: true }, () => {
     it('Helm 4 installs, tests, upgrades, rolls back and removes an application, and finds its data again', async () => {
       await using app = await Community.in(holdfast, 'install-helm4');
       await assertInstalls('helm4', app);
@@ -190,7 +190,7 @@ describe('an installation with Helm', () => {
     });
 
     soak(
-      'what only a failed release had set is gone with the next one, by Helm 3 and by Helm 4 after it',
+      'a value that only a failed release set is removed by the next one, with Helm 3 and then Helm 4',
       async () => {
         await using app = await Community.in(holdfast, 'install-left');
         const release = (version: HelmVersion, given: Tree): Promise<HelmResult> => {
@@ -226,7 +226,7 @@ describe('an installation with Helm', () => {
     );
   });
 
-  it('refuses wrong values at once, by the chart and by the API server', async () => {
+  it('rejects invalid values immediately, in the chart and in the API server', async () => {
     await using app = await Community.in(holdfast, 'install-wrong');
     const here = '--namespace=install-wrong';
     const wrong = values(({ services }) => Object.assign(services['login'] ?? {}, { instances: { mni: 2 } }));
@@ -247,7 +247,7 @@ describe('an installation with Helm', () => {
     assert.equal(await app.get(RESOURCE_TYPES.App, 'community'), undefined);
   });
 
-  soak('looks unready to whoever reads it before the controller has', async () => {
+  soak('appears unready until the controller has observed it', async () => {
     await using app = await Community.in(holdfast, 'install-unseen');
     const where = ['-n', CONTROLLER_NAMESPACE, 'deployment/holdfast'];
     await holdfast.cluster.kubectl(['scale', ...where, '--replicas=0']);
@@ -264,7 +264,7 @@ describe('an installation with Helm', () => {
     await app.ready();
   });
 
-  soak('brings the definition of App up to date with the chart', async () => {
+  soak('upgrades the App CRD with the chart', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'holdfast-older-'));
     try {
       const chart = join(folder, 'holdfast');

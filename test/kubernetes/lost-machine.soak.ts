@@ -21,7 +21,7 @@ describe('a lost machine', () => {
   });
   after(() => resources.disposeAsync());
 
-  it('comes back with one command', async () => {
+  it('is restored with one command', async () => {
     await loseMachine(user.app);
     await user.follow('The machine is lost');
     assert.deepEqual(await user.content(), {
@@ -33,7 +33,7 @@ describe('a lost machine', () => {
     await user.follow('Afterwards');
   });
 
-  it('comes back with one command on an empty cluster and an empty registry', async () => {
+  it('is restored with one command on an empty cluster and an empty registry', async () => {
     await user.write('c');
     await loseMachine(user.app);
     user.place = 'cluster';

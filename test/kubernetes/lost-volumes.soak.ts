@@ -61,7 +61,7 @@ describe('a replicated database that loses volumes', () => {
     });
   }
 
-  it('waits for the standby when the volume of the primary is lost while it is away', async () => {
+  it('waits for the standby when the volume of the primary is lost while it is down', async () => {
     const [primary, standby] = await roles();
     await Promise.all([standby, primary].map((pod) => holdfast.cluster.killNode(nodeOf(pod))));
     await loseVolumes(primary);

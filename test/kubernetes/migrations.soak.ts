@@ -74,7 +74,7 @@ describe('migrations on a cluster', () => {
   const outputOf = (app: Community, pod: string, container: string): Promise<string> =>
     holdfast.cluster.kubectl(['logs', '--namespace', app.namespace, pod, '--container', container]);
 
-  it('lets a failed one hold a release back, while old instances serve', async () => {
+  it('blocks a release when one fails, while old instances serve', async () => {
     const load = await startLoad(await app.url(), crew(0, 50));
     using history = await PodHistory.watch(app);
     try {
@@ -134,8 +134,8 @@ describe('migrations on a cluster', () => {
     }
   });
 
-  soakGroup('side by side', { concurrency: true }, () => {
-    describe('of an application that runs', { concurrency: 1 }, () => {
+  soakGroup('concurrently', { concurrency: true }, () => {
+    describe('of a running application', { concurrency: 1 }, () => {
       soak('applies each once when the migrator is killed in the middle', async () => {
         await add('killed', { 'V10__slow.sql': markBy('?') });
         await killIn(await migrator(), 'migrate');
@@ -148,7 +148,7 @@ describe('migrations on a cluster', () => {
         );
       });
 
-      soak('takes them from an image too, and leaves a database that is ahead as it is', async () => {
+      soak('reads them from an image too, and leaves a database that is ahead unchanged', async () => {
         using history = await PodHistory.watch(app);
         await app.apply((spec) => {
           spec.migrations = { path: './migrations', image: 'localhost/community/migrations:1' };
@@ -165,7 +165,7 @@ describe('migrations on a cluster', () => {
       });
     });
 
-    soak('tells whoever waits where one failed, and all goes on once it is mended', async () => {
+    soak('reports where one failed to every waiting client, and resumes once it is fixed', async () => {
       const good = '-- for the list\nCREATE INDEX members_name ON members (name);\n';
       await using app = await Community.in(holdfast, 'migrations-first', {
         ...base,
@@ -226,7 +226,7 @@ describe('migrations on a cluster', () => {
     }
   });
 
-  it('applies a contract when the last instance of the version before has ended, and fails no request', async (t) => {
+  it('applies a contract when the last instance of the previous version has stopped, and fails no request', async (t) => {
     const { community } = await buildImages();
     const code = await codeOfBoth();
     const path = `app/examples/community/${CHANGED_CODE}`;

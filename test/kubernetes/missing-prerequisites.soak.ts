@@ -35,7 +35,7 @@ describe('an application on a cluster that lacks something', () => {
       words.test((await app.condition('Ready'))?.message ?? ''),
     );
 
-  it('says that the Secret with the passwords is not there, and what belongs in it', async () => {
+  it('reports that the password Secret is missing, and what it must contain', async () => {
     await app.apply(({ database }) => Object.assign(database, { existingSecret: 'own' }));
     assert.match(
       await app.told('Stalled', 'InvalidSpec', REACTION),
@@ -46,7 +46,7 @@ describe('an application on a cluster that lacks something', () => {
     });
   });
 
-  it('says that the database has no volume since no storage class is the default, and how to name one', async () => {
+  it('reports that the database has no volume without a default storage class, and how to name one', async () => {
     await says(
       /database: its volume is not provisioned: this cluster has no default storage class/,
       REACTION,
@@ -55,7 +55,7 @@ describe('an application on a cluster that lacks something', () => {
     assert.notEqual((await app.condition('Ready'))?.status, 'True');
   });
 
-  it('gets ready once the class is named, and works with the passwords of the user', async () => {
+  it("becomes ready once the class is named, and works with the user's passwords", async () => {
     await app.apply(({ database }) => Object.assign(database, { storageClass: 'standard' }));
     await app.ready();
     const claim = await app.get(RESOURCE_TYPES.PersistentVolumeClaim, 'data-community-database-0');
@@ -74,7 +74,7 @@ describe('an application on a cluster that lacks something', () => {
     }
   });
 
-  it('is ready though nothing measures the load; doctor says so, and how to get what measures it', async () => {
+  it('is ready without a metrics server; doctor reports that, and how to install one', async () => {
     await using folder = await shopFolder(holdfast.cluster);
     const { code, stdout } = await onCluster(folder, app.namespace, ['doctor', '--json']);
     assert.equal(code, 1);

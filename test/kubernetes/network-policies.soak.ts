@@ -144,7 +144,7 @@ describe('an application on a cluster that enforces NetworkPolicies', () => {
     assertReaches(monitoring ?? [], ...services, 'cache:9121', 'database:8081', 'ledger:8082', 'router:8081');
   });
 
-  it('answers the commands that connect to pods', async () => {
+  it('allows the commands that connect to pods', async () => {
     assert.match(await app.must('status', '--json'), /"gtid"/);
     assert.doesNotMatch(
       await app.must('explain', 'alice@example.org', '--service', 'notes'),

@@ -122,7 +122,7 @@ describe('nodes under load', () => {
     ['switched off', 'killNode', 'reviveNode'],
     ['cut off', 'partitionNode', 'healNode'],
   ] as const) {
-    soak(`goes on without a node that is ${what}`, async (t) => {
+    soak(`keeps serving without a node that is ${what}`, async (t) => {
       await spreadOut();
       const node = otherThan(await homeOfDatabase());
       const load = await startLoad(await routerOn(otherThan(node)), crew(1));
@@ -172,7 +172,7 @@ describe('nodes under load', () => {
     });
   }
 
-  it('never has two servers on one volume, and the data wherever the server is', async (t) => {
+  it('never runs two servers on one volume, and the data follows the server', async (t) => {
     await spreadOut();
     const node = await homeOfDatabase();
     const living = otherThan(node);
@@ -260,7 +260,7 @@ describe('nodes under load', () => {
     throw new Error('every instance was Ready before the controllers were frozen');
   };
 
-  soak('sends nobody to an instance of which Kubernetes has not told the routers yet', async () => {
+  soak('routes no user to an instance that the routers have not seen yet', async () => {
     const { cluster } = holdfast;
     const url = await app.url();
     // Login may still have connections to where the database was.

@@ -77,7 +77,7 @@ describe('commands on a cluster', () => {
     assert.match(await app.must('migrate', 'check-tables', '--topology', 'galera'), /all tables are safe/);
   });
 
-  it('repairs an interrupted migration, after which the release goes on', async () => {
+  it('repairs an interrupted migration, after which the release continues', async () => {
     await sql("UPDATE holdfast_migration SET state = 'running' WHERE version = '1' AND statement = 2");
     await app.folder.write('migrations/V2__title.sql', 'ALTER TABLE note ADD title TEXT;\n');
     const stuck = await app.run('deploy', '--timeout', '45s');
@@ -135,7 +135,7 @@ describe('commands on a cluster', () => {
     assert.equal(missing.code, 127, missing.stderr);
   });
 
-  it('passes an interruption on, and leaves nothing behind even when it is killed', async () => {
+  it('forwards an interrupt, and leaves nothing behind even when it is killed', async () => {
     const script = 'trap "exit 9" TERM; echo started; sleep 600 & wait';
     const [interrupted, killed] = [start('--', 'sh', '-c', script), start('--', 'sh', '-c', script)];
     for (const running of [interrupted, killed]) await printed(running, /started/);
@@ -145,7 +145,7 @@ describe('commands on a cluster', () => {
     await nothingIsLeft();
   });
 
-  it('refuses to stop an App whose data would go with it', async () => {
+  it('refuses to stop an App whose data would be deleted', async () => {
     await app.kubectl('annotate', 'app', 'notes', 'holdfast.dev/delete-data=true');
     const data = ['pvc/data-notes-database-0', 'secret/notes-database'];
     const owners = (): Promise<string[]> => app.select(data, '.items[*].metadata.ownerReferences[*].kind');

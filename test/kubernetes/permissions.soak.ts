@@ -63,7 +63,7 @@ const little: Change = (spec) => {
     Reflect.deleteProperty(spec, key);
 };
 
-test('the controller and the routers have the rights that they use, and no others', async () => {
+test('the controller and the routers have the permissions that they use, and no others', async () => {
   await using holdfast = await startHoldfast();
   assert.ok(holdfast.cluster.isOwn, 'this test reads the audit log: it needs a cluster of its own');
   const start = Date.now();

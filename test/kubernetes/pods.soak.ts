@@ -57,10 +57,10 @@ describe('pods under load', () => {
       const isThere = pods.some(({ metadata }) => metadata.uid === pod.metadata.uid);
       return !isThere && pods.length === 2 && pods.every(isReady);
     });
-  describe('one after the other', () => {
+  describe('sequentially', () => {
     beforeEach(calm);
 
-    it('shows a member the page of the example, and knows her after a reload', async () => {
+    it("serves the example's page to a member, who stays logged in after a reload", async () => {
       await using opened = await openPage(url);
       const { page, errors } = opened;
       await page.getByLabel('E-mail').first().fill('alice@example.org');
@@ -149,7 +149,7 @@ describe('pods under load', () => {
       }
     });
 
-    soak('harms only its own users when an instance of a stateful service is killed', async () => {
+    soak('affects only its own users when an instance of a stateful service is killed', async () => {
       const load = await startLoad(url, crew(4));
       try {
         const pod = await app.readyPod('login');
@@ -220,7 +220,7 @@ describe('pods under load', () => {
       }
     });
 
-    soak('gives everybody new passwords when the Secret with the passwords is deleted', async () => {
+    soak('rotates all passwords when the password Secret is deleted', async () => {
       const before = await app.secret('community-database', 'holdfast');
       const old = new Set((await app.pods()).map(({ metadata }) => metadata.uid));
       const ref = { namespace: app.namespace, name: 'community-database' };
@@ -244,10 +244,10 @@ describe('pods under load', () => {
   });
 
   // A version gets half a minute to get ready, in which the other one is installed.
-  soakGroup('side by side', { concurrency: true }, () => {
+  soakGroup('concurrently', { concurrency: true }, () => {
     before(calm);
 
-    soak('says what to do when an instance needs more memory than it may have', async () => {
+    soak('says what to do when an instance exceeds its memory limit', async () => {
       const load = await startLoad(url, crew(2));
       try {
         await app.apply(({ services }) => {
@@ -269,7 +269,7 @@ describe('pods under load', () => {
       }
     });
 
-    soak('uses a database elsewhere, by a URL in a Secret', async () => {
+    soak('uses an external database, by a URL in a Secret', async () => {
       await using other = await Community.in(holdfast, 'pods-external', await migrationsWithMembers());
       const password = await app.secret('community-database', 'holdfast-migrator');
       const address = `mysql://holdfast-migrator:${password}@community-database.${app.namespace}.svc:3306/community`;

@@ -20,7 +20,7 @@ describe('an application with a problem', { concurrency: true }, () => {
   });
   after(() => holdfast?.[Symbol.asyncDispose]());
 
-  it('has all of its drain time after a request from a stranger, and after a restart by the liveness probe', async () => {
+  it('keeps its full drain time after an outside request, and after a restart by the liveness probe', async () => {
     const login = {
       ...NOTES,
       health: { ready: '/ready', live: '/ready', timeout: '2s' },

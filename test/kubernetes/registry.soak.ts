@@ -69,14 +69,14 @@ describe('an application whose images need a login', () => {
     return output;
   };
 
-  it('says of which image the pull is refused while the file names no login', async () => {
+  it('names the image whose pull is denied while the file has no pull secret', async () => {
     await helm('install', { ...values(), global: { holdfast: { waitSeconds: 0 } } });
     await app.until('it is told', REACTION, async () =>
       /database: .*ImagePull.*401 Unauthorized/s.test((await app.condition('Ready'))?.message ?? ''),
     );
   });
 
-  it('gets Ready once it does, with the pod that waits for it and that which tests it', async () => {
+  it('becomes Ready once it has one, and the wait and test pods run too', async () => {
     await helm('upgrade', { ...values(), imagePullSecrets: [{ name: SECRET }] }, '--wait');
     const { code, output } = await holdfast.helm('helm4', [
       'test',

@@ -56,7 +56,7 @@ describe('a release under load', () => {
   const imagesOf = async (service: string): Promise<Set<string>> =>
     new Set((await app.pods(service)).map(imageOf));
 
-  it('migrates, waits, starts the new ones, and only then lets the old ones go', async () => {
+  it('migrates, waits, starts the new instances, and only then stops the old ones', async () => {
     const load = await startLoad(url, crew(0));
     using history = await PodHistory.watch(app);
     try {
@@ -96,7 +96,7 @@ describe('a release under load', () => {
     }
   });
 
-  soak('may be overtaken by a second release', async () => {
+  soak('may be superseded by a second release', async () => {
     const load = await startLoad(url, crew(1));
     using history = await PodHistory.watch(app);
     try {
@@ -116,7 +116,7 @@ describe('a release under load', () => {
   });
 
   // One whose image is missing is with Helm, one that crashes with the pods that need too much memory.
-  it('takes a version back that never gets ready, and nobody notices', async (t) => {
+  it('rolls back a version that never becomes ready, and no user notices', async (t) => {
     const load = await startLoad(url, crew(2));
     using history = await PodHistory.watch(app);
     try {
@@ -144,7 +144,7 @@ describe('a release under load', () => {
     }
   });
 
-  soak('scales login up and down, each session where it was until its instance has drained', async () => {
+  soak('scales login up and down, and each session stays on its instance until that has drained', async () => {
     const load = await startLoad(url, crew(2));
     using history = await PodHistory.watch(app);
     try {
@@ -177,7 +177,7 @@ describe('a release under load', () => {
     }
   });
 
-  soak('restarts both services, no request failed', async () => {
+  soak('restarts both services without a failed request', async () => {
     const load = await startLoad(url, crew(1));
     using history = await PodHistory.watch(app);
     try {

@@ -49,7 +49,7 @@ describe('a database with several servers', () => {
       return primary !== before.metadata.name && state === 'active';
     });
 
-  it('is made of one server, whose data it keeps', (t) =>
+  it('is created from a single server, whose data it keeps', (t) =>
     under(t, async () => {
       await app.apply(REPLICATION);
       await app.ready();
@@ -59,7 +59,7 @@ describe('a database with several servers', () => {
       assert.equal((await app.encrypted()).length, SERVERS, 'they speak with each other encrypted');
     }));
 
-  it('goes on when the pod of the primary is killed', (t) =>
+  it('fails over when the pod of the primary is killed', (t) =>
     under(t, async () => {
       const primary = await app.primary();
       await holdfast.client.remove(RESOURCE_TYPES.Pod, primary.metadata, { gracePeriodSeconds: 0 });
@@ -68,7 +68,7 @@ describe('a database with several servers', () => {
       await app.well(SERVERS);
     }));
 
-  it('goes on when the node of the primary is switched off', (t) =>
+  it('fails over when the node of the primary is switched off', (t) =>
     under(t, async () => {
       const primary = await app.primary();
       await holdfast.cluster.killNode(nodeOf(primary));
@@ -78,7 +78,7 @@ describe('a database with several servers', () => {
       await app.well(SERVERS);
     }));
 
-  it('has one primary when the node of the last one is cut off', (t) =>
+  it('has one primary when the node of the previous one is partitioned', (t) =>
     under(t, async () => {
       const primary = await app.primary();
       await holdfast.cluster.partitionNode(nodeOf(primary));
@@ -88,7 +88,7 @@ describe('a database with several servers', () => {
       await app.well(SERVERS);
     }));
 
-  it('hands over when the pod of the primary is evicted', (t) =>
+  it('switches over when the pod of the primary is evicted', (t) =>
     under(t, async () => {
       await app.toldOf(await app.well(SERVERS));
       const primary = await app.primary();
@@ -118,7 +118,7 @@ describe('a database with several servers', () => {
       );
     }));
 
-  it('starts its servers anew one after the other when they change, the primary last', (t) =>
+  it('restarts its servers one at a time when they change, the primary last', (t) =>
     under(t, async () => {
       const before = new Set((await app.pods()).map(({ metadata }) => metadata.uid));
       const last = (await app.primary()).metadata.name;
@@ -131,7 +131,7 @@ describe('a database with several servers', () => {
       assert.equal(order.at(-1)?.name, last);
     }));
 
-  it('gets one server more, and does without it again', (t) =>
+  it('adds a server, and removes it again', (t) =>
     under(t, async () => {
       for (const instances of [SERVERS + 1, SERVERS]) {
         await app.apply({ ...REPLICATION, instances });
@@ -140,7 +140,7 @@ describe('a database with several servers', () => {
       }
     }));
 
-  it('gets other passwords and another certificate while clients write', async (t) => {
+  it('rotates its passwords and its certificate while clients write', async (t) => {
     const before = await app.secrets();
     const since = performance.now();
     await app.rotate();

@@ -24,7 +24,7 @@ describe('the database of an application on a cluster', () => {
     return new Map(Object.entries(secret?.data ?? {}));
   };
 
-  it('gets other passwords while users are at work', async () => {
+  it('rotates its passwords under load', async () => {
     const { holdfast, app, url } = example;
     const before = await passwords();
     const folder = await shopFolder(holdfast.cluster);

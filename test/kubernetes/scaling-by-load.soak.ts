@@ -31,7 +31,7 @@ const LOADS = {
   web: { signal: 'requests', path: '/ready' },
 };
 
-describe('instances that follow the load of a cluster', () => {
+describe('autoscaling on a cluster', () => {
   const resources = new AsyncDisposableStack();
   let holdfast: Holdfast;
   let space: TestNamespace;
@@ -80,7 +80,7 @@ describe('instances that follow the load of a cluster', () => {
   }
 
   for (const [service, { signal, path }] of Object.entries(LOADS))
-    it(`by ${signal} a new instance serves`, async (t) => {
+    it(`scaling by ${signal} adds an instance that serves`, async (t) => {
       const count = await serving(service);
       const failures: string[] = [];
       let users = 0;
@@ -99,7 +99,7 @@ describe('instances that follow the load of a cluster', () => {
       assert.deepEqual(failures, []);
     });
 
-  it('instances whose application is removed do not wait for somebody who takes their sessions over', async () => {
+  it('instances of a deleted application do not wait for a handoff target', async () => {
     const app = { namespace: space.name, name: NAME };
     await holdfast.client.remove(RESOURCE_TYPES.App, app);
     await until('no instance is left', WITHIN, async () => {

@@ -85,7 +85,7 @@ const SPEC = {
   database: { topology: 'single', memory: '32Mi', nodeSelector: { 'kubernetes.io/hostname': 'node1' } },
 };
 
-describe("the keys for other people's images, on a cluster", () => {
+describe('the keys for third-party images, on a cluster', () => {
   const resources = new AsyncDisposableStack();
   let holdfast: Holdfast;
   let app: DeployedFolder;

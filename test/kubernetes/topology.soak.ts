@@ -55,7 +55,7 @@ describe('the topology of a database', () => {
   it('changes from replication to galera', (t) => under(t, () => becomes('galera')));
   it('changes from galera to replication', (t) => under(t, () => becomes('replication')));
 
-  it('changes from replication to single, whichever server takes the writes', (t) =>
+  it('changes from replication to single, whichever server is the primary', (t) =>
     under(t, async () => {
       if ((await app.lease()).primary === 'ledger-database-0') await app.verb('database', 'switchover');
       assert.notEqual((await app.lease()).primary, 'ledger-database-0');

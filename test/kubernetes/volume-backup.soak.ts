@@ -64,7 +64,7 @@ describe('the backups of volumes on a cluster', () => {
     assert.deepEqual(await copy.files(), LATEST);
   });
 
-  it('come back with one command after the namespace is deleted', async () => {
+  it('are restored with one command after the namespace is deleted', async () => {
     await blog.folder.write('key.txt', await blog.must('backup', 'key'));
     await blog.emptyNamespace();
     await giveCredentials();
@@ -73,7 +73,7 @@ describe('the backups of volumes on a cluster', () => {
     await blog.until('it is backed up again', async () => (await blog.run('backup', 'status')).code === 0);
   });
 
-  it('go on when the node of an instance is lost', async (t) => {
+  it('continue when the node of an instance is lost', async (t) => {
     const { cluster } = blog.holdfast;
     const node = await blog.kubectl('get', 'pod/blog-cache-1', '-o', 'jsonpath={.spec.nodeName}');
     const taint = 'node.kubernetes.io/out-of-service=nodeshutdown:NoExecute';

@@ -25,7 +25,7 @@ before(async () => {
 });
 after(() => resources.disposeAsync());
 
-test('without a controller, status says so, and does not tell of pods that are gone', async () => {
+test('without a controller, status says so, and does not list pods that are gone', async () => {
   const verb = async (...args: string[]): Promise<string> => {
     const { code, stdout, stderr } = await onCluster(folder, space.name, args);
     assert.equal(code, 0, `${args.join(' ')}: ${stdout}${stderr}`);

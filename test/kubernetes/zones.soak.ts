@@ -31,7 +31,7 @@ describe('sessions on nodes in two zones', () => {
   });
   after(() => resources.disposeAsync());
 
-  it('have their copies in the other zone, also with more instances than zones', async () => {
+  it('have their replicas in the other zone, also with more instances than zones', async () => {
     await app.scale(4);
     await app.whole(4);
     const zones = new Set((await app.pods()).map(({ spec }) => ZONES[spec.nodeName ?? '']));
@@ -43,7 +43,7 @@ describe('sessions on nodes in two zones', () => {
     );
   });
 
-  it('are all there when everything in a zone dies at once', async () => {
+  it('all survive when a whole zone dies at once', async () => {
     const load = new NoteLoad({ host: await app.host(), port: 80, users: 100, think: 500 });
     try {
       await until('everybody has a session', SETTLED_WITHIN, () =>

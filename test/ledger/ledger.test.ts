@@ -26,7 +26,7 @@ describe('the ledger', () => {
     await server.close();
   });
 
-  it('keeps every promise while everything is killed', async () => {
+  it('keeps every guarantee while everything is killed', async () => {
     const databaseUrl = proxy.through(server.url());
     const names = ['one', 'two'];
     for (const name of names) await ledgers.start(name, databaseUrl);

@@ -80,7 +80,7 @@ describe('a batch', () => {
     return (await reader.entries(LOG, 1, 1_000)).map(({ key }) => key);
   }
 
-  it('numbers what applications have committed, and then what waits', async () => {
+  it('numbers what applications have committed, and then the queued entries', async () => {
     const open = await application();
     await open.query('START TRANSACTION');
     await open.query(INSERT, [LOG, 'open', '']);
@@ -220,7 +220,7 @@ describe('a batch', () => {
     assert.deepEqual(order, ['pause', 'A', 'B']);
   });
 
-  it('would do so if it looked with a locking read', async () => {
+  it('would do so if it used a locking read', async () => {
     const order = await race(pausing('FOR UPDATE SKIP LOCKED'));
     assert.ok(order.indexOf('B') < order.indexOf('A'), order.join());
   });

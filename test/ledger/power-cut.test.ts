@@ -62,7 +62,7 @@ async function drill({ disk, server, ledgers }: Machine, cuts: number): Promise<
   return (await runDrill(drilled)).violations;
 }
 
-test('nothing of a log is lost or changed with the power', { skip }, async () => {
+test('a power cut loses and changes nothing in a log', { skip }, async () => {
   assert.deepEqual(await onMachine([], (machine) => drill(machine, CUTS)), []);
 });
 

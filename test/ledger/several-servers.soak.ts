@@ -91,11 +91,11 @@ async function drillOwn(isGalera: boolean): Promise<number> {
   }
 }
 
-test('a ledger on replicated servers keeps every promise while everything is killed', async (t) => {
+test('a ledger on replicated servers keeps every guarantee while everything is killed', async (t) => {
   t.diagnostic(`${await drillOwn(false)} entries`);
 });
 
-test('a ledger on a Galera cluster keeps every promise while everything is killed', async (t) => {
+test('a ledger on a Galera cluster keeps every guarantee while everything is killed', async (t) => {
   t.diagnostic(`${await drillOwn(true)} entries`);
 });
 

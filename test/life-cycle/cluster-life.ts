@@ -17,7 +17,7 @@ export function testLifeOnCluster(index: number): void {
   const application = CLUSTER_APPLICATIONS[index] ?? assert.fail();
   const deck = shuffledEvents(randomFrom(seed));
   const events = Array.from({ length: (index + 1) * length }, () => deck.next().value).slice(-length);
-  test(`a life on a cluster (seed ${seed}): ${nameOf(application)}`, async (t) => {
+  test(`a life cycle on a cluster (seed ${seed}): ${nameOf(application)}`, async (t) => {
     t.diagnostic((await live({ application, events, seed })).join(', '));
   });
 }

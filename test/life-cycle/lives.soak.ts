@@ -15,7 +15,7 @@ const seed = Number(process.env['HOLDFAST_SEED'] ?? 1);
 const length = Number(process.env['HOLDFAST_LIFE_EVENTS'] ?? 10);
 const only = process.env['HOLDFAST_LIFE']?.split(',').map(Number);
 
-describe(`lives on a machine (seed ${seed})`, { concurrency: availableParallelism() }, () => {
+describe(`life cycles on a machine (seed ${seed})`, { concurrency: availableParallelism() }, () => {
   let home: string;
   before(async () => {
     home = await mkdtemp(join(tmpdir(), 'holdfast-life-'));

@@ -79,7 +79,7 @@ test('capacity', async (t) => {
     });
 
   if (inSoak(true, false))
-    await t.test('the pod that plays users watches a database of the user’s own by itself', async () => {
+    await t.test('the load pod monitors an external database by itself', async () => {
       const { database = assert.fail() } = (await testedIn(app)).tested;
       const never = new Promise<never>(() => undefined);
       const watchedAs = (DATABASE_URL: string) => {
@@ -93,7 +93,7 @@ test('capacity', async (t) => {
       assert.equal(await watchedAs(database.writer), null, 'an account without PROCESS sees nothing');
     });
 
-  await t.test('it says how many users are served, and takes its own away', async () => {
+  await t.test('it reports how many users are served, and removes its virtual users', async () => {
     await app.write('capacity.yaml', SCENARIO);
     const { stdout, stderr } = await app.must('capacity', '--for', '5s', '--json');
     const said = JSON.parse(stdout) as Record<string, unknown> & { files: Record<string, string> };
@@ -112,7 +112,7 @@ test('capacity', async (t) => {
     assert.deepEqual([await added(), loads()], [0, 0]);
   });
 
-  await t.test('Ctrl-C ends it in order, and a kill leaves no load behind', async () => {
+  await t.test('Ctrl-C stops it cleanly, and a kill leaves no load behind', async () => {
     const begun = async (): Promise<ReturnType<AppFolder['start']>> => {
       const verb = app.start(['capacity', '--for', '20s']);
       await eventually('there is load', () => verb.output().includes('requests/s'));
@@ -137,7 +137,7 @@ test('capacity', async (t) => {
 
   // Last of those that measure, since the instances are busy for long after it.
   if (inSoak(availableParallelism() > 1, false))
-    await t.test('an application that is kept on one processor shows that as the limit', async () => {
+    await t.test('an application that is pinned to one CPU shows that as the limit', async () => {
       await app.must('scale', 'shop=3');
       for (const pid of Object.values(app.pids())) execFileSync('taskset', ['-acp', '0', String(pid)]);
       await showsLimit(app, { path: '/one-processor', perSecond: 300 }, 'processors');

@@ -19,7 +19,7 @@ services:
 routes: { /login: login, /: shop }
 `;
 
-test('the verbs on a running application', async (t) => {
+test('the commands on a running application', async (t) => {
   await using app = await AppFolder.create(APP);
   await app.must('up', '--detach');
   const port = await app.routerPort();
@@ -47,7 +47,7 @@ test('the verbs on a running application', async (t) => {
     await refused(['logs', '-n', 'many'], /whole number/);
   });
 
-  await t.test('explain says who owns a user, who serves her, and why', async (about) => {
+  await t.test("explain reports a user's owner, the serving instance, and why", async (about) => {
     const explain = async (...args: string[]): Promise<Record<string, unknown>> =>
       JSON.parse((await app.must('explain', ...args, '--json')).stdout) as Record<string, unknown>;
     const before = await explain('alice');
@@ -93,7 +93,7 @@ test('the verbs on a running application', async (t) => {
     await refused(['explain'], /missing required argument 'key'/);
   });
 
-  await t.test('scale says what can be had', async () => {
+  await t.test('scale reports the allowed range', async () => {
     await refused(['scale', 'login=4'], /login can have 2 to 3 instances; change "instances" in the file/);
     await refused(['scale', 'login=0'], /login can have 2 to 3 instances/);
     await refused(['scale', 'nobody=2'], /there is no service "nobody"; there are login, shop/);
@@ -103,7 +103,7 @@ test('the verbs on a running application', async (t) => {
     await refused(['scale'], /missing required argument/);
   });
 
-  await t.test('a leaving instance is ended as soon as its users are idle', async () => {
+  await t.test('a draining instance is stopped as soon as its users are idle', async () => {
     await app.must('scale', 'login=3', 'shop=2');
     assert.equal(serviceOf(await app.status(), 'shop').ready, 2);
     const users = Array.from({ length: 30 }, (_, index) => `idle-${index}`);
@@ -136,7 +136,7 @@ test('the verbs on a running application', async (t) => {
     await refused(['restart', 'nobody'], /there is no service "nobody"; there are login, shop/);
   });
 
-  await t.test('status --watch goes on until Ctrl-C', async () => {
+  await t.test('status --watch runs until Ctrl-C', async () => {
     const watching = app.start(['status', '--watch', '--json']);
     await eventually('it has looked twice', () => watching.output().trimEnd().split('\n').length >= 2);
     watching.signal('SIGINT');
@@ -146,14 +146,14 @@ test('the verbs on a running application', async (t) => {
       assert.equal((JSON.parse(line) as { name: string }).name, 'app');
   });
 
-  await t.test('unknown verbs and options are refused with the nearest one', async () => {
+  await t.test('unknown commands and options are refused with the nearest one', async () => {
     await refused(['stauts'], /unknown command 'stauts'[^]*status/);
     await refused(['up', '--detahc'], /unknown option '--detahc'[^]*--detach/);
     await refused(['up', '--app', 'no/such/folder'], /no\/such\/folder/);
   });
 });
 
-test('without an application that runs, the verbs say how to start it', async () => {
+test('without a running application, the commands say how to start it', async () => {
   await using app = await AppFolder.create(APP);
   for (const args of [
     ['status'],
@@ -172,7 +172,7 @@ test('without an application that runs, the verbs say how to start it', async ()
   assert.equal((await app.run(['down'])).code, 0);
 });
 
-test('init writes a file for the folder it stands in that up understands', async () => {
+test('init writes a file for the current folder that up accepts', async () => {
   await using app = await AppFolder.create('name: unused', {
     files: {
       'new/package.json': JSON.stringify({ name: 'shop', scripts: { start: 'node server.js' } }),

@@ -21,7 +21,7 @@ database: { topology: single }
 migrations: {}
 `;
 
-test('a contract', async (t) => {
+test('a contract migration', async (t) => {
   await using app = await AppFolder.create(SHOP, {
     files: { 'migrations/V1__orders.sql': 'CREATE TABLE orders (id INT PRIMARY KEY, name VARCHAR(20));\n' },
   });
@@ -38,7 +38,7 @@ test('a contract', async (t) => {
     assert.match(stdout, /apply pending migrations/);
   });
 
-  await t.test('waits for the last instance of the version before, and comes by itself', async () => {
+  await t.test("waits for the previous version's last instance, and runs by itself", async () => {
     const asked = askAs(await app.routerPort(), 'alice');
     await eventually('the old instance has the request', () => isAsked(app));
     const up = app.start(['up', '--detach']);
@@ -60,7 +60,7 @@ test('a contract', async (t) => {
     assert.match(stdout, /contract +applied +V3__no_name\.sql: .*no way back/);
   });
 
-  await t.test('closes the way back', async () => {
+  await t.test('prevents a rollback', async () => {
     const contract = '-- holdfast: contract\nALTER TABLE orders DROP COLUMN name;\n';
     await rm(join(app.path, 'migrations/V3__no_name.sql'));
     const up = await app.run(['up', '--detach']);
@@ -70,7 +70,7 @@ test('a contract', async (t) => {
   });
 
   await t.test(
-    'is known from the database when the controller begins anew, and so is the closed way',
+    'is read from the database after a controller restart, and still prevents a rollback',
     async () => {
       const contract = '-- holdfast: contract\nALTER TABLE orders DROP COLUMN name;\n';
       const before = app.pids();
@@ -96,7 +96,7 @@ test('a contract', async (t) => {
     },
   );
 
-  await t.test('that fails leaves the application ready, and is tried again when it is mended', async () => {
+  await t.test('that fails leaves the application ready, and is retried once it is fixed', async () => {
     await app.write('migrations/V4__price.sql', 'ALTER TABLE orders ADD COLUMN price INT;\n');
     await app.write(
       'migrations/V5__less.sql',
@@ -123,7 +123,7 @@ test('a contract', async (t) => {
     assert.deepEqual(pidChanges(before, app.pids()), [], 'the same contract replaces nobody');
   });
 
-  await t.test('with a file behind it has to be released first', async () => {
+  await t.test('that a file follows has to be released first', async () => {
     const before = app.pids();
     await app.write(
       'migrations/V6__gone.sql',

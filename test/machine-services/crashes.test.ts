@@ -20,7 +20,7 @@ routes: { /login: login, /: shop }
 `;
 const USERS = Array.from({ length: 40 }, (_, index) => `user-${index}`);
 
-test('after kill -9 mariadbd comes back with all committed rows, and the services go on', async () => {
+test('after kill -9 mariadbd comes back with all committed rows, and the services keep running', async () => {
   await using app = await AppFolder.create(`${COUNTERS}database: { topology: single }\n`);
   await app.must('up', '--detach');
   const before = app.pids();
@@ -65,7 +65,7 @@ test('after kill -9 mariadbd comes back with all committed rows, and the service
   assert.deepEqual(pidChanges(before, app.pids()), ['database']);
 });
 
-test('what dies behind and in front of the users', async (t) => {
+test('crashes of instances and of the router', async (t) => {
   await using app = await AppFolder.create(COUNTERS);
   await app.must('up', '--detach');
   const port = await app.routerPort();
@@ -127,7 +127,7 @@ test('what dies behind and in front of the users', async (t) => {
     for (const user of USERS) assert.deepEqual(breaks(load.of(user)), [], 'every session is where it was');
   });
 
-  await t.test('a killed stateful instance takes its users with it, and no others', async () => {
+  await t.test('a killed stateful instance loses only its own sessions', async () => {
     const { router } = await app.status();
     const load = new CounterLoad({ port, users: USERS, path: '/login' });
     let gone = Infinity;

@@ -56,7 +56,7 @@ describe('parts of drills', { concurrency: true }, () => {
     await writes.end();
   });
 
-  it('a database that stays away is given up, at Ctrl-C or after its time', async (t) => {
+  it('a database that stays down is given up on Ctrl-C or at the timeout', async (t) => {
     const server = await startMariadb();
     t.after(() => server.close());
     const url = server.urlOf(testAccounts.migrator);
@@ -71,7 +71,7 @@ describe('parts of drills', { concurrency: true }, () => {
     await assert.rejects(hasty.lost(), /the database does not respond to the drill/);
   });
 
-  it('a full disk concerns one group of processes, and ends by itself', async (t) => {
+  it('a full disk affects one process group, and ends by itself', async (t) => {
     const victim = spawn('sleep', ['600'], { detached: true, stdio: 'ignore' });
     t.after(() => victim.kill());
     const group = victim.pid ?? assert.fail();

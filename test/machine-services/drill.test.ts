@@ -12,7 +12,7 @@ services:
   shop: { run: "${services.counter}" }
 `;
 
-test('a drill kills an instance under load, says what came of it, and is refused where nobody may test', async () => {
+test('a drill kills an instance under load, reports the result, and is refused where testing is not allowed', async () => {
   await using app = await AppFolder.create(APP);
   await app.must('up', '--detach');
   const before = app.pids();

@@ -27,7 +27,7 @@ const SHOPPING = `start: [{ method: POST, path: '/login?name=user-\${user}' }]
 steps: [{ path: /, keep: { name: name } }]
 `;
 
-test('an application that hands its sessions over passes all drills', async () => {
+test('an application with handoff passes all drills', async () => {
   await using app = await AppFolder.create(SHOP, { files: { 'capacity.yaml': SHOPPING } });
   await app.must('up', '--detach');
   const { code, drills, output } = await drill(app, 'all');
@@ -106,7 +106,7 @@ for (const topology of ['replication', 'galera'])
     );
   });
 
-test('what a killed drill has done ends by itself', async (t) => {
+test('the faults of a killed drill are undone automatically', async (t) => {
   await using app = await AppFolder.create(`name: shop
 testing: true
 services:
@@ -125,7 +125,7 @@ services:
       /^State:\s+T/m.test(readFileSync(`/proc/${pid}/status`, 'utf8')),
     ).length;
 
-  await t.test('a frozen instance goes on', async () => {
+  await t.test('a frozen instance resumes', async () => {
     await killedAfter('freeze-instance', () => Promise.resolve(frozen() === 1));
     await eventually('it goes on', () => frozen() === 0);
   });
@@ -133,7 +133,7 @@ services:
     await killedAfter('scale', async () => (await wanted()) === 3);
     await eventually('it has two again', async () => (await wanted()) === 2);
   });
-  await t.test('there is a controller again', async () => {
+  await t.test('a controller runs again', async () => {
     const before = app.controllerPid();
     await killedAfter('kill-controller', () => Promise.resolve(app.controllerPid() === undefined));
     await eventually('another one runs', () => app.controllerPid() !== undefined);
@@ -167,11 +167,11 @@ test('kill-controller is refused where another controller would change something
     await app.must('drill', 'kill-controller', '--calm', '0s', '--app', link);
     assert.deepEqual(app.pids(), before);
   });
-  await t.test('by a file that is not in force', async () => {
+  await t.test('by a file that is not active', async () => {
     await app.edit('max: 3', 'max: 4');
     await refused(/the file has changes.*holdfast up/);
   });
-  await t.test('by a value from an earlier shell, which the question does not bring back', async () => {
+  await t.test('by a value from an earlier shell, which the check does not restore', async () => {
     env['SHOP_KEY'] = 'second';
     await app.must('up', '--detach');
     await refused(/would change the application \(shop.*holdfast down/);

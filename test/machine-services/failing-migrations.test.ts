@@ -39,7 +39,7 @@ test('migrations that fail or were changed', async (t) => {
     assert.match(status.stdout, /held: 0 applied, 1 pending\nV1__orders\.sql:2: /);
   });
 
-  await t.test('once it is mended, up goes on at that statement', async () => {
+  await t.test('once it is fixed, up resumes at that statement', async () => {
     // The first statement would fail if it were executed again.
     await app.write('migrations/V1__orders.sql', FIRST);
     await app.must('up', '--detach');
@@ -48,7 +48,7 @@ test('migrations that fail or were changed', async (t) => {
     assert.deepEqual(JSON.parse(status.stdout), { state: 'applied', applied: 1, pending: 0 });
   });
 
-  await t.test('while one fails, what runs goes on as it is, and new code is not started', async () => {
+  await t.test('while one fails, the old code keeps running, and new code is not started', async () => {
     const before = app.pids();
     await app.write('migrations/V2__stock.sql', 'ALTER TABLE stock ADD COLUMN place INT;\n');
     await app.edit('first', 'second');
@@ -60,7 +60,7 @@ test('migrations that fail or were changed', async (t) => {
     assert.equal((await app.run(['migrate', 'status'])).code, 1);
   });
 
-  await t.test('an instance that dies meanwhile comes back as it was', async () => {
+  await t.test('an instance that dies meanwhile restarts unchanged', async () => {
     const { incarnation, pid } = instanceOf(await app.status(), 'shop-1');
     process.kill(pid ?? 0, 'SIGKILL');
     await statusWhen(app, 'shop-1 is back', (status) => {
@@ -77,7 +77,7 @@ test('migrations that fail or were changed', async (t) => {
     assert.deepEqual(greetings, new Set(['first']));
   });
 
-  await t.test('migrate run applies the mended file, and the new code comes into force', async () => {
+  await t.test('migrate run applies the fixed file, and the new code becomes active', async () => {
     assert.equal((await app.run(['migrate', 'run'])).code, 1, 'not mended yet');
     await app.write('migrations/V2__stock.sql', 'CREATE TABLE stock (id INT PRIMARY KEY);\n');
     await app.must('migrate', 'run');
@@ -85,7 +85,7 @@ test('migrations that fail or were changed', async (t) => {
     assert.deepEqual((await app.status()).migrations, { state: 'applied', applied: 2, pending: 0 });
   });
 
-  await t.test('the verbs that look and repair know the application and its database', async () => {
+  await t.test('the inspect and repair commands find the application and its database', async () => {
     assert.match((await app.must('migrate', 'verify')).stdout, /the schema is what 3 statements lead to/);
     assert.match((await app.must('migrate', 'plan')).stdout, /nothing is pending/);
     await app.must('migrate', 'lint');
@@ -94,7 +94,7 @@ test('migrations that fail or were changed', async (t) => {
     assert.equal(repair.code, 2);
   });
 
-  await t.test('a file that was changed after it was applied is refused, and what runs goes on', async () => {
+  await t.test('a file that was changed after it was applied is refused, and services run on', async () => {
     const before = app.pids();
     await app.write('migrations/V1__orders.sql', FIRST.replace('price', 'prize'));
     const up = await app.run(['up', '--detach']);

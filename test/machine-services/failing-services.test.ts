@@ -14,7 +14,7 @@ services:
 routes: { /: shop, /extra: extra }
 `;
 
-test('a service that crashes again and again is named with its last lines, and the others run on', async () => {
+test('a crash-looping service is reported with its last log lines, and the others keep running', async () => {
   await using app = await AppFolder.create(withService(services.crashing));
   const up = await app.run(['up', '--detach']);
   assert.equal(up.code, 1);
@@ -46,7 +46,7 @@ test('a service that crashes again and again is named with its last lines, and t
   assert.equal((await app.run(['status'])).code, 0);
 });
 
-test('a service whose code was mended comes up with the next `up`, although the file is the same', async () => {
+test('a service whose code was fixed starts with the next `up`, although the file is the same', async () => {
   const counter = new URL('../fixtures/counter.ts', import.meta.url).href;
   await using app = await AppFolder.create(withService(`${quoted(process.execPath)} extra.mjs`), {
     files: { 'extra.mjs': 'process.exit(1);\n' },
@@ -57,7 +57,7 @@ test('a service whose code was mended comes up with the next `up`, although the 
   assert.equal((await askAs(await app.routerPort(), 'alice', { path: '/extra' })).status, 200);
 });
 
-test('a service that dies is started again after pauses that grow', async () => {
+test('a service that dies is restarted with backoff', async () => {
   await using app = await AppFolder.create(withService(services.counter));
   await app.must('up', '--detach');
   await app.edit(`extra: { run: "${services.counter}"`, `extra: { run: "${services.crashing}"`);
@@ -81,7 +81,7 @@ test('a service that dies is started again after pauses that grow', async () => 
 });
 
 soak(
-  'a service that never gets ready is given up after its start time, named, and the others run on',
+  'a service that never becomes ready is reported after its start timeout, and the others keep running',
   async () => {
     await using app = await AppFolder.create(withService(services.neverReady, '3s'));
     const up = await app.run(['up', '--detach']);

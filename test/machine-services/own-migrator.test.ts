@@ -50,7 +50,7 @@ test('a framework that migrates by itself', async (t) => {
     );
 
   await t.test(
-    'its command runs before the services, with what a service has; at each up once more',
+    "its command runs before the services, with a service's environment, and again at each up",
     async () => {
       await app.must('up', '--detach');
       assert.deepEqual(await runs('migrations'), ['blue']);
@@ -63,11 +63,11 @@ test('a framework that migrates by itself', async (t) => {
     },
   );
 
-  await t.test('a service that is allowed to makes its tables itself', async () => {
+  await t.test('a service with the permission creates its own tables', async () => {
     assert.deepEqual(await runs('tables-1'), ['']);
   });
 
-  await t.test('while the command fails, what runs goes on, and new code is not started', async () => {
+  await t.test('while the command fails, the old code runs on, and new code is not started', async () => {
     const before = app.pids();
     await app.edit('blue', 'red');
     const up = await app.run(['up', '--detach']);
@@ -104,7 +104,7 @@ test('a framework that migrates by itself', async (t) => {
   );
 
   await t.test(
-    'a single command gets the same and what its caller has, with the rights of the service or of the migrator',
+    "a one-off command also gets its caller's environment, and the service's or the migrator's privileges",
     async () => {
       const drop = 'DROP TABLE IF EXISTS nothing';
       const refused = await app.run(['run', 'shop', '--', 'node', 'query.mjs', drop]);

@@ -29,7 +29,7 @@ test('the programs are found although the PATH lacks their folders, and doctor a
   await app.must('up', '--detach');
 });
 
-test('a database that can not be made is told at once, with what its installer said', async () => {
+test("a database that cannot be initialized is reported immediately, with the installer's output", async () => {
   // With this path the installer, a script of the shell, finds none of the tools that it needs.
   await using app = await AppFolder.create(`${SHOP}database: { topology: single }\n`, {
     env: { PATH: '/nowhere' },
@@ -48,7 +48,7 @@ test('a database that can not be made is told at once, with what its installer s
   );
 });
 
-test('a port that another program has is refused with its name and pid, and nothing is started', async (t) => {
+test('a port that another program uses is refused with its name and pid, and nothing is started', async (t) => {
   const holder = createServer().listen(0, HOST);
   t.after(() => holder.close());
   await once(holder, 'listening');
@@ -82,7 +82,7 @@ routes: { /: shpo }
   assert.deepEqual(app.processes(), []);
 });
 
-test('a running application goes on as it is when its file can no longer be used', async () => {
+test('a running application is unaffected when its file becomes invalid', async () => {
   await using app = await AppFolder.create(SHOP);
   await app.must('up', '--detach');
   const port = await app.routerPort();

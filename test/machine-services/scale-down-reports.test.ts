@@ -16,7 +16,7 @@ services:
     instances: { min: 1, max: 4 }
 `;
 
-test('scale says how many users had to leave, and explain until when they may stay', async () => {
+test('scale reports how many users were disconnected, and explain shows their drain deadline', async () => {
   await using app = await AppFolder.create(APP);
   await app.must('up', '--detach');
   await app.must('scale', 'login=2');
@@ -40,7 +40,7 @@ test('scale says how many users had to leave, and explain until when they may st
   assert.match(stderr, new RegExp(`${id}: its drain timed out, and ${away.length} users? had to leave`));
 });
 
-test('a scaling that another one overtakes says so and fails', async () => {
+test('a scale command that another one supersedes says so and fails', async () => {
   await using app = await AppFolder.create(APP);
   // The fourth instance never becomes ready, so the first command cannot finish before the second.
   const fourth = `if [ "$INSTANCE" = login-4 ]; then exec ${services.neverReady}; fi; exec ${services.counter}`;

@@ -22,7 +22,7 @@ services:
 routes: { /count: login, /login: shop, /: web }
 `;
 
-test('more users and more requests than the instances are to have bring more instances', async () => {
+test('sessions and requests above the target add instances', async () => {
   await using app = await AppFolder.create(APP);
   await app.must('up', '--detach');
   const port = await app.routerPort();

@@ -15,7 +15,7 @@ const LIMITS = {
 };
 
 for (const [signal, limit] of Object.entries(LIMITS))
-  test(`by ${signal} a new instance serves`, async (t) => {
+  test(`scaling by ${signal} adds an instance that serves`, async (t) => {
     await using app = await AppFolder.create(
       `name: app\nservices: { web: { run: ${JSON.stringify(services.counter)}, ${limit} } }\n`,
     );

@@ -26,7 +26,7 @@ async function placeWith(t: TestContext, answer: RequestListener) {
   return { place, asked, told, ctrlC: () => (first.signal.aborted ? second : first).abort() };
 }
 
-test('it is told how a recording was understood, that users leave, and what went wrong then', async (t) => {
+test('the output reports how a recording was parsed, that users log out, and any errors in doing so', async (t) => {
   const { place, told } = await placeWith(t, ({ url }, response) =>
     response.writeHead(url === '/in' ? 200 : 500).end(),
   );
@@ -38,7 +38,7 @@ test('it is told how a recording was understood, that users leave, and what went
   ]);
 });
 
-test('a second Ctrl-C counts also when it comes before the users leave', async (t) => {
+test('a second Ctrl-C also counts before the users log out', async (t) => {
   const { place, asked, told, ctrlC } = await placeWith(t, (_, response) => response.end());
   await withUsers(place, async (load) => {
     await load.startUsers(1);
@@ -59,7 +59,7 @@ test('a second Ctrl-C ends the wait for an application that hangs', async (t) =>
   assert.deepEqual(told, ['logging the users out; Ctrl-C again to hurry']);
 });
 
-test('after a Ctrl-C that came before the load was there, nobody starts', async (t) => {
+test('after a Ctrl-C before the load has begun, no user starts', async (t) => {
   const { place, asked, ctrlC } = await placeWith(t, (_, response) => response.end());
   ctrlC();
   await withUsers(place, (load) => load.startUsers(1));

@@ -17,7 +17,7 @@ console.log('started ' + process.pid);
 setInterval(() => undefined, 1_000);
 `;
 
-test('a worker is kept at its number, asked nothing, may exit with 0, and may finish its work', async () => {
+test('a worker keeps its instance count, is not probed, may exit with 0, and may finish its work', async () => {
   const yaml = `name: shop
 services:
   web: { run: "${services.counter}", instances: { min: 1 } }

@@ -30,7 +30,7 @@ before(async () => {
 });
 after(() => app.dispose());
 
-test('up again without a change restarts nothing', async () => {
+test('a second up without a change restarts nothing', async () => {
   const before = app.pids();
   await app.must('up', '--detach');
   assert.deepEqual(app.pids(), before);
@@ -66,7 +66,7 @@ test("a changed env replaces that service's instances one by one, with no failed
   assert.equal((await callPlain()).greeting, 'welcome');
 });
 
-test('a new service is added and a removed one ends, with no failed request and no other restart', async () => {
+test('a new service is added and a removed one stops, with no failed request and no other restart', async () => {
   const before = app.pids();
   await app.edit('routes: { ', `${more}routes: { /more: more, `);
   const failures = await underLoad(async () => {
@@ -94,7 +94,7 @@ test('up --restart also replaces what the file has not changed, for new code, wi
   assert.deepEqual(kept, []);
 });
 
-test('a file that became wrong changes nothing, and up says what is wrong with it', async () => {
+test('a file that became invalid changes nothing, and up reports the error', async () => {
   const before = app.pids();
   await app.edit('value: welcome', 'valve: welcome');
   const { code, stderr } = await app.run(['up', '--detach']);

@@ -19,7 +19,7 @@ services:
   counter: { run: ${JSON.stringify(services.counter)} }
 `;
 
-test('without its controller, status names what runs, verbs that need it say so, and down ends all', async () => {
+test('without a controller, status lists what runs, commands that need one say so, and down stops everything', async () => {
   await using app = await AppFolder.create(file);
   await app.must('up', '--detach');
   await app.killController();
@@ -44,7 +44,7 @@ test('without its controller, status names what runs, verbs that need it say so,
   await app.requireEnded();
 });
 
-test('up of an application that runs says so at once when the controller dies, instead of waiting on', async () => {
+test('up of a running application reports immediately that the controller died, instead of waiting', async () => {
   await using app = await AppFolder.create(file);
   await app.must('up', '--detach');
   await app.edit('services:', `services:\n  slow: { run: ${JSON.stringify(services.neverReady)} }`);
@@ -57,14 +57,14 @@ test('up of an application that runs says so at once when the controller dies, i
   assert.match(stderr, /the controller has exited.*holdfast up.*holdfast down/);
 });
 
-test('down and status of an application that does not run say so and harm nothing', async () => {
+test('down and status of a stopped application say so and change nothing', async () => {
   await using app = await AppFolder.create(file);
   assert.equal((await app.run(['status'])).code, 2);
   assert.equal((await app.run(['down'])).code, 0);
   assert.equal((await app.run(['down'])).code, 0);
 });
 
-test('of two detached ups at once one becomes the controller, and both end well', async () => {
+test('of two concurrent detached ups one becomes the controller, and both succeed', async () => {
   await using app = await AppFolder.create(file);
   const both = await Promise.all([
     app.run(['up', '--detach', '--json']),
@@ -81,7 +81,7 @@ test('of two detached ups at once one becomes the controller, and both end well'
   assert.deepEqual(Object.keys(app.pids()).toSorted(), ['counter-1', 'counter-2', 'router']);
 });
 
-soak('of a detached up and one in the foreground at once both get there, and down ends both', async () => {
+soak('a concurrent detached and foreground up both succeed, and down stops both', async () => {
   await using app = await AppFolder.create(file);
   const foreground = app.start(['up']);
   const detached = await app.run(['up', '--detach']);
@@ -112,7 +112,7 @@ test('a process that got the pid of a dead instance is never killed', async () =
   await app.requireEnded();
 });
 
-test('a process whose start could not be noted any more is adopted by its mark, named, and ended', async () => {
+test('a process whose start was not recorded is adopted by its tag, reported, and stopped', async () => {
   await using app = await AppFolder.create(file);
   await app.must('up', '--detach');
   await app.killController();
@@ -127,7 +127,7 @@ test('a process whose start could not be noted any more is adopted by its mark, 
   await app.requireEnded();
 });
 
-soak('a record of a process that was never started is no obstacle', async () => {
+soak('a record of a process that was never started blocks nothing', async () => {
   await using app = await AppFolder.create(file);
   await app.must('up', '--detach');
   await app.killController();

@@ -32,7 +32,7 @@ after(async () => {
   await server.close();
 });
 
-test('its URL must be there: otherwise the variable is named and nothing is started', async () => {
+test('its URL is required: otherwise the variable is named and nothing is started', async () => {
   const without = await AppFolder.create(file.replace('MY_DATABASE', 'NOT_SET_ANYWHERE'), { files });
   try {
     const { code, stderr } = await without.run(['up', '--detach']);
@@ -64,7 +64,7 @@ test('migrations are applied to it, services get its URL, and nothing shows the 
   assert.ok(shown.every(({ stdout, stderr }) => !`${stdout}${stderr}`.includes(password)));
 });
 
-test('while it is away the services run on, and the status says why it waits', async () => {
+test('while it is down the services keep running, and the status says what it waits for', async () => {
   const { services: before } = await app.status();
   await server.kill();
   await eventually('the database is away', async () => (await app.status()).database.state !== 'ready');

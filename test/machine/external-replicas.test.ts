@@ -41,7 +41,7 @@ async function changedRows(): Promise<unknown> {
   return Number(found?.['changed']);
 }
 
-test('a backfill of the application begins only when the replica has come after', async () => {
+test('a backfill of the application begins only when the replica has caught up', async () => {
   const up = app.start(['up', '--detach']);
   const isBehind = `the replica 127.0.0.1:${servers.replica.port} is behind`;
   await eventually('it waits for the replica, and says so', async () =>

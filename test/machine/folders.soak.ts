@@ -47,7 +47,7 @@ test('an application runs as an ordinary user who has no name, in a folder with 
   await requireWhole(app);
 });
 
-test('an application that is copied and moved while it runs goes on, and its copy has data of its own', async () => {
+test('an application that is copied and moved while it runs keeps running, and its copy has data of its own', async () => {
   await using app = await AppFolder.create(file, { files });
   await using copy = await AppFolder.create(file);
   await app.must('up', '--detach');
@@ -97,7 +97,7 @@ test('an application that is copied and moved while it runs goes on, and its cop
   await copy.requireEnded();
 });
 
-test('every verb refuses state of an unknown version, and touches nothing', async () => {
+test('every command refuses state of an unknown version, and touches nothing', async () => {
   await using app = await AppFolder.create(file);
   for (const [version, refused] of [
     ['{"version": 99}', verbs],

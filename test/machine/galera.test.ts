@@ -72,7 +72,7 @@ async function speaksTo(app: AppFolder, pem: string | undefined): Promise<boolea
   return promise.finally(() => socket.destroy());
 }
 
-test('a Galera cluster keeps what was written when its writer ends, and when all servers end', async () => {
+test('a Galera cluster keeps its writes when its writer stops, and when all servers stop', async () => {
   await using app = await AppFolder.create(file('single'));
   await app.must('up', '--detach');
   const single = await urlOf(app);

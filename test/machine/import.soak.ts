@@ -105,7 +105,7 @@ test('a dump carries migrations and ledger to another application, and an older 
 });
 
 for (const topology of ['replication', 'galera'])
-  test(`on ${topology}, every server gets the import, and the application goes on after a baseline`, async () => {
+  test(`on ${topology}, every server gets the import, and the application continues after a baseline`, async () => {
     await using app = await start(topology);
     await eventually('a failover is safe', async () => (await app.run(['database', 'status'])).code === 0);
     const url = await urlOf(app, 'web');

@@ -51,7 +51,7 @@ after(async () => {
   await app.dispose();
 });
 
-test(`a database is whole although controllers were killed while they set it up (${rounds} times)`, async () => {
+test(`a database is intact although controllers were killed while initializing it (${rounds} times)`, async () => {
   for (let round = 0; round < rounds; round += 1) await killedDuring(['up', '--detach'], SET_UP_MS);
   await app.must('up', '--detach');
   await requireData();
@@ -61,7 +61,7 @@ test(`a database is whole although controllers were killed while they set it up 
   await app.must('down');
 });
 
-test(`up ends what a controller killed within up has begun (${rounds} times)`, async () => {
+test(`up finishes what a controller killed during up has begun (${rounds} times)`, async () => {
   for (let round = 0; round < rounds; round += 1) {
     await killedDuring(['up', '--detach'], UP_MS);
     const before = app.pids();
@@ -74,7 +74,7 @@ test(`up ends what a controller killed within up has begun (${rounds} times)`, a
   assert.deepEqual(watch.violations, []);
 });
 
-test('a controller killed at rest is missed by nobody, and the next one adopts all with their sessions', async () => {
+test('killing an idle controller affects no user, and the next one adopts all instances with their sessions', async () => {
   await app.must('up', '--detach');
   const [before, port] = [app.pids(), await app.routerPort()];
   const first = await callAll(port, users);
@@ -92,7 +92,7 @@ test('a controller killed at rest is missed by nobody, and the next one adopts a
 });
 
 soak(
-  `up ends the scaling of a killed controller; no adopted instance loses a session (${rounds} times)`,
+  `up finishes the scaling of a killed controller; no adopted instance loses a session (${rounds} times)`,
   async () => {
     await app.must('up', '--detach');
     for (let round = 0; round < rounds; round += 1) {
@@ -111,7 +111,7 @@ soak(
   },
 );
 
-test(`down ends what a controller killed within down has left, and up finds the same data (${rounds} times)`, async () => {
+test(`down stops what a controller killed during down has left, and up finds the same data (${rounds} times)`, async () => {
   for (let round = 0; round < rounds; round += 1) {
     await app.must('up', '--detach');
     await requireData();

@@ -35,14 +35,14 @@ async function explained(): Promise<{ owner: string; epoch: number }> {
   };
 }
 
-test('a scale that is not possible for one service changes none', async () => {
+test('a scale request that is invalid for one service changes none', async () => {
   const { code, stderr } = await app.run(['scale', 'sessions=3', 'nosuch=2']);
   assert.equal(code, 2);
   assert.match(stderr, /no service "nosuch"/);
   assert.equal((await app.status()).services.find((s) => s.name === 'sessions')?.wanted, 2);
 });
 
-test('a refusal is JSON too where JSON was asked for', async () => {
+test('an error is JSON too when JSON was requested', async () => {
   const { code, stdout } = await app.run(['scale', 'sessions=many', '--json']);
   assert.equal(code, 2);
   const { error, kind } = JSON.parse(stdout) as { error: string; kind: string };
@@ -50,12 +50,12 @@ test('a refusal is JSON too where JSON was asked for', async () => {
   assert.match(error, /sessions=many/);
 });
 
-test('a control socket that somebody removes comes back', async () => {
+test('a deleted control socket is recreated', async () => {
   await rm(controlSocket(app.state));
   await eventually('status answers', async () => (await app.run(['status', '--json'])).code === 0);
 });
 
-test('an owner table that is lost is made anew under an epoch that was not used before', async () => {
+test('a lost owner table is rebuilt with an unused epoch', async () => {
   await app.must('scale', 'sessions=3');
   const earlier = await explained();
   await rm(join(app.state.routing, 'sessions.table.json'));
@@ -66,7 +66,7 @@ test('an owner table that is lost is made anew under an epoch that was not used 
   assert.match(later.owner, /^sessions-[123]$/);
 });
 
-test('an instance that the system refuses to start is told, and the rest can be ended', async () => {
+test('an instance that cannot be spawned is reported, and the rest can be stopped', async () => {
   await using other = await AppFolder.create(
     `name: app\nservices:\n  web: { run: x, env: { BIG: { file: big.txt } } }\n`,
     { files: { 'big.txt': 'x'.repeat(200_000), 'zero.txt': 'secret\0word' } },
@@ -81,7 +81,7 @@ test('an instance that the system refuses to start is told, and the rest can be 
   assert.doesNotMatch(zero.stderr, /secret/);
 });
 
-test('a terminal that is gone ends a foreground up in order, like Ctrl-C', async () => {
+test('a closed terminal stops a foreground up cleanly, like Ctrl-C', async () => {
   await using other = await AppFolder.create(
     `name: app\nservices:\n  web: { run: ${JSON.stringify(services.counter)} }\n`,
   );
@@ -96,7 +96,7 @@ test('a terminal that is gone ends a foreground up in order, like Ctrl-C', async
   await other.requireEnded();
 });
 
-test('an application that gets another name is not given an empty database', async () => {
+test('a renamed application is not given an empty database', async () => {
   await using other = await AppFolder.create(
     `name: app\nservices:\n  web: { run: ${JSON.stringify(services.counter)} }\ndatabase: { topology: single, memory: 16Mi }\n`,
   );

@@ -38,7 +38,7 @@ function primaryOf({ database }: Status): string | undefined {
   return database.members?.find(({ role }) => role === 'primary')?.id;
 }
 
-test('one server becomes three with its data, the next one takes over what was written, and the first goes on alone', async () => {
+test('one server becomes three with its data, a failover keeps every write, and the first becomes a single server again', async () => {
   await using app = await AppFolder.create(file('topology: single'));
   await app.must('up', '--detach');
   await ask(app, 'CREATE TABLE item (id INT PRIMARY KEY)');

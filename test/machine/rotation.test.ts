@@ -63,7 +63,7 @@ for (const [what, database] of [
   ['several servers, with their certificate,', 'topology: replication, memory: 32Mi'],
   ...inSoak([['a Galera cluster', 'topology: galera, memory: 32Mi'] as const], []),
 ] as const)
-  test(`passwords of ${what} change under load, no request fails, and those from before end`, async () => {
+  test(`passwords of ${what} rotate under load, no request fails, and the old ones stop working`, async () => {
     await using app = await AppFolder.create(file(database));
     await app.must('up', '--detach');
     const areSeveral = !database.includes('single');

@@ -42,7 +42,7 @@ test('a secret without a usable certificate is named, and nothing is started', a
   assert.deepEqual(app.processes(), []);
 });
 
-test('users come by HTTPS, and renewed files are in force without a failed request, by whatever controller', async () => {
+test('HTTPS is served, and renewed files take effect without a failed request, under any controller', async () => {
   await using app = await AppFolder.create(counter);
   await put(app, await makeCertificate('first'));
   await app.must('up', '--detach');
@@ -80,7 +80,7 @@ test('users come by HTTPS, and renewed files are in force without a failed reque
   assert.ok(load.clients.every(({ connections }) => connections === 1));
 });
 
-test('users of HTTP are sent to HTTPS, and services on the machine are not', async () => {
+test('HTTP clients are redirected to HTTPS, and services on the machine are not', async () => {
   await using app = await AppFolder.create(counter);
   await put(app, await makeCertificate('first'));
   await app.must('up', '--detach');
@@ -94,7 +94,7 @@ test('users of HTTP are sent to HTTPS, and services on the machine are not', asy
   assert.equal((await ask(record.port, {})).status, 200);
 });
 
-test('a service that calls another by ROUTER_URL with the key meets the instance that has the session', async () => {
+test('a service that calls another by ROUTER_URL with the key reaches the instance that has the session', async () => {
   await using app = await AppFolder.create(`name: app
 services:
   login:
@@ -119,7 +119,7 @@ routes: { /login: login, /: community }
   assert.equal(new Set(await Promise.all(instances)).size, 2);
 });
 
-test('a request that is under way at an instance which is replaced is answered', async () => {
+test('a request in flight at an instance that is being replaced gets its response', async () => {
   await using app = await AppFolder.create(`name: app
 services: { web: { run: ${JSON.stringify(services.patient)}, instances: { min: 1 }, stop: 1m } }
 `);

@@ -32,7 +32,7 @@ const options = {
   env: { SHELL_SECRET: shell },
 };
 
-test('the state folder and its sockets are closed to others, and so is each file in it', async () => {
+test('the state folder and its sockets are private, and so is each file in it', async () => {
   await using app = await AppFolder.create(file, options);
   await app.must('up', '--detach');
   for (const folder of [app.state.root, app.state.sockets, app.state.generated, app.state.database])
@@ -45,7 +45,7 @@ test('the state folder and its sockets are closed to others, and so is each file
   assert.equal(await modeOf(join(app.state.database, 'data')), 0o700);
 });
 
-test('no secret is in an argument of a process, in a log, or in what the verbs say', async () => {
+test("no secret is in a process's arguments, in a log, or in a command's output", async () => {
   await using app = await AppFolder.create(file, options);
   const said: string[] = [];
   const commands = watchCommands(app);
@@ -78,7 +78,7 @@ test('no secret is in an argument of a process, in a log, or in what the verbs s
   }
 });
 
-test('a value that cannot be had is named without the others', async () => {
+test('an unavailable value is named without revealing the others', async () => {
   const { files } = options;
   await using app = await AppFolder.create(file, { files, env: { SHELL_SECRET: shell } });
   await app.edit('{ from: SHELL_SECRET }', '{ from: NOT_SET_ANYWHERE }');

@@ -17,7 +17,7 @@ services:
 `;
 
 for (const signal of inSoak<NodeJS.Signals[]>(['SIGINT', 'SIGTERM', 'SIGHUP'], ['SIGINT']))
-  test(`${signal} to up in the foreground ends everything, with exit code 0`, async () => {
+  test(`${signal} to up in the foreground stops everything, with exit code 0`, async () => {
     await using app = await AppFolder.create(file);
     const up = await inForeground(app);
     up.signal(signal);
@@ -27,7 +27,7 @@ for (const signal of inSoak<NodeJS.Signals[]>(['SIGINT', 'SIGTERM', 'SIGHUP'], [
     assert.equal((await app.run(['status'])).code, 2);
   });
 
-test('Ctrl-C before everything is up ends what has begun', async () => {
+test('Ctrl-C during startup stops what has started', async () => {
   await using app = await AppFolder.create(`name: app
 services:
   slow: { run: ${JSON.stringify(services.neverReady)} }
@@ -39,7 +39,7 @@ services:
   await app.requireEnded();
 });
 
-test('a service that ignores SIGTERM is killed once its stop time is over', async () => {
+test('a service that ignores SIGTERM is killed at its stop timeout', async () => {
   await using app = await AppFolder.create(stubborn('1s'));
   await app.must('up', '--detach');
   await app.must('down');
@@ -60,7 +60,7 @@ test('a second Ctrl-C does not wait for a service that ignores SIGTERM', async (
   await app.requireEnded();
 });
 
-test('restart of a service that ignores SIGTERM replaces it after its stop time', async () => {
+test('restart of a service that ignores SIGTERM replaces it after its stop timeout', async () => {
   await using app = await AppFolder.create(stubborn('1s'));
   await app.must('up', '--detach');
   const before = app.pids();
@@ -92,7 +92,7 @@ test('nothing is left of services whose run line starts a tree of processes', as
   await app.requireEnded();
 });
 
-test('SIGTERM to a controller without a terminal ends everything', async () => {
+test('SIGTERM to a controller without a terminal stops everything', async () => {
   await using app = await AppFolder.create(file);
   await app.must('up', '--detach');
   process.kill(app.controllerPid() ?? 0, 'SIGTERM');

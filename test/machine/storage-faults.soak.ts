@@ -98,7 +98,7 @@ test('data of another installation is refused, corrupt data is left alone, and a
   assert.ok(garbage.equals(await readFile(tablespace)));
 });
 
-test('a single server of the release before stamps gets one while it runs; its lost data is refused', async (t) => {
+test('a single server from before data stamps gets one while it runs; its lost data is refused', async (t) => {
   await using released = await checkOut(UNSTAMPED);
   if (released === undefined) return t.skip(LACKS_RELEASE);
   await using app = await appWith('single');
@@ -153,7 +153,7 @@ test('the state folder of running members is migrated, and they are replaced onc
   assert.deepEqual(app.pids(), after);
 });
 
-test('members of the release before stamps become a single server, unless the first one is empty', async (t) => {
+test('members from before data stamps become a single server, unless the first one is empty', async (t) => {
   await using released = await checkOut(UNSTAMPED);
   if (released === undefined) return t.skip(LACKS_RELEASE);
   await using app = await appWith('replication');
@@ -172,7 +172,7 @@ test('members of the release before stamps become a single server, unless the fi
   assert.equal(existsSync(app.state.databaseLease), false);
 });
 
-test('running members go on when the folder of the first one is removed, and its links come back', async () => {
+test('running members continue when the folder of the first one is removed, and its links are recreated', async () => {
   await using app = await appWith('replication');
   await app.must('up', '--detach');
   await hasStandby(app);
@@ -187,7 +187,7 @@ test('running members go on when the folder of the first one is removed, and its
   assert.deepEqual(await query(app, 'SELECT n FROM entry'), [{ n: 1 }]);
 });
 
-test('an older first member does not go on as a single server', async () => {
+test('an older first member does not continue as a single server', async () => {
   await using app = await appWith('replication');
   const run = async (entry: number): Promise<void> => {
     await app.must('up', '--detach');

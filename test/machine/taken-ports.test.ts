@@ -22,7 +22,7 @@ router: { port: ${port} }
 database: { topology: single, memory: 16Mi }
 `;
 
-test('the router gets another port when somebody else has taken its own, which nobody insists on', async () => {
+test('the router moves to another port when its own is taken and the file does not set it', async () => {
   await using app = await AppFolder.create(file(0));
   await app.must('up', '--detach');
   const before = await app.routerPort();
@@ -34,7 +34,7 @@ test('the router gets another port when somebody else has taken its own, which n
   assert.equal(answers.size, 1);
 });
 
-test('a port of the router that the file asks for is waited for, and who has it is named', async () => {
+test('a router port that the file sets is waited for, and the process that uses it is named', async () => {
   const port = await freePort();
   await using app = await AppFolder.create(file(port));
   await app.must('up', '--detach');
@@ -53,7 +53,7 @@ test('a port of the router that the file asks for is waited for, and who has it 
   assert.equal((await callAll(port, ['ann'])).size, 1);
 });
 
-test('the database gets another port when somebody else has taken its own, and services are told', async () => {
+test('the database moves to another port when its own is taken, and services get the new one', async () => {
   await using app = await AppFolder.create(file(0));
   await app.must('up', '--detach');
   const { database, services: before } = await app.status();

@@ -52,7 +52,7 @@ async function write(url: string, signal: AbortSignal): Promise<readonly number[
   return acknowledged;
 }
 
-test('the servers of a database become more and fewer, replicas, a Galera cluster, and one again', async () => {
+test('a database grows and shrinks, and changes to replicas, a Galera cluster, and a single server again', async () => {
   await using app = await AppFolder.create(file('topology: galera'));
   await app.must('up', '--detach');
   const isSafe = async (): Promise<boolean> => (await app.run(['database', 'status'])).code === 0;
@@ -93,7 +93,7 @@ test('the servers of a database become more and fewer, replicas, a Galera cluste
   );
 });
 
-test('fewer servers never leave the latest data behind, and a service that is gone loses its account', async () => {
+test('removing servers never drops the latest data, and a removed service loses its account', async () => {
   const more = `  more: { run: "${services.counter}", instances: { min: 1 } }\n`;
   await using app = await AppFolder.create(
     file('topology: replication, instances: 3').replace('database:', `${more}routes: { /: web }\ndatabase:`),
@@ -136,7 +136,7 @@ test('fewer servers never leave the latest data behind, and a service that is go
   assert.equal((await ask(app, 'SELECT id FROM item')).length, 1);
 });
 
-test('after `down` and `up` the same server is the primary, and none needs a new copy', async () => {
+test('after `down` and `up` the same server is the primary, and none needs a re-clone', async () => {
   await using app = await AppFolder.create(file('topology: replication'));
   const isSafe = async (): Promise<boolean> => (await app.run(['database', 'status'])).code === 0;
   for (let turn = 0; turn < 6; turn += 1) {
@@ -149,7 +149,7 @@ test('after `down` and `up` the same server is the primary, and none needs a new
   }
 });
 
-test('a single server that runs gets the memory that its file says', async () => {
+test('a running single server gets the memory that its file sets', async () => {
   await using app = await AppFolder.create(file('topology: single'));
   await app.must('up', '--detach');
   await app.edit('32Mi', '64Mi');

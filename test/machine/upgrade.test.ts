@@ -47,7 +47,7 @@ function runWith(program: string, app: AppFolder, args: readonly string[]): void
   });
 }
 
-test('what the first release runs goes on under this version, which looks after it from then on', async (t) => {
+test('an application started by the first release keeps running, and this version manages it from then on', async (t) => {
   await using released = await checkOut(RELEASED);
   if (released === undefined) return t.skip(`this clone lacks the commit ${RELEASED}: git fetch --unshallow`);
   await using app = await AppFolder.create(file);
@@ -100,7 +100,7 @@ test('what the first release runs goes on under this version, which looks after 
 });
 
 soak(
-  'servers that copy each other without a certificate get one while they run, and lose no write',
+  'servers that replicate without a certificate get one while they run, and lose no write',
   async (t) => {
     await using released = await checkOut(UNENCRYPTED);
     if (released === undefined)

@@ -71,7 +71,7 @@ async function says(verb: Verb, words: RegExp): Promise<void> {
   );
 }
 
-test('what is pending is applied, and a second run has nothing to do', async () => {
+test('pending migrations are applied, and a second run has nothing to do', async () => {
   await using first = await run(set);
   assert.deepEqual(
     [(await first.ended).code, (await first.ended).stdout],
@@ -84,7 +84,7 @@ test('what is pending is applied, and a second run has nothing to do', async () 
   assert.deepEqual([report.applied, report.before], [[], 2]);
 });
 
-test('a failed statement ends a run with 2, and the end of its output says which and why', async () => {
+test('a failed statement makes a run exit with 2, and the end of its output says which and why', async () => {
   await using running = await run(failing);
   const { code, stderr } = await running.ended;
   assert.equal(code, 2);
@@ -94,7 +94,7 @@ test('a failed statement ends a run with 2, and the end of its output says which
   );
 });
 
-test('files that can not be applied end a run with 2, in a message that fits', async () => {
+test('invalid files make a run exit with 2, and the message fits its limit', async () => {
   await using running = await run(
     Object.fromEntries(Array.from({ length: 100 }, (_, n) => [`V${n}_ä${'é'.repeat(20)}.sql`, 'SELECT 1;'])),
   );
@@ -104,7 +104,7 @@ test('files that can not be applied end a run with 2, in a message that fits', a
   assert.ok(Buffer.byteLength(stderr) < 2_000, stderr);
 });
 
-test('an applied file that was changed ends run and wait with 2', async () => {
+test('an applied file that was changed makes run and wait exit with 2', async () => {
   assert.equal(await codeOf(run(set)), 0);
   const changed = { ...set, 'V1__members.sql': 'CREATE TABLE member (id BIGINT PRIMARY KEY);' };
   for (const verb of [run(changed), wait(changed)]) {
@@ -115,7 +115,7 @@ test('an applied file that was changed ends run and wait with 2', async () => {
   }
 });
 
-test('without a database a run gives up in time with 1, and a wrong option ends it with 2', async () => {
+test('without a database a run times out with exit code 1, and an invalid option gives 2', async () => {
   await server.stop();
   try {
     await using running = await run(set, '--wait', '1s');
@@ -204,7 +204,7 @@ test('a wait through failures reports each failure once, and ends when it is fix
   assert.equal(failures(), 2);
 });
 
-test('a wait through failures gives up in time and says what failed', async () => {
+test('a wait through failures times out and says what failed', async () => {
   assert.equal(await codeOf(run(failing)), 2);
   await using waiting = await wait(failing, '--through-failures', '--timeout', '2s');
   const { code, stderr } = await waiting.ended;
@@ -222,7 +222,7 @@ test('a database that is ahead is fine, and a hole is an error', async () => {
   assert.match(stderr, /V1\.5__late\.sql has not been applied, but the later version 3 has/);
 });
 
-test('a wait gives up in time and says what it waited for', async () => {
+test('a wait times out and says what it waited for', async () => {
   await using waiting = await wait(set, '--timeout', '1s');
   const { code, stderr } = await waiting.ended;
   assert.equal(code, 1);

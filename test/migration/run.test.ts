@@ -290,7 +290,7 @@ test('of two concurrent migrators one runs, and the other reports whom it waits 
     );
   }));
 
-test('waiting for another migrator ends in time, and when it is stopped', () =>
+test('waiting for another migrator ends at the timeout, and when it is stopped', () =>
   withDatabase(server, async ({ run, admin }) => {
     await admin.query('SELECT GET_LOCK(?, 0)', [lockName('app')]);
     await assert.rejects(run(setOf(members), { lockWaitMs: 1 }), (error) => {
@@ -329,7 +329,7 @@ test('a schema change that the application blocks yields, and is retried until i
     }
   }));
 
-test('a blocked statement ends in time and can be run later', () =>
+test('a blocked statement times out and can be run later', () =>
   withDatabase(server, async ({ run, admin }) => {
     const first = { 'V1__t.sql': 'CREATE TABLE t (id INT);' };
     await run(setOf(first));

@@ -20,7 +20,7 @@ const sample = [
 /** Galera is not in the package. */
 const others = ['galera.test.ts', 'second-series.test.ts'];
 
-test(`what is promised of migrations holds on MariaDB ${secondSeries}`, async (context) => {
+test(`the migration guarantees hold on MariaDB ${secondSeries}`, async (context) => {
   const env = { HOLDFAST_KILLS: String(countOf('SECOND_SERIES_KILLS', 4)) };
   await passWith(await secondMariadb(), await wanted(), {
     cwd: import.meta.dirname,

@@ -108,7 +108,7 @@ INSERT INTO hits (id, twice) VALUES (5, 10);`,
   });
 });
 
-test('a table that a file has allowed holds no later migration back', async () => {
+test('a table that a file has allowed blocks no later migration', async () => {
   await withDatabase(server, async ({ run }) => {
     const first = {
       'V1__old.sql':

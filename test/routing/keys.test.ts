@@ -251,7 +251,7 @@ test('two spellings of a parameter are one user, two parameters are none', async
     await assertKey('query', undefined, `/?${query}`);
 });
 
-test('a segment of the path is one user in any spelling, and none where the path could be read in two ways', async () => {
+test('a path segment is one user in any spelling, and none where the path could be read in two ways', async () => {
   for (const target of ['/users/ann', '/users/%61nn/', '/users/ann/files/a%2Fb?x', 'http://a/users/ann'])
     await assertKey('path', 'ann', target);
   await assertKey('first', 'users', '/users');

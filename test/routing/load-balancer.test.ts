@@ -50,7 +50,7 @@ test('behind trusted proxies the client is the last untrusted address', async ()
   assert.deepEqual(await told(router, {}), [HOST, 'http']);
 });
 
-test('the headers of an untrusted client are not believed', async () => {
+test('the headers of an untrusted client are not trusted', async () => {
   for (const trustedProxies of [['10.0.0.0/8'], []]) {
     const router = await running({ trustedProxies });
     assert.deepEqual(await told(router, SAID), [HOST, 'http']);

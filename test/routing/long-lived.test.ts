@@ -115,7 +115,7 @@ async function echoed(socket: Duplex, text: string): Promise<string> {
 for (const pins of [true, false]) {
   const kind = pins ? 'pins' : 'hand-over';
 
-  test(`with ${kind} a WebSocket is at the user's instance and outlives changes and a reload`, async () => {
+  test(`with ${kind} a WebSocket reaches the user's instance and outlives changes and a reload`, async () => {
     const place = await running(pins);
     place.servers.forEach(echoOn);
     const user = userOf(place.owners, 'login-1');
@@ -130,7 +130,7 @@ for (const pins of [true, false]) {
   });
 }
 
-test('server-sent events and a long request go on over changes and a reload', async () => {
+test('server-sent events and a long request survive changes and a reload', async () => {
   const place = await running(true);
   const user = userOf(place.owners, 'login-1');
   const open: ((text: string, ends: boolean) => void)[] = [];
@@ -157,7 +157,7 @@ test('server-sent events and a long request go on over changes and a reload', as
   assert.equal(seen, 'data: 1\n\ndata: 2\n\ndata: 3\n\n');
 });
 
-test('an upload arrives as it is sent, also over changes and a reload', async () => {
+test('an upload arrives as it is sent, also across changes and a reload', async () => {
   const place = await running(true);
   const user = userOf(place.owners, 'login-1');
   let received = '';
@@ -184,7 +184,7 @@ test('an upload arrives as it is sent, also over changes and a reload', async ()
   response.resume();
 });
 
-test('HTTP/2 in the clear is understood, and each of its requests goes to its own user', async () => {
+test('cleartext HTTP/2 is supported, and each of its requests goes to its own user', async () => {
   const { router, owners } = await running(false);
   const session = connectHttp2(`http://${HOST}:${router.port}`);
   resources.defer(() => session.destroy());
@@ -198,7 +198,7 @@ test('HTTP/2 in the clear is understood, and each of its requests goes to its ow
   await Promise.all(answers);
 });
 
-test("a WebSocket over HTTP/2, as browsers open it by HTTPS, is at the user's instance and outlives changes", async () => {
+test("a WebSocket over HTTP/2, as browsers open it by HTTPS, reaches the user's instance and outlives changes", async () => {
   const place = await running(true);
   place.servers.forEach(echoOn);
   const session = connectHttp2(`http://${HOST}:${place.router.port}`);

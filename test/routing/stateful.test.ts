@@ -264,7 +264,7 @@ test('a reload passes the sticky sessions to the new worker', async () => {
   assert.equal((await askAs(router.port, 'somebody new')).body, 'login-2');
 });
 
-test('a request in flight at a reload is answered', async () => {
+test('a request in flight at a reload gets its response', async () => {
   const [one] = await instances(1);
   assert.ok(one !== undefined);
   const router = await running([one], table(['login-1']));

@@ -85,7 +85,7 @@ test('an instance that dies silently fails no request that it has not started', 
   });
 });
 
-test('a GET that ends without an answer goes to another instance, a POST is executed once and gets 502', async () => {
+test('a GET that gets no response is retried on another instance, a POST is executed once and gets 502', async () => {
   const [one, two] = [await instance('web-1'), await instance('web-2')];
   const begun: string[] = [];
   one.answer = (request) => {
@@ -200,14 +200,14 @@ test('a path that no route covers gets 404', async () => {
   assert.equal((await ask(port, { path: '/login' })).status, 200);
 });
 
-test('the instance learns who the client is', async () => {
+test("the instance gets the client's address", async () => {
   const one = await instance('web-1');
   one.answer = (request, response) => response.end(String(request.headers['x-forwarded-for']));
   const { port } = await running(web(server(one)));
   assert.equal((await ask(port, {})).body, HOST);
 });
 
-test('while no instance is there requests wait for one, and are refused when none comes', async () => {
+test('without an instance requests wait for one, and are rejected when none appears', async () => {
   const one = await instance('web-1');
   const { port } = one;
   const router = await running(web(server(one)));

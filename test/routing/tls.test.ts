@@ -79,7 +79,7 @@ async function workerOf({ runtime }: TestRouter): Promise<string | undefined> {
   return /^Pid: \d+$/m.exec(await runtime.ask('show info'))?.[0];
 }
 
-test('clients of HTTP/1.1 and HTTP/2 are served by HTTPS, and the instance is told so whatever they say', async () => {
+test('HTTP/1.1 and HTTP/2 clients are served over HTTPS, and the instance is told so whatever they claim', async () => {
   const { instance, port } = await running();
   const protocols: unknown[] = [];
   instance.answer = ({ headers }, response) => {
@@ -143,7 +143,7 @@ test('a certificate is renewed under load: no request fails, no connection ends,
   assert.equal(await workerOf(router), worker, 'no reload');
 });
 
-test('a reload asks clients of HTTP/2 to connect again, and fails none of their requests', async () => {
+test('a reload asks HTTP/2 clients to reconnect, and fails none of their requests', async () => {
   const { port, reload } = await running();
   const load = new Http2Load(`https://${HOST}:${port}`, ['ann', 'ben', 'cem', 'dora']);
   for (let turn = 1; turn <= 3; turn += 1) {

@@ -27,13 +27,13 @@ function circleIn(sources: ReadonlyMap<string, string>): string[] {
   return walk(sources.keys(), []);
 }
 
-test('no source imports itself by way of others', () => {
+test('no source file is part of an import cycle', () => {
   const files = globSync('src/**/*.ts');
   assert.ok(files.includes('src/main.ts'));
   assert.deepEqual(circleIn(new Map(files.map((file) => [file, readFileSync(file, 'utf8')]))), []);
 });
 
-test('a circle of a type and a lazy import is found', () => {
+test('a cycle through a type import and a lazy import is found', () => {
   const sources = new Map([
     ['a.ts', "await import('./b/b.ts');"],
     ['b/b.ts', "import type { A } from '../a.ts';"],

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as settle } from 'node:timers/promises';
 import { inLanes } from './lanes.ts';
 
-test('more work than the least begins only when there is room, and never more than the most', async () => {
+test('work beyond the minimum starts only when there is capacity, and never exceeds the maximum', async () => {
   const ends: (() => void)[] = [];
   let room = Promise.withResolvers<void>();
   const untilRoom = (): Promise<void> => (room = Promise.withResolvers()).promise;

@@ -22,11 +22,11 @@ const red: Outcome = {
   seconds: 2,
 };
 
-test('the sums of all files are told as node tells them', () => {
+test("the totals of all files are printed in node's format", () => {
   assert.match(summary([green, red], 3), /\nℹ tests 5\nℹ suites 0\nℹ pass 4\nℹ fail 1\n/);
 });
 
-test('a failure is told again with its place, and with what its own processes wrote last', () => {
+test('a failure is repeated with its location and the last output of its processes', () => {
   const text = summary([green, red], 3);
   assert.match(
     text,
@@ -36,7 +36,7 @@ test('a failure is told again with its place, and with what its own processes wr
   assert.match(text, /\n✖ b\.test\.ts\n$/);
 });
 
-test('a process that ended before its tests had counts as one that failed', () => {
+test('a process that exits before its tests finish counts as failed', () => {
   const early: Outcome = { ...red, text: 'Segmentation fault' };
   assert.equal(countsIn(early.text), undefined);
   assert.match(summary([green, early], 3), /ℹ tests 4\n(.*\n)*ℹ fail 1\n/);

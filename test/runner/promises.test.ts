@@ -16,14 +16,14 @@ const found = readdirSync('test', { recursive: true, encoding: 'utf8' })
   .filter((file) => isTestFile(file, true))
   .map((file) => file.replace(/(\.test)?\.ts$/, ''));
 
-test('every test is named with its promise', () => {
+test('every test is listed with its guarantee', () => {
   const missing = found.filter(
     (name) => !named.has(name) && !named.has(`test/${name}`) && !name.startsWith('runner/'),
   );
   assert.deepEqual(missing, []);
 });
 
-test('every test that is named is there', () => {
+test('every listed test exists', () => {
   const isThere = (name: string): boolean =>
     found.includes(name) || existsSync(`${name}.test.ts`) || existsSync(name);
   assert.deepEqual(
@@ -100,7 +100,7 @@ test('a missing column, a test in the wrong column and a false introduction are 
     assert.match(mistakesOf(markdown).join('\n'), mistake);
 });
 
-test('a test that another page names is there', () => {
+test('a test that another page names exists', () => {
   const pages = ['.', 'docs', 'docs/decisions', 'test/cluster']
     .flatMap((folder) => readdirSync(folder).map((file) => `${folder}/${file}`))
     .filter((file) => file.endsWith('.md'));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isTestFile, matching, needOf, needOfAll } from './test-files.ts';
 
-test('a part of a path names a file, also as a shell completes it', () => {
+test('a partial path selects a file, also as a shell completes it', () => {
   const files = ['src/app/parse.test.ts', 'test/migration/lease.test.ts', 'test/migration/run.test.ts'];
   assert.deepEqual(matching(files, ['lease']), ['test/migration/lease.test.ts']);
   assert.deepEqual(matching(files, ['./src/app/parse.test.ts', 'app/']), ['src/app/parse.test.ts']);
@@ -10,14 +10,14 @@ test('a part of a path names a file, also as a shell completes it', () => {
   assert.deepEqual(matching(files, []), files);
 });
 
-test('what is prepared is what the files need, and no more', () => {
+test('only the prerequisites that the files need are prepared', () => {
   assert.equal(needOf('src/app/parse.test.ts'), 'packages');
   assert.equal(needOfAll(['src/app/parse.test.ts']), 'packages');
   assert.equal(needOfAll(['src/app/parse.test.ts', 'test/migration/run.test.ts']), 'programs');
   assert.equal(needOfAll(['test/kubernetes/application.test.ts', 'test/migration/run.test.ts']), 'cluster');
 });
 
-test('files of the soak are left to it, and files of packages to their owners', () => {
+test('soak files run only in the soak, and the files of packages are ignored', () => {
   assert.equal(isTestFile('test/handoff/drill.soak.ts', false), false);
   assert.equal(isTestFile('test/handoff/drill.soak.ts', true), true);
   assert.equal(isTestFile('test/handoff/handoff.test.ts', true), true);

@@ -129,7 +129,7 @@ test('a started response that loses its lease is cut off', async () => {
   await assert.rejects(answerOf(handler, () => ((asked += 1) < 3 ? 'yes' : 'no')));
 });
 
-test('a stream of events is known by its type, wherever that is set', async () => {
+test('an event stream is recognized by its content type, wherever that is set', async () => {
   const type = 'text/event-stream';
   for (const handler of [
     (response) => response.setHeader('Content-Type', type).end(),

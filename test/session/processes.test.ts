@@ -35,7 +35,7 @@ async function replaceAsSecond(cluster: TestCluster, leaving: ServiceProcess): P
 }
 
 soak(
-  'all slots of an instance are handed over under load: nothing is lost, nothing fails, and it may end',
+  'all slots of an instance are handed off under load: nothing is lost, nothing fails, and it may stop',
   async () => {
     await using cluster = await TestCluster.start(IDS);
     await using load = new Load(cluster, USERS, 5);

@@ -18,7 +18,7 @@ await sessions.ready;
 console.log(sessions.port);
 `;
 
-test('a process ends by itself after its sessions have left, also while the controller keeps a connection', async (t) => {
+test('a process exits by itself after handing off its sessions, also while the controller keeps a connection', async (t) => {
   const child = spawn(process.execPath, ['--input-type=module', '-e', SERVICE], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });

@@ -79,7 +79,7 @@ async function tell(table: TestTable, among: readonly Taking<unknown>[]): Promis
   }
 }
 
-test('a session is what was set, and a copy each time', async (t) => {
+test('a session reads back as it was set, as a fresh copy each time', async (t) => {
   const sessions = alone<{ items: number[] }>(t);
   assert.equal(await sessions.get('ann'), undefined);
   const value = { items: [1] };
@@ -106,7 +106,7 @@ test('users may have any name', async (t) => {
   }
 });
 
-test('what is not JSON, too long or async is refused, and changes nothing', async (t) => {
+test('a value that is not JSON, too long or async is refused, and changes nothing', async (t) => {
   const sessions = alone<unknown>(t);
   await sessions.set('ann', 1);
   await assert.rejects(sessions.set('ann', undefined), UserError);
@@ -128,7 +128,7 @@ test('what is not JSON, too long or async is refused, and changes nothing', asyn
   assert.equal(await sessions.get('ann'), 1);
 });
 
-test('a handler gets the session of its user; one that names none is run without', async (t) => {
+test("a handler gets its user's session, and runs without one if the request names no user", async (t) => {
   const sessions = alone<number>(t);
   const url = await serving(t, sessions, async (_, response, session) => {
     response.end(session === undefined ? 'nobody' : String(await session.update((n = 0) => n + 1)));
@@ -202,7 +202,7 @@ test('a version that cannot read the old format refuses it before anything moves
   assert.equal(await old.sessions.get('ann'), 'ann');
 });
 
-test('a store that cannot be reached is answered with 503 if the handler lets the failure through', async (t) => {
+test('an unreachable store gives 503 if the handler does not catch the error', async (t) => {
   const one = await taking<number>(t, 'one');
   await tell(owning(NO_TABLE, one.incarnation, [one]), [one]);
   const url = await serving(t, one.sessions, async () => {

@@ -28,7 +28,7 @@ async function inThread(stories: Stories, signal: AbortSignal): Promise<Told> {
   }
 }
 
-test(`${FAULTS} faults break no promise, and a release after them ends as if nothing had happened`, async (t) => {
+test(`${FAULTS} faults break no guarantee, and a release after them ends as if nothing had happened`, async (t) => {
   const shares = Array.from({ length: THREADS }, (_, at) => {
     const stories = { faults: FAULTS / THREADS, seed: FIRST_SEED + at, stride: THREADS };
     return inThread(stories, t.signal);
@@ -38,7 +38,7 @@ test(`${FAULTS} faults break no promise, and a release after them ends as if not
   t.diagnostic(`${sum('faults')} faults in ${sum('stories')} stories`);
 });
 
-test('the same seed is the same run, write for write, whatever rounds find computed', async () => {
+test('the same seed gives the same run, write for write, whatever the reconcile cache holds', async () => {
   // Events are left out, because no decision depends on them.
   const writes = async (options: SimulationOptions): Promise<unknown[]> =>
     (await told(FIRST_SEED, inSoak(4_000, 60), options)).api.history.filter(({ kind }) => kind !== 'Event');

@@ -17,7 +17,7 @@ test('nothing is left when the last device has logged out', () => {
   assert.equal(called(undefined, 'laptop'), undefined);
 });
 
-test('a member has ten log-ins at most, and the newest are kept', () => {
+test('a member has ten logins at most, and the newest are kept', () => {
   const ids = fc.uniqueArray(fc.string(), { minLength: 1, maxLength: 25 });
   fc.assert(
     fc.property(ids, (all) => {

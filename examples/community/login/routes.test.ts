@@ -41,20 +41,20 @@ test('each read of the session counts one call and renews the token', async (t) 
   }
 });
 
-test('a session that is not here is 401, and so is one that was ended', async (t) => {
+test('an unknown or ended session gets 401', async (t) => {
   const { ask } = await instance(t);
   assert.equal((await ask('GET', 'bob@example.org', tokenOf('bob@example.org'))).status, 401);
   assert.equal((await ask('DELETE', ALICE)).status, 204);
   assert.equal((await ask('GET', ALICE)).status, 401);
 });
 
-test('a token is good for the user that it names only', async (t) => {
+test('a token is valid only for the user that it names', async (t) => {
   const { ask } = await instance(t);
   assert.equal((await ask('GET', 'bob@example.org')).status, 400);
   assert.equal((await ask('GET', ALICE, 'false.token')).status, 401);
 });
 
-test('log-in and registration say what is wrong before they ask the database', async (t) => {
+test('login and registration validate their input before they query the database', async (t) => {
   const { app } = await instance(t);
   const post = async (path: string, body: Record<string, unknown>): Promise<string> => {
     const request = { method: 'POST', headers: { 'x-user': ALICE }, body: JSON.stringify(body) };

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { WorkQueue } from './work-queue.ts';
 
-test('no more than the bound run at once, all that may wait run in order, and the rest is refused', async () => {
+test('concurrency is limited, queued work runs in order, and the rest is rejected', async () => {
   const queue = new WorkQueue({ running: 2, waiting: 3 });
   const begun: number[] = [];
   const finish: (() => void)[] = [];
@@ -25,7 +25,7 @@ test('no more than the bound run at once, all that may wait run in order, and th
   assert.deepEqual(begun, [0, 1, 2, 3, 4]);
 });
 
-test('work that fails frees its place', async () => {
+test('work that fails frees its slot', async () => {
   const queue = new WorkQueue({ running: 1, waiting: 0 });
   await assert.rejects(
     queue.run(() => Promise.reject(new Error('broken'))),

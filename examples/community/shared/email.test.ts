@@ -6,7 +6,7 @@ test('case and surrounding space do not make another member', () => {
   assert.equal(normaliseEmail(' Alice@Example.ORG\n'), 'alice@example.org');
 });
 
-test('what is not an address of printable ASCII is refused', () => {
+test('anything but an address of printable ASCII is refused', () => {
   const long = `${'a'.repeat(243)}@example.org`;
   for (const text of [
     undefined,

@@ -66,7 +66,7 @@ test('a body that is no JSON object is refused, and so is a large one', async ()
 });
 
 test(
-  'a service asked to end finishes the request in flight and then exits by itself',
+  'a service asked to stop finishes the request in flight and then exits by itself',
   { timeout: 30_000 },
   async (t) => {
     const program = `

@@ -31,7 +31,7 @@ test('an error shows no value of a secret', () => {
   );
 });
 
-test('the address for reads is taken where there is one', () => {
+test('the read URL is used if it is set', () => {
   const url = 'mysql://u:hush@127.0.0.1:3308/community';
   assert.equal(readSettings({ ...ENV, DATABASE_READ_URL: url }).databaseReadUrl, url);
   assert.throws(() => readSettings({ ...ENV, DATABASE_READ_URL: 'replicas' }), /DATABASE_READ_URL/);

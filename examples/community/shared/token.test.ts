@@ -35,7 +35,7 @@ test('a token is refused when any one character of it has been changed', () => {
   }
 });
 
-test('what is not a token at all is refused', () => {
+test('a malformed token is refused', () => {
   for (const text of ['', '.', 'a', 'a.', '.a', 'a.b.c', signToken(CLAIMS, KEY) + '.', 'ä.ö']) {
     assert.equal(verifyToken(text, KEY, 0), undefined, JSON.stringify(text));
   }

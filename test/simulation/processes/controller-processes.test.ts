@@ -27,7 +27,7 @@ async function told(stories: Omit<ProcessStories, 'faults'>): Promise<ProcessesT
 
 const seedsFrom = (first: number, length: number): number[] => Array.from({ length }, (_, at) => first + at);
 
-test(`through ${STORIES * FAULTS} faults only the leader acts, nothing is left undone, and a seed is one run`, async (t) => {
+test(`through ${STORIES * FAULTS} faults only the leader acts, nothing is left undone, and a seed is deterministic`, async (t) => {
   const { terms, logs } = await told({ seeds: [...seedsFrom(FIRST_SEED, STORIES), FIRST_SEED] });
   t.diagnostic(`a controller began to lead ${terms} times`);
   assert.ok(terms > 3 * STORIES, 'something has happened');
