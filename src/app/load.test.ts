@@ -35,7 +35,7 @@ test('the nearest file upward is found', () =>
     assert.equal(await findAppFile(join(folder, 'a/b')), join(folder, 'holdfast.yaml'));
   }));
 
-test('without a file the message tells how to get one', () =>
+test('without a file the message says how to create one', () =>
   inFolder(async (folder) => {
     await assert.rejects(
       findAppFile(folder),

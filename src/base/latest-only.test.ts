@@ -4,7 +4,7 @@ import { LatestOnly } from './latest-only.ts';
 
 const PAUSE_MS = 1;
 
-test('of what comes while it is at work only the last has its turn', async () => {
+test('of the calls that arrive during a run, only the last is executed', async () => {
   const first = Promise.withResolvers<void>();
   const begun: number[] = [];
   const latest = new LatestOnly<number>(async (thing) => {
@@ -23,7 +23,7 @@ test('of what comes while it is at work only the last has its turn', async () =>
   assert.deepEqual(begun, [1, 4, 3, 5]);
 });
 
-test('what fails is told to those who waited for it, and the next has its turn all the same', async () => {
+test('a failure rejects the callers that waited for it, and the next call still runs', async () => {
   const latest = new LatestOnly<string>((thing) => {
     return thing === 'bad' ? Promise.reject(new Error('no router')) : Promise.resolve();
   }, PAUSE_MS);

@@ -18,7 +18,7 @@ function hashOf(files: Readonly<Record<string, string>>, manifest = '{}'): strin
   }
 }
 
-test('the hash of the code changes with code and dependencies, and not with its place, tests or types', () => {
+test('the hash of the code changes with code and dependencies, and not with its location, tests or types', () => {
   const files = { 'main.ts': 'a', 'ledger/serve.js': 'b' };
   const hash = hashOf(files);
   assert.equal(hashOf({ ...files, 'main.test.ts': 'x', 'main.d.ts': 'x', 'main.ts.swp': 'x' }), hash);

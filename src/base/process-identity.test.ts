@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { findMarked, identify, isAlive, TAG_VARIABLE } from './process-identity.ts';
 
-test('a process is known by pid and start: the same pid with another start is somebody else', async () => {
+test('a process is identified by pid and start time, so a reused pid is another process', async () => {
   const child = spawn('sleep', ['20']);
   await once(child, 'spawn');
   const identity = identify(child.pid ?? 0);
@@ -18,7 +18,7 @@ test('a process is known by pid and start: the same pid with another start is so
   assert.ok(!isAlive(identity));
 });
 
-test('a process without a record is found by its mark, and its children are told from it', async (t) => {
+test('a process without a record is found by its tag, and is distinguished from its children', async (t) => {
   const mark = `test-${process.pid}/login-1/x`;
   const child = spawn('sh', ['-c', 'sleep 20 & echo up; wait'], {
     detached: true,
@@ -40,7 +40,7 @@ test('a process without a record is found by its mark, and its children are told
   assert.ok(found.every((process) => process.mark === mark));
 });
 
-test('a program with brackets and spaces in its name is read right', async (t) => {
+test('a program with brackets and spaces in its name is parsed correctly', async (t) => {
   const child = spawn('bash', ['-c', 'exec -a x sleep 20'], { argv0: 'odd) name (' });
   t.after(() => child.kill('SIGKILL'));
   await once(child, 'spawn');

@@ -32,7 +32,7 @@ test('a text without a known unit is no quantity', () => {
   }
 });
 
-test('what has a unit of time is never a size', () => {
+test('a duration is never parsed as a size', () => {
   fc.assert(
     fc.property(fc.nat({ max: 999_999_999 }), fc.constantFrom('ms', 's', 'm', 'h'), (count, unit) => {
       assert.ok(Number.isSafeInteger(parseDuration(`${count}${unit}`)));

@@ -58,14 +58,14 @@ test('a step that fails at any load serves nobody, although few requests may mis
   }
 });
 
-test('one log-in that fails on the way costs no answer', async () => {
+test('one failed login during the search does not prevent a result', async () => {
   const problems = [['POST /login: no answer']];
   const startUsers = (users: number): Promise<string[]> =>
     Promise.resolve((users > 3_000 && problems.pop()) || []);
   assert.deepEqual(await measured(4_500, 0, { startUsers }), await measured(4_500, 0));
 });
 
-test('when no more users can start, those that have are the answer, and the reason is the limit', async () => {
+test('when no more users can start, those that have are the result, and the reason is the limit', async () => {
   const startUsers = (users: number): Promise<string[]> =>
     Promise.resolve(users > 3_000 ? ['POST /login: 507'] : []);
   const { users, isAtLeast, limit } = await measured(4_500, 0, { startUsers });

@@ -21,7 +21,7 @@ function status(state: string | undefined, pinned: number, handsOver = false): S
   };
 }
 
-test('users are sent away when the drain time is over, and by nothing else', () => {
+test('users are disconnected only when the drain time is over', () => {
   const leaving = status('leaving', 6);
   for (const after of [status('stopping', 6), status(undefined, 0)])
     assert.deepEqual([...usersCutOff(leaving, after, 1_001)], [['shop-2', 6]]);

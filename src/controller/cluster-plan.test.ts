@@ -111,11 +111,11 @@ function object(name: string, over: Partial<ObjectObservation> = {}): ObjectObse
 
 const SECRET = object('shop-urls', { kind: 'Secret', phase: 'database', part: 'secrets' });
 
-test('with everything as wanted there is nothing to do and nothing to wait for', () => {
+test('in the desired state there is nothing to do and nothing to wait for', () => {
   assert.ok(isSettled(planned({})));
 });
 
-test('objects are brought about by phase: those of the database before services, and services before routes', () => {
+test('objects are applied by phase: the database before services, and services before routes', () => {
   const objects = [
     object('shop-router', { phase: 'routes', part: 'router' }),
     object('shop-pages'),
@@ -131,7 +131,7 @@ test('objects are brought about by phase: those of the database before services,
   ]);
 });
 
-test('instances are not made from Secrets that are not yet as they should be, and nothing else waits for those', () => {
+test('instances are not created from outdated Secrets, and nothing else waits for those', () => {
   const others = [
     object('shop-router', { phase: 'routes', part: 'router' }),
     object('shop-old', { state: 'orphaned' }),
@@ -148,7 +148,7 @@ test('instances are not made from Secrets that are not yet as they should be, an
   );
 });
 
-test('a set of migrations is applied when the database is ready, and only then does the file come into force', () => {
+test('a set of migrations is applied when the database is ready, and only then does the file become active', () => {
   const release = { wanted: TWO };
   const database = { state: 'starting' } as const;
   assert.deepEqual(steps(planned({ database }, release)), []);
@@ -159,7 +159,7 @@ test('a set of migrations is applied when the database is ready, and only then d
   assert.deepEqual(steps(planned({ migrations: applied }, release)), ['admit migrations']);
 });
 
-test('a set that failed is held: nothing is started again, and what is in force goes on', () => {
+test('a failed set is held: nothing is restarted, and the active version keeps running', () => {
   const migrations = {
     state: 'held',
     set: 'set2',
@@ -181,7 +181,7 @@ test('another set that still runs is waited for', () => {
 const APPLIED = { state: 'applied', set: 'set2', applied: 1, pending: 0 } as const;
 const NEW: Partial<Desired> = { wanted: TWO, inForce: TWO };
 
-test('a release is accepted when every rollout is complete, about what is due by now, and the routers are ready', () => {
+test('a release is accepted when every rollout is complete, no object is outdated, and the routers are ready', () => {
   assert.deepEqual(steps(planned({ migrations: APPLIED }, NEW)), ['accept release']);
   const changing: RolloutObservation = { state: 'changing', replicas: 2 };
   assert.deepEqual(
@@ -200,7 +200,7 @@ function releaseOf(phases: readonly NamedPhasePlan[]): NamedPhasePlan['steps'] |
 
 const STUCK: RolloutObservation = { state: 'stuck', replicas: 2, problem: 'pages-9: ImagePullBackOff' };
 
-test('a release that does not get ready in time is rolled back to what was accepted', () => {
+test('a release that does not become ready in time is rolled back to the last known good spec', () => {
   const seen = { migrations: APPLIED, rollouts: { login: COMPLETE, pages: STUCK } };
   const phases = planned(seen, NEW);
   assert.deepEqual(releaseOf(phases), [{ kind: 'roll-back', reason: 'pages: pages-9: ImagePullBackOff' }]);
@@ -214,14 +214,14 @@ test('a release that does not get ready in time is rolled back to what was accep
   );
 });
 
-test('a roll-back names every service that did not get ready', () => {
+test('a rollback names every service that did not become ready', () => {
   const rollouts = { login: { ...STUCK, problem: 'login-9: no node takes it' }, pages: STUCK };
   const [step] = releaseOf(planned({ migrations: APPLIED, rollouts }, NEW)) ?? [];
   const reason = 'login: login-9: no node takes it; pages: pages-9: ImagePullBackOff';
   assert.deepEqual(step, { kind: 'roll-back', reason });
 });
 
-test('what a release does without goes when it is accepted; only an autoscaler goes at once', () => {
+test('objects that a release drops are deleted when it is accepted; only an autoscaler is deleted at once', () => {
   const objects = [
     object('shop-old', { state: 'orphaned' }),
     object('shop-database', { kind: 'StatefulSet', part: 'database', state: 'orphaned' }),
@@ -234,7 +234,7 @@ test('what a release does without goes when it is accepted; only an autoscaler g
   assert.equal(steps(planned({ objects })).length, 3);
 });
 
-test('while sessions are handed over there is something to wait for, also when no step is due', () => {
+test('the plan waits during a handoff, even when no step is due', () => {
   const services = ONE.app.services.map((service) =>
     service.stateful === undefined
       ? service
@@ -251,7 +251,7 @@ test('while sessions are handed over there is something to wait for, also when n
   assert.deepEqual(about(false, {}), ['login: no instance has users yet']);
 });
 
-test('routers that lack something are waited for by name, and hold no release up', () => {
+test('lagging routers are waited for by name, and block no release', () => {
   const router = { ...observed().router, lacks: ['shop-router-1 does not route by epoch 7 of login yet'] };
   const phases = planned({ router });
   assert.deepEqual(steps(phases), []);
@@ -259,13 +259,13 @@ test('routers that lack something are waited for by name, and hold no release up
   assert.deepEqual(steps(planned({ router, migrations: APPLIED }, NEW)), ['accept release']);
 });
 
-test('a rollout that got stuck before the release was applied says nothing of the release', () => {
+test('a rollout that got stuck before the release was applied does not count against the release', () => {
   const seen = { migrations: APPLIED, rollouts: { login: COMPLETE, pages: STUCK } };
   const due = [object('shop-pages', { part: 'pages', state: 'different' })];
   assert.deepEqual(steps(planned({ ...seen, objects: due }, NEW)), ['apply-object shop-pages']);
 });
 
-test('what was refused is neither migrated nor put in force again', () => {
+test('a rejected spec is neither migrated nor activated again', () => {
   const refused = { wanted: TWO, inForce: ONE, accepted: ONE, refused: 'too slow' };
   assert.deepEqual(steps(planned({}, refused)), []);
   assert.deepEqual(steps(planned({ migrations: APPLIED }, refused)), []);
@@ -275,7 +275,7 @@ const SHRINKS: RolloutObservation = { state: 'complete', replicas: 3 };
 const THREE = ['a', 'b', 'c'].map((id, index) => instance(id, { users: index * 10 }));
 const TABLE_OF_THREE = { login: steadyTable(undefined, 'login', equallyWeighted(['a', 'b', 'c'])) };
 
-test('before there are fewer instances, those with the fewest users are marked to go first', () => {
+test('before a scale-down, the instances with the fewest users are marked for deletion first', () => {
   const objects = [object('shop-login', { part: 'login', state: 'different', difference: 'spec.replicas' })];
   const seen = { instances: THREE, rollouts: { login: SHRINKS, pages: COMPLETE }, objects };
   const [first, ...others] = planned(seen, {}, TABLE_OF_THREE).flatMap((phase) => [...phase.steps]);
@@ -287,7 +287,7 @@ test('before there are fewer instances, those with the fewest users are marked t
   ]);
 });
 
-test('where sessions are handed over, their number marks an instance, since routers keep no pins', () => {
+test('with handoff, an instance is ranked by its session count, since routers keep no sticky sessions', () => {
   const instances = Object.entries({ a: 30, b: 5, c: 20 }).map(([id, sessions]) =>
     instance(id, {
       users: 0,
@@ -299,7 +299,7 @@ test('where sessions are handed over, their number marks an instance, since rout
   assert.deepEqual(first, { kind: 'rank-instances', service: 'login', ranks: { a: 30, b: 5, c: 20 } });
 });
 
-test('routers that do not answer hold no scale-down up, and marks go when they have served', () => {
+test('unresponsive routers block no scale-down, and the annotations are removed afterwards', () => {
   const unknown = [instance('a'), instance('b'), instance('c')];
   const seen = { instances: unknown, rollouts: { login: SHRINKS, pages: COMPLETE } };
   assert.deepEqual(steps(planned(seen, {}, TABLE_OF_THREE)), []);
@@ -310,7 +310,7 @@ test('routers that do not answer hold no scale-down up, and marks go when they h
   assert.deepEqual(steps(planned({ instances: marked, rollouts: { login: changing, pages: COMPLETE } })), []);
 });
 
-test('users move away from an instance that leaves or is dead, and not from one that is only unready', () => {
+test('users move away from an instance that is draining or dead, and not from one that is only unready', () => {
   const states = (state: InstanceObservation['state']): string[] =>
     steps(planned({ instances: [instance('a'), instance('b', { state })] }));
   assert.deepEqual(states('leaving'), ['publish-table login']);
@@ -318,7 +318,7 @@ test('users move away from an instance that leaves or is dead, and not from one 
   assert.deepEqual(states('unready'), []);
 });
 
-test('what is not as wanted is waited for in words, and what has been replaced is not', () => {
+test('each difference from the desired state has a waiting reason, and a replaced object has none', () => {
   const rollouts = {
     login: { state: 'changing', replicas: 2, problem: '1 of 2 ready' } as const,
     pages: COMPLETE,

@@ -108,18 +108,18 @@ for (const [what, result, expected, reason, words] of SITUATIONS) {
   });
 }
 
-test('what was rolled back is told by a condition of its own, which is there only then', () => {
+test('a rollback has its own condition, which is present only then', () => {
   assert.equal(told({ status: READY, refused: 'web: too slow' })['RolledBack']?.status, 'True');
   assert.equal(told({ status: READY })['RolledBack'], undefined);
 });
 
-test('what does not decide whether it is ready is told beside', () => {
+test('problems that do not affect readiness are reported in separate conditions', () => {
   const conditions = told({ status: READY, volumeProblem: 'it never shrinks' });
   assert.equal(letters(conditions), 'TFF');
   assert.equal(conditions['VolumeAsWanted']?.status, 'False');
 });
 
-test('while it is paused nothing is under way, and it is ready if it was', () => {
+test('a paused application is not reconciling, and stays ready if it was', () => {
   assert.equal(letters(told({ status: READY }, true)), 'TFF');
   const conditions = told({ status: WAITING }, true);
   assert.equal(letters(conditions), 'FFF');
@@ -127,7 +127,7 @@ test('while it is paused nothing is under way, and it is ready if it was', () =>
   assert.match(conditions['Reconciling']?.message ?? '', /paused/);
 });
 
-test('a message stays within what the API server keeps', () => {
+test("a message stays within the API server's size limit", () => {
   const { Ready } = told({ problem: 'x'.repeat(50_000) });
   assert.ok((Ready?.message.length ?? 0) <= 32_768);
 });

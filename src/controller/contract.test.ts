@@ -85,7 +85,7 @@ function input({
 
 const isDue = (seen: Seen): boolean => planContract(input(seen)).steps.length > 0;
 
-test('a contract is due when all that runs is of the version in force, and the application is ready before it', () => {
+test('a contract is due when only the active version runs, and the application is ready before it', () => {
   const plan = planContract(input());
   assert.deepEqual(plan, {
     steps: [{ kind: 'contract', set: 'set2', files: ['V5__less.sql'] }],
@@ -94,7 +94,7 @@ test('a contract is due when all that runs is of the version in force, and the a
   assert.ok(isSettled([plan]));
 });
 
-test('an instance of an older version holds it back, whatever it does, until it has ended', () => {
+test('an instance of an older version blocks it, in any state, until it has stopped', () => {
   const states: InstanceState[] = ['starting', 'ready', 'unready', 'leaving', 'stopping'];
   for (const state of states) {
     const seen = input({ instances: [...NEW, instance('pages-1', 'p1', { state })] });
@@ -109,7 +109,7 @@ test('an instance of an older version holds it back, whatever it does, until it 
   );
 });
 
-test('a release that is not finished holds it back', () => {
+test('an unfinished release blocks it', () => {
   const [first = instance('pages-3', 'p2')] = NEW;
   const seen = input({ instances: [first, instance('pages-4', 'p2', { state: 'starting' })] });
   assert.equal(contractBlocker(seen), 'waits until the release is finished: pages 1 of 2 ready');
@@ -117,7 +117,7 @@ test('a release that is not finished holds it back', () => {
   assert.ok(!isDue({ desired: { wanted: ONE, inForce: ONE } }), 'another version is in force');
 });
 
-test('on a cluster it comes after the rollout, and after the release was accepted', () => {
+test('on a cluster it runs after the rollout, and after the release was accepted', () => {
   const complete = { rollouts: { pages: { state: 'complete', replicas: 2 } as const } };
   const changing = {
     rollouts: { pages: { state: 'changing', replicas: 2, problem: '1 of 2 ready' } as const },
@@ -127,7 +127,7 @@ test('on a cluster it comes after the rollout, and after the release was accepte
   assert.ok(isDue({ observed: complete, desired: { accepted: TWO } }));
 });
 
-test('what is done, runs or failed is not begun again, and one that could not be tried is, after a while', () => {
+test('a finished, running or failed contract is not restarted, and one that could not start is retried later', () => {
   for (const state of ['none', 'running', 'held', 'applied'] as const)
     assert.ok(!isDue({ contract: { ...PENDING, state } }), state);
   assert.ok(isDue({ contract: { ...PENDING, state: 'unknown' } }), 'trying finds out');
@@ -135,7 +135,7 @@ test('what is done, runs or failed is not begun again, and one that could not be
   assert.ok(isDue({ contract: { ...PENDING, state: 'retry', retryAt: 1_000 } }));
 });
 
-test('a status says what it waits for, what failed and what to do, and that the way back is closed', () => {
+test('a status says what it waits for, what failed and what to do, and that rollback is impossible', () => {
   const shown = (state: ContractObservation['state'], problem?: string): string | undefined =>
     contractStatus(input({ contract: { ...PENDING, state, ...(problem === undefined ? {} : { problem }) } }))
       ?.reason;
@@ -149,7 +149,7 @@ test('a status says what it waits for, what failed and what to do, and that the 
   assert.equal(shown('unknown'), undefined);
 });
 
-test('the next set waits for a contract that comes by itself, and not for one that needs the next', () => {
+test('the next set waits for a contract that runs automatically, and not for one that needs the next set', () => {
   const next = { wanted: THREE };
   const old = instance('pages-1', 'p1', { state: 'leaving' });
   const waits = waitsForContract(input({ desired: next, instances: [...NEW, old] }));
@@ -168,7 +168,7 @@ test('the next set waits for a contract that comes by itself, and not for one th
   assert.equal(waitsForContract(input({ desired: { wanted: { ...TWO } } })), undefined, 'the same files');
 });
 
-test('a contract that has begun is carried through before other files come into force', () => {
+test('a started contract is completed before other files become active', () => {
   const instances = [instance('pages-3', 'p2', { state: 'starting', failed: true })];
   const back = { instances, migrations: { set: 'set1' }, desired: { wanted: ONE } };
   assert.deepEqual(planMigrations(input(back)).steps, [{ kind: 'admit' }]);
@@ -180,7 +180,7 @@ test('a contract that has begun is carried through before other files come into 
   assert.deepEqual(planMigrations(failed).steps, [{ kind: 'admit' }]);
 });
 
-test('only a database that no version works on gets everything at once', () => {
+test('only a database that no version uses gets everything at once', () => {
   const extent = (desired: Partial<Desired>, instances: readonly InstanceObservation[]): unknown => {
     const migrations: MigrationsObservation = { state: 'unknown', applied: 0, pending: 5 };
     const { inForce: _, ...rest } = input({ instances, observed: { migrations } }).desired;

@@ -14,7 +14,7 @@ const APP = parseApp(
   'holdfast.yaml',
 );
 
-test('what the cluster refuses of one service keeps no other from being brought about, and is told', async () => {
+test('a denied write for one service blocks no other service, and is reported', async () => {
   const done: string[] = [];
   const denies = (step: ClusterStep): Promise<void> =>
     nameOf(step) === 'shop-web'
@@ -27,7 +27,7 @@ test('what the cluster refuses of one service keeps no other from being brought 
   assert.match(stalled?.message ?? '', /Cannot apply shop-web: exceeded quota/);
 });
 
-test('what was carried out before a round was overtaken is told all the same', async () => {
+test('steps that ran before a reconcile was superseded are still reported', async () => {
   const done: string[] = [];
   const isOvertaken = (step: ClusterStep): Promise<void> =>
     nameOf(step) === 'shop-pay' ? Promise.reject(new Error('somebody else was faster')) : Promise.resolve();
@@ -35,7 +35,7 @@ test('what was carried out before a round was overtaken is told all the same', a
   assert.deepEqual(done, ['shop-web', 'shop-web']);
 });
 
-test('upkeep comes before the phases, and a denied step skips only the rest of its own part', async () => {
+test('maintenance runs before the phases, and a denied step skips only the rest of its own part', async () => {
   const calls: string[] = [];
   const steps = (['record', 'record', 'volumes'] as const).map((part) => ({ part }));
   const apply = ({ part }: UpkeepStep): Promise<void> => {

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { healthConditions } from './health-conditions.ts';
 
-test('without a service that is scaled by load, and with a volume as wanted, nothing is said', () => {
+test('nothing is reported without an autoscaled service and with the volume as desired', () => {
   assert.deepEqual(healthConditions({}), []);
   assert.deepEqual(healthConditions({ scaling: {} }), []);
 });
 
-test('a volume that can’t be as wanted is told with what to do', () => {
+test('an impossible volume change is reported with what to do', () => {
   const [condition] = healthConditions({ volumeProblem: 'it never shrinks: write 2Gi' });
   assert.deepEqual(condition, {
     type: 'VolumeAsWanted',
@@ -17,7 +17,7 @@ test('a volume that can’t be as wanted is told with what to do', () => {
   });
 });
 
-test('services are scaled by load when every autoscaler gets figures', () => {
+test('autoscaling is active when every autoscaler gets metrics', () => {
   const [condition, ...others] = healthConditions({
     scaling: { a: { state: 'active' }, b: { state: 'active' } },
   });
@@ -36,7 +36,7 @@ test('each service that is not scaled is named with the reason', () => {
   assert.match(condition.message, /^a keeps .*: no figures\nc keeps .*: none either$/);
 });
 
-test('a contract is told whatever it is at, and never decides whether an application is ready', () => {
+test('a contract is reported in every state, and never affects readiness', () => {
   const files = ['V5__less.sql'];
   const shown = (state: 'pending' | 'running' | 'held' | 'applied'): unknown =>
     healthConditions({ contract: { state, files, reason: 'why' } });
@@ -47,7 +47,7 @@ test('a contract is told whatever it is at, and never decides whether an applica
   assert.deepEqual(shown('applied'), [{ ...condition, status: 'True', reason: 'Applied' }]);
 });
 
-test('whether another server of the database could take over is told with who that is', () => {
+test('failover readiness is reported with the server that would be promoted', () => {
   const shown = (isSafe: boolean): unknown => healthConditions({ outlook: { isSafe, sentence: 'who' } });
   const condition = { type: 'DatabaseRedundant', message: 'who' };
   assert.deepEqual(shown(true), [{ ...condition, status: 'True', reason: 'StandbyReady' }]);

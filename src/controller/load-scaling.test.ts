@@ -42,7 +42,7 @@ function numberAfterCalm(
   return undefined;
 }
 
-test('no instance is taken away while a release waits for its migrations, or while an outdated instance is left', () => {
+test('no instance is removed while a release waits for its migrations, or while an outdated instance is left', () => {
   assert.equal(numberAfterCalm(inForce, ['new', 'new', 'new']), 1);
   assert.equal(
     numberAfterCalm({ ...inForce, templates: { web: 'newer' } }, ['new', 'new', 'new']),
@@ -51,7 +51,7 @@ test('no instance is taken away while a release waits for its migrations, or whi
   assert.equal(numberAfterCalm(inForce, ['new', 'new', 'old']), undefined);
 });
 
-test('a release that was rolled back is over, although it is still wanted', () => {
+test('a release that was rolled back is over, although it is still desired', () => {
   const refused = { ...inForce, templates: { web: 'newer' } };
   assert.equal(numberAfterCalm(refused, ['new', 'new', 'new'], { refused: 'it did not get ready' }), 1);
 });

@@ -87,7 +87,7 @@ test('migrations wait for the database, and services for the migrations', () => 
   assert.deepEqual(kinds({ ...before, observed: observation() }), ['admit migrations']);
 });
 
-test('once in force, services and the router start together', () => {
+test('once the spec is active, services and the router start together', () => {
   assert.deepEqual(kinds(input(observation())), [
     'start-instance login-1',
     'start-instance login-2',
@@ -97,7 +97,7 @@ test('once in force, services and the router start together', () => {
   ]);
 });
 
-test('migrations that are held keep what is in force, also where it dies', () => {
+test('while migrations are held, the active version keeps running, and is restarted if it dies', () => {
   const next: ResolvedApp = { ...wanted, templates: { login: 'l2', pages: 'p2' }, migrationSet: 'set2' };
   const held = observation({
     migrations: { state: 'held', set: 'set2', applied: 1, pending: 1, problem: 'V2 failed' },
@@ -112,30 +112,30 @@ test('migrations that are held keep what is in force, also where it dies', () =>
   assert.ok(!isSettled(plan(MACHINE_PHASES, input(held, { wanted: next }))));
 });
 
-test('while the database is away no instance is started, and none is ended', () => {
+test('while the database is down no instance is started or stopped', () => {
   const away = observation({ database: { state: 'unready' }, instances: [instance('pages', 1, 'ready')] });
   assert.deepEqual(kinds(input(away)), ['start-router router']);
 });
 
-test('services that the file no longer names are ended', () => {
+test('services that the file no longer names are stopped', () => {
   const gone = observation({ instances: [instance('mail', 1, 'ready'), instance('mail', 2, 'dead')] });
   const steps = kinds(input(gone)).filter((step) => step.includes('mail'));
   assert.deepEqual(steps, ['stop-instance mail-1', 'forget-instance mail-2']);
 });
 
-test('a server that a killed controller has only half added is opened, also of a service with sessions', () => {
+test('a server that a killed controller has only half added is enabled, also for a stateful service', () => {
   const router = routerWith({ login: [{ ...server('login-1', 20_001), draining: true }] });
   const half = observation({ router, instances: [instance('login', 1, 'ready', { port: 20_001 })] });
   assert.ok(kinds(input(half)).includes('undrain-instance login-1'));
 });
 
-test('an instance that came back under its name is taken out of the router first', () => {
+test('an instance that restarted under the same name is removed from the router first', () => {
   const router = routerWith({ login: [server('login-1', 20_001)] });
   const back = observation({ router, instances: [instance('login', 1, 'ready', { port: 29_999 })] });
   assert.ok(kinds(input(back)).includes('unroute-instance login-1'));
 });
 
-test('an instance that does not answer keeps its users; one that died loses them at once', () => {
+test('an unresponsive instance keeps its users; a dead one loses them at once', () => {
   const table = steadyTable(undefined, 'login', equallyWeighted(['login-1', 'login-2']));
   const router = routerWith({ login: [server('login-1'), server('login-2')] }, table.epoch);
   const published = (state: InstanceObservation['state']): OwnerTable | undefined => {
@@ -151,7 +151,7 @@ test('an instance that does not answer keeps its users; one that died loses them
   assert.deepEqual(published('leaving')?.owners, ['login-2']);
 });
 
-test('a router that works by an older table is told the one in force', () => {
+test('a router with an older table is sent the active one', () => {
   const first = steadyTable(undefined, 'login', equallyWeighted(['login-1']));
   const table = steadyTable(first, 'login', equallyWeighted(['login-1', 'login-2']));
   const router = routerWith({ login: [server('login-1'), server('login-2')] }, first.epoch);
@@ -195,7 +195,7 @@ test('a new instance of a service that warms up is given its users by steps, as 
   assert.equal(planned(NOW - 90_000, last.table), undefined);
 });
 
-test('a leaving instance is not ended while a router may still send new users to it', () => {
+test('a draining instance is not stopped while a router may still send new users to it', () => {
   const table = steadyTable(undefined, 'login', equallyWeighted(['login-1', 'login-2']));
   const old = { ...table, epoch: table.epoch + 1, owners: ['login-1', 'login-2'] };
   const servers = [server('login-1'), server('login-2'), server('login-3', undefined, { pins: 0 })];
@@ -211,14 +211,14 @@ test('a leaving instance is not ended while a router may still send new users to
   assert.equal(stops(old.epoch), true);
 });
 
-test('a router that runs but does not answer may have users at a leaving instance', () => {
+test('an unresponsive router may still have users at a draining instance', () => {
   const leaving = instance('login', 3, 'leaving', { leaveBy: NOW + 60_000 });
   const instances = [...[1, 2].map((n) => instance('login', n, 'ready')), leaving];
   const frozen = observation({ router: { ...absentRouter, state: 'starting' }, instances });
   assert.ok(!kinds(input(frozen)).includes('stop-instance login-3'));
 });
 
-test('a new certificate is shown by a router that has the structure in force; another takes it over with that', () => {
+test('a router with the active structure loads a new certificate directly; another gets it with its reload', () => {
   const router = { ...routerWith({}), hasNewCertificate: true };
   assert.ok(kinds(input(observation({ router }))).some((kind) => kind.startsWith('renew-certificate')));
   const other = { ...router, structure: 's0' };
@@ -227,7 +227,7 @@ test('a new certificate is shown by a router that has the structure in force; an
   );
 });
 
-test('a router that is ahead of the stored tables gets a table of an epoch that was not used', () => {
+test('a router that is ahead of the stored tables gets a table with an unused epoch', () => {
   const router = routerWith({ login: [server('login-1'), server('login-2')] }, 5);
   const instances = [1, 2].map((n) => instance('login', n, 'ready'));
   const steps = plan(MACHINE_PHASES, input(observation({ router, instances }))).flatMap((p) => p.steps);
@@ -437,7 +437,7 @@ function injure(machine: SimulatedMachine, event: { kind: string; index?: number
   machine.kill(instances[(event.index ?? 0) % Math.max(1, instances.length)]?.id ?? '');
 }
 
-test('through kills of instances and router and changes of scale, cut off anywhere, it ends as wanted', () => {
+test('it converges through instance and router kills and scale changes, wherever it is interrupted', () => {
   fc.assert(
     fc.property(fc.array(fc.tuple(fault, fc.nat(5)), { maxLength: 40 }), (history) => {
       const machine = new SimulatedMachine();

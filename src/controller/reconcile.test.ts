@@ -95,7 +95,7 @@ test('whatever happens to controllers, a release ends as if nothing had happened
   );
 });
 
-test('whatever happens to controllers, a bad release leaves what was accepted in force', async () => {
+test('whatever happens to controllers, a bad release leaves the last known good spec active', async () => {
   const known = new Map<string, State>();
   await fc.assert(
     fc.asyncProperty(story, fc.constantFrom('fails', 'never-ready'), async (all, kind) => {
@@ -122,7 +122,7 @@ function goodReleases(): Release[] {
   return numbers.flatMap((one) => [true, false].map((more): Release => ({ ...one, more, kind: 'good' })));
 }
 
-test('killed after each single write of an installation and of a release, it ends the same', async () => {
+test('it converges on the same state when killed after any write of an installation or a release', async () => {
   const simulation = new Simulation();
   for (const next of [FIRST, SECOND]) {
     simulation.release(next);
@@ -167,7 +167,7 @@ test('a failed set of migrations leaves every Deployment as it was', async () =>
   assert.equal(simulation.condition('Ready')?.status, 'True');
 });
 
-test('what was refused stays refused until the spec changes', async () => {
+test('a rejected spec stays rejected until it changes', async () => {
   const simulation = await installed();
   const bad: Release = { number: 2, kind: 'never-ready', files: 1, more: false };
   await released(simulation, bad);
@@ -183,7 +183,7 @@ test('what was refused stays refused until the spec changes', async () => {
   assert.equal(simulation.condition('RolledBack'), undefined);
 });
 
-test('a second release during the first is not refused for what the first did not bring about', async () => {
+test('a second release during the first is not rejected for what the first left unfinished', async () => {
   const simulation = await installed();
   simulation.release({ number: 2, kind: 'never-ready', files: 1, more: false });
   await step(simulation, 2);
@@ -236,7 +236,7 @@ test('neither an installation nor a release changes the number that an autoscale
   assert.equal(simulation.deployment('pages').spec.replicas, 4);
 });
 
-test('an autoscaler takes no instance away during a release, whether that is accepted or rolled back', async () => {
+test('an autoscaler removes no instance during a release, whether that is accepted or rolled back', async () => {
   for (const kind of ['good', 'never-ready'] as const) {
     const simulation = await installed();
     const behavior = (): unknown => {
@@ -252,7 +252,7 @@ test('an autoscaler takes no instance away during a release, whether that is acc
   }
 });
 
-test('a table that is deleted while no instance is ready goes on with a later epoch', async () => {
+test('a table that is deleted while no instance is ready continues with a later epoch', async () => {
   const simulation = await installed();
   const epoch = (): number => simulation.routers.published()?.services['login']?.epoch ?? 0;
   const before = epoch();
@@ -262,7 +262,7 @@ test('a table that is deleted while no instance is ready goes on with a later ep
   assert.ok(epoch() > before, 'routers follow no other');
 });
 
-test('another name of the database is refused, and everything stays as it is', async () => {
+test('renaming the database is refused, and changes nothing', async () => {
   const simulation = await installed();
   const before = simulation.state();
   simulation.want({ ...specOf(FIRST), database: { topology: 'single', name: 'other' } });
@@ -306,7 +306,7 @@ async function heardLate(options: SimulationOptions): Promise<void> {
   await simulation.settle();
 }
 
-test('a controller that hears late of a release takes nothing of it back', async () => {
+test('a controller that sees a release late reverts nothing of it', async () => {
   await heardLate({});
   await assert.rejects(heardLate({ variant: actsUnconfirmed }), /the secret .* was changed/);
 });
@@ -322,12 +322,12 @@ async function heardLateOfRelease(options: SimulationOptions): Promise<void> {
   assert.match(JSON.stringify(simulation.deployment('login').spec), /login:2\.1/, 'it was taken back');
 }
 
-test('a controller that hears late of what is in force brings no earlier release back', async () => {
+test('a controller with a stale view of the active spec restores no earlier release', async () => {
   await heardLateOfRelease({});
   await assert.rejects(heardLateOfRelease({ variant: actsUnconfirmed }), /it was taken back/);
 });
 
-test('a controller that stands still before a contract does not apply it to the release that was gone back to', async () => {
+test('a controller that hangs before a contract does not apply it after a rollback', async () => {
   for (const atWrite of [0, 1]) {
     const simulation = await installed();
     const [hears, next] = [simulation.kinds, { ...SECOND, more: false }];
@@ -376,7 +376,7 @@ const admitsEarly: Variant = (platform) => ({
   history: (service) => platform.history(service),
 });
 
-test('a controller that puts a release in force before its migrations are applied is caught', async () => {
+test('a controller that activates a release before its migrations are applied is caught', async () => {
   await assert.rejects(
     installed(FIRST, { variant: admitsEarly }),
     /brought to release 1\.1 before files:1 was applied/,
@@ -410,7 +410,7 @@ function forgetsSecrets(): Variant {
   });
 }
 
-test('a controller that makes instances before their Secrets starts them twice', async () => {
+test('a controller that creates instances before their Secrets starts them twice', async () => {
   const twice = await starts({ variant: forgetsSecrets() });
   assert.ok((twice['shop-login'] ?? 0) > 2, JSON.stringify(twice));
 });

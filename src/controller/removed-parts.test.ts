@@ -26,7 +26,7 @@ const hasServer = ({ api }: Simulation): boolean =>
 const hasVolume = ({ api }: Simulation): boolean =>
   api.get('PersistentVolumeClaim', { name: 'data-shop-database-0' }) !== undefined;
 
-test('the server goes when all instances have been replaced, and its volume stays', async () => {
+test('the server is removed when all instances have been replaced, and its volume stays', async () => {
   const simulation = await installed();
   assert.ok(hasServer(simulation) && hasVolume(simulation));
   const next = withoutDatabase('pages:2.1');
@@ -46,7 +46,7 @@ test('the server goes when all instances have been replaced, and its volume stay
   assert.equal(simulation.condition('Ready')?.status, 'True');
 });
 
-test('a release without it that does not get ready leaves the server as it was', async () => {
+test('a release without it that does not become ready leaves the server unchanged', async () => {
   const simulation = await installed();
   const server = simulation.api.get('StatefulSet', { name: 'shop-database' })?.metadata.uid;
   simulation.want(withoutDatabase(`pages:${BROKEN}.1`));

@@ -32,7 +32,7 @@ function checkServed(simulation: Simulation): void {
   for (const state of states) assert.deepEqual([state?.generation, state?.services], [generation, services]);
 }
 
-test('whenever an application is ready, every router works by what is published', async () => {
+test('whenever an application is ready, every router uses the published configuration', async () => {
   const simulation = new Simulation();
   simulation.release(FIRST);
   await rounds(
@@ -53,7 +53,7 @@ test('whenever an application is ready, every router works by what is published'
   );
 });
 
-test('a router that does not take up a table is named, with what it lacks', async () => {
+test('a router that does not load a table is named, with what it lacks', async () => {
   const simulation = new Simulation();
   simulation.release(FIRST);
   await simulation.settle();
@@ -68,7 +68,7 @@ test('a router that does not take up a table is named, with what it lacks', asyn
   await rounds(simulation, () => isReady(simulation));
 });
 
-test('at rest routers are not asked, and a new one is', async () => {
+test('in a steady state only a new router is polled', async () => {
   const simulation = new Simulation();
   simulation.release(FIRST);
   await simulation.settle();
@@ -84,7 +84,7 @@ test('at rest routers are not asked, and a new one is', async () => {
   assert.equal(isReady(simulation), true);
 });
 
-test('without a router that is ready nobody is served', async () => {
+test('without a ready router no user is served', async () => {
   const simulation = new Simulation();
   simulation.release(FIRST);
   await simulation.settle();

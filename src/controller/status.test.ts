@@ -55,7 +55,7 @@ function login(
   return withStickySessions(statusOf(input), { login: of.pins ?? {} }).services[0];
 }
 
-test('a leaving instance shows who is left, and until when they may stay', () => {
+test('a draining instance shows its remaining users and their deadline', () => {
   const [first, second] = shown(
     [instance('login-1', 'ready', {}), instance('login-2', 'leaving', { leaveBy: 9 })],
     5,
@@ -65,7 +65,7 @@ test('a leaving instance shows who is left, and until when they may stay', () =>
   assert.ok(Math.abs((first?.share ?? 0) - 0.5) < 0.001);
 });
 
-test('where sessions are handed over, those that are left are told by the instance itself', () => {
+test('with handoff, the instance itself reports its remaining sessions', () => {
   const counts = { frozenFor: 0, lacking: [], incomplete: 0, alone: 0, pending: 0, unreadable: 0 };
   const answer = { instance: 'login-2', incarnation: 'login-2-x', epoch: 1, sessions: 7, ...counts };
   const session = { isSilent: false, answer };
@@ -103,7 +103,7 @@ test('an instance that warms up shows how much of its share it has', () => {
   );
 });
 
-test('the last loss of sessions is told for a day', () => {
+test('the last loss of sessions is reported for a day', () => {
   const loss = { epoch: 3, at: 1_000, reason: 'login-1 has ended', lost: 9 };
   const history = [
     { epoch: 4, at: 2_000, reason: 'x', moved: 1, flows: [] },
@@ -114,7 +114,7 @@ test('the last loss of sessions is told for a day', () => {
   assert.equal(told(25 * 3_600_000), undefined);
 });
 
-test('the users whom the router keeps at an instance are its sessions', () => {
+test("an instance's sticky users count as its sessions", () => {
   const instances = [instance('login-1', 'ready', {}), instance('login-2', 'ready', {})];
   const found = login(instances, 0, { app, table, pins: { 'login-1': 4 } })?.instances;
   assert.deepEqual(

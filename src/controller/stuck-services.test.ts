@@ -62,15 +62,15 @@ async function stuckOf(inForce: boolean, over: Partial<Observation> = {}): Promi
   return stuck;
 }
 
-test('every service that does not get ready is named', async () => {
+test('every service that does not become ready is named', async () => {
   assert.equal(await stuckOf(true), 'web: 0 of 2 ready; pay: 0 of 2 ready');
 });
 
-test('before anything is in force instances wait for their migrations, and are not stuck', async () => {
+test('before any spec is active, instances wait for their migrations and are not stuck', async () => {
   assert.equal(await stuckOf(false), undefined);
 });
 
-test('an instance that has waited for migrations has all its time to start', async () => {
+test('an instance that has waited for migrations gets its full start timeout', async () => {
   assert.equal(await stuckOf(true, { instances: [instance(NOW - START + 1)] }), 'pay: 0 of 2 ready');
   assert.equal(
     await stuckOf(true, { instances: [instance(NOW - START)] }),

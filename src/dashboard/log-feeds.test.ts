@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LogFeeds } from './log-feeds.ts';
 
-test('pages share a reader, which keeps the newest lines and stops when nobody asks', (t) => {
+test('pages share a reader, which keeps the newest lines and stops when no page polls', (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const signals: AbortSignal[] = [];
   const feeds = new LogFeeds(async (_, onLine, signal) => {

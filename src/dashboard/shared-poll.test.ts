@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SharedPoll } from './shared-poll.ts';
 
-test('pages share a read, and a slow source gets a longer rest', async () => {
+test('pages share a read, and a slow source gets a longer interval', async () => {
   let [now, reads, cost] = [0, 0, 0];
   const read = async (): Promise<number> => {
     now += cost;

@@ -16,7 +16,7 @@ test('writes that cannot be checked are a finding, and no error', async (t) => {
   assert.deepEqual(wrong, ['the writes to the database could not be checked: it is away']);
 });
 
-test('Ctrl-C ends a check that gets no answer', async () => {
+test('Ctrl-C ends a check that gets no response', async () => {
   const user = new AbortController();
   const check = checkedWrites(drill, { count: 9, lost: () => new Promise(() => undefined) }, user.signal);
   user.abort();

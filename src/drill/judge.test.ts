@@ -33,28 +33,28 @@ const FAILED = [0, 1, 0];
 const TOLERATED = [0, 0, 1];
 const NOTHING = [0, 0, 0];
 
-test('right answers show that nothing was lost', () => {
+test('correct responses show that nothing was lost', () => {
   assert.deepEqual(judged({}), NOTHING);
   assert.deepEqual(judged({ status: 201, repeated: 2 }), NOTHING);
 });
 
-test('a user who is not known any more has lost her session, whenever she is told', () => {
+test('a user who is no longer recognized has lost the session, whenever that response arrives', () => {
   for (const mayFail of [true, false])
     for (const sent of [1_010, 1_500, 3_000])
       assert.deepEqual(judged({ sent, status: 401, problem: 'GET /cart: 401' }, { mayFail }), LOST);
 });
 
-test('a user who is sent to the log-in page has lost her session, unless that was so before', () => {
+test('a user who is redirected to the login page has lost the session, unless that happened before too', () => {
   assert.deepEqual(judged({ status: 302 }), LOST);
   assert.deepEqual(judged({ status: 302 }, { before: [right, { ...right, status: 303 }] }), NOTHING);
 });
 
-test('a user who gets another session cookie has lost her session, unless cookies change anyway', () => {
+test('a user who gets another session cookie has lost the session, unless cookies change anyway', () => {
   assert.deepEqual(judged({ losesCookie: true }), LOST);
   assert.deepEqual(judged({ losesCookie: true }, { before: [{ ...right, losesCookie: true }] }), NOTHING);
 });
 
-test('only what was under way at the dead instance may fail', () => {
+test('only requests in flight at the dead instance may fail', () => {
   const { status: _, ...unanswered } = right;
   const failedAt = (sent: number, answered: number, mayFail = true): readonly number[] => {
     const around = [{ ...unanswered, sent, answered, problem: 'GET /cart: the connection was closed' }];
@@ -67,12 +67,12 @@ test('only what was under way at the dead instance may fail', () => {
   assert.deepEqual(failedAt(990, 1_005, false), FAILED);
 });
 
-test('an error of the server is a failure, and no lost session', () => {
+test('a server error is a failure, and not a lost session', () => {
   assert.deepEqual(judged({ status: 500, problem: 'GET /cart: 500' }), FAILED);
   assert.deepEqual(judged({ status: 429, problem: 'GET /cart: 429' }), FAILED);
 });
 
-test('what is wrong before anything happens is told once', () => {
+test('a problem that precedes the fault is reported once', () => {
   const wrong = { ...right, problem: 'GET /cart: 404' };
   assert.deepEqual(wrongBefore([right, wrong, wrong]), ['GET /cart: 404']);
 });

@@ -6,7 +6,7 @@ import { brokenReceipts } from './ledger-writes.ts';
 const numbered = (...numbers: number[]): Receipt[] =>
   numbers.map((seq) => ({ log: 'drill', seq, time: `at ${seq}`, key: `key ${seq}`, hash: `hash ${seq}` }));
 
-test('an entry of which no receipt came is no fault', () => {
+test('an entry without a receipt is not a failure', () => {
   assert.deepEqual(brokenReceipts(numbered(4, 6), numbered(4, 5, 6, 7)), []);
 });
 

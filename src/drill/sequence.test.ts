@@ -4,7 +4,7 @@ import { drillsOn, type Drill } from './drills.ts';
 import type { DrillReport } from './report.ts';
 import { runInSequence, type DrillsResult } from './sequence.ts';
 
-test('the drills after one that the application has not come back from are named as left out', async () => {
+test('drills after one that the application has not recovered from are reported as skipped', async () => {
   const told: string[] = [];
   const { shown, skipped } = await runInSequence(
     drillsOn('machine').slice(0, 3),

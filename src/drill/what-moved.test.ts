@@ -17,7 +17,7 @@ function status(epoch: number, lostAt?: number): Status {
   };
 }
 
-test('sessions that the application says to have lost during a drill are caught, and no earlier ones', () => {
+test('session losses that the application reports during a drill are caught, and earlier ones are not', () => {
   assert.deepEqual(whatWasLost(status(4), status(7, 5)), [
     'login: the sessions of 25 % of its users, which had no replica',
   ]);

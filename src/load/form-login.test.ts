@@ -148,6 +148,6 @@ test('users of a recording send their own tokens, with and without the pages in 
     }
 });
 
-test('an event stream counts as answered when its headers have come', async (t) => {
+test('an event stream counts as a response once its headers arrive', async (t) => {
   assert.deepEqual(await problemsOf(t, '_token', written('steps: [{ path: /events }]')), []);
 });

@@ -14,7 +14,7 @@ function asHeader(text: string): string {
   return Buffer.from(text, 'utf8').toString('latin1');
 }
 
-test('a user is found where the file says', () => {
+test('a user key is read from the configured place', () => {
   const found = (source: string, from: IncomingMessage): unknown => requestKey(parseKeySource(source), from);
   const ann = { key: 'ann', slot: slotOf('ann') };
   assert.deepEqual(found('header:X-User', request({ 'x-user': 'ann' })), ann);
@@ -30,7 +30,7 @@ test('a request without a user has none', () => {
   }
 });
 
-test('the slot is that of the bytes, the key is the text', () => {
+test('the slot is hashed from the bytes, and the key is the text', () => {
   const key = 'Zoë 🐟';
   const found = requestKey(parseKeySource('header:x-user'), request({ 'x-user': asHeader(key) }));
   assert.deepEqual(found, { key, slot: slotOf(key) });

@@ -126,7 +126,7 @@ test('lost sessions are recorded though instances of the same names own the same
   assert.deepEqual(movesOf(history, second, 7), [move]);
 });
 
-test("nothing is lost while one of a slot's two instances is there", () => {
+test("nothing is lost while one of a slot's two instances is alive", () => {
   const first = copied(undefined, pair(1));
   const [, survivor] = pair(1);
   assert.ok(survivor !== undefined);

@@ -36,7 +36,7 @@ function next(
   return steadyTable(table, 'login', warmingMembers(table, candidates, warmup));
 }
 
-test('the first instances have their full share at once, also when some have just got ready', () => {
+test('the first instances have their full share at once, also when some have just become ready', () => {
   const candidates = [...old(2), fresh('login-3', 0)];
   assert.deepEqual(next(undefined, candidates), steadyTable(undefined, 'login', equallyWeighted(names(3))));
 });
@@ -93,7 +93,7 @@ test('an instance that was briefly unready, or whose ready time is unknown, keep
   }
 });
 
-test('when the warm ones go, those that are left are warm', () => {
+test('when the warm instances are removed, the remaining ones count as warm', () => {
   const before = next(next(undefined, old(1)), [...old(1), fresh('login-2', 0)]);
   const left = [{ ...fresh('login-2', 10), runsFor: HOUR }, fresh('login-3', 0)];
   assert.deepEqual(warmingMembers(before, left, WARMUP), [

@@ -108,7 +108,7 @@ test('an outdated instance stays until a new one is ready', () => {
   assert.deepEqual(steps([...old, instance(3, 'ready')]), ['retire login-2']);
 });
 
-test('a new version that never gets ready leaves the old one alone', () => {
+test('a new version that never becomes ready leaves the old one alone', () => {
   const old = [1, 2].map((n) => instance(n, 'ready', { template: 'old' }));
   const broken = instance(3, 'dead', { failures: 3, since: NOW - 100 });
   assert.deepEqual(steps([...old, broken]), []);

@@ -5,7 +5,7 @@ import { archiveTimes, clockTime, MAX_JUMPS, type Jump } from './clock-jumps.ts'
 
 const [HOUR, DAY] = [3_600_000, 86_400_000];
 
-test('a jump that is taken back within an hour changes no time', () => {
+test('a jump that is reverted within an hour changes no time', () => {
   for (const skew of [2 * HOUR, -2 * HOUR]) {
     const jumps: Jump[] = [
       [DAY, skew],
@@ -18,7 +18,7 @@ test('a jump that is taken back within an hour changes no time', () => {
   }
 });
 
-test('a jump for good skips or repeats times, and the others keep their meaning', () => {
+test('a permanent jump skips or repeats times, and the others keep their meaning', () => {
   const timesAround = (skew: number): number[][] =>
     [-2, -0.5, 0.5, 2].map((hours) => archiveTimes([[0, skew]], hours * HOUR).map((time) => time / HOUR));
   assert.deepEqual(timesAround(HOUR), [[-2], [-0.5], [], [1]]);
@@ -39,7 +39,7 @@ test('a time before the oldest jump that is still listed is not guessed', () => 
   assert.deepEqual([archiveTimes(jumps, HOUR), archiveTimes(jumps, DAY + HOUR)], [[], [DAY + HOUR]]);
 });
 
-test('an archive whose last entry is in the future goes on from there, and shows the time of day', () => {
+test('an archive whose last entry is in the future continues from there, and shows the time of day', () => {
   let steady = 0;
   const clock = new ArchiveClock({ wall: () => DAY + steady, steady: () => steady, boot: () => 'boot' });
   clock.continueAfter({ time: DAY + 2 * HOUR });

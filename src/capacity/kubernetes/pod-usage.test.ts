@@ -20,7 +20,7 @@ const pod = (name: string, nodeName: string): Pod => ({
 const used = (name: string, cpu: string): object => ({ metadata: { name }, usage: { cpu } });
 const container = (cpu: string): object => ({ usage: { cpu, memory: '64Mi' } });
 
-test('the node with the least reserve is told, of those that the application is on', () => {
+test("of the application's nodes, the one with the least headroom is reported", () => {
   const found = fullestOf({
     pods: [pod('web-1', 'a'), pod('web-2', 'b')],
     nodes: [node('a'), node('b'), node('c')],
@@ -31,7 +31,7 @@ test('the node with the least reserve is told, of those that the application is 
   assert.deepEqual(found, { node: 'b', processors: 4, busy: 3.5, pods: [usage] });
 });
 
-test('nothing is told without figures', () => {
+test('nothing is reported without metrics', () => {
   assert.equal(
     fullestOf({ pods: [pod('web-1', 'a')], nodes: [node('a')], ofNodes: [], ofPods: [] }),
     undefined,

@@ -123,13 +123,13 @@ for (const [limit, cases] of Object.entries(CASES))
       assert.equal(nameLimit([observed(seen)], target).kind, limit);
     });
 
-test('a stage that was disturbed does not change the name', () => {
+test('a noisy stage does not change the named limit', () => {
   const waits = observed({ parts: quiet, database: { active: 20, committing: 15 } });
   const disturbed = observed({ parts: quiet });
   assert.equal(nameLimit([waits, disturbed, waits], target).kind, 'redo-log');
 });
 
-test('what was not seen is not said to have reserves', () => {
+test('an unobserved resource is not reported to have headroom', () => {
   assert.match(describeLimit(nameLimit([{ stage }], target)).advice, /had headroom: the load generator\./);
   const all = nameLimit([observed({ parts: quiet })], target);
   assert.match(describeLimit(all).advice, /had headroom: the CPUs, the database, the load generator\./);

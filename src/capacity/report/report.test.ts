@@ -36,7 +36,7 @@ const report = { measured, scenario, subject: 'One MariaDB' };
 const SENTENCE =
   "One MariaDB serves 4,800 users (4,500 to 5,000) with 99 % of responses within 200 ms; the redo log's fsync is the limit.";
 
-test('the answer is a sentence, with the knee and what was used below it', () => {
+test('the result is a sentence, with the knee and the resource use below it', () => {
   const text = textReport(report);
   assert.equal(text.split('\n')[0], SENTENCE);
   assert.match(text, / {3}2,000 {2}██ +│ 20 ms\n {3}4,800 {2}█+ +│ 150 ms\n {3}6,000 {2}█{24}│█{24} 900 ms/);
@@ -44,7 +44,7 @@ test('the answer is a sentence, with the knee and what was used below it', () =>
   assert.match(text, /^First: 12 connections are waiting for commits/m);
 });
 
-test('programs get numbers and a word for the limit', () => {
+test('machine-readable output has numbers and an identifier for the limit', () => {
   const { users, low, high, limit, sentence } = jsonReport(report) as Record<string, unknown>;
   assert.deepEqual([users, low, high, limit, sentence], [4812, 4490, 5020, 'redo-log', SENTENCE]);
   assert.doesNotMatch(JSON.stringify(jsonReport(report)), /HISTOGRAM/);
@@ -58,7 +58,7 @@ test('every form of the report says what was left out of a recording', () => {
   assert.deepEqual((jsonReport(recorded) as Record<string, unknown>)['recording'], recording);
 });
 
-test('in the page the user’s text stays text', () => {
+test('user text is escaped in the HTML report', () => {
   const page = htmlReport(report);
   assert.match(page, /&lt;b&gt;mine&lt;\/b&gt;\.yaml/);
   assert.match(page, /&lt;i&gt;shop/);
@@ -66,7 +66,7 @@ test('in the page the user’s text stays text', () => {
   assert.equal(page.match(/<circle/g)?.length, 3, 'trials with nearly as many users are one point');
 });
 
-test('a number says no more than was measured', () => {
+test('a number has no more precision than was measured', () => {
   assert.deepEqual(
     [7, 48, 94, 517, 4812, 10_553, 123_456].map(rounded),
     [7, 48, 94, 520, 4800, 10_600, 123_000],

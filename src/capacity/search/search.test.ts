@@ -52,7 +52,7 @@ test('the knee of a quiet system is found to a few percent, of any size', () => 
   }
 });
 
-test('on a disturbed machine two runs agree within 15 %, mostly', () => {
+test('on a noisy machine two runs agree within 15 %, mostly', () => {
   const system = { capacity: 5_000, noise: 0.3, disturbed: 0.1 };
   const found = Array.from({ length: 30 }, (_, seed) => measure(system, seed).capacity);
   const near = found.filter(({ users }) => Math.abs(users / kneeOf(system) - 1) < 0.15);
@@ -70,7 +70,7 @@ test('it takes a bounded number of trials', () => {
   }
 });
 
-test('when all users are served, the answer says that it may be more', () => {
+test('when all users are served, the result is a lower bound', () => {
   const { capacity } = measure({ capacity: 9_000, noise: 0, disturbed: 0 }, 1, { ...OPTIONS, most: 5_000 });
   assert.deepEqual(capacity, { users: 5_000, low: 5_000, high: 5_000, isAtLeast: true });
 });
@@ -81,7 +81,7 @@ test('a system that serves nobody in time is said to serve nobody', () => {
   assert.ok(trials.length <= 14);
 });
 
-test('one lucky trial of all users does not say that they are served', () => {
+test('one lucky trial of all users does not prove that they are served', () => {
   const after = (...outcomes: boolean[]): unknown => {
     const trials = [{ users: 50, isMet: true }, ...outcomes.map((isMet) => ({ users: 100, isMet }))];
     const next = nextTrial(trials, { ...OPTIONS, most: 100 });

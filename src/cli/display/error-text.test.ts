@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { withCauses } from './error-text.ts';
 
-test('causes are told behind the message, unless it has their words', () => {
+test('causes are appended to the message, unless it already contains them', () => {
   const cause = new Error('Access denied');
   assert.equal(withCauses(new OperationError('it stopped', { cause })), 'it stopped: Access denied');
   assert.equal(withCauses(new OperationError('no: Access denied', { cause })), 'no: Access denied');

@@ -10,7 +10,7 @@ const proxying = (end: string, answer: object) => ({
     Promise.resolve(Response.json(answer, { status: decodeURIComponent(path).endsWith(end) ? 200 : 403 })),
 });
 
-test('servers on a cluster are shown with position, lag and trouble, and as they are where their agent can’t be asked', async () => {
+test('servers on a cluster are shown with position, lag and problems, and unchanged if their agent is unreachable', async () => {
   const said = { role: 'replica', gtid: '0-1-7', behind: 3, problem: 'flow control' };
   const client = proxying('/namespaces/team/pods/db-1:8081/proxy/member', said);
   const lost = { id: 'db-0', role: 'primary', state: 'unready', problem: 'node 1 does not answer' } as const;

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { ClusterControl } from './app-control.ts';
 
-test('a number of instances is waited for until it was heard, and may become another one then', async () => {
+test('an instance count is awaited until the controller has seen it, and may change afterwards', async () => {
   let wanted = 2;
   const read = (): Promise<object> =>
     Promise.resolve({

@@ -43,7 +43,7 @@ function app({ generation = 1, observed = 1, conditions = READY, detail = {} }: 
   };
 }
 
-test('an App that is ready has the status of a machine', () => {
+test('a ready App has the same status as on a machine', () => {
   const { state, url, services, problem } = statusOfApp(app());
   assert.deepEqual([state, url, problem], ['ready', 'http://shop', undefined]);
   assert.equal(services[0]?.instances[0]?.pid, null);
@@ -63,13 +63,13 @@ test('an App without a status is shown too', () => {
     assert.match(statusOfApp(object).waiting[0]?.reason ?? '', /no controller/);
 });
 
-test('what was rolled back is failing although everything in force is ready, and that is decided', () => {
+test('a rolled-back release counts as a final failure, although everything active is ready', () => {
   const status = statusOfApp(app({ conditions: ROLLED_BACK }));
   assert.deepEqual([status.state, status.problem], ['failing', 'web is not ready']);
   assert.ok(isDecided(status));
 });
 
-test('a number that was asked for is waited for until the status has it', () => {
+test('a requested instance count is awaited until the status shows it', () => {
   const object = app();
   const asked = { counts: { web: 3 } };
   assert.equal(withPendingOverrides(statusOfApp(object), object, asked).state, 'changing');
@@ -77,7 +77,7 @@ test('a number that was asked for is waited for until the status has it', () => 
   assert.equal(withPendingOverrides(statusOfApp(heard), heard, asked).state, 'ready');
 });
 
-test('a restart is over when the instances from before are gone', () => {
+test('a restart is complete when the old instances are gone', () => {
   const object = app();
   const replaced = (ids: readonly string[]): string =>
     withPendingOverrides(statusOfApp(object), object, { replaced: { web: ids } }).state;
@@ -86,7 +86,7 @@ test('a restart is over when the instances from before are gone', () => {
   assert.equal(replaced(['web-b']), 'ready', 'a new pod may have the same name');
 });
 
-test('migrations that failed before are not taken for ones that fail again', () => {
+test('an earlier migration failure is not mistaken for a new one', () => {
   const held = { migrations: { state: 'held', applied: 0, pending: 1, problem: 'bad' } };
   const before = app({ conditions: ROLLED_BACK, detail: held });
   const status = withPendingOverrides(statusOfApp(before), before, { heldSince: 't1' });

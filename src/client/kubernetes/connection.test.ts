@@ -11,7 +11,7 @@ contexts:
   - { name: live, context: { cluster: two } }
 `;
 
-test('the current context and its namespace get their names, and what was named stays', async () => {
+test('the current context and its namespace are resolved, and explicit ones are kept', async () => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'holdfast-place-'));
   const env = { KUBECONFIG: join(folder.path, 'config') };
   await writeFile(env.KUBECONFIG, KUBECONFIG);

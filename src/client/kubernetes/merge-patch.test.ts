@@ -19,7 +19,7 @@ const { data } = fc.letrec((tie) => ({
   map: fc.dictionary(fc.constantFrom('a', 'b', 'c', 'd'), tie('data'), { noNullPrototype: true }),
 }));
 
-test('a patch makes the one of the other', () => {
+test('a patch turns one object into the other', () => {
   fc.assert(
     fc.property(data, data, (from, to) => {
       assert.deepEqual(merged(from, mergePatchOf(from, to)), to);
@@ -27,7 +27,7 @@ test('a patch makes the one of the other', () => {
   );
 });
 
-test('what is the same is not part of a patch', () => {
+test('unchanged values are not part of a patch', () => {
   assert.deepEqual(mergePatchOf({ a: 1, b: { c: 2, d: 3 } }, { a: 1, b: { c: 2, d: 4 } }), { b: { d: 4 } });
   assert.deepEqual(mergePatchOf({ a: 1, b: 2 }, { a: 1 }), { b: null });
 });

@@ -71,7 +71,7 @@ async function heldUpBy(kind: 'migrate' | 'contract'): Promise<Simulation> {
 
 const inForce = ({ memory }: Simulation): Release => releaseOf(memory.inForce, RELEASES);
 
-test("a release that waits for a contract that can't start says so; `migrate run` replaces the Job and skips nothing", async () => {
+test("a release that waits for a contract that can't start reports it; `migrate run` replaces the Job and skips nothing", async () => {
   const simulation = await heldUpBy('contract');
   assert.match(simulation.condition('Ready')?.message ?? '', new RegExp(`active release, ${WAY_OUT}`));
   assert.equal(await migrateRun(simulation), 1);
@@ -84,7 +84,7 @@ test("a release that waits for a contract that can't start says so; `migrate run
   assert.equal(inForce(simulation), THIRD);
 });
 
-test("a Job of a release that was given up, and that can't start, is removed by `migrate run` for good", async () => {
+test("`migrate run` permanently removes an abandoned release's Job that can't start", async () => {
   const simulation = await heldUpBy('migrate');
   assert.match(simulation.condition('Ready')?.message ?? '', new RegExp(`the previous run, ${WAY_OUT}`));
   assert.equal(inForce(simulation), FIRST);

@@ -36,7 +36,7 @@ function pod(name: string, part: string, ready: boolean): Pod {
   };
 }
 
-test('without a controller nothing is said to be ready that is not', () => {
+test('without a controller nothing unready is reported as ready', () => {
   const pods = [
     pod('a', 'web', true),
     pod('b', 'web', false),

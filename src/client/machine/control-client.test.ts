@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { controlClient, ControllerLost, NotRunning } from './control-client.ts';
 
-test('each question has a connection of its own; a controller that ends is told from one that is not there', async () => {
+test('each request has its own connection; a controller that exits is distinguished from an absent one', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-client-'));
   const path = join(folder, 'control');
   const client = controlClient(path);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RunningSteps } from './running-steps.ts';
 
-test('a step that ends during an observation is not repeated by what that one shows', async () => {
+test('a step that finishes during an observation is not repeated because of that stale observation', async () => {
   const atWork = new RunningSteps({ failed: async () => undefined, ended: () => undefined });
   const step = Promise.withResolvers<void>();
   atWork.begin('login-1', () => step.promise);

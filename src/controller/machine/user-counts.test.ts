@@ -43,7 +43,7 @@ async function users(instances: readonly InstanceObservation[]): Promise<Record<
   return Object.fromEntries(known.instances.map(({ id, users: count }) => [id, count]));
 }
 
-test('users are counted where there are to be fewer instances, and nowhere else', async () => {
+test('users are counted only for services that are scaling down', async () => {
   const [one, two, three] = [1, 2, 3].map((ordinal) => instance('login', ordinal));
   const notes = [instance('notes', 1, 5), instance('notes', 2, 3)];
   assert.ok(one && two && three);
@@ -56,7 +56,7 @@ test('users are counted where there are to be fewer instances, and nowhere else'
   assert.deepEqual(await users([one, two, three]), { 'login-1': 4, 'login-2': 9, 'login-3': 1 });
 });
 
-test('an instance that hands its sessions over says itself how many it has', async () => {
+test('an instance with handoff reports its own session count', async () => {
   const notes = [instance('notes', 1, 5), instance('notes', 2, 3), instance('notes', 3, 8)];
   assert.deepEqual(await users(notes), { 'notes-1': 5, 'notes-2': 3, 'notes-3': 8 });
 });

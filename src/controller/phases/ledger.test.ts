@@ -33,7 +33,7 @@ function planned(ledger: LedgerObservation | undefined, inForce = withLedger): [
   return [[...new Set(steps)].filter((kind) => kind !== 'start-router'), isSettled(own)];
 }
 
-test('services wait for a ledger that has not made its tables yet, and for no other', () => {
+test('services wait for a ledger that has not created its tables yet, and for no other', () => {
   assert.deepEqual(planned(undefined), [['start-ledger'], false]);
   assert.deepEqual(planned({ state: 'starting' }), [[], false]);
   assert.deepEqual(planned({ state: 'absent', hasTables: true }), [
@@ -44,7 +44,7 @@ test('services wait for a ledger that has not made its tables yet, and for no ot
   assert.deepEqual(planned({ state: 'failed', problem: 'a log was changed' }), [['start-instance'], false]);
 });
 
-test('a ledger is replaced when it was started otherwise, and ended when the file has none', () => {
+test('a ledger is replaced when its settings have changed, and stopped when the file has none', () => {
   assert.deepEqual(planned({ state: 'ready', isOutdated: true }), [
     ['start-ledger', 'start-instance'],
     false,

@@ -16,7 +16,7 @@ function stepsFor(topology: string, database: DatabaseObservation): string[] {
   return planMigrations({ desired, observed, tables: {} }).steps.map(({ kind }) => kind);
 }
 
-test('a release with another topology does not come into force while the check of the tables holds the servers back', () => {
+test('a release with another topology does not become active while the table check blocks the change', () => {
   const trial = { name: 'check', state: 'running' } as const;
   assert.deepEqual(stepsFor('galera', { state: 'ready', trial }), []);
   assert.deepEqual(stepsFor('galera', { state: 'ready' }), ['admit']);

@@ -122,7 +122,7 @@ function settled(): Place {
   return place;
 }
 
-test('the first table is for those who are ready, and says so to everybody', () => {
+test('the first table assigns slots only to ready instances, and is published', () => {
   const place = new Place();
   place.set(1, 'ready');
   place.set(2, 'starting');
@@ -133,7 +133,7 @@ test('the first table is for those who are ready, and says so to everybody', () 
   assert.deepEqual(place.table?.owners, ['login-1']);
 });
 
-test('on a machine the first owner waits a second for one that starts with it, so nothing is handed over', () => {
+test('on a machine the first owner waits a second for one that starts with it, so nothing is handed off', () => {
   for (const place of [new Place(), settled()]) {
     place.pace = HANDOFF_PACES.machine;
     const before = place.table;
@@ -150,7 +150,7 @@ test('on a machine the first owner waits a second for one that starts with it, s
   }
 });
 
-test('the first owner does not wait longer, and the second owner of a dead instance does not wait at all', () => {
+test('the first owner does not wait longer, and the backup owner of a dead instance does not wait at all', () => {
   const [first, later] = [new Place(), settled()];
   first.now = HANDOFF_PACES.machine.gatherFor;
   for (const place of [first, later]) {
@@ -162,7 +162,7 @@ test('the first owner does not wait longer, and the second owner of a dead insta
   }
 });
 
-test('instances that have never answered the protocol are named, and have failed once their time to start is over', () => {
+test('instances that have never responded to the protocol are named, and fail at their start timeout', () => {
   const place = new Place();
   for (const ordinal of [1, 2]) place.set(ordinal, 'ready', 1, false);
   for (const [id, instance] of place.instances)
@@ -175,7 +175,7 @@ test('instances that have never answered the protocol are named, and have failed
   assert.equal(lacksHandoffProtocol(login, place.input()), false);
 });
 
-test('an application is not ready between two steps of a hand-over', () => {
+test('an application is not ready between two steps of a handoff', () => {
   const place = settled();
   assert.deepEqual(planRoutes(place.input()), { steps: [], waiting: [] });
   place.isBusy = true;
@@ -184,7 +184,7 @@ test('an application is not ready between two steps of a hand-over', () => {
   ]);
 });
 
-test('a new instance is told the table before it gets a slot', () => {
+test('a new instance receives the table before it gets a slot', () => {
   const place = settled();
   place.set(3, 'ready');
   assert.deepEqual(
@@ -197,7 +197,7 @@ test('a new instance is told the table before it gets a slot', () => {
   assert.ok(slotCounts(place.table).every((count) => count === 21_845 || count === 21_846));
 });
 
-test('one that died is started again when the table is without it, or that takes too long', () => {
+test('a dead instance is restarted once the table excludes it, or after a timeout', () => {
   const starts = ({ observed, ...rest }: PhaseInput, over: Partial<Observation> = {}): boolean =>
     planServices({ observed: { ...observed, ...over }, ...rest }).steps.some(
       ({ kind }) => kind === 'start-instance',
@@ -214,7 +214,7 @@ test('one that died is started again when the table is without it, or that takes
   assert.equal(starts(place.input()), true, 'nobody serves anybody');
 });
 
-test('a leaving instance is not ended before the table names it nowhere', () => {
+test('a draining instance is not stopped while the table names it', () => {
   const place = settled();
   place.set(3, 'ready');
   place.settle();
@@ -229,7 +229,7 @@ test('a leaving instance is not ended before the table names it nowhere', () => 
   assert.equal(isEnded(), true);
 });
 
-test('whoever has ended is replaced also while slots move and no router runs', () => {
+test('an instance that has exited is replaced even while slots move and no router runs', () => {
   const place = settled();
   place.set(1, 'dead');
   place.isBusy = true;
@@ -241,7 +241,7 @@ test('whoever has ended is replaced also while slots move and no router runs', (
   assert.deepEqual(step.table.owners, ['login-2']);
 });
 
-test('an instance that has not said who it is yet is the one that the table means', () => {
+test('an instance that has not reported its run id yet counts as the one in the table', () => {
   const place = settled();
   place.set(1, 'ready', 1, false);
   assert.deepEqual(place.steps(), []);
@@ -251,7 +251,7 @@ test('an instance that has not said who it is yet is the one that the table mean
   assert.deepEqual(step.table.gone, ['login-1/1']);
 });
 
-test('a router that works by another table is told the one in force', () => {
+test('a router with another table is sent the active one', () => {
   const place = settled();
   place.routerEpoch = 0;
   const [step] = place.steps();
@@ -259,7 +259,7 @@ test('a router that works by another table is told the one in force', () => {
   assert.equal(step.table, place.table);
 });
 
-test('whoever is missing is replaced by the second owner, and not taken for ended', () => {
+test('a missing instance is replaced by its backup owner, and is not assumed to have exited', () => {
   const place = settled();
   const member = place.instances.get('login-1')?.session?.member;
   assert.ok(member !== undefined);
@@ -276,7 +276,7 @@ test('whoever is missing is replaced by the second owner, and not taken for ende
   assert.deepEqual(later.table.gone, [member.incarnation]);
 });
 
-test('an instance that somebody else has told to end hands over what it has, and gets nothing more', () => {
+test('an instance that is stopped externally hands off its sessions, and gets no more slots', () => {
   const place = settled();
   const one = place.instances.get('login-1');
   assert.ok(one?.session?.answer !== undefined);
@@ -290,7 +290,7 @@ test('an instance that somebody else has told to end hands over what it has, and
   );
 });
 
-test('an instance that does not answer is let go once others have its users, and then started anew', () => {
+test('an unresponsive instance is stopped once others have its users, and then restarted', () => {
   const place = settled();
   const one = place.instances.get('login-1');
   assert.ok(one?.session !== undefined);

@@ -31,7 +31,7 @@ function paced(t: TestContext) {
   return { pace, world, change, pause: () => pace.pause(REST, t.signal) };
 }
 
-test("a change of roles ends a rest, and the primary's progress does not", async (t) => {
+test("a role change ends an idle pause, and the primary's progress does not", async (t) => {
   const { pace, change, pause } = paced(t);
   const resting = pause();
   change({ version: 2, position: '0-1-7', lag: 3 });
@@ -41,7 +41,7 @@ test("a change of roles ends a rest, and the primary's progress does not", async
   assert.equal(pace.isResting, false);
 });
 
-test('after the exit of the watched member, it rests and watches again only a while later', async (t) => {
+test('after the exit of the watched member, it pauses and watches again only a while later', async (t) => {
   const { pace, world, pause } = paced(t);
   const resting = pause();
   world.exit();
@@ -53,7 +53,7 @@ test('after the exit of the watched member, it rests and watches again only a wh
   assert.deepEqual([pace.isResting, world.watches], [true, 2]);
 });
 
-test('it does not rest while the application writes', async (t) => {
+test('it does not pause while the application writes', async (t) => {
   const { pace, world, pause } = paced(t);
   for (const count of [0, 20, 40]) {
     pace.noteWrites(count);

@@ -110,7 +110,7 @@ test('any quoted name of a schema and a table is returned as it is', () => {
   assert.deepEqual(whyServerDependent('ALTER ONLINE IGNORE TABLE $a$1 FORCE')?.table, { name: '$a$1' });
 });
 
-test('any text gets an answer', () => {
+test('any text is classified', () => {
   const pieces = fc.constantFrom(...'( ) , \' " ` \\ /*! */ . ADD DEFAULT AS STORED SET FOR a'.split(' '));
   fc.assert(
     fc.property(fc.array(pieces), (words) => {

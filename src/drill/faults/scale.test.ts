@@ -32,7 +32,7 @@ async function drilled(follows: boolean): Promise<{ done: string[]; problem: str
   return { done, problem };
 }
 
-test('the way back is there before a number changes, and goes when the number is refused', async () => {
+test('the undo is registered before the count changes, and dropped when the count is refused', async () => {
   assert.deepEqual(await drilled(true), {
     done: ['lease web=3', 'scale 4', 'drop', 'lease web=3', 'scale 2', 'undo', 'scale 3'],
     problem: undefined,
@@ -43,7 +43,7 @@ test('the drill fails when the number of instances has stayed the same', async (
   assert.equal((await drilled(false)).problem, 'web did not get 2 instances');
 });
 
-test('the drill goes on until the instance that was too many has gone', () => {
+test('the drill continues until the surplus instance has stopped', () => {
   const { isNoticed = assert.fail() } = scale({} as ActiveDrill);
   const statusWith = (...states: string[]): Status =>
     ({ services: [{ instances: states.map((state) => ({ state })) }] }) as unknown as Status;

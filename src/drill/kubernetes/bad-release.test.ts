@@ -12,14 +12,14 @@ function app(generation: number, observedGeneration: number, ...holding: string[
   return { apiVersion: 'v1', kind: 'App', metadata, spec: {}, status: { observedGeneration, conditions } };
 }
 
-test('only a roll-back of the drill’s own release counts', () => {
+test('only a rollback of the drill’s own release counts', () => {
   assert.equal(releaseOutcome(app(2, 2, 'Stalled', 'RolledBack'), 2), 'rolled-back');
   assert.equal(releaseOutcome(app(2, 1, 'Stalled', 'RolledBack'), 2), 'waits');
   assert.equal(releaseOutcome(app(2, 1, 'Ready'), 2), 'waits');
   assert.equal(releaseOutcome(app(3, 3, 'Stalled', 'RolledBack'), 2), 'replaced');
 });
 
-test('a controller that leaves the release stuck, or takes it for ready, is caught', () => {
+test('a controller that leaves the release stuck, or reports it as ready, is caught', () => {
   assert.equal(releaseOutcome(app(2, 2, 'Stalled'), 2), 'waits');
   assert.equal(releaseOutcome(app(2, 2, 'Ready'), 2), 'ready');
 });
@@ -69,10 +69,10 @@ async function imagesOfDrill(meanwhile?: string): Promise<string[]> {
   return images;
 }
 
-test('the image that is put back is the one from just before the bad release', async () => {
+test('the restored image is the one from just before the bad release', async () => {
   assert.deepEqual(await imagesOfDrill(), ['web:2', missingImage('web'), 'web:2']);
 });
 
-test('what somebody releases during the drill stays', async () => {
+test('a release made during the drill is kept', async () => {
   assert.deepEqual(await imagesOfDrill('web:3'), ['web:2', missingImage('web'), 'web:3']);
 });

@@ -19,7 +19,7 @@ const pods = (nodeName: string, count: number): Pod[] =>
     spec: { nodeName },
   }));
 
-test('the node with the most instances is drained, rather one without the users who are played', () => {
+test('the node with the most instances is drained, preferably one without the virtual users', () => {
   const nodes = [node('a'), node('b'), node('c')];
   const all = [...pods('a', 1), ...pods('b', 3), ...pods('c', 2)];
   assert.equal(mostUsed(nodes, all, undefined), 'b');
@@ -27,7 +27,7 @@ test('the node with the most instances is drained, rather one without the users 
   assert.equal(mostUsed(nodes, pods('b', 1), 'b'), 'b', 'nobody else has any');
 });
 
-test('none is drained where the pods could go nowhere', () => {
+test('no node is drained if its pods could not be rescheduled', () => {
   const closed = node('b', { spec: { unschedulable: true } });
   const silent = node('c', { status: { conditions: [] } });
   assert.equal(mostUsed([node('a'), closed, silent], pods('a', 2), undefined), undefined);

@@ -8,7 +8,7 @@ import { startContinuousLoad } from './continuous-load.ts';
 import { parseScenario } from '../scenario/parse-scenario.ts';
 import { UserGroup } from './user-group.ts';
 
-test('users ask in turn until it is enough, and again when they are told to come later', async () => {
+test('users send requests in a loop until stopped, and retry when asked to', async () => {
   const { promise: enough, resolve } = Promise.withResolvers<void>();
   let asked = 0;
   const server = createServer((_, response) => {

@@ -49,7 +49,7 @@ const CASES: readonly (readonly [what: string, text: string, answer: Partial<Htt
 ];
 
 for (const [what, text, wanted] of CASES)
-  test(`an answer ${what}`, () => {
+  test(`a response ${what}`, () => {
     for (const size of [1, 2, 7, 1000]) {
       const [answer, used] = read(text, size);
       assert.deepEqual({ ...answer, ...wanted }, answer, `in pieces of ${size}`);
@@ -57,11 +57,11 @@ for (const [what, text, wanted] of CASES)
     }
   });
 
-test('the answer to HEAD ends with its head', () => {
+test('the response to HEAD ends after its headers', () => {
   const [answer] = read('HTTP/1.1 200 OK\r\ncontent-length: 999\r\n\r\n', 1000, { isHead: true });
   assert.equal(answer?.status, 200);
 });
 
-test('what is no HTTP is an error', () => {
+test('a response that is not HTTP is an error', () => {
   assert.throws(() => read('SSH-2.0-OpenSSH\r\n\r\n', 1000), /not HTTP/);
 });

@@ -65,16 +65,16 @@ test('a stage measures one request, however few the users are', async () => {
   assert.equal((await played({ rate: 0, within: 200 })).sent, 0);
 });
 
-test('requests become due while no answer comes', async () => {
+test('requests become due while no response arrives', async () => {
   assert.equal((await played({ rate: 95, within: 200, isAnswered: false })).sent, 9);
 });
 
-test('latency counts from when a request was due, also when the load itself stood still', async () => {
+test('latency counts from when a request was due, also when the load itself stalled', async () => {
   const { sent, longest } = await played({ rate: 95, within: 200, standsStill: 50 });
   assert.deepEqual([sent, Math.round(longest)], [9, 50]);
 });
 
-test('a share with a fraction sees the slow answers that a whole one does not', () => {
+test('a fractional percentile sees the slow responses that a whole one misses', () => {
   const latencies = newHistogram();
   for (let answer = 0; answer < 1_000; answer += 1) record(latencies, answer < 5 ? 500 : 1);
   assert.deepEqual(

@@ -35,7 +35,7 @@ const ORDERS = `steps:
 end: [{ method: DELETE, path: '/orders/\${id}' }]
 `;
 
-test('a user takes a step only when she knows what it needs, and ends only what she has', async (t) => {
+test('a user runs a step only with the values that it needs, and ends only a session that exists', async (t) => {
   const { group, asked } = await played(t, ORDERS, (response) => response.end('{"id":7}'));
   await group.start(3);
   assert.deepEqual([await group.act(1), await group.act(1)], [undefined, undefined]);
@@ -43,7 +43,7 @@ test('a user takes a step only when she knows what it needs, and ends only what 
   assert.deepEqual(asked, ['POST /orders', 'GET /orders/7', 'DELETE /orders/7']);
 });
 
-test('so does a user who asks in turn, whatever text she has kept', async (t) => {
+test('so does a user in a request loop, whatever text it has kept', async (t) => {
   const { group, asked } = await played(t, ORDERS, (response) => response.end('{"id":"\\ud800"}'));
   await group.start(1);
   await group.actInTurn(1);
@@ -58,7 +58,7 @@ steps: [{ path: '/members/\${id}?api_key=SECRET' }]
 end: [{ method: DELETE, path: /login }]
 `;
 
-test('a log-in that is refused is what is told, without its query', async (t) => {
+test('a refused login is the reported error, without its query', async (t) => {
   const { group, asked } = await played(t, LOG_IN, (response) => response.writeHead(401).end());
   assert.deepEqual(await group.start(500), ['POST /login: 401']);
   assert.ok(asked.length <= 20, `${asked.length} have tried`);
@@ -72,21 +72,21 @@ test('a log-in that is refused is what is told, without its query', async (t) =>
 
 const LEAVE = 'steps: [{ path: / }]\nend: [{ path: /cart }, { path: /logout }]';
 
-test('when answers stay away, the other users do not try to end', async (t) => {
+test('when responses stop, the other users do not try to log out', async (t) => {
   const { group, asked } = await played(t, LEAVE, () => group.abandon());
   await group.start(500);
   assert.deepEqual(await group.end(), ['GET /cart: given up']);
   assert.ok(asked.length <= 20, `${asked.length} have tried`);
 });
 
-test('users whose end is refused keep nobody from ending', async (t) => {
+test('a refused logout does not keep other users from logging out', async (t) => {
   const { group, asked } = await played(t, LEAVE, (response) => response.writeHead(401).end());
   await group.start(50);
   assert.deepEqual(await group.end(), ['GET /cart: 401', 'GET /logout: 401']);
   assert.equal(asked.length, 100);
 });
 
-test('only the status 503 is tried again, not a path with that number', async (t) => {
+test('only the status 503 is retried, not a path with that number', async (t) => {
   const text = 'start: [{ path: /items/503 }]\nsteps: [{ path: / }]';
   const { group, asked } = await played(t, text, (response) =>
     response.writeHead(asked.length === 1 ? 503 : 404).end(),
@@ -95,7 +95,7 @@ test('only the status 503 is tried again, not a path with that number', async (t
   assert.equal(asked.length, 2);
 });
 
-test('a user whose start has failed tries again when users are to start, and the others do not', async (t) => {
+test('a user whose start has failed retries at the next start, and the others do not', async (t) => {
   const statuses = [500];
   const text = 'start: [{ method: POST, path: /login }]\nsteps: [{ path: / }]';
   const { group, asked } = await played(t, text, (response) =>

@@ -25,7 +25,7 @@ const answer = (body: string, cookies: string[] = []): HttpResponse => ({
   mayGoOn: true,
 });
 
-test('a user remembers her token and her cookies', () => {
+test('a user remembers its token and cookies', () => {
   const user = new VirtualUser(7, scenario);
   const [start] = scenario.start;
   const [look, pay] = scenario.steps;
@@ -65,7 +65,7 @@ test('a Host of the scenario or of a step replaces the address', () => {
   );
 });
 
-test("the router's reservation is no session, so to lose it is no loss", () => {
+test("the router's reservation is not a session, so losing it is no loss", () => {
   const user = new VirtualUser(1, scenario);
   const [look = assert.fail()] = scenario.steps;
   user.remember(look, answer('', ['holdfast.sid.next=1']));

@@ -25,7 +25,7 @@ function counter(around: (send: Send) => Send = (send) => send): RemoteCall<Coun
   return remoteCalls<Counter>(around(send));
 }
 
-test('a call whose answer is lost is carried out once', async () => {
+test('a call whose response is lost is executed once', async () => {
   let lost = 0;
   const ask = counter((send) => async (path, body) => {
     const answer = await send(path, body);
@@ -36,14 +36,14 @@ test('a call whose answer is lost is carried out once', async () => {
   assert.equal(await ask('add', 3), 5);
 });
 
-test('a failure is the caller’s, and of the same kind', async () => {
+test('an error reaches the caller with the same type', async () => {
   await assert.rejects(
     counter()('refuse'),
     (error) => error instanceof UserError && error.message === 'not this one',
   );
 });
 
-test('nothing is called without the token, or that is not offered', async () => {
+test('a call without the token, or to an unknown method, is refused', async () => {
   const heard: number[] = [];
   const api = callsApi({ add: () => 1 }, { token: 'secret', heard: () => heard.push(1) });
   const call = async (token: string, name: string): Promise<Response> =>

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { parseApp } from '../../app/parse.ts';
 import { defaultScenario } from './default-scenario.ts';
 
-test('each route is asked as its users ask, and so is each page of the smoke requests', () => {
+test('each route is requested as its users would, and so is each smoke test page', () => {
   const app = parseApp(
     `name: shop
 services:
@@ -32,7 +32,7 @@ smoke: [{ path: /about, headers: { Accept: text/html } }, { path: /missing, stat
   );
 });
 
-test('pages that differ in their query are all asked, and the query is not shown', () => {
+test('pages that differ in their query are all requested, and the query is not shown', () => {
   const smoke = "smoke: [{ path: '/a?key=1' }, { path: '/a?key=2' }]";
   const app = parseApp(`name: shop\nservices: { web: { run: web } }\n${smoke}`, 'holdfast.yaml');
   const { source, steps } = defaultScenario(app);

@@ -22,14 +22,14 @@ test('the smallest scenario is one step', () => {
   assert.deepEqual(steps, [{ method: 'GET', path: ['/'], headers: [], keep: {}, name: 'GET /', weight: 1 }]);
 });
 
-test('the one of the example can be used', () => {
+test("the example's scenario is valid", () => {
   const text = readFileSync(new URL('../../../examples/community/capacity.yaml', import.meta.url), 'utf8');
   const { users, start, steps, end } = parseScenario(text, 'capacity.yaml');
   assert.equal(users.count, 5_000);
   assert.deepEqual([start.length, steps.length, end.length], [1, 4, 1]);
 });
 
-test('each mistake is told with its place and what was probably meant', () => {
+test('each error is reported with its location and a suggestion', () => {
   const text = `target: { within: 200 }
 users: { data: { email: '\${usr}@example.org' } }
 start:
@@ -53,7 +53,7 @@ steps:
   ]);
 });
 
-test('what may be a password is not shown', () => {
+test('a value that may be a password is not shown', () => {
   for (const text of [
     'steps: [{ path: /, body: 48151623 }]',
     'steps: [{ path: /, headers: { x-key: 48151623 } }]',
@@ -81,7 +81,7 @@ test('a target may have fractions, and may allow no error', () => {
     );
 });
 
-test('a step that waits for what only it keeps is refused, and a chain of steps is not', () => {
+test('a step that needs a value that only it keeps is refused, and a chain of steps is not', () => {
   const steps = `steps:
   - { path: '/c/\${b}' }
   - { path: '/b/\${a}', keep: { b: b } }

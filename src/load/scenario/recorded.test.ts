@@ -44,7 +44,7 @@ function briefly({ start, steps }: Scenario): { start: unknown[]; steps: [string
   };
 }
 
-test('a recorded visit is a log-in, and then what the user did, as often and as fast', () => {
+test("a recorded visit becomes a login and then the user's requests, at the same frequency and pace", () => {
   const json = { 'Content-Type': 'application/json', Cookie: 'sid=1', 'sec-fetch-mode': 'cors' };
   const text = archive(
     { at: 0, url: 'https://shop.example/login' },
@@ -80,7 +80,7 @@ test('a recorded visit is a log-in, and then what the user did, as often and as 
   assert.deepEqual(scenario.steps[0]?.path, ['/cart?token=secret']);
 });
 
-test('a log of a server says how often each page is asked for', () => {
+test('a server log gives the request frequency of each page', () => {
   const log = `203.0.113.7 - - [03/Feb/2026:10:00:00 +0000] "GET / HTTP/1.1" 200 512 "-" "Mozilla/5.0"
 203.0.113.7 - - [03/Feb/2026:10:00:01 +0000] "GET /a?b=1 HTTP/2.0" 304 0 "-" "Mozilla/5.0"\r
 203.0.113.8 - - [03/Feb/2026:10:00:02 +0000] "GET / HTTP/1.1" 200 512 "-" "Mozilla/5.0"
@@ -97,7 +97,7 @@ test('a log of a server says how often each page is asked for', () => {
 const logged = (path: string, agent = '-'): string =>
   `::1 - - [-] "GET ${path} HTTP/1.1" 200 1 "-" "${agent}"\n`;
 
-test('of a long log a hundred pages stand for all, and each kind keeps its share', () => {
+test('a long log is reduced to a hundred pages, and each kind keeps its share', () => {
   const kinds = (n: number): string => (n % 10 === 0 ? '/logo.png' : `/${n % 10 < 4 ? 'user' : 'item'}/${n}`);
   const log = Array.from({ length: 10_000 }, (_, n) => logged(kinds(n))).join('');
   const { steps } = recordedScenario(readAccessLog(log, 'access.log'), 'access.log');
@@ -107,7 +107,7 @@ test('of a long log a hundred pages stand for all, and each kind keeps its share
   assert.deepEqual(['/logo', '/user', '/item'].map(percent), [10, 30, 60]);
 });
 
-test('a recording is known by what is in it', () => {
+test("a recording's format is detected from its content", () => {
   const names = (text: string, file: string): string[] =>
     readScenario(Buffer.from(text), file).steps.map(({ name }) => name);
   for (const file of ['access_log', 'access.log-20260101', 'access.log.1'])
@@ -143,7 +143,7 @@ const sets = (cookie: string, status = 200): Partial<Seen> => ({ status, answers
 const paths = ({ start, steps, end }: Scenario): string[] =>
   [start, steps, end].map((requests) => requests.map(({ path }) => filled(path, String, String)).join(' '));
 
-test('the log-in is the first change that sets a cookie, and what clears that is sent at the end', () => {
+test('the login is the first write request that sets a cookie, and the one that clears it is sent last', () => {
   const scenario = visit(
     ['POST /login', sets('sid=1\nflash=hello', 302)],
     ['GET /', sets('flash=; Max-Age=0')],
@@ -160,7 +160,7 @@ test('the log-in is the first change that sets a cookie, and what clears that is
   );
 });
 
-test('a log-out that gives a new cookie is no log-in, and no step', () => {
+test('a logout that sets a new cookie is neither a login nor a step', () => {
   const out: [string, Partial<Seen>] = ['POST /sign_out', sets('sid=0')];
   const logIn: [string, Partial<Seen>] = ['POST /login', sets('sid=1')];
   assert.deepEqual(paths(visit(out, logIn, 'GET /a', out, logIn, 'GET /b', out)), [
@@ -170,7 +170,7 @@ test('a log-out that gives a new cookie is no log-in, and no step', () => {
   ]);
 });
 
-test('of an archive without cookies it is told that no log-in is seen', () => {
+test('a HAR file without cookies gets a note that no login was found', () => {
   assert.match(
     visit('POST /login', 'GET /').note ?? '',
     /: 0 sent once, 2 repeated, .*\nNo response in it sets a cookie, .* repeat 1 POST\. .*"with sensitive data"/,
@@ -178,7 +178,7 @@ test('of an archive without cookies it is told that no log-in is seen', () => {
   assert.doesNotMatch(visit('GET /').note ?? '', /cookie/);
 });
 
-test('the application is where the first document comes from', () => {
+test("the application's origin is that of the first document", () => {
   const page = { answers: { 'Content-Type': 'text/html; charset=utf-8' } };
   const elsewhere = ['GET //cdn.example/a', 'GET //cdn.example/b'];
   assert.deepEqual(paths(visit(['GET /', page], ...elsewhere)), ['', '/', '']);

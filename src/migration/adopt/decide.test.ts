@@ -60,7 +60,7 @@ function problems(result: AdoptionDecision): readonly string[] {
   return result.problems;
 }
 
-test('what Flyway has applied unchanged counts as applied, what is later is pending', () => {
+test('files that Flyway has applied unchanged count as applied, and later ones are pending', () => {
   const rows = history({ script: 'V1__a.sql' }, { script: 'V1.1__b.sql' }, { script: 'R__v.sql' });
   const result = adoptHistory(rows, sourceOf());
   assert.deepEqual(versions(result), ['1', '1.1', 'R:v']);

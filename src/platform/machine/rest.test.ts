@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { Rest } from './rest.ts';
 
-test('every client that ends a rest waits for the same catch-up, and later ones wait for nothing', async () => {
+test('every client that ends an idle pause waits for the same catch-up, and later ones do not wait', async () => {
   let [now, catchUps] = [0, 0];
   const done = Promise.withResolvers<void>();
   const rest = new Rest(

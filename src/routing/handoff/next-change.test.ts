@@ -358,7 +358,7 @@ test('after any history the table settles, with even shares and backup owners', 
   );
 });
 
-test('a settled table is planned again only when something that decides has changed', () => {
+test('a settled table is planned again only when a relevant input has changed', () => {
   const three = members('a', 'b', 'c');
   const { table: settled } = settle(undefined, three);
   let reads = 0;

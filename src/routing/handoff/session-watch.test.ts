@@ -155,7 +155,7 @@ function saying(said: () => number, shown: () => number): RequestListener {
     void response.end(JSON.stringify(url === '/table' ? { epoch: shown() } : { ...STATE, epoch: said() }));
 }
 
-test('an instance that claims a table that it cannot show is unresponsive until it reports the truth', async () => {
+test('an instance that claims a table that it cannot show is unresponsive until it reports the right one', async () => {
   let said = 3;
   await using one = await instance(
     saying(

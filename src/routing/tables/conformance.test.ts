@@ -191,7 +191,7 @@ const names = (count: number): string[] => Array.from({ length: count }, (_, n) 
 for (const [name, make] of Object.entries(OWNER_TABLES) as [keyof typeof OWNER_TABLES, MakeTable][]) {
   describe(name, () => {
     for (const [kind, weight] of Object.entries(weights)) {
-      test(`with ${kind} weights it keeps to its bounds through any history`, () => {
+      test(`with ${kind} weights it stays within its bounds through any history`, () => {
         fc.assert(
           fc.property(steps(weight), (history) => checkHistory(make, BOUNDS[name], history)),
           { numRuns: HISTORIES, seed: SEED, endOnFailure: true },
@@ -213,7 +213,7 @@ for (const [name, make] of Object.entries(OWNER_TABLES) as [keyof typeof OWNER_T
       checkTable(after, equallyWeighted(names(2)), BOUNDS[name]);
     });
 
-    test('the epoch begins at 1, grows by one with a change, and without one the very same table comes back', () => {
+    test('the epoch begins at 1, grows by one with a change, and without one the same table is returned', () => {
       const first = make(undefined, 'login', equallyWeighted(names(3)));
       assert.equal(first.epoch, 1);
       assert.equal(make(first, 'login', equallyWeighted(names(3).toReversed())), first);

@@ -23,7 +23,7 @@ test('the same kind for the same members is the very same table', () => {
   }
 });
 
-test('a stored table says of which kind it is; one that does not is steady', () => {
+test('a stored table records its algorithm, and defaults to steady', () => {
   const ring = makeTable('ring', undefined, 'login', members);
   assert.equal(kindOf(decodeTable(encodeTable(ring))), 'ring');
   const steady = encodeTable(makeTable('steady', undefined, 'login', members));

@@ -24,7 +24,7 @@ const session = fc.record({
   unused: fc.nat(),
 });
 
-test('sessions of any key and value come through an import as they are', async () => {
+test('sessions of any key and value survive an import unchanged', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(session), fc.integer({ min: 1, max: 50 }), async (sessions, size) => {
       const sent = { epoch: 3, from: 'a1', slots: [1, 2], sessions };
@@ -34,7 +34,7 @@ test('sessions of any key and value come through an import as they are', async (
   );
 });
 
-test('entries of all kinds come through a copy as they are', async () => {
+test('entries of all kinds survive replication unchanged', async () => {
   const sent = {
     from: 'a1',
     sequence: 4,

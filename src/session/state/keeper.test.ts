@@ -130,7 +130,7 @@ test('a write settles its ticket when the backup owner has it, and reads wait fo
   assert.deepEqual(a.takeNews(), { settled: [7, 8], lost: [] });
 });
 
-test('a write while a copy is under way waits for the next one', () => {
+test('a write while a copy is in flight waits for the next one', () => {
   const [a, b] = pair();
   write(a, 'ann', '1', 1);
   const copy = copyOf(a, 'b1', 1);

@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { SLOTS } from '../../protocol/slot.ts';
 import { SlotSet } from './slot-set.ts';
 
-test('it has what was added and not deleted', () => {
+test('it contains what was added and not deleted', () => {
   const change = fc.record({ slot: fc.integer({ min: 0, max: SLOTS - 1 }), isAdded: fc.boolean() });
   fc.assert(
     fc.property(fc.array(change), (changes) => {

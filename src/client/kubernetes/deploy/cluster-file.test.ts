@@ -15,7 +15,7 @@ async function load(text: string): Promise<unknown> {
   }
 }
 
-test('what only a machine has is refused with its line', async () => {
+test('a machine-only key is refused with its line', async () => {
   const text = `name: shop
 services:
   web:

@@ -5,14 +5,14 @@ import { differences, mayShowOfSpec } from './differences.ts';
 
 const all = (): boolean => true;
 
-test('values that differ are told by their path', () => {
+test('differing values are reported by their path', () => {
   assert.deepEqual(differences({ a: { b: 1, c: 2 } }, { a: { b: 1, c: 3 }, d: 'x' }, all), [
     { path: 'a.c', before: '2', after: '3' },
     { path: 'd', after: 'x' },
   ]);
 });
 
-test('named things in a list are compared by name, others by place', () => {
+test('named list items are compared by name, others by position', () => {
   const before = [
     { name: 'a', value: 1 },
     { name: 'b', value: 2 },
@@ -29,7 +29,7 @@ test('a value has no difference from itself', () => {
   fc.assert(fc.property(fc.jsonValue(), (value) => differences(value, value, all).length === 0));
 });
 
-test('what may be a secret is not told', () => {
+test('a value that may be a secret is not shown', () => {
   const spec = (word: string): unknown => ({
     services: { web: { image: 'web:1', env: { KEY: { value: word } } } },
     database: { topology: 'external', url: { value: `mysql://u:${word}@h/d` } },
@@ -43,7 +43,7 @@ test('what may be a secret is not told', () => {
   assert.doesNotMatch(JSON.stringify(found), /geheim|"secret"/);
 });
 
-test('a whole service that comes hides its values too', () => {
+test('an added service hides its values too', () => {
   const service = { image: 'web:1', env: { KEY: { value: 'geheim' } } };
   const found = differences({ services: {} }, { services: { web: service } }, mayShowOfSpec);
   assert.deepEqual(found, [

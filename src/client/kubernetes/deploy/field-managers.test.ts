@@ -17,12 +17,12 @@ const status: ManagedFields = {
   subresource: 'status',
 };
 
-test('others are those who have set something in the spec', () => {
+test('other managers are those that have set a field of the spec', () => {
   const label = entry('kubectl-label', 'Update', { 'f:metadata': {} });
   assert.deepEqual(foreignManagers([own, release, status, label, helm, helm]), ['helm']);
 });
 
-test('what a release has set becomes part of what deploy has set, and annotations stay', () => {
+test('deploy takes over the fields that a release has set, and annotations stay', () => {
   assert.deepEqual(adopted([own, release, status, helm], 'v', false), [
     entry('holdfast', 'Apply', {
       'f:spec': { 'f:name': {}, 'f:services': { 'f:web': { 'f:image': {} } } },
@@ -33,13 +33,13 @@ test('what a release has set becomes part of what deploy has set, and annotation
   ]);
 });
 
-test('by force all of the spec is taken, whoever has set it', () => {
+test('with force the whole spec is taken over, whichever manager has set it', () => {
   const [apply, ...others] = adopted([helm, status], 'v', true) ?? [];
   assert.deepEqual(apply, entry('holdfast', 'Apply', { 'f:spec': { 'f:paused': {} } }));
   assert.deepEqual(others, [entry('helm', 'Apply', { 'f:metadata': { 'f:labels': {} } }), status]);
 });
 
-test('nothing is taken where there is nothing to take', () => {
+test('nothing is taken over when no fields need to be', () => {
   assert.equal(adopted([own, status], 'v', true), undefined);
   assert.equal(adopted([own, helm], 'v', false), undefined);
 });

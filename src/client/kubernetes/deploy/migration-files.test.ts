@@ -20,11 +20,11 @@ async function read(files: Readonly<Record<string, string>>): Promise<Record<str
 
 const table = 'CREATE TABLE a (id INT);\n';
 
-test('the files are taken as they are, and nothing beside them', async () => {
+test('the migration files are sent unchanged, and no other files', async () => {
   assert.deepEqual(await read({ 'V1__a.sql': table, 'README.md': 'x' }), { 'V1__a.sql': table });
 });
 
-test('of a flyway.conf only what speaks of placeholders is sent', async () => {
+test('only the placeholder settings of a flyway.conf are sent', async () => {
   const settings = 'flyway.password=secret\nflyway.placeholders.site=x\n';
   const data = await read({ 'V1__a.sql': table, 'flyway.conf': settings });
   assert.deepEqual(data, { 'V1__a.sql': table, 'flyway.conf': 'flyway.placeholders.site=x\n' });
@@ -36,15 +36,15 @@ test('a flyway.conf without values is sent when it makes a text a placeholder', 
   assert.deepEqual(await read({ 'V1__a.sql': table, ...conf }), { 'V1__a.sql': table });
 });
 
-test('what can not be applied is refused before anything is sent', async () => {
+test('invalid migrations are refused before anything is sent', async () => {
   await assert.rejects(read({ 'V1__a.sql': 'CREATE TABLE "' }), UserError);
 });
 
-test('a name that a ConfigMap can not have is refused', async () => {
+test('a name that is not a valid ConfigMap key is refused', async () => {
   await assert.rejects(read({ 'V1__a b.sql': table }), /V1__a b\.sql .*letters, digits/s);
 });
 
-test('too much for a ConfigMap needs an image', async () => {
+test('migrations that are too large for a ConfigMap need an image', async () => {
   const long = `INSERT INTO a VALUES ('${'x'.repeat(900_000)}');\n`;
   await assert.rejects(read({ 'V1__a.sql': table, 'V2__b.sql': long }), /need an image/);
 });
@@ -56,6 +56,6 @@ test('the same content has the same name, in whatever order it was read', () => 
   assert.match(name({ a: '1' }), /^shop-migrations-[0-9a-f]{16}$/);
 });
 
-test('files that nothing refers to can go', () => {
+test('unreferenced files can be deleted', () => {
   assert.deepEqual(unreferenced(['m-1', 'm-2', 'm-3'], ['{"configMap":"m-1"}', '["m-3"]']), ['m-2']);
 });

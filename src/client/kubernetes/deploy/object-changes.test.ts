@@ -36,13 +36,13 @@ test('the order of keys makes no difference', () => {
   assert.deepEqual(objectChanges({ services, ...rest }, spec(), rendering), []);
 });
 
-test('values of variables are not told', () => {
+test('values of variables are not shown', () => {
   const changes = objectChanges(spec(), spec({ env: { WORD: { value: 'secret' } } }), rendering);
   assert.match(JSON.stringify(changes), /env\.WORD\.value/);
   assert.doesNotMatch(JSON.stringify(changes), /geheim|"secret"/);
 });
 
-test('what an App that is not there would bring is made', () => {
+test('all objects of a new App are reported as created', () => {
   const changes = objectChanges(undefined, spec(), rendering);
   assert.ok(changes.every(({ change }) => change === 'made'));
   assert.ok(changes.some(({ kind }) => kind === 'StatefulSet'));
@@ -56,7 +56,7 @@ test('no value of a Secret is rendered', () => {
     assert.deepEqual(new Set(Object.values(data)), new Set(['']));
 });
 
-test('passwords of the user need not be there to render', () => {
+test("rendering does not need the user's passwords", () => {
   const own = { ...spec(), database: { topology: 'single', existingSecret: 'mine' } };
   const names = renderedObjects(appFromData(own), rendering).map(({ metadata }) => metadata.name);
   assert.ok(names.includes('shop-urls'));

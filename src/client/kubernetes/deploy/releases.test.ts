@@ -12,7 +12,7 @@ test('only the named images change', () => {
   });
 });
 
-test('the image with the migrations can change where there is one', () => {
+test('the migrations image can be changed if there is one', () => {
   const migrating = { ...spec, migrations: { image: 'migrations:1' } };
   assert.deepEqual(withImages(migrating, { migrations: 'migrations:2' }), {
     ...spec,
@@ -21,7 +21,7 @@ test('the image with the migrations can change where there is one', () => {
   assert.throws(() => withImages(spec, { migrations: 'x:2' }), UserError);
 });
 
-test('a service that there is not is refused', () => {
+test('an unknown service is refused', () => {
   assert.throws(
     () => withImages(spec, { wbe: 'x' }),
     new UserError('there is no service "wbe"; there are web, api'),
@@ -33,23 +33,23 @@ const past = (image: string): { at: string; spec: unknown } => ({
   spec: { services: { web: { image } } },
 });
 
-test('what is gone back to is what was accepted before', () => {
+test('a rollback returns to the previous known good spec', () => {
   const history = [past('a'), past('b'), past('c')];
   assert.equal(releaseBefore(history, past('c').spec)?.at, 'b');
   assert.equal(releaseBefore(history, past('a').spec), undefined);
 });
 
-test('from a spec that never got ready it goes back to the last that did', () => {
+test('a spec that never became ready rolls back to the last one that did', () => {
   assert.equal(releaseBefore([past('a'), past('b')], past('nope').spec)?.at, 'b');
   assert.equal(releaseBefore([], past('nope').spec), undefined);
 });
 
-test('going back twice ends where it began', () => {
+test('rolling back twice returns to the start', () => {
   const history = [past('a'), past('b'), past('a')];
   assert.equal(releaseBefore(history, past('a').spec)?.at, 'b');
 });
 
-test('there is no way back to other migrations once the contract is applied', () => {
+test('a rollback to other migrations is refused once the contract is applied', () => {
   const past = { migrations: { image: 'files:1' } };
   const spec = { migrations: { image: 'files:2' } };
   const after = (state: string): object => ({ migrations: { contract: { state, files: ['V5__less.sql'] } } });

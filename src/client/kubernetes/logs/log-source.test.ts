@@ -22,7 +22,7 @@ const pod: Pod = {
   },
 };
 
-test('the main container has the name of its pod, others their own too', () => {
+test('the main container is labelled with its pod name, and others also with their own', () => {
   assert.deepEqual(
     logSources(pod).map(({ id, started, running }) => [id, started, running]),
     [
@@ -33,7 +33,7 @@ test('the main container has the name of its pod, others their own too', () => {
   );
 });
 
-test('a service, a pod or a container can be asked for', () => {
+test('a service, a pod or a container can be selected', () => {
   const ids = (about?: string): string[] =>
     logSources(pod)
       .filter((source) => isAbout(source, about))
@@ -52,7 +52,7 @@ test('the path names the container', () => {
   );
 });
 
-test('times of lines can be compared as texts', () => {
+test('log timestamps can be compared as strings', () => {
   const line = stampedLine('2026-01-02T03:04:05.1Z hello, Z world');
   assert.deepEqual(line, { at: '2026-01-02T03:04:05.100000000Z', text: 'hello, Z world' });
   assert.ok(line.at < stampedLine('2026-01-02T03:04:05.123456Z x').at);

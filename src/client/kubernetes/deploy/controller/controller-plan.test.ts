@@ -44,7 +44,7 @@ test('a missing controller is installed, and an older or broken one of our own i
   assert.equal(actionFor([controller('0.9.0')], { hasDefinition: false }), 'repair');
 });
 
-test('a controller that is current, newer, managed elsewhere or out of sight is kept', () => {
+test('a controller that is current, newer, managed elsewhere or not visible is kept', () => {
   const actions = [
     actionFor([controller('0.9.0')]),
     actionFor([controller('0.10.0', { ready: 0 })]),
