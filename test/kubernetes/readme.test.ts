@@ -14,7 +14,7 @@ import { Writer } from './support/writer.ts';
 
 const PAYMENTS = "SELECT idempotency_key FROM transfers WHERE purpose LIKE 'payment-%' ORDER BY 1";
 
-/** What the README leaves to its reader: the images, the example's own variable, and where S3 is. */
+/** What the README leaves to its reader: the images, the variable and the ledger that the example needs, and where S3 is. */
 function valuesFor({ endpoint }: S3Server): string {
   return stringify({
     services: {
@@ -24,27 +24,34 @@ function valuesFor({ endpoint }: S3Server): string {
         env: { TOKEN_KEY: { service: 'login', key: 'TOKEN_KEY' } },
       },
     },
+    ledger: { store: 'database' },
     backup: { endpoint, secret: 's3' },
   });
 }
 
-test("the README's file is deployed, keeps every payment through a failover, and is restored", async () => {
+test("the README's file is deployed, keeps every payment through a failover, and is restored", async (t) => {
+  const resources = new AsyncDisposableStack();
+  t.after(() => resources.disposeAsync());
   const [, file = ''] = /```yaml\n([^]*?)```/.exec(await readFile('README.md', 'utf8')) ?? [];
-  await using holdfast = await startHoldfast();
+  const holdfast = resources.use(await startHoldfast());
   const { kubeconfig } = holdfast.cluster;
   // Pods reach this machine at the address of the API server.
-  await using s3 = await S3Server.start(/https:\/\/([\d.]+):/.exec(await readFile(kubeconfig, 'utf8'))?.[1]);
-  await using namespace = await holdfast.namespace('readme');
+  const s3 = resources.use(
+    await S3Server.start(/https:\/\/([\d.]+):/.exec(await readFile(kubeconfig, 'utf8'))?.[1]),
+  );
+  const namespace = resources.use(await holdfast.namespace('readme'));
   const migrations = Object.entries(await migrationsWithMembers()).map(
     ([name, sql]) => [`migrations/${name}`, sql] as const,
   );
   const files = { ...Object.fromEntries(migrations), 'test.yaml': valuesFor(s3) };
-  await using folder = await AppFolder.create(file, { files, env: { KUBECONFIG: kubeconfig } });
+  const folder = resources.use(await AppFolder.create(file, { files, env: { KUBECONFIG: kubeconfig } }));
   const app = new DeployedFolder(holdfast, folder, namespace.name);
   const metadata = { name: 's3', namespace: namespace.name };
   await holdfast.client.apply({ apiVersion: 'v1', kind: 'Secret', metadata, stringData: s3.env } as never);
   const untilHealthy = (part: string): Promise<void> =>
-    until(`the ${part} is healthy`, WITHIN, async () => (await app.run(part, 'status')).code === 0);
+    until(`the ${part} is healthy`, WITHIN, async () => (await app.run(part, 'status')).code === 0).catch(
+      async () => void (await app.must(part, 'status')),
+    );
   const primary = async (): Promise<string | undefined> =>
     (await app.status('community'))?.database.members?.find(({ role }) => role === 'primary')?.id;
   const payments = async (): Promise<string[]> =>

@@ -14,7 +14,7 @@ import { ClusterSessions } from '../../platform/kubernetes/handoff/cluster-sessi
 import { ConfirmedRouters } from '../../platform/kubernetes/routers/confirmed-routers.ts';
 import { DatabaseUpgradeQueue } from '../../platform/kubernetes/database/upgrade-queue.ts';
 import { SingleAgents, type FetchAgentReport } from '../../platform/kubernetes/database/single-agents.ts';
-import { TerminatingNamespaces } from '../../platform/kubernetes/terminating-namespaces.ts';
+import { probeNamespace, TerminatingNamespaces } from '../../platform/kubernetes/terminating-namespaces.ts';
 import { CONTROLLER_LEASE } from '../../platform/kubernetes/objects/names.ts';
 import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
 import { PerApp } from '../../platform/kubernetes/per-app.ts';
@@ -80,7 +80,10 @@ async function reconcileAll(
   };
   const ending = new TerminatingNamespaces({
     now: () => performance.now(),
-    tell: (app) => log(app, 'its namespace is being deleted, so nothing is created there any more'),
+    tell(app) {
+      log(app, 'its namespace is being deleted, so nothing is created there any more');
+      sessions.forget(app);
+    },
   });
   const queue = new KeyedQueue({
     concurrency: CONCURRENCY,
@@ -110,7 +113,13 @@ async function reconcileAll(
     computed: new PerApp(() => new ReconcileCache()),
     scaling: new PerApp(() => new LoadScaling()),
   };
-  const shared = { ...kept, parts: (object: AppObject) => reconcileInputs(kept, object) };
+  const shared = {
+    ...kept,
+    parts: async (object: AppObject) => {
+      await probeNamespace(context.client, cache.view(), object);
+      return reconcileInputs(kept, object);
+    },
+  };
   const forget = cache.onChange((key) => queue.add(key));
   try {
     await queue.run(signal);

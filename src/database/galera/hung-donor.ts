@@ -19,9 +19,8 @@ const MAX_BLOCKED_SECONDS = 15;
 
 const PAUSING = `SELECT ID AS id, TIME AS seconds, STATE = 'Waiting for backup lock' AS isEarly
   FROM information_schema.PROCESSLIST WHERE INFO LIKE 'BACKUP STAGE BLOCK_COMMIT%'`;
-/** Writes to tables that Galera does not replicate wait for the same lock, and do no harm. */
-const WAITING_SCHEMA_CHANGE = `STATE = 'Waiting for backup lock'
-  AND INFO RLIKE '(?i)(^|[^[:alnum:]_])(ALTER|CREATE|DROP|RENAME|TRUNCATE|GRANT|REVOKE|OPTIMIZE|ANALYZE|REPAIR|FLUSH|PASSWORD)[[:space:]]'`;
+/** Its state is no criterion, because it does not always show the wait, and the pause also waits for one that is running. */
+const SCHEMA_CHANGE = `INFO RLIKE '(?i)(^|[^[:alnum:]_])(ALTER|CREATE|DROP|RENAME|TRUNCATE|GRANT|REVOKE|OPTIMIZE|ANALYZE|REPAIR|FLUSH|PASSWORD)[[:space:]]'`;
 
 /** Frees or kills the server if a backup hangs it. Runs until the signal is aborted. */
 export async function guardDonor(
@@ -35,8 +34,10 @@ export async function guardDonor(
   for (let isPausing = false; isPausing || !signal.aborted;) {
     await sleep(POLL_INTERVAL);
     const [pause] = await session.rows(PAUSING).catch(() => []);
+    const wasPausing: boolean = isPausing;
     isPausing = pause !== undefined;
-    if (pause === undefined) continue;
+    // A pause that ends by itself is too short to be seen twice.
+    if (pause === undefined || !wasPausing) continue;
     if (Number(pause['seconds']) > MAX_BLOCKED_SECONDS) {
       log('kills its server: a clone of its data has blocked all writes', 'error');
       server.kill();
@@ -51,7 +52,7 @@ export async function guardDonor(
 
 /** @returns whether a schema change was waiting */
 async function yieldToSchemaChange(session: ServerSession, backup: number): Promise<boolean> {
-  if ((await processList(session, WAITING_SCHEMA_CHANGE)).length === 0) return false;
+  if ((await processList(session, SCHEMA_CHANGE)).length === 0) return false;
   await killConnections(session, [backup]);
   const modes = (await session.text('@@GLOBAL.wsrep_mode')).split(',');
   const setModes = (to: readonly string[]): Promise<unknown> =>

@@ -2,7 +2,12 @@
  * Pauses reconciliation in a terminating namespace. Its objects are deleted one by one and cannot be recreated, so
  * without the pause every deletion would trigger a futile attempt.
  */
+import type { KubeClient } from '../../kube/kube-client.ts';
 import { isNamespaceTerminating } from '../../kube/kube-error.ts';
+import type { KubeObject } from '../../kube/kube-object.ts';
+import type { ClusterView } from './cluster-view.ts';
+import { namesOf } from './objects/names.ts';
+import type { Pod } from './observe/kinds.ts';
 
 /** The length of the pause, in ms. */
 const PAUSE_MS = 10_000;
@@ -51,4 +56,21 @@ export class TerminatingNamespaces {
       return PAUSE_MS;
     }
   }
+}
+
+/**
+ * Since Kubernetes 1.33, a namespace's pods are deleted before its other objects, so the App outlives instances that wait for a
+ * handoff. The controller may not read namespaces, and asks with a dry run when all pods are terminating.
+ * @throws KubeApiError if the App's namespace is terminating
+ */
+export async function probeNamespace(client: KubeClient, view: ClusterView, app: KubeObject): Promise<void> {
+  const { name, namespace = '' } = app.metadata;
+  const pods = view.of<Pod>('Pod', { namespace, name });
+  const running = pods.filter(({ status }) => status?.phase === 'Running');
+  if (running.length === 0 || running.some(({ metadata }) => metadata.deletionTimestamp === undefined))
+    return;
+  const probe = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace, name: namesOf(name).memory } };
+  await client.create(probe, { dryRun: true }).catch((error: unknown) => {
+    if (isNamespaceTerminating(error)) throw error;
+  });
 }

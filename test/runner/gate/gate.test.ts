@@ -38,7 +38,7 @@ test('the parts name only tests and sources that exist', () => {
 
 test('a change touches the parts that test its code or use its helper, and no others', () => {
   assert.deepEqual(touched('CHANGELOG.md'), []);
-  assert.deepEqual(touched('src/ledger/guard.ts'), ['life-cycle', 'migration']);
+  assert.deepEqual(touched('src/ledger/guard.ts'), ['life-cycle', 'kubernetes-life-cycle', 'migration']);
   assert.deepEqual(touched('src/ledger/guard.test.ts'), ['controller']);
   assert.deepEqual(touched('test/migration/cutting-proxy.ts'), ['migration']);
 });
