@@ -260,11 +260,10 @@ export class AppSessions {
     const giveUp = performance.now() + TERMINATION_WAIT_MS;
     while (this.#polled.length > 0 && performance.now() < giveUp) {
       const heard = await this.#poll();
-      const isOver = ({ id }: PolledPod): boolean => {
-        const { answer, isRefused = false } = heard.get(id) ?? {};
-        return isRefused || answer?.leaving === true;
-      };
-      if (this.#polled.every(isOver)) {
+      // The address of a pod that is gone refuses nothing, so only the instances that respond count.
+      const answers = this.#polled.flatMap(({ id }) => heard.get(id)?.answer ?? []);
+      const isGone = ({ id }: PolledPod): boolean => heard.get(id)?.isRefused === true;
+      if (answers.length > 0 ? answers.every(({ leaving }) => leaving) : this.#polled.every(isGone)) {
         await this.#release();
         break;
       }
