@@ -47,7 +47,7 @@ async function goBack(
 }
 
 async function untilComparedAndArchived(owner: Owner): Promise<void> {
-  await owner.until('holdfast database status');
+  await owner.untilRedundant();
   await owner.untilArchived();
 }
 
@@ -100,7 +100,7 @@ export const EVENTS = {
     await owner.exits(owner.release.topology === 'single' ? 2 : 0, 'holdfast database switchover');
   },
   async 'crash of a server'(owner, random) {
-    await owner.until('holdfast database status');
+    await owner.untilRedundant();
     const before = await owner.place.servers();
     const [id, kill] = random.pick([...before]);
     await kill();
@@ -108,7 +108,7 @@ export const EVENTS = {
       const now = await owner.place.servers();
       return now.size === before.size && !now.has(id);
     });
-    await owner.until('holdfast database status');
+    await owner.untilRedundant();
     await owner.until("holdfast database shell -e 'DO 1'");
   },
   async 'topology change'(owner, random) {

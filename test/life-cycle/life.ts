@@ -11,6 +11,8 @@ export interface Life {
   readonly application: Application;
   readonly events: readonly EventName[];
   readonly seed: number;
+  /** The previous release runs the whole life, which is expected to fail. */
+  readonly staysOld?: true;
 }
 
 /** Deals the events like cards, so that none comes twice before each has come once. */
@@ -25,7 +27,7 @@ export function* shuffledEvents(random: Random): Generator<EventName, never> {
  * @param program the `bin/holdfast.js` to test on a machine
  * @returns the steps with their durations
  */
-export async function live({ application, events, seed }: Life, program = ''): Promise<string[]> {
+export async function live({ application, events, seed, staysOld }: Life, program = ''): Promise<string[]> {
   await using resources = new AsyncDisposableStack();
   const previous = application.upgrade ? resources.use(await checkOut(PREVIOUS)) : { program };
   assert.ok(previous !== undefined, `this clone lacks the commit ${PREVIOUS}: git fetch --unshallow`);
@@ -46,7 +48,8 @@ export async function live({ application, events, seed }: Life, program = ''): P
   };
   try {
     await step('first start', () => start(owner));
-    if (application.upgrade) {
+    if (staysOld) owner.patience = 30_000;
+    else if (application.upgrade) {
       place.program = program;
       await step('upgrade', () => owner.up());
     }
@@ -72,7 +75,7 @@ async function start(owner: Owner): Promise<void> {
 }
 
 async function audit(owner: Owner): Promise<void> {
-  await owner.until('holdfast database status');
+  await owner.untilRedundant();
   await owner.untilArchived();
   if (owner.release.topology !== 'single') await owner.exits(0, 'holdfast database verify');
   await owner.exits(0, 'holdfast backup verify');

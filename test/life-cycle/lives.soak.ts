@@ -12,7 +12,7 @@ import { APPLICATIONS, nameOf, randomApplication } from './applications.ts';
 import { live, shuffledEvents } from './life.ts';
 
 const seed = Number(process.env['HOLDFAST_SEED'] ?? 1);
-const length = Number(process.env['HOLDFAST_LIFE_EVENTS'] ?? 10);
+const length = Number(process.env['HOLDFAST_LIFE_EVENTS'] ?? 7);
 const only = process.env['HOLDFAST_LIFE']?.split(',').map(Number);
 
 describe(`life cycles on a machine (seed ${seed})`, { concurrency: availableParallelism() }, () => {

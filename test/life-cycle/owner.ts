@@ -24,6 +24,8 @@ export class Owner {
   /** The commands so far, with their exit codes. */
   readonly history: string[] = [];
   release: Release;
+  /** How long `until` waits, in ms. */
+  patience = WITHIN;
   #payments = 0;
 
   private constructor(application: Application, place: Place) {
@@ -95,8 +97,15 @@ export class Owner {
   async until(line: string, accepts = ({ code }: Result): boolean => code === 0): Promise<Result> {
     let last = await this.run(line);
     const isAccepted = async (): Promise<boolean> => accepts(last) || accepts((last = await this.run(line)));
-    await until(line, WITHIN, isAccepted).catch(() => assert.fail(`${line}: ${last.stdout}${last.stderr}`));
+    await until(line, this.patience, isAccepted).catch(() =>
+      assert.fail(`${line}: ${last.stdout}${last.stderr}`),
+    );
     return last;
+  }
+
+  /** `database status` exits with 1 for a single server, which nothing could take over from. */
+  async untilRedundant(): Promise<void> {
+    await this.until(this.release.topology === 'single' ? 'holdfast status' : 'holdfast database status');
   }
 
   /** Returns a time at which the archive has every write so far, and none of the later ones. */

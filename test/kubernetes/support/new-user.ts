@@ -51,7 +51,8 @@ export async function runProgram(
   { cwd, env, input }: RunOptions,
 ): Promise<Result> {
   const child = spawn(program, args, { cwd, env });
-  child.stdin.end(input);
+  // A program may exit without reading its input.
+  child.stdin.on('error', () => undefined).end(input);
   const [stdout, stderr] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
   return { code: child.exitCode, stdout, output: stderr + stdout };
 }

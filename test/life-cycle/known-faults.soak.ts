@@ -1,0 +1,37 @@
+/** The negative control of the life-cycle test: it must find the faults that Holdfast 0.3 is known to have. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { APPLICATIONS, type Application } from './applications.ts';
+import type { EventName } from './events.ts';
+import { live } from './life.ts';
+
+const OTHER_VALUES = /\+ +token2: '[\da-f-]+',?\n- +token2: '[\da-f-]+'/;
+
+const FAULTS: Record<string, [Partial<Application>, EventName[], finding: RegExp]> = {
+  'a replica that computes other values in a migration': [
+    { topology: 'replication' },
+    ['release', 'switchover'],
+    OTHER_VALUES,
+  ],
+  'a restore that computes other values than the migration did': [
+    {},
+    ['release', 'restore to a time'],
+    OTHER_VALUES,
+  ],
+  'migrations that are held after a restore that undid none': [
+    { migrations: 'command' },
+    ['restore to a time'],
+    /AssertionError.*holdfast (status|restore)[^]*held/,
+  ],
+  'an empty database that starts beside its backup': [
+    {},
+    ['disaster'],
+    /^disaster\n[^]*up --detach -> \d\n[^]*another installation/m,
+  ],
+};
+
+for (const [fault, [features, events, finding]] of Object.entries(FAULTS))
+  test(`the life-cycle test finds ${fault}`, async () => {
+    const application = { ...(APPLICATIONS[0] ?? assert.fail()), ledger: false, job: false, ...features };
+    await assert.rejects(live({ application, events, seed: 1, staysOld: true }), finding);
+  });
