@@ -49,7 +49,10 @@ export class Owner {
   async edit(change: Partial<Release>): Promise<void> {
     const { application, place } = this;
     this.release = { ...this.release, ...change };
-    await place.folder.write('holdfast.yaml', stringify(fileOf(application, this.release, place)));
+    await place.folder.write(
+      'holdfast.yaml',
+      stringify(fileOf(application, this.release, place), { aliasDuplicateObjects: false }),
+    );
     const migrations = join(place.folder.path, 'migrations');
     await rm(migrations, { recursive: true, force: true });
     await mkdir(migrations);
