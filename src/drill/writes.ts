@@ -1,7 +1,7 @@
 /** The writes that a drill makes itself, so that there is something to lose. */
 import { abortable } from '../base/abortable.ts';
 import { UserError } from '../base/errors.ts';
-import { sleep } from '../base/sleep.ts';
+import { pollUntil } from '../base/poll.ts';
 import { DRILL_SCHEMA } from '../database/accounts.ts';
 import { parseConnectionUrl } from '../database/connection-url.ts';
 import { Interrupted } from '../load/interrupted.ts';
@@ -30,8 +30,7 @@ export interface Writes {
 
 /** Resolves with false when no write is acknowledged in time. */
 export async function untilAcknowledged(isExpected: () => boolean, signal: AbortSignal): Promise<boolean> {
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(WRITES_TIMEOUT)]);
-  while (!isExpected() && !limit.aborted) await sleep(WRITE_PAUSE);
+  await pollUntil(isExpected, { interval: WRITE_PAUSE, timeout: WRITES_TIMEOUT, signal });
   return isExpected();
 }
 

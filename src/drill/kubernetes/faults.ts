@@ -1,6 +1,6 @@
 /** The fault that each drill injects on a cluster. */
 import type { App } from '../../app/model.ts';
-import { sleep } from '../../base/sleep.ts';
+import { pollUntil } from '../../base/poll.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../kube/kube-object.ts';
 import type { ClusterLoad } from '../../load/kubernetes/cluster-load.ts';
@@ -83,8 +83,7 @@ function killInstance({ client, namespace, load }: DrilledCluster, { id, address
       await client.remove(RESOURCE_TYPES.Pod, pod, { gracePeriodSeconds: 0 });
       // A worker has no address to wait on.
       if (address === '') return undefined;
-      const limit = AbortSignal.timeout(GONE_WITHIN);
-      while (!limit.aborted && !(await load.ask('isUnreachable', address))) await sleep(PAUSE);
+      await pollUntil(() => load.ask('isUnreachable', address), { interval: PAUSE, timeout: GONE_WITHIN });
       return undefined;
     },
     isNoticed: (status) => instancesOf(status).every((one) => one.id !== id),

@@ -1,5 +1,5 @@
 /** Kills all processes in one of Holdfast's own containers at once, as a crash would. */
-import { sleep } from '../../base/sleep.ts';
+import { pollUntil } from '../../base/poll.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES, type KubeObject, type ObjectRef } from '../../kube/kube-object.ts';
 import type { CoordinationLease } from '../../kube/election/lease.ts';
@@ -27,11 +27,8 @@ export async function killContainer(
 ): Promise<string | undefined> {
   const before = await runIdOf(client, { pod, container });
   await client.exec({ pod, container, command: KILL_ALL });
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(ENDED_WITHIN)]);
-  while (!limit.aborted) {
-    if ((await runIdOf(client, { pod, container })) !== before) return undefined;
-    await sleep(PAUSE);
-  }
+  const hasEnded = async (): Promise<boolean> => (await runIdOf(client, { pod, container })) !== before;
+  if (await pollUntil(hasEnded, { interval: PAUSE, timeout: ENDED_WITHIN, signal })) return undefined;
   return `the container ${container} of ${pod.name} could not be killed`;
 }
 
@@ -73,10 +70,7 @@ async function untilLeaderElected(
     (await client.get<CoordinationLease>(RESOURCE_TYPES.Lease, { namespace, name: CONTROLLER_LEASE }))?.spec
       ?.renewTime;
   const last = await renewed();
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(ELECTION_TIMEOUT)]);
-  while (!limit.aborted) {
-    if ((await renewed()) !== last) return undefined;
-    await sleep(PAUSE);
-  }
+  const hasLeader = async (): Promise<boolean> => (await renewed()) !== last;
+  if (await pollUntil(hasLeader, { interval: PAUSE, timeout: ELECTION_TIMEOUT, signal })) return undefined;
   return 'no controller became the leader again';
 }

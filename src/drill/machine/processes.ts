@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { socketHost } from '../../base/host-and-port.ts';
-import { sleep } from '../../base/sleep.ts';
+import { pollUntil } from '../../base/poll.ts';
 import type { TemporaryFault } from '../faults/temporary-faults.ts';
 
 /** Kills a process and its children, as a crash would. Each managed process leads its own process group. */
@@ -28,8 +28,7 @@ const POLL_INTERVAL = 2;
 
 /** Waits until connections are refused. A killed process accepts them until its last thread has exited. */
 export async function unreachable(address: string): Promise<void> {
-  const limit = AbortSignal.timeout(CLOSE_TIMEOUT);
-  while (!limit.aborted && !(await isRefused(address))) await sleep(POLL_INTERVAL);
+  await pollUntil(() => isRefused(address), { interval: POLL_INTERVAL, timeout: CLOSE_TIMEOUT });
 }
 
 /** An address that is silent for this many ms counts as unreachable, like that of a deleted pod. */
