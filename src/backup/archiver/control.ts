@@ -1,9 +1,10 @@
 /** The control socket of the backup process. Only its own user can open it. */
 import { once } from 'node:events';
 import { chmod, rm } from 'node:fs/promises';
-import { createServer, request, type IncomingMessage } from 'node:http';
+import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { errorCode, messageOf, OperationError } from '../../base/errors.ts';
+import { sendRequest } from '../../base/http-request.ts';
 import type { Base } from '../archive/format.ts';
 import type { BackupStatus } from '../report.ts';
 import type { SnapshotSummary } from '../volumes/snapshots/take-snapshot.ts';
@@ -54,11 +55,11 @@ export async function askBackupProcess<Name extends Method>(
   method: Name,
   signal: AbortSignal,
 ): Promise<Awaited<ReturnType<Controlled[Name]>>> {
-  const sent = request({ socketPath, path: `/${method}`, method: 'POST', agent: false, signal }).end();
-  const [response] = (await once(sent, 'response').catch((error: unknown) => {
+  const request = { socketPath, path: `/${method}`, method: 'POST', agent: false, signal };
+  const response = await sendRequest(request).catch((error: unknown) => {
     if (!['ENOENT', 'ECONNREFUSED'].includes(errorCode(error) ?? '')) throw error;
     throw new NoBackupProcess('the backup process is not running. See: holdfast status');
-  })) as [IncomingMessage];
+  });
   const body = await text(response);
   if (response.statusCode === 200) return JSON.parse(body) as Awaited<ReturnType<Controlled[Name]>>;
   throw new OperationError(body);

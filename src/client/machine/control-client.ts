@@ -1,7 +1,8 @@
 /** The client for the controller's HTTP API on its Unix socket. */
-import { request } from 'node:http';
+import { text as readText } from 'node:stream/consumers';
 import { defined } from '../../base/defined.ts';
 import { errorCode, OperationError, UserError } from '../../base/errors.ts';
+import { sendRequest } from '../../base/http-request.ts';
 import type { Build } from '../../base/own-build.ts';
 import type { AppStatus, MachineControl } from '../../controller/control.ts';
 import type { History } from '../../platform/history.ts';
@@ -112,21 +113,13 @@ async function exchange(
   socketPath: string,
   { method, path, body, timeout = method === 'GET' ? QUESTION_TIMEOUT : CHANGE_TIMEOUT }: Exchange,
 ): Promise<{ status: number; text: string }> {
-  return new Promise((resolve, reject) => {
-    const headers = body === undefined ? {} : { 'content-type': 'application/json' };
-    // Connections are not reused, because the controller may close an idle one or be replaced between requests.
-    const options = { socketPath, method, path, headers, timeout, agent: false };
-    const call = request(options, (response) => {
-      let text = '';
-      response.setEncoding('utf8');
-      response.on('data', (chunk: string) => (text += chunk));
-      response.on('end', () => resolve({ status: response.statusCode ?? 0, text }));
-      response.on('error', (error) => reject(describe(error)));
-    });
-    call.on('timeout', () => call.destroy(new Error(`no response within ${timeout / 1000} s`)));
-    call.on('error', (error) => reject(describe(error)));
-    call.end(body === undefined ? undefined : JSON.stringify(body));
-  });
+  const content =
+    body === undefined ? {} : { headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) };
+  const timeoutMessage = `no response within ${timeout / 1000} s`;
+  // Connections are not reused, because the controller may close an idle one or be replaced between requests.
+  return sendRequest({ socketPath, method, path, timeout, timeoutMessage, agent: false, ...content })
+    .then(async (response) => ({ status: response.statusCode ?? 0, text: await readText(response) }))
+    .catch((error: Error) => Promise.reject(describe(error)));
 }
 
 function describe(error: Error): Error {

@@ -4,8 +4,9 @@
  */
 import { lookup } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
-import { request, type RequestOptions } from 'node:http';
+import { text } from 'node:stream/consumers';
 import { errorCode } from '../../base/errors.ts';
+import { sendRequest, type HttpRequest } from '../../base/http-request.ts';
 import { readDrainState, readSlots, type RouterDrainState } from './drain-verdict.ts';
 import type { DrainSettings } from '../../platform/kubernetes/objects/drain-settings.ts';
 
@@ -102,15 +103,11 @@ type Reply = { readonly body: string } | 'refused' | undefined;
 
 const bodyOf = (reply: Reply): string => (typeof reply === 'object' ? reply.body : '');
 
-function send(options: RequestOptions): Promise<Reply> {
-  return new Promise((resolve) => {
-    const asked = request(options, (response) => {
-      let body = '';
-      response.setEncoding('utf8').on('data', (part: string) => (body += part));
-      response.on('error', () => resolve(undefined));
-      response.on('end', () => resolve(response.statusCode === 200 ? { body } : undefined));
-    });
-    asked.on('error', (error) => resolve(errorCode(error) === 'ECONNREFUSED' ? 'refused' : undefined));
-    asked.end();
-  });
+function send(request: HttpRequest): Promise<Reply> {
+  return sendRequest(request)
+    .then(async (response) => {
+      const body = await text(response);
+      return response.statusCode === 200 ? { body } : undefined;
+    })
+    .catch((error: unknown) => (errorCode(error) === 'ECONNREFUSED' ? 'refused' : undefined));
 }

@@ -1,9 +1,9 @@
 /** Requests a clone from the donor's agent. */
-import { once } from 'node:events';
-import { request as requestPlainly, type IncomingMessage } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import { request as requestSecurely } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { OperationError } from '../../base/errors.ts';
+import { sendRequest } from '../../base/http-request.ts';
 import { groupTls } from './group-tls.ts';
 import { MEMBER_HEADER } from './member-client.ts';
 
@@ -24,15 +24,14 @@ export async function requestClone(
 ): Promise<IncomingMessage> {
   const headers = { authorization: `Bearer ${secret}` };
   const options = { host, port, path: '/copy', headers, signal, agent: false } as const;
-  const request =
+  const responded =
     certificate === undefined
-      ? requestPlainly(options)
-      : requestSecurely({ ...options, ...groupTls(certificate) });
-  request.end();
-  const [response] = (await once(request, 'response').catch((cause: unknown) => {
+      ? sendRequest(options)
+      : sendRequest({ ...options, ...groupTls(certificate) }, requestSecurely);
+  const response = await responded.catch((cause: unknown) => {
     signal.throwIfAborted();
     throw new OperationError(`can't request a clone from ${id}: ${failureReason(cause)}`, { cause });
-  })) as [IncomingMessage];
+  });
   if ((response.headers[MEMBER_HEADER] ?? id) !== id) {
     response.destroy();
     throw new OperationError(`can't request a clone from ${id}: another member responds at its address`);

@@ -2,13 +2,13 @@
  * An HTTP client for other members' agents. It verifies that each response comes from the expected member of this
  * database.
  */
-import { once } from 'node:events';
-import { Agent, request, type IncomingMessage } from 'node:http';
+import { Agent } from 'node:http';
 import { Agent as SecureAgent } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { createSecureContext } from 'node:tls';
 import { abortable } from '../../base/abortable.ts';
 import { OperationError } from '../../base/errors.ts';
+import { sendRequest } from '../../base/http-request.ts';
 import type { MemberSettings } from '../cluster/member-settings.ts';
 import { groupTls } from './group-tls.ts';
 
@@ -64,19 +64,19 @@ export class MemberClient {
   ): Promise<MemberResponse> {
     const agent = certificate === undefined ? this.#plain : this.#secureAgent(certificate);
     const protocol = certificate === undefined ? 'http:' : 'https:';
-    const sent = request({
+    const response = await sendRequest({
       protocol,
       host,
       port,
       path,
       agent,
       method: sentBody === undefined ? 'GET' : 'POST',
+      body: sentBody,
       signal: signal ?? AbortSignal.timeout(timeout + LINGER),
-    });
-    const [response] = (await once(sent.end(sentBody), 'response').catch((cause: NodeJS.ErrnoException) => {
+    }).catch((cause: NodeJS.ErrnoException) => {
       if (!/CERT|SSL/.test(cause.code ?? '')) throw cause;
       throw new WrongPeer(`can't reach ${id}: its certificate differs from this server's`, { cause });
-    })) as [IncomingMessage];
+    });
     const body = await text(response);
     const name = response.headers[MEMBER_HEADER];
     if (name !== undefined && name !== id)

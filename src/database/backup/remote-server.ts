@@ -1,11 +1,10 @@
 /** A `BackupServer` behind its agent. Both sides authenticate with the members' shared certificate. */
-import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { Readable } from 'node:stream';
 import { json, text } from 'node:stream/consumers';
-import { pipeline } from 'node:stream/promises';
 import { OperationError } from '../../base/errors.ts';
+import { sendRequest } from '../../base/http-request.ts';
 import { groupTls } from '../agent/group-tls.ts';
 import { MEMBER_HEADER } from '../agent/member-client.ts';
 import type { MemberSettings } from '../cluster/member-settings.ts';
@@ -32,14 +31,10 @@ export function remoteServer(
     if (pem === undefined) throw new OperationError("the database's certificate is missing");
     if (pool?.pem !== pem) pool = { pem, agent: new Agent({ ...groupTls(pem), keepAlive: true }) };
     const path = `/backup/${method}?request=${encodeURIComponent(JSON.stringify(query))}`;
-    const sent = request({ host, port, path, method: 'POST', agent: pool.agent, signal });
-    // A failed upload destroys the request, which reports the error.
-    if (body === undefined) sent.end();
-    else pipeline(body, sent).catch(() => undefined);
-    const [response] = (await once(
-      sent.on('error', () => undefined),
-      'response',
-    )) as [IncomingMessage];
+    const response = await sendRequest(
+      { host, port, path, method: 'POST', agent: pool.agent, signal, body },
+      request,
+    );
     if ((response.headers[MEMBER_HEADER] ?? id) !== id) {
       response.destroy();
       throw new OperationError('another member responds at its address');

@@ -1,10 +1,10 @@
 /** The health probes: an HTTP request, a TCP connection or a command. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { get } from 'node:http';
 import { connect } from 'node:net';
 import { errorCode, messageOf } from '../../../base/errors.ts';
 import type { Health } from '../../../app/model.ts';
+import { sendRequest } from '../../../base/http-request.ts';
 
 /** The default probe timeout, in ms. */
 const PROBE_TIMEOUT = 2_000;
@@ -15,17 +15,14 @@ export async function probe(
   path: string,
   { timeout = PROBE_TIMEOUT, headers = {} }: Pick<Health, 'timeout' | 'headers'> = {},
 ): Promise<string | undefined> {
-  return new Promise((resolve) => {
-    const request = get({ ...address, path, headers, agent: false, timeout }, (response) => {
-      response.resume();
-      const status = response.statusCode ?? 0;
-      resolve(status >= 200 && status < 300 ? undefined : `${path} answers ${status}`);
-    });
-    request.on('timeout', () =>
-      request.destroy(new Error(`no answer within ${timeout / 1000} s (health.timeout)`)),
-    );
-    request.on('error', (error) => resolve(`${path}: ${error.message}`));
-  });
+  const timeoutMessage = `no answer within ${timeout / 1000} s (health.timeout)`;
+  return sendRequest({ ...address, path, headers, agent: false, timeout, timeoutMessage }).then(
+    (response) => {
+      const status = response.resume().statusCode ?? 0;
+      return status >= 200 && status < 300 ? undefined : `${path} answers ${status}`;
+    },
+    (error: Error) => `${path}: ${error.message}`,
+  );
 }
 
 /** Returns undefined if the port accepts a connection. */
