@@ -1,5 +1,6 @@
 /** The state of an application's backups, as the backup process reports it and `status` shows it. Pure. */
 import * as z from 'zod';
+import { parseJson } from '../base/or-undefined.ts';
 
 const time = (description: string): z.ZodExactOptional<z.ZodInt> =>
   z.int().describe(`${description}, in ms since the epoch.`).exactOptional();
@@ -71,9 +72,5 @@ export function observedBackup(text: string | undefined, process: ProcessFacts, 
 function parseReport(
   text: string | undefined,
 ): (Partial<BackupStatus> & { readonly at: number }) | undefined {
-  try {
-    return backupStatusSchema.extend({ at: z.number() }).parse(JSON.parse(text ?? ''));
-  } catch {
-    return undefined;
-  }
+  return backupStatusSchema.extend({ at: z.number() }).safeParse(parseJson(text)).data;
 }

@@ -43,12 +43,7 @@ export async function writeJson(path: string, value: unknown): Promise<void> {
 
 /** Returns a file's text, or undefined when it does not exist. */
 export async function readIfThere(path: string): Promise<string | undefined> {
-  try {
-    return await readFile(path, 'utf8');
-  } catch (error) {
-    if (isMissing(error)) return undefined;
-    throw error;
-  }
+  return readFile(path, 'utf8').catch(unlessMissing);
 }
 
 /** Removes a file if it exists. */
@@ -59,4 +54,10 @@ export async function removeFile(path: string): Promise<void> {
 /** Whether a file system error means that the file does not exist. */
 export function isMissing(error: unknown): boolean {
   return ['ENOENT', 'ENOTDIR'].includes(errorCode(error) ?? '');
+}
+
+/** For `.catch`: returns undefined if the file does not exist. */
+export function unlessMissing(error: unknown): undefined {
+  if (isMissing(error)) return undefined;
+  throw error;
 }

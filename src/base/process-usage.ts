@@ -1,5 +1,6 @@
 /** Reads the CPU, memory and disk counters of an application's processes from /proc (see proc(5)). */
 import { readdirSync, readFileSync } from 'node:fs';
+import { orUndefined } from './or-undefined.ts';
 
 /** This is USER_HZ, the unit of times in /proc. It is 100 on every Linux that Node runs on. */
 const TICKS_PER_SECOND = 100;
@@ -134,19 +135,11 @@ function threadsOf(pid: number): [string, ThreadTimes][] {
 }
 
 function tasksOf(pid: number): string[] {
-  try {
-    return readdirSync(`/proc/${pid}/task`);
-  } catch {
-    // The process has exited meanwhile.
-    return [];
-  }
+  // The process has exited meanwhile.
+  return orUndefined(() => readdirSync(`/proc/${pid}/task`)) ?? [];
 }
 
 /** Returns an empty string for a process that has exited or that we may not inspect. */
 function readIfRuns(file: string): string {
-  try {
-    return readFileSync(file, 'latin1');
-  } catch {
-    return '';
-  }
+  return orUndefined(() => readFileSync(file, 'latin1')) ?? '';
 }

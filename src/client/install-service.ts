@@ -7,6 +7,7 @@ import { loadApp } from '../app/load.ts';
 import { defined } from '../base/defined.ts';
 import { errorCode, UserError } from '../base/errors.ts';
 import { readIfThere } from '../base/files.ts';
+import { orUndefined } from '../base/or-undefined.ts';
 import { holderOf } from '../platform/machine/state/lock-holder.ts';
 import { openStateFolder } from '../platform/machine/state/open-state-folder.ts';
 import { ownUser, stateFolder } from '../platform/machine/state/state-folder.ts';
@@ -98,11 +99,7 @@ async function requireOwner({ folder, state }: LocalVersion): Promise<void> {
 
 /** A user in a container may have no name. */
 function userName(): string {
-  try {
-    return userInfo().username;
-  } catch {
-    return String(ownUser());
-  }
+  return orUndefined(() => userInfo().username) ?? String(ownUser());
 }
 
 async function writeIfAllowed(path: string, text: string): Promise<boolean> {

@@ -1,6 +1,4 @@
 /** What `holdfast run` asks of either platform. */
-import type { App, Service } from '../app/model.ts';
-import { UserError } from '../base/errors.ts';
 import type { ProgramStreams } from './database/sql-access.ts';
 
 export interface OneOffCommand {
@@ -11,11 +9,4 @@ export interface OneOffCommand {
   readonly migrator: boolean;
   /** Only a cluster calls it, because opening stdin in Node changes it for a child process that inherits it. */
   readonly streams: () => ProgramStreams;
-}
-
-/** @throws UserError when the application has no such service */
-export function requireService({ services }: App, name: string): Service {
-  const service = services.find((candidate) => candidate.name === name);
-  if (service !== undefined) return service;
-  throw new UserError(`there is no service "${name}"; there are ${services.map((s) => s.name).join(', ')}`);
 }

@@ -6,6 +6,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { readIfThere, writeJson } from '../base/files.ts';
+import { parseJson } from '../base/or-undefined.ts';
 import { serverPaths } from './server/server-config.ts';
 
 export const stampSchema = z.object({
@@ -51,11 +52,7 @@ export async function readStampFile(path: string): Promise<DataStamp | undefined
 
 /** Like `readStampFile`, but takes the file's text. */
 export function parseStamp(text: string | undefined): DataStamp | undefined {
-  try {
-    return text === undefined ? undefined : stampSchema.parse(JSON.parse(text));
-  } catch {
-    return undefined;
-  }
+  return stampSchema.safeParse(parseJson(text)).data;
 }
 
 /** Returns why the data does not match the record, or undefined if it does. Without a record any data matches. Pure. */

@@ -3,6 +3,8 @@
  * KubeUnreachable there was no usable response, so the outcome is unknown.
  */
 import { OperationError } from '../base/errors.ts';
+import { parseJson } from '../base/or-undefined.ts';
+import { isMap } from '../base/raw-value.ts';
 import type { ResourceType } from './kube-object.ts';
 
 /** The fields of a `Status` object (meta/v1) that are used. */
@@ -116,11 +118,6 @@ function readStatus(body: Buffer, code: number): KubeStatus {
 
 /** Parses a JSON object, or returns undefined for anything else. */
 export function parseObject(text: string): Readonly<Record<string, unknown>> | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);
-    return isObject ? (value as Record<string, unknown>) : undefined;
-  } catch {
-    return undefined; // The caller reports what it expected instead.
-  }
+  const value = parseJson(text);
+  return isMap(value) ? value : undefined;
 }

@@ -2,6 +2,7 @@
  * The report that a migration Job leaves for the controller: file counts and the names of contract files, as one JSON
  * object in the container's termination message. Pure.
  */
+import { parseJson } from '../base/or-undefined.ts';
 import { valueAt } from '../base/raw-value.ts';
 import type { MigrationReport } from './run/run.ts';
 
@@ -24,7 +25,7 @@ export function reportText({ later, applied, before }: MigrationReport): string 
 
 /** Returns undefined for anything that is not a report, such as another program's last output. */
 export function readReport(message: string | undefined): JobReport | undefined {
-  const report = parsed(message);
+  const report = parseJson(message);
   const [later, applied, pending] = ['later', 'applied', 'pending'].map((key) => valueAt(report, key));
   if (!isNames(later)) return undefined;
   return typeof applied === 'number' && typeof pending === 'number' ? { later, applied, pending } : { later };
@@ -32,17 +33,8 @@ export function readReport(message: string | undefined): JobReport | undefined {
 
 /** Parses a JSON list of file names. Returns undefined for anything else. */
 export function readNames(json: string | undefined): readonly string[] | undefined {
-  const names = parsed(json);
+  const names = parseJson(json);
   return isNames(names) ? names : undefined;
-}
-
-function parsed(json: string | undefined): unknown {
-  if (json === undefined) return undefined;
-  try {
-    return JSON.parse(json);
-  } catch {
-    return undefined;
-  }
 }
 
 function isNames(value: unknown): value is string[] {

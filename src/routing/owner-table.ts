@@ -144,6 +144,6 @@ function bytesOf(slots: string): Buffer {
   return bytes;
 }
 
-function damaged(what: string, cause?: unknown): OperationError {
+export function damaged(what: string, cause?: unknown): OperationError {
   return new OperationError(`The stored owner table is damaged: ${what}`, { cause });
 }

@@ -5,6 +5,7 @@
  */
 import * as z from 'zod';
 import { defined } from '../base/defined.ts';
+import { orUndefined } from '../base/or-undefined.ts';
 import { ownerOfSlot, type OwnerTable } from './owner-table.ts';
 import {
   flowsOf,
@@ -175,11 +176,7 @@ export function parseHistory(value: unknown): TableChange[] {
 
 /** Like `parseHistory`, for JSON text. */
 export function parseHistoryText(text: string | undefined): TableChange[] {
-  try {
-    return parseHistory(JSON.parse(text ?? '[]'));
-  } catch {
-    return [];
-  }
+  return orUndefined(() => parseHistory(JSON.parse(text ?? '[]'))) ?? [];
 }
 
 function bounded(history: readonly TableChange[]): TableChange[] {

@@ -4,6 +4,7 @@
  */
 import { Cron } from 'croner';
 import * as z from 'zod';
+import { orUndefined } from '../../base/or-undefined.ts';
 import {
   CPU_PATTERN,
   DURATION_PATTERN,
@@ -204,11 +205,7 @@ export function cronScheduleOrNever(error: string): z.ZodString {
 }
 
 function isSchedule(pattern: string): boolean {
-  try {
-    return new Cron(pattern, { utcOffset: 0 }).nextRun() !== null;
-  } catch {
-    return false;
-  }
+  return orUndefined(() => new Cron(pattern, { utcOffset: 0 }).nextRun() !== null) ?? false;
 }
 
 export const namespaceName = text('a namespace: lower-case letters, digits and -', {

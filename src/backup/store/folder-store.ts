@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { link, mkdir, open, readdir, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { errorCode, OperationError } from '../../base/errors.ts';
-import { isMissing, syncFolder } from '../../base/files.ts';
+import { isMissing, syncFolder, unlessMissing } from '../../base/files.ts';
 import type { ObjectStore } from './object-store.ts';
 
 const UNFINISHED = 'unfinished';
@@ -91,9 +91,4 @@ export function disappeared(folder: string): OperationError {
   return new OperationError(
     `${folder} has disappeared. Bring it back, or begin a new archive there: holdfast backup now --take-over`,
   );
-}
-
-function unlessMissing(error: unknown): undefined {
-  if (isMissing(error)) return undefined;
-  throw error;
 }

@@ -32,6 +32,13 @@ export function withLabels(samples: readonly Sample[], labels: Labels): Sample[]
   return samples.map((sample) => ({ ...sample, labels: { ...labels, ...sample.labels } }));
 }
 
+/** Returns each label as `name="value"`, escaped for the text format. */
+export function labelPairs(labels: Labels): string[] {
+  return Object.entries(labels).map(
+    ([name, value]) => `${name}="${value.replaceAll(/[\\"]/g, '\\$&').replaceAll('\n', '\\n')}"`,
+  );
+}
+
 export async function exposition(samples: readonly Sample[]): Promise<string> {
   if (samples.length === 0) return '';
   // A bundle gives a CommonJS package only a default export.

@@ -1,6 +1,6 @@
 /** Combines the metrics of several components into one exposition. */
 import { messageOf } from '../errors.ts';
-import { defineMetrics, exposition, type Labels } from './exposition.ts';
+import { defineMetrics, exposition, type Labels, labelPairs } from './exposition.ts';
 
 export interface MetricsReport {
   /** The Prometheus text format. */
@@ -48,7 +48,7 @@ interface Family {
 export function mergeExpositions(parts: readonly { text: string; labels: Labels }[]): string {
   const families = new Map<string, Family>();
   for (const { text, labels } of parts) {
-    const added = Object.entries(labels).map(([name, value]) => `${name}="${escaped(value)}"`);
+    const added = labelPairs(labels);
     let family: Family | undefined;
     for (const line of text.split('\n')) {
       const [, kind = '', name] = /^# (HELP|TYPE) (\S+)/.exec(line) ?? [];
@@ -68,8 +68,4 @@ function labelled(line: string, added: readonly string[]): string {
   const end = line.search(/[{ ]/);
   const rest = line[end] === '{' ? line.slice(end + 1) : `}${line.slice(end)}`;
   return `${line.slice(0, end)}{${added.join(',')}${rest.startsWith('}') ? '' : ','}${rest}`;
-}
-
-function escaped(text: string): string {
-  return text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('"', '\\"');
 }

@@ -1,5 +1,6 @@
 /** `holdfast migrate repair` records a person's decision on whether an interrupted statement took effect. */
 import { UserError } from '../../base/errors.ts';
+import { canonical } from '../../migration/files/file-names.ts';
 import { ownName } from '../../migration/locks/lease.ts';
 import { describeProgress } from '../../migration/progress.ts';
 import { repairMigration } from '../../migration/repair.ts';
@@ -47,10 +48,4 @@ function parseStatementRef(text: string): { version: string; statement: number }
   if (version === undefined)
     throw new UserError(`"${text}" is not a statement: write V2:3 for the third of version 2`);
   return { version: canonical(version), statement: Number(statement) };
-}
-
-/** Normalises a version to the form that the journal stores. */
-function canonical(version: string): string {
-  const parts = version.split(/[._]/).map((part) => String(BigInt(part)));
-  return parts.join('.').replace(/(?:\.0)+$/, '');
 }

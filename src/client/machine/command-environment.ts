@@ -7,9 +7,9 @@ import { runningEndpoints } from '../../platform/machine/instances/running-endpo
 import { workingFolder } from '../../platform/machine/instances/working-folder.ts';
 import { serviceEnvironment, withTemplates } from '../../platform/machine/instances/service-environment.ts';
 import { stateFolder } from '../../platform/machine/state/state-folder.ts';
+import { requireService } from '../../scaling/override-checks.ts';
 import type { Target } from '../app-client.ts';
 import { localDatabase } from '../local-database.ts';
-import { requireService } from '../one-off-command.ts';
 import { warnOfOtherController } from './running-version.ts';
 
 /**

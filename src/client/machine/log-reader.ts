@@ -3,7 +3,7 @@ import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { jobId } from '../../app/jobs/job-id.ts';
 import { UserError } from '../../base/errors.ts';
-import { isMissing } from '../../base/files.ts';
+import { unlessMissing } from '../../base/files.ts';
 import { sleep } from '../../base/sleep.ts';
 import { sizeOf } from '../../platform/machine/processes/log-file.ts';
 import type { LogLine, LogQuery } from '../app-client.ts';
@@ -15,10 +15,7 @@ const MOST_AT_ONCE = 1_048_576;
 
 /** Returns the ids that have a log file, such as instances, `database`, `router` and `controller`. */
 export async function logIds(folder: string): Promise<string[]> {
-  const names = await readdir(folder).catch((error: unknown) => {
-    if (isMissing(error)) return [];
-    throw error;
-  });
+  const names = (await readdir(folder).catch(unlessMissing)) ?? [];
   return names
     .filter((name) => name.endsWith('.log'))
     .map((name) => name.slice(0, -'.log'.length))

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { locateApp } from '../../app/locate.ts';
-import { isMissing, syncFolder } from '../../base/files.ts';
+import { syncFolder, unlessMissing } from '../../base/files.ts';
 import { checkStateFolder } from '../../platform/machine/state/open-state-folder.ts';
 import { stateFolder, type StateFolder } from '../../platform/machine/state/state-folder.ts';
 import type { Target } from '../app-client.ts';
@@ -18,8 +18,8 @@ export async function machineSecrets({ app, cwd }: Target): Promise<SecretStore>
 export function secretsIn(state: StateFolder): SecretStore {
   return {
     whenApplied: 'A running application gets it with the next `holdfast up`.',
-    names: async () => (await namesIn(state.secrets)) ?? [],
-    keys: (secret) => namesIn(join(state.secrets, secret)),
+    names: async () => (await readdir(state.secrets).catch(unlessMissing)) ?? [],
+    keys: (secret) => readdir(join(state.secrets, secret)).catch(unlessMissing),
     set: async (secret, key, value) => {
       const folder = join(state.secrets, secret);
       await mkdir(folder, { recursive: true, mode: 0o700 });
@@ -33,13 +33,4 @@ export function secretsIn(state: StateFolder): SecretStore {
     },
     remove: (secret, key = '') => rm(join(state.secrets, secret, key), { recursive: true }),
   };
-}
-
-async function namesIn(folder: string): Promise<string[] | undefined> {
-  try {
-    return await readdir(folder);
-  } catch (error) {
-    if (isMissing(error)) return undefined;
-    throw error;
-  }
 }

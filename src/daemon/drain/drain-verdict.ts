@@ -1,4 +1,5 @@
 /** Decides from the routers' responses whether an instance is drained. Pure. */
+import { parseJson } from '../../base/or-undefined.ts';
 
 /** One router's view of the instance. */
 export interface RouterDrainState {
@@ -46,7 +47,7 @@ export function unanswered(answers: ReadonlyMap<string, unknown>): string[] {
 
 /** Parses the number of slots that an instance owns or backs up from its JSON response. */
 export function readSlots(text: string): number | undefined {
-  const state = json(text);
+  const state = parseJson(text);
   if (typeof state !== 'object' || state === null) return undefined;
   const { owned, second } = state as { owned?: unknown; second?: unknown };
   return typeof owned === 'number' && typeof second === 'number' ? owned + second : undefined;
@@ -54,18 +55,9 @@ export function readSlots(text: string): number | undefined {
 
 /** Parses a router's JSON response. */
 export function readDrainState(text: string): RouterDrainState | undefined {
-  const answer = json(text);
+  const answer = parseJson(text);
   if (typeof answer !== 'object' || answer === null) return undefined;
   if (!('closed' in answer) || typeof answer.closed !== 'boolean') return undefined;
   if (!('users' in answer) || typeof answer.users !== 'number') return undefined;
   return { closed: answer.closed, users: answer.users };
-}
-
-/** Invalid JSON counts as no response. */
-function json(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

@@ -8,6 +8,7 @@ import { messageOf } from '../../base/errors.ts';
 import type { Log } from '../../base/log.ts';
 import { RESOURCE_TYPES, type KubeObject, type ResourceType } from '../../kube/kube-object.ts';
 import { APP_LABEL, namesOf } from '../../platform/kubernetes/objects/names.ts';
+import type { ConfigMap } from '../../platform/kubernetes/observe/kinds.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import {
   decodeStructure,
@@ -39,10 +40,6 @@ export interface WatchSelector {
 
 /** Watches objects in the application's namespace until the signal is aborted. */
 export type WatchObjects = <T extends KubeObject>(choice: WatchSelector, signal: AbortSignal) => Watched<T>;
-
-interface ConfigMap extends KubeObject {
-  readonly data?: Readonly<Record<string, string>>;
-}
 
 interface OwnersWatch {
   readonly watched: Watched<ConfigMap>;

@@ -5,6 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import type { SeveralServers } from '../../app/several-servers.ts';
+import { orUndefined } from '../../base/or-undefined.ts';
 import { memberSchema } from './member-settings.ts';
 import { comparisonRecordSchema, verifyRequestSchema } from '../verify/comparison-record.ts';
 
@@ -101,11 +102,7 @@ export type LeaseChange = Partial<DatabaseLease>;
 
 /** A corrupt lease proves nothing, so it counts as a lost one. */
 export function parseLease(text: string): DatabaseLease {
-  try {
-    return leaseSchema.parse(JSON.parse(text));
-  } catch {
-    return NO_LEASE;
-  }
+  return orUndefined(() => leaseSchema.parse(JSON.parse(text))) ?? NO_LEASE;
 }
 
 /** The blank lease, before any was written. */

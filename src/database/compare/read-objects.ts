@@ -18,7 +18,6 @@ export interface Queryable {
   rows(sql: string): Promise<readonly ServerRow[]>;
 }
 
-const SYSTEM_SCHEMAS = new Set(['information_schema', 'mysql', 'performance_schema', 'sys']);
 const KINDS: Readonly<Record<string, ListedTable['kind']>> = {
   'BASE TABLE': 'table',
   'SYSTEM VERSIONED': 'versioned',
@@ -32,15 +31,6 @@ const OBJECT_QUERIES = [
   ...ROUTINE_QUERIES,
   eventQuery("CONCAT_WS(' ', EXECUTE_AT, STARTS, ENDS) AS TIMES"),
 ];
-
-/** Returns all schemas but MariaDB's own. */
-export async function listSchemas(session: Queryable): Promise<string[]> {
-  const rows = await session.rows('SELECT SCHEMA_NAME AS name FROM information_schema.SCHEMATA');
-  return rows
-    .map(({ name }) => String(name))
-    .filter((name) => !SYSTEM_SCHEMAS.has(name))
-    .toSorted();
-}
 
 /** Returns the tables and sequences, sorted by name. */
 export async function listTables(session: Queryable, schema: string): Promise<ListedTable[]> {

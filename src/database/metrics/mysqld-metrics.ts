@@ -2,6 +2,8 @@
  * Formats a server's status as Prometheus metrics. The names match mysqld_exporter, so existing dashboards and alerts
  * work. Pure.
  */
+import { labelPairs, type Labels } from '../../base/metrics/exposition.ts';
+
 export type SnapshotRow = Readonly<Record<string, string | number | null>>;
 
 export interface ServerSnapshot {
@@ -11,8 +13,6 @@ export interface ServerSnapshot {
   /** The rows of SHOW ALL SLAVES STATUS, one per upstream. */
   readonly replicas: readonly SnapshotRow[];
 }
-
-type Labels = Readonly<Record<string, string>>;
 
 interface Sample {
   readonly name: string;
@@ -128,10 +128,6 @@ function safe(name: string): string {
 }
 
 function line({ name, labels = {}, value }: Sample): string {
-  const all = Object.entries(labels).map(([label, text]) => `${label}="${escaped(text)}"`);
+  const all = labelPairs(labels);
   return `${name}${all.length === 0 ? '' : `{${all.join(',')}}`} ${value}\n`;
-}
-
-function escaped(text: string): string {
-  return text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('"', '\\"');
 }

@@ -7,6 +7,7 @@ import { execFile } from 'node:child_process';
 import * as z from 'zod';
 import { defined } from '../../base/defined.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
+import { parseJson } from '../../base/or-undefined.ts';
 import type { Credentials, Environment } from './connection.ts';
 import type { ExecCluster } from './exec-cluster.ts';
 import { cachedFor } from './cached-for.ts';
@@ -85,6 +86,7 @@ function readAnswer(
   { command, apiVersion }: ExecEntry,
   text: string,
 ): { credentials: Credentials; until: number } {
+  // A parser's error is not reported, because the output contains secrets.
   const result = ExecCredential.safeParse(parseJson(text));
   if (!result.success || result.data.apiVersion !== apiVersion) {
     throw new OperationError(
@@ -99,12 +101,4 @@ function readAnswer(
   } = result.data.status;
   const until = expirationTimestamp === undefined ? Infinity : Date.parse(expirationTimestamp);
   return { credentials: defined({ token, certificate, key }), until: Number.isNaN(until) ? 0 : until };
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined; // The caller reports the error without the output, which contains secrets.
-  }
 }

@@ -2,6 +2,7 @@
  * Reads the exit code of a command in a container from its WebSocket frames (RFC 6455, 5.2). In `v4.channel.k8s.io` the
  * first byte of a message is its channel, and one channel carries a final Status. Pure.
  */
+import { parseJson } from '../../base/or-undefined.ts';
 import { valueAt } from '../../base/raw-value.ts';
 import { frameOf, OPCODES } from './websocket-frames.ts';
 
@@ -15,7 +16,7 @@ export function exitCodeIn(bytes: Buffer): number | undefined {
 
 /** Like `exitCodeIn`, for the text of the Status. */
 export function exitCodeOf(text: string): number | undefined {
-  const status = parsed(text);
+  const status = parseJson(text);
   if (valueAt(status, 'status') === 'Success') return 0;
   const causes = valueAt(status, 'details', 'causes');
   const cause: unknown = Array.isArray(causes)
@@ -30,12 +31,4 @@ function messagesIn(bytes: Buffer): Buffer[] {
     if (frame.opcode === OPCODES.binary) messages.push([frame.payload]);
     else if (frame.opcode === OPCODES.continuation) messages.at(-1)?.push(frame.payload);
   return messages.map((parts) => Buffer.concat(parts));
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

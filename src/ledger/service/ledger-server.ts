@@ -8,6 +8,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/errors.ts';
 import { METRICS_CONTENT_TYPE } from '../../base/metrics/exposition.ts';
+import { parseJson } from '../../base/or-undefined.ts';
 import { MAX_REQUEST_BYTES } from '../limits.ts';
 import { HttpError, type LedgerResponse } from './response.ts';
 import { followLog, type FollowRequest } from './follow-log.ts';
@@ -125,11 +126,9 @@ async function jsonOf(request: IncomingMessage): Promise<unknown> {
   // Decoding would replace other bytes with U+FFFD, and two different payloads would get the same receipt.
   if (!isUtf8(body))
     throw new HttpError(400, 'the body is not UTF-8; convert it, or send such bytes in base64');
-  try {
-    return JSON.parse(body.toString('utf8'));
-  } catch {
-    throw new HttpError(400, 'the body must be JSON');
-  }
+  const value = parseJson(body.toString('utf8'));
+  if (value === undefined) throw new HttpError(400, 'the body must be JSON');
+  return value;
 }
 
 function decoded(part: string): string {

@@ -1,6 +1,7 @@
 /** The settings of a ledger process, from its environment. */
 import { readFileSync } from 'node:fs';
 import { UserError } from '../../base/errors.ts';
+import { inUrl } from '../../base/host-and-port.ts';
 
 export interface LedgerSettings {
   readonly databaseUrl: string;
@@ -34,11 +35,6 @@ export function ledgerSettings(env: Readonly<Record<string, string | undefined>>
     token: secretIn(required('HOLDFAST_LEDGER_TOKEN_FILE')),
     seed: secretIn(required('HOLDFAST_LEDGER_KEY_FILE')),
   };
-}
-
-/** URLs need brackets around an IPv6 address. */
-function inUrl(host: string): string {
-  return host.includes(':') ? `[${host}]` : host;
 }
 
 function secretIn(file: string): string {

@@ -1,5 +1,6 @@
 /** Extracts a value that a user keeps from a response, such as a token. Pure. */
 import { Parser } from 'htmlparser2';
+import { parseJson, orUndefined } from '../../base/or-undefined.ts';
 import { headerOf, type HttpResponse } from './response-reader.ts';
 import type { KeepSource } from '../scenario/scenario.ts';
 
@@ -24,11 +25,7 @@ export function keptValue(
 /** Decodes a cookie as a page's script would. Laravel percent-encodes its token, and Python quotes values. */
 export function cookieText(value: string | undefined): string | undefined {
   const bare = value?.replace(/^"(.*)"$/, '$1');
-  try {
-    return bare && decodeURIComponent(bare);
-  } catch {
-    return bare;
-  }
+  return bare && (orUndefined(() => decodeURIComponent(bare)) ?? bare);
 }
 
 /** Describes the source for an error message. */
@@ -39,13 +36,9 @@ export function sourceName(source: KeepSource): string {
 }
 
 function inBody(body: string, keys: readonly string[]): string | undefined {
-  let data: unknown;
-  try {
-    data = JSON.parse(body);
-  } catch {
-    return inHtml(body, keys.join('.'), ['field', 'meta']);
-  }
-  const value = keys.reduce((at, key) => (at as Record<string, unknown> | undefined)?.[key], data);
+  const data = parseJson(body);
+  if (data === undefined) return inHtml(body, keys.join('.'), ['field', 'meta']);
+  const value = keys.reduce<unknown>((at, key) => (at as Record<string, unknown> | undefined)?.[key], data);
   // JSON may contain a lone surrogate, which cannot be encoded in a URL.
   return typeof value === 'string' || typeof value === 'number' ? String(value).toWellFormed() : undefined;
 }

@@ -2,6 +2,7 @@
  * The CSRF tokens of a recorded visit. A recorded token belongs to the recorded session, so each virtual user has to take
  * their own from where the browser took it. Pure.
  */
+import { parseJson } from '../../base/or-undefined.ts';
 import { parseCookie } from '../generator/cookie.ts';
 import { cookieText, namedValues } from '../generator/kept-value.ts';
 import {
@@ -170,7 +171,7 @@ function sourceIn(entry: ArchiveEntry, value: string): KeepSource | undefined {
   const header = entry.response.headers.find((one) => one.value === value && /^[\w-]+$/.test(one.name));
   if (header !== undefined) return { from: 'header', name: header.name };
   const body = bodyText(entry);
-  if (!isHtml(entry)) return body.includes(value) ? keysTo(value, parsed(body)) : undefined;
+  if (!isHtml(entry)) return body.includes(value) ? keysTo(value, parseJson(body)) : undefined;
   const values = namedValues(body);
   const found = values.find((one) => one.value === value);
   if (found === undefined) return undefined;
@@ -188,12 +189,4 @@ function keysTo(value: string, data: unknown): string[] | undefined {
     if (rest !== undefined) return [key, ...rest];
   }
   return undefined;
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

@@ -1,4 +1,5 @@
 /** Parses one line of an access log, in any of the supported formats. Pure. */
+import { parseJson } from '../../base/or-undefined.ts';
 import { valueAt } from '../../base/raw-value.ts';
 
 export interface LoggedRequest {
@@ -78,9 +79,5 @@ function durationOf(data: unknown): number {
 
 function objectIn(line: string): unknown {
   if (!line.trimEnd().endsWith('}')) return undefined;
-  try {
-    return JSON.parse(line.slice(line.indexOf('{')));
-  } catch {
-    return undefined;
-  }
+  return parseJson(line.slice(line.indexOf('{')));
 }

@@ -3,6 +3,7 @@
  * last key is valid only for the same statement over the same key column. Pure.
  */
 
+import { parseJson } from '../../base/or-undefined.ts';
 import type { Backfill, Statement } from '../files/migration-set.ts';
 
 export interface ChunkProgress {
@@ -31,12 +32,8 @@ export interface BackfillStatus {
 
 /** Parses the journal's JSON. Returns undefined if it is invalid. */
 export function parseProgress(json: string): ChunkProgress | undefined {
-  try {
-    return JSON.parse(json) as ChunkProgress;
-  } catch {
-    // The value was truncated or edited by hand, so it is ignored.
-    return undefined;
-  }
+  // A value that was truncated or edited by hand is ignored.
+  return parseJson(json) as ChunkProgress | undefined;
 }
 
 /** Returns whether the stored progress belongs to this exact statement. */

@@ -10,6 +10,7 @@
 
 import * as z from 'zod';
 import { UserError } from '../../base/errors.ts';
+import { parseJson } from '../../base/or-undefined.ts';
 
 /** The recording's file name in the migrations folder. */
 export const recordingName = 'recording.jsonl';
@@ -57,7 +58,6 @@ const recordedRows = z
   });
 
 export type Parameter = z.infer<typeof parameter>;
-export type ParameterType = Parameter['type'];
 export type RecordedStatement = z.infer<typeof recordedStatement>;
 export type RecordedRows = z.infer<typeof recordedRows>;
 
@@ -88,12 +88,8 @@ export function parseRecording(file: string, text: string): StatementRecording {
 
 /** Returns the line's content, or an error message. */
 function parseLine(line: string): RecordedStatement | RecordedRows | string {
-  let value: unknown;
-  try {
-    value = JSON.parse(line);
-  } catch {
-    return 'is not JSON';
-  }
+  const value = parseJson(line);
+  if (value === undefined) return 'is not JSON';
   const isRows = typeof value === 'object' && value !== null && 'rows' in value;
   const result = isRows ? recordedRows.safeParse(value) : recordedStatement.safeParse(value);
   return result.success ? result.data : z.prettifyError(result.error).replaceAll('\n', ' ');

@@ -4,6 +4,7 @@
  * schema are kept. Pure.
  */
 
+import { parseJson } from '../../base/or-undefined.ts';
 import { literal } from '../lint/replay/execute-text.ts';
 import type { Parameter } from '../lint/recording.ts';
 
@@ -80,13 +81,9 @@ function documentLike(text: string): Synthetic | undefined {
   if (uuid.test(text)) return of('varchar', '00000000-0000-4000-8000-000000000001');
   if (jsonPath.test(text)) return of('varchar', '$.x');
   if (!/^\s*[{[]/.test(text)) return undefined;
-  try {
-    const parsed: unknown = JSON.parse(text);
-    return of('json', Array.isArray(parsed) ? '[]' : '{}');
-  } catch {
-    // The text only starts like JSON.
-    return undefined;
-  }
+  const parsed = parseJson(text);
+  // The text may only start like JSON.
+  return parsed === undefined ? undefined : of('json', Array.isArray(parsed) ? '[]' : '{}');
 }
 
 /** Returns an ENUM member or a list of SET members in the schema's spelling. */

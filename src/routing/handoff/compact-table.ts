@@ -5,9 +5,8 @@
  */
 import { deflateSync, inflateSync } from 'node:zlib';
 import { noteStreamed } from '../../base/buffer-garbage.ts';
-import { OperationError } from '../../base/errors.ts';
 import type { Member } from '../../protocol/handoff-table.ts';
-import { decodeTable, encodeTable, NOBODY, type EncodedTable } from '../owner-table.ts';
+import { decodeTable, encodeTable, NOBODY, type EncodedTable, damaged } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
 import type { ReplicatedTable } from './replicated-table.ts';
 
@@ -152,8 +151,4 @@ function inflated(planes: string): Buffer {
     throw damaged('its backup owners cannot be decompressed', cause);
   }
   throw damaged('its backup owners are incomplete');
-}
-
-function damaged(what: string, cause?: unknown): OperationError {
-  return new OperationError(`The stored owner table is damaged: ${what}`, { cause });
 }

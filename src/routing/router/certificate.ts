@@ -4,6 +4,7 @@
  */
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
 import { UserError } from '../../base/errors.ts';
+import { orUndefined } from '../../base/or-undefined.ts';
 
 /** The keys of a kubernetes.io/tls Secret, which are also the file names on a machine. */
 export const CERTIFICATE_KEY = 'tls.crt';
@@ -32,6 +33,7 @@ const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[\s\S]+?-----END \1-----/g;
 export function readCertificate(chain: string, key: string, source: string): Certificate {
   const blocks = blocksOf(chain).filter((block) => block.includes('CERTIFICATE'));
   const [leaf = ''] = blocks;
+  // OpenSSL's errors are dropped, because they may quote part of the input.
   const certificate = orUndefined(() => new X509Certificate(leaf));
   if (certificate === undefined)
     throw new UserError(`${source}: ${CERTIFICATE_KEY} is not a certificate in PEM`);
@@ -72,13 +74,4 @@ function fits(certificate: X509Certificate, key: KeyObject): boolean {
 /** Extracts the PEM blocks and removes empty lines, which would end an HAProxy command. */
 function blocksOf(text: string): string[] {
   return [...text.matchAll(BLOCK)].map(([block]) => block.replaceAll(/\s*\n\s*/g, '\n'));
-}
-
-/** OpenSSL's error is dropped, because it may quote part of the input. */
-function orUndefined<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch {
-    return undefined;
-  }
 }

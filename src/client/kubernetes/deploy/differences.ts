@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { formatPath } from '../../../app/file-error.ts';
 import { isMap } from '../../../base/raw-value.ts';
+import { nameOf } from '../../../platform/kubernetes/observe/difference.ts';
 
 export interface Difference {
   readonly path: string;
@@ -70,10 +71,6 @@ function ofLists(
 
 function byName(list: readonly unknown[]): Record<string, unknown> {
   return Object.fromEntries(list.map((item, index) => [nameOf(item) ?? String(index), item]));
-}
-
-function nameOf(item: unknown): string | undefined {
-  return isMap(item) && typeof item['name'] === 'string' ? item['name'] : undefined;
 }
 
 function shortened(value: unknown): string {

@@ -3,6 +3,7 @@ import type { PodTemplateSpec } from 'kubernetes-types/core/v1.js';
 import { defined } from '../../../base/defined.ts';
 import type { App, Service } from '../../../app/model.ts';
 import { shortDigest } from '../../../base/digest.ts';
+import { parseJson } from '../../../base/or-undefined.ts';
 import type { DatabaseLease } from '../../../database/cluster/lease.ts';
 import type { OwnerReference } from '../../../kube/kube-object.ts';
 import { jobObjects } from '../jobs/cron-jobs.ts';
@@ -144,13 +145,9 @@ function deployedPodTemplate(
 
 /** Returns undefined for a corrupt annotation. */
 function parsePodTemplate(text: string | undefined): PodTemplateSpec | undefined {
-  try {
-    const value: unknown = JSON.parse(text ?? '');
-    return typeof value === 'object' && value !== null ? value : undefined;
-  } catch {
-    // The pod template is then rendered again, as after a change.
-    return undefined;
-  }
+  const value = parseJson(text);
+  // A damaged pod template is rendered again, as after a change.
+  return typeof value === 'object' && value !== null ? value : undefined;
 }
 
 /** Returns a digest of each secret value, so that rotating a password replaces the instances. */

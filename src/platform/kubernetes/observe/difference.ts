@@ -2,6 +2,7 @@
  * Finds where a live object differs from the desired one. Only desired fields are compared, because the API server adds
  * defaults and other managers may own other fields. Pure.
  */
+import { isMap } from '../../../base/raw-value.ts';
 import type { FieldTree } from '../../../kube/managed-fields.ts';
 import { quantity } from '../../../kube/quantity.ts';
 
@@ -111,12 +112,8 @@ function isSameAmount(wanted: unknown, live: unknown, path: readonly string[]): 
   return path.includes('resources') && quantity(wanted) !== undefined && quantity(wanted) === quantity(live);
 }
 
-function nameOf(item: unknown): string | undefined {
+export function nameOf(item: unknown): string | undefined {
   return isMap(item) && typeof item['name'] === 'string' ? item['name'] : undefined;
-}
-
-function isMap(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function isEmpty(map: object): boolean {

@@ -2,6 +2,7 @@
 import { defined } from '../../../base/defined.ts';
 import type { App } from '../../../app/model.ts';
 import type { InstanceObservation, InstanceState } from '../../observation.ts';
+import { serviceContainer } from '../handoff/member-liveness.ts';
 import { ANNOTATIONS, SERVICE_LABEL } from '../objects/names.ts';
 import {
   conditionOf,
@@ -52,7 +53,7 @@ function observePod(
   ordinal: number,
   { silent, users, probed }: InstancesInput,
 ): InstanceObservation {
-  const main = mainContainer(pod);
+  const main = serviceContainer(pod);
   const state = stateOf(pod, main, silent);
   return {
     ...identityOf(pod, main),
@@ -94,11 +95,6 @@ function awaitsNodeOrImage(pod: Pod, main: ContainerStatus | undefined): boolean
   if (!isConditionTrue(pod, 'PodScheduled')) return true;
   const next = isConditionTrue(pod, 'Initialized') ? [main] : (pod.status?.initContainerStatuses ?? []);
   return next.every((container) => container?.restartCount === 0 && container.state?.waiting !== undefined);
-}
-
-function mainContainer({ metadata, status }: Pod): ContainerStatus | undefined {
-  const service = metadata.labels?.[SERVICE_LABEL];
-  return status?.containerStatuses?.find((container) => container.name === service);
 }
 
 /** A restarted container has lost its memory, so the restart count is part of the run id. */

@@ -2,6 +2,7 @@
 import { defined } from '../../../base/defined.ts';
 import type { App } from '../../../app/model.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
+import { orUndefined } from '../../../base/or-undefined.ts';
 import { membersUpdate } from '../../../database/cluster/added-members.ts';
 import { topologyOf, type DatabaseLease, type LeaseChange } from '../../../database/cluster/lease.ts';
 import { checkResize, type ResizeDecision } from '../../../database/cluster/resize-check.ts';
@@ -20,12 +21,8 @@ import { isConditionTrue, type ConfigMap, type Pod, type StatefulSet } from './k
  */
 export function leaseOf(view: ClusterView, { namespace, name }: AppRef): DatabaseLease | undefined {
   const map = view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(name).database });
-  try {
-    return map && leaseIn(map);
-  } catch {
-    // The members report a corrupt lease themselves.
-    return undefined;
-  }
+  // The members report a corrupt lease themselves.
+  return map && orUndefined(() => leaseIn(map));
 }
 
 /**

@@ -4,6 +4,8 @@
  * release, and the controller adopts it once.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { parseJson } from '../../../base/or-undefined.ts';
+import { valueAt } from '../../../base/raw-value.ts';
 import type { KubeClient } from '../../../kube/kube-client.ts';
 import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import { digest } from '../objects/manifest.ts';
@@ -26,12 +28,8 @@ export function unadoptedRelease({
 }
 
 function specIn(text: string): object | undefined {
-  try {
-    const { spec } = JSON.parse(text) as { spec?: unknown };
-    return typeof spec === 'object' && spec !== null ? spec : undefined;
-  } catch {
-    return undefined;
-  }
+  const spec = valueAt(parseJson(text), 'spec');
+  return typeof spec === 'object' && spec !== null ? spec : undefined;
 }
 
 /**

@@ -4,6 +4,7 @@
  * resort the oldest releases are dropped. Pure.
  */
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
+import { parseJson } from '../../../base/or-undefined.ts';
 
 /** The capacity of a ConfigMap in bytes, with room left for the keys. */
 const MAX_DATA_BYTES = 1_000_000;
@@ -48,12 +49,8 @@ export function stateEntryText(entry: string): string {
 /** Returns the value of an entry, or undefined if it is absent or corrupt. */
 export function stateEntryValue(entry: string | undefined): unknown {
   if (entry === undefined) return undefined;
-  try {
-    return JSON.parse(stateEntryText(entry));
-  } catch {
-    // Losing this state is tolerable, because the desired spec is in the App.
-    return undefined;
-  }
+  // Losing this state is tolerable, because the desired spec is in the App.
+  return parseJson(stateEntryText(entry));
 }
 
 function fits(data: Readonly<Record<string, string>>): boolean {

@@ -3,6 +3,7 @@
  * create pods, so it requests a volume agent from the controller. Pure.
  */
 import * as z from 'zod';
+import { parseJson } from '../../../base/or-undefined.ts';
 
 /** Each request has its own key, so that several processes can patch the ConfigMap. */
 export const REQUEST_PREFIX = 'request.';
@@ -53,19 +54,11 @@ export function requestsIn(
   return Object.entries(data ?? {})
     .filter(([key]) => key.startsWith(REQUEST_PREFIX))
     .map(([key, text]) => {
-      const request = requestSchema.safeParse(parsed(text)).data;
+      const request = requestSchema.safeParse(parseJson(text)).data;
       return [key, request !== undefined && request.expires > now ? request : undefined];
     });
 }
 
 export function responsesIn(data: Readonly<Record<string, string>> | undefined): VolumeResponses | undefined {
-  return parsed(data?.[RESPONSES_KEY] ?? '') as VolumeResponses | undefined;
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
+  return parseJson(data?.[RESPONSES_KEY] ?? '') as VolumeResponses | undefined;
 }

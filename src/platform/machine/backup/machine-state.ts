@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { locateApp } from '../../../app/locate.ts';
 import type { UserSecrets } from '../../../backup/archive/application-state.ts';
 import type { Installation } from '../../../backup/installation.ts';
-import { isMissing, readIfThere } from '../../../base/files.ts';
+import { readIfThere, unlessMissing } from '../../../base/files.ts';
 import { checkpointFolder } from '../../../ledger/checkpoint-folder.ts';
 import { readCommandEnd } from '../database/command-end.ts';
 import { ledgerFiles } from '../ledger/resolve-ledger.ts';
@@ -60,11 +60,8 @@ async function namesIn(folder: string): Promise<string[]> {
   return (await readdir(folder).catch((): string[] => [])).toSorted();
 }
 
-function namesBelow(folder: string): Promise<string[]> {
-  return readdir(folder, { recursive: true }).catch((error: unknown) => {
-    if (isMissing(error)) return [];
-    throw error;
-  });
+async function namesBelow(folder: string): Promise<string[]> {
+  return (await readdir(folder, { recursive: true }).catch(unlessMissing)) ?? [];
 }
 
 /** Instance counts change with the load, and are not worth a backup. */

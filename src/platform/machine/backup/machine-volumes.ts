@@ -3,7 +3,7 @@ import { mkdir, readdir, rm } from 'node:fs/promises';
 import { LocalVolume } from '../../../backup/volumes/files/local-volume.ts';
 import { findVolume, type BackedUpVolume, type Volumes } from '../../../backup/volumes/files/volume-files.ts';
 import { OperationError } from '../../../base/errors.ts';
-import { isMissing } from '../../../base/files.ts';
+import { unlessMissing } from '../../../base/files.ts';
 import { listed } from '../../../base/format.ts';
 import { pollUntil } from '../../../base/poll.ts';
 import { ownRunningProcesses } from '../processes/own-processes.ts';
@@ -17,10 +17,7 @@ const STOP = { interval: 100, timeout: 600_000 };
 export function machineVolumes(state: StateFolder, volumes: readonly BackedUpVolume[] | undefined): Volumes {
   return {
     async list() {
-      const names = await readdir(state.volumes).catch((error: unknown) => {
-        if (isMissing(error)) return [];
-        throw error;
-      });
+      const names = (await readdir(state.volumes).catch(unlessMissing)) ?? [];
       return names.filter((name) => findVolume(volumes, name) !== undefined).toSorted();
     },
     async open(id, { purpose }) {

@@ -6,7 +6,7 @@ import { mkdir, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { OperationError } from '../../../base/errors.ts';
-import { isMissing, readIfThere, removeFile, writeFileSafely, writeJson } from '../../../base/files.ts';
+import { readIfThere, removeFile, writeFileSafely, writeJson, unlessMissing } from '../../../base/files.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
 import { jobResultSchema } from '../../job-status.ts';
 import type { StateFolder } from '../state/state-folder.ts';
@@ -46,10 +46,7 @@ export class JobFiles {
   }
 
   async names(): Promise<string[]> {
-    const files = await readdir(this.#folder).catch((error: unknown) => {
-      if (isMissing(error)) return [];
-      throw error;
-    });
+    const files = (await readdir(this.#folder).catch(unlessMissing)) ?? [];
     return files.filter((file) => file.endsWith('.json')).map((file) => file.slice(0, -'.json'.length));
   }
 

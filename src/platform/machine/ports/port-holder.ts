@@ -2,6 +2,7 @@
  * Finds out from /proc which process listens on which port, for error messages. Other users' processes are not visible.
  */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { orUndefined } from '../../../base/or-undefined.ts';
 
 /** State 0A is LISTEN in /proc/net/tcp (proc(5)). */
 const LISTEN = '0A';
@@ -64,11 +65,7 @@ function openFiles(pid: string): string[] {
 }
 
 function orNone(read: () => string[]): string[] {
-  try {
-    return read();
-  } catch {
-    return [];
-  }
+  return orUndefined(read) ?? [];
 }
 
 function nameOf(pid: string): string {
@@ -76,10 +73,6 @@ function nameOf(pid: string): string {
 }
 
 function readOrEmpty(path: string): string {
-  try {
-    return readFileSync(path, 'latin1');
-  } catch {
-    // IPv6 is disabled, or the process has just exited.
-    return '';
-  }
+  // IPv6 is disabled, or the process has just exited.
+  return orUndefined(() => readFileSync(path, 'latin1')) ?? '';
 }

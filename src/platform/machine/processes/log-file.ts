@@ -5,7 +5,7 @@
  */
 import { statSync } from 'node:fs';
 import { open, rename, rm, stat, truncate, type FileHandle } from 'node:fs/promises';
-import { isMissing } from '../../../base/files.ts';
+import { unlessMissing } from '../../../base/files.ts';
 
 /** Opens a log for appending. Only its owner can read it. */
 export async function openLog(path: string): Promise<FileHandle> {
@@ -39,12 +39,7 @@ export async function rotateLog(path: string, size: number): Promise<void> {
 
 /** Returns a file's size in bytes, or 0 if it does not exist. */
 export async function sizeOf(path: string): Promise<number> {
-  try {
-    return (await stat(path)).size;
-  } catch (error) {
-    if (isMissing(error)) return 0;
-    throw error;
-  }
+  return (await stat(path).catch(unlessMissing))?.size ?? 0;
 }
 
 /** Returns the end of a log, without a partial first line. */

@@ -5,6 +5,7 @@
 import { readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorCode, UserError } from '../../../base/errors.ts';
+import { orUndefined } from '../../../base/or-undefined.ts';
 import { findMarked, identify, isAlive, type ProcessIdentity } from '../../../base/process-identity.ts';
 import { sleep } from '../../../base/sleep.ts';
 import { isDatabaseServer } from './process-record.ts';
@@ -92,12 +93,10 @@ function removedControllers(state: StateFolder): Orphan[] {
 }
 
 function openFiles(pid: string): string[] {
-  try {
-    return readdirSync(`/proc/${pid}/fd`).map((fd) => readlinkSync(`/proc/${pid}/fd/${fd}`));
-  } catch {
-    // The process belongs to another user or has just exited.
-    return [];
-  }
+  // The process belongs to another user or has just exited.
+  return (
+    orUndefined(() => readdirSync(`/proc/${pid}/fd`).map((fd) => readlinkSync(`/proc/${pid}/fd/${fd}`))) ?? []
+  );
 }
 
 /** Signals the whole process group, except for the controller, which is no group leader when it runs in a terminal. */

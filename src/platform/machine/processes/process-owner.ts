@@ -5,6 +5,7 @@
  */
 import { readlinkSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { orUndefined } from '../../../base/or-undefined.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 
 /**
@@ -52,14 +53,8 @@ export function ownerOfProcess(pid: number, state: StateFolder, hasRecord: boole
 
 /** Returns a state folder's path with the symbolic links in its parents resolved, even if it does not exist. */
 export function realRoot({ root }: StateFolder): string {
-  const exists = (path: string): string | undefined => {
-    try {
-      return realpathSync(path);
-    } catch {
-      // The folder was deleted, but its parent may still exist.
-      return undefined;
-    }
-  };
+  // The folder may have been deleted, while its parent still exists.
+  const exists = (path: string): string | undefined => orUndefined(() => realpathSync(path));
   const above = dirname(root);
   const folder = exists(above) ?? join(exists(dirname(above)) ?? dirname(above), basename(above));
   return join(folder, basename(root));
@@ -96,12 +91,8 @@ function usedFolder(link: string, own: OwnFolders, folderOf: (path: string) => s
 const REMOVED = ' (deleted)';
 
 function linkTarget(link: string): string | undefined {
-  try {
-    return readlinkSync(link);
-  } catch {
-    // The process has just exited, or has gained privileges that hide it.
-    return undefined;
-  }
+  // The process has just exited, or has gained privileges that hide it.
+  return orUndefined(() => readlinkSync(link));
 }
 
 function identityOf(path: string): string | undefined {

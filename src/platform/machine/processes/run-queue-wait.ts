@@ -3,6 +3,7 @@
  * one that hangs.
  */
 import { readFileSync } from 'node:fs';
+import { orUndefined } from '../../../base/or-undefined.ts';
 
 /**
  * Returns the total run-queue wait of a process and its descendants, in ms. It is 0 if the kernel does not report it.
@@ -15,10 +16,6 @@ export function runQueueWaitMs(pid: number): number {
 }
 
 function numbersIn(file: string): number[] {
-  try {
-    return readFileSync(file, 'latin1').trim().split(' ').filter(Boolean).map(Number);
-  } catch {
-    // The process has exited, or this kernel keeps no scheduler statistics.
-    return [];
-  }
+  // The process has exited, or this kernel keeps no scheduler statistics.
+  return orUndefined(() => readFileSync(file, 'latin1').trim().split(' ').filter(Boolean).map(Number)) ?? [];
 }

@@ -3,7 +3,7 @@
  * their folder. It changes nothing.
  */
 import { findMarked, isAlive } from '../../../base/process-identity.ts';
-import { isMissing } from '../../../base/files.ts';
+import { unlessMissing } from '../../../base/files.ts';
 import { readRecords, type ProcessRecord } from './process-record.ts';
 import { isCopy } from '../state/state-identity.ts';
 import type { StateFolder } from '../state/state-folder.ts';
@@ -16,10 +16,7 @@ export interface RunningRecord {
 }
 
 export async function runningRecords(state: StateFolder): Promise<RunningRecord[]> {
-  const records = await readRecords(state.processes).catch((error: unknown) => {
-    if (isMissing(error)) return [];
-    throw error;
-  });
+  const records = (await readRecords(state.processes).catch(unlessMissing)) ?? [];
   const living = records.flatMap((record) => {
     // A record has no identity if the controller was killed right after it started the process.
     const found = record.identity ?? findMarked(record.mark).find(({ leads }) => leads);

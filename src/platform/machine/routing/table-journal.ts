@@ -4,6 +4,7 @@
  * or leave a partial one, which is ignored. An existing journal is only read, and the first new table starts a new one.
  */
 import { appendFile } from 'node:fs/promises';
+import { parseJson } from '../../../base/or-undefined.ts';
 import {
   fromWireTable,
   isReplicated,
@@ -71,9 +72,5 @@ export class TableJournal {
 
 /** Returns undefined for the empty last line and for a partial one. */
 function parse(line: string): (Why & { readonly table: unknown }) | undefined {
-  try {
-    return JSON.parse(line) as Why & { readonly table: unknown };
-  } catch {
-    return undefined;
-  }
+  return parseJson(line) as (Why & { readonly table: unknown }) | undefined;
 }

@@ -3,6 +3,7 @@
  * proc(5).
  */
 import { readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
+import { orUndefined } from '../../../base/or-undefined.ts';
 import { identify, type ProcessIdentity } from '../../../base/process-identity.ts';
 
 /** A process with the command line and environment that it was started with. */
@@ -36,20 +37,12 @@ function holds(pid: string, file: string): boolean {
   const isLocked = (fd: string): boolean =>
     readlinkSync(`/proc/${pid}/fd/${fd}`) === file &&
     /^lock:/m.test(readFileSync(`/proc/${pid}/fdinfo/${fd}`, 'latin1'));
+  // Processes exit and close files at any moment, and those of other users cannot be read.
   return (
-    unlessGone(() => readdirSync(`/proc/${pid}/fd`))?.some((fd) => unlessGone(() => isLocked(fd))) === true
+    orUndefined(() => readdirSync(`/proc/${pid}/fd`))?.some((fd) => orUndefined(() => isLocked(fd))) === true
   );
 }
 
 function entriesOf(pid: number, file: string): string[] {
-  return unlessGone(() => readFileSync(`/proc/${pid}/${file}`, 'utf8').split('\0').slice(0, -1)) ?? [];
-}
-
-/** Processes exit and close files at any moment, and those of other users cannot be read. */
-function unlessGone<Result>(read: () => Result): Result | undefined {
-  try {
-    return read();
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => readFileSync(`/proc/${pid}/${file}`, 'utf8').split('\0').slice(0, -1)) ?? [];
 }

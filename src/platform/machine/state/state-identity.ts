@@ -5,7 +5,8 @@
 import { lstat, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { UserError } from '../../../base/errors.ts';
-import { isMissing, readIfThere, writeJson } from '../../../base/files.ts';
+import { readIfThere, writeJson, unlessMissing } from '../../../base/files.ts';
+import { parseJson } from '../../../base/or-undefined.ts';
 import { bootId } from '../../../base/process-identity.ts';
 import type { StateFolder } from './state-folder.ts';
 
@@ -29,14 +30,9 @@ function isIdentity(value: unknown): value is StateIdentity {
 /** Returns the recorded identity, or undefined if none has been recorded yet. */
 export async function recordedIdentity(state: StateFolder): Promise<StateIdentity | undefined> {
   const text = await readIfThere(identityFile(state));
-  if (text === undefined) return undefined;
-  try {
-    const value: unknown = JSON.parse(text);
-    return isIdentity(value) ? value : undefined;
-  } catch {
-    // A file that was truncated while being copied counts as missing.
-    return undefined;
-  }
+  const value = parseJson(text);
+  // A file that was truncated while being copied counts as missing.
+  return isIdentity(value) ? value : undefined;
 }
 
 export async function recordIdentity(state: StateFolder): Promise<void> {
@@ -58,11 +54,11 @@ export async function isCopy(state: StateFolder): Promise<boolean> {
  */
 export async function refuseLinkedCopy(state: StateFolder): Promise<void> {
   if (!(await isCopy(state))) return;
-  const lock = await stat(state.lock).catch(ignoreMissing);
+  const lock = await stat(state.lock).catch(unlessMissing);
   const { database, databaseMembers, databaseLease, routing, processes, logs, generated } = state;
   const links = await Promise.all(
     [database, databaseMembers, databaseLease, routing, processes, logs, generated].map(async (path) =>
-      (await lstat(path).catch(ignoreMissing))?.isSymbolicLink() === true ? [basename(path)] : [],
+      (await lstat(path).catch(unlessMissing))?.isSymbolicLink() === true ? [basename(path)] : [],
     ),
   );
   const shared = [...((lock?.nlink ?? 1) > 1 ? ['files (hard links)'] : []), ...links.flat()];
@@ -87,9 +83,4 @@ async function currentIdentity(state: StateFolder): Promise<StateIdentity> {
 
 function identityFile(state: StateFolder): string {
   return join(state.root, 'identity.json');
-}
-
-function ignoreMissing(error: unknown): undefined {
-  if (!isMissing(error)) throw error;
-  return undefined;
 }

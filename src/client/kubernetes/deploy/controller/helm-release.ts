@@ -1,5 +1,6 @@
 /** Reads the Helm release of a controller, and decides whether and how Helm may upgrade it. Pure. */
 import { gunzipSync } from 'node:zlib';
+import { orUndefined } from '../../../../base/or-undefined.ts';
 import { valueAt } from '../../../../base/raw-value.ts';
 import type { KubeObject } from '../../../../kube/kube-object.ts';
 import { compareVersions } from '../../../../platform/version-mismatch.ts';
@@ -40,11 +41,9 @@ export function latestRelease(secrets: readonly KubeObject[]): HelmRelease | und
 }
 
 function decode(data: string): unknown {
-  try {
-    return JSON.parse(gunzipSync(Buffer.from(Buffer.from(data, 'base64').toString(), 'base64')).toString());
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() =>
+    JSON.parse(gunzipSync(Buffer.from(Buffer.from(data, 'base64').toString(), 'base64')).toString()),
+  );
 }
 
 /** Returns why `helm upgrade` with this package's chart and images would be unsafe, and what to do instead. */
