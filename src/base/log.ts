@@ -5,6 +5,7 @@
 import { defined } from './defined.ts';
 import { textIn, type Environment } from './environment.ts';
 import { UserError } from './errors.ts';
+import { orUndefined } from './or-undefined.ts';
 
 const LEVELS = ['info', 'warn', 'error'] as const;
 const FORMATS = ['text', 'json'] as const;
@@ -47,11 +48,7 @@ export function createLogger({ env, stdout, now = () => new Date() }: LoggerOpti
 export function logLineAsText(line: string): string {
   if (!/^\{"time":"[^"]+","level":"\w+",(?:"component":"[^"]*",)?"msg":"(?:[^"\\]|\\.)*"\}$/.test(line))
     return line;
-  try {
-    return formatRecord(JSON.parse(line) as LogRecord);
-  } catch {
-    return line;
-  }
+  return orUndefined(() => formatRecord(JSON.parse(line) as LogRecord)) ?? line;
 }
 
 /** The text form has no level, because scripts that were written for earlier releases read it. */

@@ -3,6 +3,7 @@
  * 22 of /proc/PID/stat, see proc(5)) and the boot id is unique forever.
  */
 import { readdirSync, readFileSync } from 'node:fs';
+import { orUndefined } from './or-undefined.ts';
 
 export interface ProcessIdentity {
   readonly pid: number;
@@ -52,13 +53,9 @@ export function findMarked(prefix: string): MarkedProcess[] {
 }
 
 function markOf(pid: number): string | undefined {
-  try {
-    const environment = readFileSync(`/proc/${pid}/environ`, 'latin1').split('\0');
-    return environment.find((entry) => entry.startsWith(`${TAG_VARIABLE}=`))?.slice(TAG_VARIABLE.length + 1);
-  } catch {
-    // The process has exited or belongs to another user. In both cases it is not ours.
-    return undefined;
-  }
+  // A process that has exited or belongs to another user cannot be read. In both cases it is not ours.
+  const environment = orUndefined(() => readFileSync(`/proc/${pid}/environ`, 'latin1').split('\0'));
+  return environment?.find((entry) => entry.startsWith(`${TAG_VARIABLE}=`))?.slice(TAG_VARIABLE.length + 1);
 }
 
 function readStat(pid: number): Stat | undefined {

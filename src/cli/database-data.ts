@@ -3,7 +3,7 @@ import { open } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import { EXIT_FAILED, messageOf, UserError } from '../base/errors.ts';
-import { counted, duration } from '../base/format.ts';
+import { counted, duration, megabytes } from '../base/format.ts';
 import { connect } from '../client/connect.ts';
 import { dumpDatabase, dumpToFile } from '../client/database/dump.ts';
 import { importDatabase, type ImportResult } from '../client/database/import.ts';
@@ -11,7 +11,6 @@ import { runShell, runStatement } from '../client/database/shell.ts';
 import type { SqlAccess } from '../client/database/sql-access.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
-import { megabytes } from '../base/format.ts';
 import { TransferProgress } from './display/transfer-progress.ts';
 
 export interface ShellOptions extends CommonOptions {

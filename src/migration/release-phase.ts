@@ -2,8 +2,7 @@
  * Decides which files may be applied while instances of an older version are running: everything before the first file
  * with the `contract` directive. Versions are applied in order, so later files wait with it. Pure.
  */
-import type { MigrationFile } from './files/migration-set.ts';
-import { compareVersions, isRepeatableVersion } from './files/migration-set.ts';
+import { compareVersions, isRepeatableVersion, type MigrationFile } from './files/migration-set.ts';
 
 /**
  * `expand` is what the new version needs before its first instance starts, and what the old version tolerates.

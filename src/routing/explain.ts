@@ -7,9 +7,8 @@ import { UserError } from '../base/errors.ts';
 import type { App } from '../app/model.ts';
 import { duration } from '../base/format.ts';
 import { isReplicated } from './handoff/replicated-table.ts';
-import { NOBODY, ownerOfSlot } from './owner-table.ts';
+import { NOBODY, ownerOfSlot, type OwnerTable } from './owner-table.ts';
 import { slotOf } from '../protocol/slot.ts';
-import type { OwnerTable } from './owner-table.ts';
 import { movesOf, type SlotMove, type TableChange } from './table-history.ts';
 import { whatIf, type WhatIf } from './what-if.ts';
 

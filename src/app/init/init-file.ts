@@ -2,9 +2,8 @@
  * Generates the first `holdfast.yaml` for a folder. The result is valid as it is, and also with every example enabled.
  * A `#` directly before a key marks an example, and `# ` marks a comment. No example contains a secret.
  */
-import { recognise, toLabel } from './recognise.ts';
+import { recognise, toLabel, type AppGuess } from './recognise.ts';
 import type { FolderFacts, ServiceGuess } from './folder-facts.ts';
-import type { AppGuess } from './recognise.ts';
 
 /** Returns the text of a commented `holdfast.yaml` that `parseApp` accepts. */
 export function initFile(facts: FolderFacts): string {

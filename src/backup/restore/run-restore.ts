@@ -1,6 +1,9 @@
 /** Carries out a planned restore of the database and the volumes. */
+import { createConnection } from 'mysql2/promise';
 import { messageOf } from '../../base/errors.ts';
 import { move } from '../../database/backup/local-server.ts';
+import { connectionOptions } from '../../database/connection-url.ts';
+import { erase, type Erasure } from '../../database/erasure.ts';
 import { History } from '../archive/history.ts';
 import { holdArchive } from '../archive/retention.ts';
 import { takeOver, takeOverLater } from '../archive/take-over.ts';
@@ -10,8 +13,8 @@ import { withProgress } from '../archiver/show-progress.ts';
 import { currentHistory, flushOwn, type FromArchive } from '../current-history.ts';
 import { openArchive } from '../installation.ts';
 import { VolumeRestore, type VolumesRequest } from '../volumes/restore-volumes.ts';
-import { afterSwap } from './after-swap.ts';
 import { explainingDamage } from './explain-damage.ts';
+import { erasuresAfter } from './later-writes.ts';
 import type { RestorePlan } from './plan-restore.ts';
 import {
   completeRoutes,
@@ -141,4 +144,23 @@ async function rebuilding(
       return undo().catch(() => ({ time: head.time }));
     },
   };
+}
+
+/** Repeats the erasures that the application made while the data was being restored. */
+async function afterSwap(history: History, plan: RestorePlan, work: Work): Promise<void> {
+  const erasures = await erasuresAfter(history, plan.readUntil, work);
+  if (erasures.length > 0)
+    await eraseLive(erasures, work).catch((error: unknown) => {
+      const entries = erasures.map(({ log, seq }) => `${log} ${seq}`).join(', ');
+      work.warn(`check that these ledger entries are erased: ${entries} (${messageOf(error)})`);
+    });
+}
+
+async function eraseLive(erasures: readonly Erasure[], { installation }: Work): Promise<void> {
+  const connection = await createConnection(connectionOptions(await installation.migratorUrl()));
+  try {
+    for (const erasure of erasures) await erase((sql) => connection.query(sql), erasure);
+  } finally {
+    connection.destroy();
+  }
 }

@@ -5,6 +5,7 @@
  * instance is not.
  */
 import type { Service, TableKind } from '../../app/model.ts';
+import { listed } from '../../base/format.ts';
 import type { BackendObservation, InstanceObservation } from '../../platform/observation.ts';
 import type { SharedStep } from '../../platform/step.ts';
 import { movedSlots, slotCounts, type OwnerTable } from '../../routing/owner-table.ts';
@@ -12,7 +13,6 @@ import { kindOf, makeTable } from '../../routing/tables/make-table.ts';
 import { equallyWeighted, type WeightedMember } from '../../routing/tables/member.ts';
 import { WARM, warmingMembers } from '../../routing/warm-up.ts';
 import type { PhaseInput } from '../phase.ts';
-import { ownersReason } from './owners-reason.ts';
 
 /** Publishes a table when the instances have changed, or when the router has another epoch than the stored table. */
 export function planOwners(
@@ -99,4 +99,42 @@ function isMember(
     case 'dead':
       return false;
   }
+}
+
+/**
+ * Describes why the next owner table differs from the current one: which instances join, leave or warm up.
+ * @param members the members of the next table
+ * @param instances all instances of the service, in any state
+ */
+function ownersReason(
+  table: OwnerTable | undefined,
+  members: readonly WeightedMember[],
+  instances: readonly InstanceObservation[],
+): string {
+  const before = table?.owners ?? [];
+  if (before.length === 0) return 'the first owners';
+  const isLeaving = (id: string): boolean =>
+    instances.some((one) => one.id === id && (one.state === 'leaving' || one.state === 'stopping'));
+  const gone = before.filter((id) => members.every((member) => member.id !== id));
+  const added = members.filter(({ id }) => !before.includes(id));
+  const warming = members.filter(({ id, weight }) => weight < WARM && before.includes(id));
+  const words = [
+    ...sentence(added.map(idOf), 'is new', 'are new'),
+    ...sentence(gone.filter(isLeaving), 'leaves', 'leave'),
+    ...sentence(
+      gone.filter((id) => !isLeaving(id)),
+      'has stopped',
+      'have stopped',
+    ),
+    ...sentence(warming.map(idOf), 'warms up', 'warm up'),
+  ];
+  return words.length === 0 ? 'shares are evened out' : words.join(', ');
+}
+
+function idOf({ id }: WeightedMember): string {
+  return id;
+}
+
+function sentence(ids: readonly string[], one: string, several: string): string[] {
+  return ids.length === 0 ? [] : [`${listed(ids)} ${ids.length === 1 ? one : several}`];
 }

@@ -4,12 +4,11 @@
  */
 import { listeningServices } from '../../app/listening-services.ts';
 import type { Service } from '../../app/model.ts';
-import type { InstanceObservation } from '../../platform/observation.ts';
+import type { InstanceObservation, RouterObservation } from '../../platform/observation.ts';
 import type { MachineStep, ProcessStep } from '../../platform/step.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import { hasSameAddress, planServers, type DesiredBackendServer } from '../../routing/router/router-plan.ts';
 import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
-import { planCertificates } from './certificates.ts';
 import { planOwners } from './owners.ts';
 import { HANDOFF_PACES, planSessions, unsettledSessions } from './sessions.ts';
 
@@ -97,4 +96,16 @@ function wantedServer(instance: InstanceObservation, hasServer: boolean): Desire
   const isReady = state === 'ready' && (hasServer || session?.isSilent !== true);
   if (isReady) return { name, host, port, state: 'ready' };
   return { name, host, port, state: state === 'leaving' && hasServer ? 'drain' : 'unchanged' };
+}
+
+/**
+ * Plans the router's certificates on a machine: new ones are loaded, and those that are due are ordered. The
+ * application waits for a host's first order, but not for a retry or a renewal.
+ */
+function planCertificates(router: RouterObservation): PhasePlan<MachineStep> {
+  const { hasNewCertificate, certificateToOrder: host, awaitedCertificate: awaited } = router;
+  const waiting =
+    awaited === undefined ? [] : [{ part: 'router', reason: `ordering a certificate for ${awaited}` }];
+  if (hasNewCertificate === true) return { steps: [{ kind: 'renew-certificate' }], waiting };
+  return { steps: host === undefined ? [] : [{ kind: 'order-certificate', host }], waiting };
 }

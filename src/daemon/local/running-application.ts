@@ -2,10 +2,13 @@
  * Wires up the process that runs an application on this machine: controller, platform and control socket. Both `up` in
  * the foreground and the `controller` daemon use it.
  */
+import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { loadApp } from '../../app/load.ts';
 import { abortable } from '../../base/abortable.ts';
 import { OperationError } from '../../base/errors.ts';
 import { RuntimeSocket } from '../../base/haproxy/runtime-socket.ts';
+import { sleep, untilTick } from '../../base/sleep.ts';
 import type { ControllerExit, LocalSetup } from '../../client/machine/local-setup.ts';
 import { lockMachine, type LockedMachine } from '../../client/machine/locked-machine.ts';
 import type { MachineControl } from '../../controller/control.ts';
@@ -17,13 +20,15 @@ import { recordHistory } from '../../controller/machine/record-history.ts';
 import type { MachinePlatform } from '../../platform/machine/machine-platform.ts';
 import { refuseOrphans } from '../../platform/machine/processes/orphans.ts';
 import { fileStateStore } from '../../platform/machine/state/file-state-store.ts';
+import type { ControllerLock } from '../../platform/machine/state/lock.ts';
 import { controlSocket, routerSocket } from '../../platform/machine/state/state-folder.ts';
 import type { Status } from '../../platform/status.ts';
 import { MetricsListener } from './metrics-listener.ts';
-import { watchFolder } from './watch-folder.ts';
 
 /** The polling interval that clients should use, in ms. */
 const PACE = 80;
+/** The polling interval, in ms. */
+const INTERVAL = 250;
 
 export interface RunningApplication {
   status(): Status | undefined;
@@ -173,4 +178,25 @@ export function removedError(folder: string): OperationError {
   return new OperationError(
     `the state of the application in ${folder} was removed; its processes keep running: see holdfast status`,
   );
+}
+
+/**
+ * Detects that the folder of a running application was moved or removed, because the controller's writes would then be
+ * lost. Resolves once the lock file is no longer where it was locked, or with undefined when the signal is aborted.
+ */
+async function watchFolder(
+  { folder, state }: Pick<LocalSetup, 'folder' | 'state'>,
+  lock: ControllerLock,
+  signal: AbortSignal,
+): Promise<ControllerExit | undefined> {
+  const taken = lock.path();
+  while (!signal.aborted) {
+    const now = lock.path();
+    if (now === undefined)
+      // If only the lock file was removed, a new controller starts in the same folder and takes a new lock.
+      return existsSync(state.processes) ? { kind: 'moved', folder } : { kind: 'removed' };
+    if (now !== taken) return { kind: 'moved', folder: dirname(dirname(now)) };
+    await sleep(untilTick(INTERVAL), signal, { ref: false });
+  }
+  return undefined;
 }

@@ -8,7 +8,7 @@ import { HaproxyRouter, type ObservedRouter } from '../../routing/router/runtime
 import { RouterChanges, type RouterStructure } from '../../routing/router/router-changes.ts';
 import { RouterFiles } from '../../routing/router/router-files.ts';
 import { hasStickySessions } from '../../routing/router/config/router-spec.ts';
-import { RuntimeSocket } from '../../base/haproxy/runtime-socket.ts';
+import { RouterUnreachable, RuntimeSocket } from '../../base/haproxy/runtime-socket.ts';
 import { SharedStickTables } from '../../routing/router/runtime/shared-stick-tables.ts';
 import { failuresAfter, restartDelay } from '../../base/backoff.ts';
 import { requireProgram } from '../../base/programs.ts';
@@ -16,7 +16,7 @@ import type { Log } from '../../base/log.ts';
 import { HaproxyProcess } from './haproxy-process.ts';
 import { EndpointTracker, type HaproxyFacts } from './endpoint-tracker.ts';
 import { knownIds, refusedInstances, routerStructure } from './haproxy-spec.ts';
-import { observeRunning } from './observe-router.ts';
+import { unreachableHosts } from './unreachable-hosts.ts';
 import { waitForPeers } from './wait-for-peers.ts';
 import { RouterStepExecutor } from './step-executor.ts';
 import {
@@ -28,7 +28,6 @@ import {
 } from './router-steps.ts';
 import { runtimeSocket, type RouterSettings } from '../../platform/kubernetes/objects/router-settings.ts';
 import type { TrackedView, RouterView } from './router-view.ts';
-import { drainClients } from './drain-clients.ts';
 import { StaleEntrySweeper } from './stale-entries.ts';
 
 /** The interval between iterations when nothing happens, in ms. */
@@ -52,6 +51,9 @@ export const OWNER_WAIT_MS = 5_000;
 const OWNER_WAIT_WITH_PEERS_MS = 20_000;
 /** The timeout for releasing an instance's users, in ms. */
 const RELEASE_TIMEOUT_MS = 2_500;
+const POLL = 200;
+/** How long no new connection must arrive, in ms. Nodes may learn of the shutdown late. */
+const QUIET = 2_000;
 const NOBODY: ReadonlySet<number> = new Set();
 
 export interface RouterDriverDependencies {
@@ -298,5 +300,73 @@ export class RouterDriver {
   #failed(error: unknown, signal: AbortSignal): number {
     if (!signal.aborted) this.#deps.log(messageOf(error), 'error');
     return RETRY_DELAY_MS;
+  }
+}
+
+/**
+ * Reads the state of the running HAProxy for the planner. Returns undefined while HAProxy does not respond, because it
+ * is starting or has just died.
+ */
+async function observeRunning(
+  haproxy: HaproxyRouter,
+  pins: SharedStickTables,
+  signal: AbortSignal,
+): Promise<Omit<RunningRouter, 'leaving'> | undefined> {
+  try {
+    const [observed, { peers }, released] = await Promise.all([
+      haproxy.observe(signal),
+      pins.peers(signal),
+      pins.released(signal),
+    ]);
+    const freed = await freedIn(observed, pins, signal);
+    // The kernel's connection table may be long, so it is only read when a server is suspect.
+    const silent = downWithRequests(observed).length === 0 ? new Set<string>() : await unreachableHosts();
+    return { ...observed, peers, freed, released, silent };
+  } catch (error) {
+    if (error instanceof RouterUnreachable) return undefined;
+    throw error;
+  }
+}
+
+async function freedIn(
+  { backends }: ObservedRouter,
+  pins: SharedStickTables,
+  signal: AbortSignal,
+): Promise<RunningRouter['freed']> {
+  const stateful = Object.keys(backends).filter((service) => backends[service]?.epoch !== undefined);
+  const lists = stateful.map(async (service) => [service, await pins.freed(service, signal)] as const);
+  return new Map(await Promise.all(lists));
+}
+
+/**
+ * Drains the client connections of a router that is shutting down, while it keeps serving them. Resolves when no worker
+ * has a client and none has connected for a while, or when `limit` is aborted.
+ */
+async function drainClients(
+  haproxy: HaproxyRouter,
+  process: HaproxyProcess,
+  limit: AbortSignal,
+): Promise<void> {
+  let quiet = { made: Number.NaN, since: 0 };
+  while (!limit.aborted && process.isRunning) {
+    const { isEmpty, made } = await pollConnections(haproxy, process);
+    if (made !== quiet.made) quiet = { made, since: performance.now() };
+    if (isEmpty && performance.now() - quiet.since >= QUIET) return;
+    await sleep(POLL, limit);
+  }
+}
+
+/** The shutdown flag is set again each time, because a worker that has just started may not have it. */
+async function pollConnections(
+  haproxy: HaproxyRouter,
+  process: HaproxyProcess,
+): Promise<{ isEmpty: boolean; made: number }> {
+  try {
+    await haproxy.sendAway();
+    const { present, made } = await haproxy.connections();
+    return { isEmpty: present === 0 && (await process.workers()) <= 1, made };
+  } catch (error) {
+    if (error instanceof RouterUnreachable) return { isEmpty: false, made: Number.NaN };
+    throw error;
   }
 }

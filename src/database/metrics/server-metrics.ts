@@ -1,9 +1,9 @@
 /** All metrics of one server: those of mysqld_exporter, and what only Holdfast knows. */
 import { defineMetrics, exposition } from '../../base/metrics/exposition.ts';
 import type { Account } from '../accounts.ts';
+import { ServerSession } from '../server/server-session.ts';
 import { volumeOf } from '../server/volume.ts';
-import { metricsText } from './mysqld-metrics.ts';
-import { readServerSnapshot } from './server-snapshot.ts';
+import { metricsText, type ServerSnapshot } from './mysqld-metrics.ts';
 
 /** The timeout of each query, in ms. Prometheus waits 10 s for the whole scrape. */
 const QUERY_TIMEOUT = 2_000;
@@ -35,4 +35,25 @@ export async function serverMetrics({ socketPath, admin, folder, lag }: Measured
     holdfast_database_replication_lag_seconds: behind,
   });
   return `${metricsText(snapshot)}${await exposition(own)}`;
+}
+
+/** Returns undefined if a query fails or takes longer than `timeout` ms. */
+async function readServerSnapshot(
+  socketPath: string,
+  account: Account,
+  timeout: number,
+): Promise<ServerSnapshot | undefined> {
+  const session = await ServerSession.open(socketPath, account, timeout).catch(() => undefined);
+  if (session === undefined) return undefined;
+  try {
+    return {
+      status: await session.rows('SHOW GLOBAL STATUS'),
+      variables: await session.rows('SHOW GLOBAL VARIABLES'),
+      replicas: await session.rows('SHOW ALL SLAVES STATUS'),
+    };
+  } catch {
+    return undefined;
+  } finally {
+    session.close();
+  }
 }

@@ -2,17 +2,24 @@
  * Chooses the next range to compare, and records the results. Tables that a schema change has touched come first, and a comparison
  * of all tables continues in between.
  */
-import { messageOf } from '../../base/errors.ts';
+import { messageOf, OperationError } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import { adminUser, heartbeatUser } from '../accounts.ts';
-import { compareDefinitions } from './compare-definitions.ts';
+import { differingObjects } from '../compare/read-objects.ts';
 import type { FoundDifference } from './comparison-record.ts';
 import { basisOf, type ComparisonState } from './comparison-state.ts';
+import type { Difference } from './comparison-status.ts';
 import { differenceText } from './comparison-text.ts';
-import { nameOf, type FiledTable } from './questions.ts';
+import type { OwnCopy } from './own-copy.ts';
+import { nameOf, type Ask, type FiledTable } from './questions.ts';
 import { withDifferences, withRunFinished, withSkipped } from './record-changes.ts';
 import { TableComparison, type ComparisonDependencies, type TableResult } from './table-comparison.ts';
 import type { Marks } from './table-marks.ts';
+
+/** An object differs only if neither server's definition changes in this many readings, this many ms apart. */
+const READINGS = 3;
+const PAUSE = 300;
+const MOST_READINGS = 10;
 
 /** All values are in ms. */
 const TIMING = {
@@ -325,4 +332,29 @@ export class ComparisonWork {
       failures.set(id, why);
     }
   }
+}
+
+/**
+ * Compares the definitions of all tables, views, routines, triggers and events of the primary with those of another
+ * server.
+ * @throws if a server fails, or the schema keeps changing
+ */
+async function compareDefinitions(
+  own: OwnCopy,
+  { id, ask }: { readonly id: string; readonly ask: Ask },
+  signal: AbortSignal,
+): Promise<Difference[]> {
+  let suspects: Set<string> | undefined;
+  let [last, unchanged] = ['', 0];
+  for (let reading = 0; reading < MOST_READINGS && !signal.aborted; reading += 1) {
+    const mine = new Map(await own.ask({ ask: 'definitions', position: '' }));
+    const theirs = new Map(await ask({ ask: 'definitions', position: await own.position() }));
+    suspects = new Set(differingObjects(mine, theirs).filter((name) => suspects?.has(name) ?? true));
+    const now = JSON.stringify([...suspects].map((name) => [name, mine.get(name), theirs.get(name)]));
+    [last, unchanged] = [now, now === last ? unchanged + 1 : 1];
+    if (suspects.size === 0 || unchanged === READINGS)
+      return [...suspects].map((table) => ({ server: id, table, kind: 'definition' }));
+    await sleep(PAUSE, signal);
+  }
+  throw new OperationError('the schema keeps changing');
 }

@@ -7,26 +7,20 @@ import { sleep } from '../../base/sleep.ts';
 import { changeApp, readApp, type AppChange } from '../../client/kubernetes/app-access.ts';
 import type { ClusterApp } from '../../client/kubernetes/connection.ts';
 import { withImages } from '../../client/kubernetes/deploy/releases.ts';
-import type { KubeClient } from '../../kube/kube-client.ts';
 import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
 import { appCondition, readinessOf } from '../../platform/kubernetes/observe/readiness.ts';
 import { allAreReady, DrillNotApplicable, type ActiveDrill, type Fault } from '../faults/fault.ts';
 import { registerUndo, withUndo } from '../faults/undo.ts';
+import type { FaultTarget } from './drain-node.ts';
 
 const TAG = 'holdfast-drill-does-not-exist';
-
-interface ReleaseTarget {
-  readonly client: KubeClient;
-  readonly app: App;
-  readonly namespace: string;
-}
 
 /**
  * @param undoWith registers the command that undoes the fault
  * @throws DrillNotApplicable
  */
 export function badRelease(
-  { client, app, namespace }: ReleaseTarget,
+  { client, app, namespace }: FaultTarget,
   drilled: ActiveDrill,
   undoWith = registerUndo,
 ): Fault {

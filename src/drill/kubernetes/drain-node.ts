@@ -7,7 +7,7 @@ import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { APP_LABEL, SERVICE_LABEL } from '../../platform/kubernetes/objects/names.ts';
 import { unreachableNodes, type Node, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
 
-export interface DrainTarget {
+export interface FaultTarget {
   readonly client: KubeClient;
   readonly app: App;
   readonly namespace: string;
@@ -21,7 +21,7 @@ const PAUSE = 500;
  * Picks the drainable node with the most instances, avoiding `busy` if possible. Returns undefined when there is none.
  */
 export async function drainedNode(
-  { client, app, namespace }: DrainTarget,
+  { client, app, namespace }: FaultTarget,
   busy: string | undefined,
 ): Promise<string | undefined> {
   const { items: nodes } = await client.list<Node>(RESOURCE_TYPES.Node);
@@ -65,7 +65,7 @@ export async function setSchedulable(
  * @returns a problem if there was no pod, or if some remain when `signal` is aborted
  */
 export async function evictFrom(
-  { client, app, namespace }: DrainTarget,
+  { client, app, namespace }: FaultTarget,
   node: string,
   signal: AbortSignal,
 ): Promise<string | undefined> {

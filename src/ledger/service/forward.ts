@@ -1,6 +1,5 @@
 /** Forwards appends and signing requests to the leader, so that clients can use any ledger process. */
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { request } from 'node:http';
+import { request, type IncomingMessage, type ServerResponse } from 'node:http';
 import { retryLater } from './response.ts';
 
 /** A leader answers every request within 10 s, unless it hangs or its node is gone. */

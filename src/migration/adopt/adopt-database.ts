@@ -5,8 +5,7 @@
  */
 
 import { UserError } from '../../base/errors.ts';
-import type { DatabaseTarget } from '../connection/connect.ts';
-import { readSession, restoreSession } from '../connection/connect.ts';
+import { readSession, restoreSession, type DatabaseTarget } from '../connection/connect.ts';
 import { setForDatabase } from '../files/flyway-in-use.ts';
 import { Journal } from '../journal/journal.ts';
 import { holdLocks } from '../locks/hold-locks.ts';

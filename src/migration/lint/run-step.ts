@@ -1,5 +1,7 @@
 /** Runs one migration statement on the shadow, and finds what it blocks and which sequences it restarts. */
 
+import type { Connection, RowDataPacket } from 'mysql2/promise';
+import { quoted } from '../own-tables.ts';
 import { alteredTable } from '../sql/altered-table.ts';
 import { readSchema, type Schema } from '../schema/fingerprint.ts';
 import { describeLocked, lockedRows } from '../run/locked-rows.ts';
@@ -13,7 +15,6 @@ import type { LintContext } from './lint-context.ts';
 import { lockAdvice } from './locking/lock-advice.ts';
 import { lockFinding, lockRule } from './locking/lock-finding.ts';
 import { tryStatement, type AlterTrial } from './locking/lock-trial.ts';
-import { readSequences, restarted } from './sequences.ts';
 import { serverDependentFinding } from './server-dependent-finding.ts';
 import { followSizes } from './locking/table-ids.ts';
 
@@ -117,4 +118,36 @@ function changedTables(changed: SchemaChange): string[] {
   return changed.flatMap(({ object, expected }) =>
     object.startsWith('table ') && expected !== undefined ? [object.slice('table '.length)] : [],
   );
+}
+
+interface SequenceState {
+  readonly next: bigint;
+  readonly increment: bigint;
+}
+
+/** The states by sequence name. */
+type SequenceStates = ReadonlyMap<string, SequenceState>;
+
+/** Reads the state of each sequence in the schema. Replayed statements consume values, which no rollback returns. */
+async function readSequences(connection: Connection, schema: Schema): Promise<SequenceStates> {
+  const names = [...schema.keys()].flatMap((object) => /^sequence (.*)$/s.exec(object)?.[1] ?? []);
+  const states = new Map<string, SequenceState>();
+  for (const name of names) {
+    const [[row = {}]] = await connection.query<RowDataPacket[]>(
+      `SELECT CAST(next_not_cached_value AS CHAR) AS next, CAST(increment AS CHAR) AS increment FROM ${quoted(name)}`,
+    );
+    const { next, increment } = row as { next?: string; increment?: string };
+    states.set(name, { next: BigInt(next ?? '0'), increment: BigInt(increment ?? '1') });
+  }
+  return states;
+}
+
+/** Returns the sequences that have moved backwards. Pure. */
+function restarted(before: SequenceStates, after: SequenceStates): string[] {
+  return [...before].flatMap(([name, was]) => {
+    const is = after.get(name);
+    if (!is) return [];
+    const isBack = was.increment < 0n ? is.next > was.next : is.next < was.next;
+    return isBack ? [name] : [];
+  });
 }

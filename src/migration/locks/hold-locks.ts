@@ -5,11 +5,13 @@
 
 import type { RowDataPacket } from 'mysql2/promise';
 import { syncTablePrivileges } from '../../database/sync-table-privileges.ts';
-import type { DatabaseTarget } from '../connection/connect.ts';
-import { startHeartbeat, type Heartbeat } from './heartbeat.ts';
-import { leaseHolder, prepareLease, takeLease, type HeldLease } from './lease.ts';
+import { connect, disconnect, type DatabaseTarget } from '../connection/connect.ts';
+import { leaseHolder, leaseLifeMs, prepareLease, takeLease, type HeldLease } from './lease.ts';
 import { takeLock } from './server-lock.ts';
 import type { ReportProgress } from '../progress.ts';
+
+/** Several heartbeats may be lost before the lease expires. */
+const beatMs = leaseLifeMs / 5;
 
 export interface MigrationLockOptions {
   readonly url: string;
@@ -87,4 +89,42 @@ export async function readOwnWrites({ connection }: DatabaseTarget): Promise<boo
   if (rows[0]?.['Value'] !== 'ON') return false;
   await connection.query('SET SESSION wsrep_sync_wait = 15');
   return true;
+}
+
+interface Heartbeat {
+  /** Stops the heartbeat and closes its connection. */
+  end(): Promise<void>;
+}
+
+/**
+ * Renews the lease over a separate connection while its holder is busy. Failures are ignored, because a migrator that
+ * has lost the lease finds out at its next write.
+ */
+function startHeartbeat(url: string, lease: HeldLease): Heartbeat {
+  const ended = new AbortController();
+  let target: DatabaseTarget | undefined;
+  let beating: Promise<void> | undefined;
+  const beat = async (): Promise<void> => {
+    try {
+      target ??= await connect(url, ended.signal);
+      await lease.renew(target.connection);
+    } catch {
+      // The server is unreachable, or stalled by the running statement. The next heartbeat reconnects.
+      target?.cut();
+      target = undefined;
+    }
+  };
+  const timer = setInterval(() => {
+    beating ??= beat().finally(() => {
+      beating = undefined;
+    });
+  }, beatMs).unref();
+  return {
+    end: async () => {
+      clearInterval(timer);
+      ended.abort();
+      await beating;
+      if (target) await disconnect(target);
+    },
+  };
 }

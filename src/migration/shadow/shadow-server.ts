@@ -6,7 +6,7 @@
  */
 
 import type { ChildProcess } from 'node:child_process';
-import { mkdir, mkdtemp, open, rm, statfs } from 'node:fs/promises';
+import { mkdir, mkdtemp, open, readdir, readFile, rm, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { createConnection, type Connection } from 'mysql2/promise';
 import { OperationError, errorCode } from '../../base/errors.ts';
@@ -14,10 +14,11 @@ import { requireProgram } from '../../base/programs.ts';
 import { sleep, sleepOrThrow } from '../../base/sleep.ts';
 import { isFatal } from '../../database/server-error.ts';
 import { keepAlive } from '../connection/keep-alive.ts';
-import { folderPrefix, sweepFolders } from './leftover-folders.ts';
 import type { LiveSettings } from './live-settings.ts';
 import { argumentsOf, bootstrap, socketOf, spawnBound, type ShadowCommand } from './shadow-command.ts';
 import { systemTables } from './system-tables.ts';
+
+const prefix = 'holdfast-shadow-';
 
 export interface ShadowOptions {
   /** The parent of its folder. The file system needs 200 MB of free space. */
@@ -246,5 +247,40 @@ async function attempt(connection: Connection, sql: string, value: string | numb
     await connection.query(sql, [value]);
   } catch (error) {
     if (isFatal(error)) throw error;
+  }
+}
+
+/** Returns the name prefix of this process's folders. */
+async function folderPrefix(): Promise<string> {
+  return `${prefix}${process.pid}-${(await startTime(process.pid)) ?? 0}-`;
+}
+
+/**
+ * Removes the folders of killed shadows. A folder's name contains the pid and start time of its process, which together
+ * identify that process uniquely. Other users' folders are skipped if they cannot be removed.
+ */
+async function sweepFolders(parent: string): Promise<void> {
+  for (const name of await readdir(parent)) {
+    const [, pid, start] = /^holdfast-shadow-(\d+)-(\d+)-/.exec(name) ?? [];
+    if (pid === undefined || (await startTime(Number(pid))) === start) continue;
+    try {
+      await rm(join(parent, name), { recursive: true, force: true });
+    } catch (error) {
+      const code = errorCode(error);
+      if (code !== 'EACCES' && code !== 'EPERM') throw error;
+    }
+  }
+}
+
+/** Returns a process's start time in ticks since boot (field 22 of proc_pid_stat(5)), or undefined if it is gone. */
+async function startTime(pid: number): Promise<string | undefined> {
+  try {
+    const stat = await readFile(`/proc/${pid}/stat`, 'utf8');
+    // The name in parentheses may contain spaces. The fields after it start with the third.
+    return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19];
+  } catch (error) {
+    const code = errorCode(error);
+    if (code === 'ENOENT' || code === 'ESRCH') return undefined;
+    throw error;
   }
 }

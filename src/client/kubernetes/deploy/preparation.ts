@@ -4,7 +4,8 @@
  */
 import { messageOf, OperationError, UserError } from '../../../base/errors.ts';
 import { version } from '../../../base/own-build.ts';
-import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
+import type { KubeClient } from '../../../kube/kube-client.ts';
+import { RESOURCE_TYPES, type ObjectMeta } from '../../../kube/kube-object.ts';
 import type { Target } from '../../app-client.ts';
 import { withExplicitContext, type Cluster } from '../connection.ts';
 import { requirePrerequisites } from '../doctor/cluster-checks.ts';
@@ -23,7 +24,7 @@ import { createNamespace } from './create-namespace.ts';
 import { buildCommand, findBuilder } from './images/builder.ts';
 import { loadCommand, nodeStore, registryStore, taggedName, type ImageStore } from './images/image-store.ts';
 import { migrationsImage } from './images/migrations-image.ts';
-import { findLogin } from './images/registry-login.ts';
+import { basicAuth, findLogin, type Login } from './images/registry-login.ts';
 import { parseRegistry, type Registry } from './images/registry.ts';
 import { runTool } from './images/run-tool.ts';
 import {
@@ -35,7 +36,6 @@ import {
   type WantedImage,
 } from './images/wanted-images.ts';
 import type { MigrationContents } from './migration-files.ts';
-import { applyPullSecret } from './pull-secret.ts';
 
 export interface Preparation {
   /** What is already there. */
@@ -230,4 +230,24 @@ export async function prepare(
     }
   }
   return preparation.file();
+}
+
+/**
+ * Stores a registry login in a cluster, so that its nodes can pull. Only the login of this one registry leaves the
+ * user's machine.
+ */
+async function applyPullSecret(
+  client: KubeClient,
+  metadata: ObjectMeta,
+  host: string,
+  login: Login,
+): Promise<void> {
+  const config = JSON.stringify({ auths: { [host]: { auth: basicAuth(login) } } });
+  await client.apply({
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata,
+    type: 'kubernetes.io/dockerconfigjson',
+    data: { '.dockerconfigjson': Buffer.from(config).toString('base64') },
+  });
 }

@@ -1,6 +1,8 @@
 /** The `doctor` checks of what one application needs from its cluster, and of the user's permissions. */
 import { defined } from '../../../base/defined.ts';
-import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
+import { valueAt } from '../../../base/raw-value.ts';
+import type { KubeClient } from '../../../kube/kube-client.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../../kube/kube-object.ts';
 import { APP_LABEL } from '../../../platform/kubernetes/objects/names.ts';
 import { isScaledByLoad } from '../../../platform/kubernetes/objects/service-objects.ts';
 import type { Pod } from '../../../platform/kubernetes/observe/kinds.ts';
@@ -8,7 +10,6 @@ import { INSTALL_METRICS_SERVER } from '../../../platform/kubernetes/observe/obs
 import { podProblem } from '../../../platform/kubernetes/observe/pod-problem.ts';
 import type { Finding } from '../../finding.ts';
 import type { CheckInput } from './check.ts';
-import { missingPermissions } from './permissions.ts';
 
 const DEFAULT_CLASS = 'storageclass.kubernetes.io/is-default-class';
 
@@ -65,4 +66,32 @@ export async function checkPods({ client, namespace, app }: CheckInput): Promise
   if (first === undefined) return { check: 'pods', ok: true, found: `${items.length}, none has failed` };
   const remedy = `kubectl describe pod ${first.split(':')[0] ?? ''} --namespace ${namespace}`;
   return { check: 'pods', ok: false, found: problems.join('\n'), remedy };
+}
+
+/** The permissions that `deploy` and the other commands need in the application's namespace. */
+const PERMISSIONS: readonly (readonly [group: string, resource: string, verbs: readonly string[]])[] = [
+  ['holdfast.dev', 'apps', ['get', 'list', 'create', 'patch']],
+  ['', 'configmaps', ['get', 'list', 'create', 'patch', 'delete']],
+  ['apps', 'deployments', ['list']],
+  ['batch', 'jobs', ['list', 'delete']],
+  ['', 'pods', ['list', 'watch']],
+  ['', 'pods/log', ['get']],
+];
+
+/** Returns the missing permissions, such as `create apps`. */
+async function missingPermissions(client: KubeClient, namespace: string): Promise<string[]> {
+  const questions = PERMISSIONS.flatMap(([group, resource, verbs]) =>
+    verbs.map(async (verb) => {
+      const [name = '', subresource] = resource.split('/');
+      const resourceAttributes = { namespace, group, verb, resource: name, subresource };
+      return (await isAllowed(client, resourceAttributes)) ? [] : [`${verb} ${resource}`];
+    }),
+  );
+  return (await Promise.all(questions)).flat();
+}
+
+async function isAllowed(client: KubeClient, resourceAttributes: object): Promise<boolean> {
+  const { apiVersion, kind } = RESOURCE_TYPES.SelfSubjectAccessReview;
+  const review = { apiVersion, kind, metadata: { name: '' }, spec: { resourceAttributes } };
+  return valueAt(await client.create<KubeObject>(review), 'status', 'allowed') === true;
 }

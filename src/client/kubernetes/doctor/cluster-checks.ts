@@ -7,19 +7,21 @@ import { valueAt } from '../../../base/raw-value.ts';
 import { isForbidden, KubeUnreachable, parseObject } from '../../../kube/kube-error.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../../kube/kube-object.ts';
 import { appCustomResourceDefinition } from '../../../platform/kubernetes/crd/app-definition.ts';
+import { APP_LABEL } from '../../../platform/kubernetes/objects/names.ts';
 import { differenceOf } from '../../../platform/kubernetes/observe/difference.ts';
 import {
   isConditionTrue,
   unreachableNodes,
   type Deployment,
   type Node,
+  type Pod,
 } from '../../../platform/kubernetes/observe/kinds.ts';
+import { sharedNodes } from '../../../platform/kubernetes/observe/placement.ts';
 import { clusterMismatch, describeVersions } from '../../../platform/version-mismatch.ts';
 import type { Finding } from '../../finding.ts';
 import { readVersions } from '../cluster-versions.ts';
 import { checkMetrics, checkPermissions, checkPods, checkStorage } from './application-checks.ts';
 import type { CheckInput } from './check.ts';
-import { checkControllerPlacement, checkPlacement } from './placement-checks.ts';
 import { checkVolumes } from './volume-checks.ts';
 
 type Check = (input: CheckInput) => Promise<Finding | undefined>;
@@ -169,4 +171,34 @@ async function checkNodes({ client }: CheckInput): Promise<Finding> {
   if (ready >= 2) return { ...about, ok: true };
   const remedy = 'add a node: with fewer than two, everything stops when one does';
   return { ...about, ok: false, remedy };
+}
+
+/** The `doctor` checks that warn when the loss of one node would take down more pods than necessary. */
+async function checkPlacement({ client, namespace, app }: CheckInput): Promise<Finding | undefined> {
+  const labelSelector = app === undefined ? APP_LABEL : `${APP_LABEL}=${app.name}`;
+  const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, { namespace, labelSelector });
+  const apps = Map.groupBy(items, ({ metadata }) => metadata.labels?.[APP_LABEL]);
+  return finding('placement', [...apps.values()], client);
+}
+
+/** Without a controller, session replicas are not promoted when a node is lost. */
+async function checkControllerPlacement({ client }: CheckInput): Promise<Finding | undefined> {
+  const labelSelector = 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component=controller';
+  const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, { labelSelector });
+  // An administrator who has chosen nodes for the controllers may want them on the same one.
+  const unpinned = items.filter(({ spec }) => !('nodeSelector' in spec || 'affinity' in spec));
+  const installations = Map.groupBy(unpinned, ({ metadata }) => metadata.namespace);
+  return finding('controller placement', [...installations.values()], client);
+}
+
+async function finding(
+  check: string,
+  groups: readonly (readonly Pod[])[],
+  client: CheckInput['client'],
+): Promise<Finding | undefined> {
+  if (groups.length === 0) return undefined;
+  const { items: nodes } = await client.list<Node>(RESOURCE_TYPES.Node);
+  const warnings = groups.flatMap((pods) => sharedNodes(pods, nodes) ?? []);
+  if (warnings.length > 0) return { check, ok: true, warning: true, found: warnings.join('\n') };
+  return { check, ok: true, found: 'as spread as the nodes allow' };
 }

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { UserSecrets } from '../../../backup/archive/application-state.ts';
+import type { ClaimStore } from '../../../backup/archive/writer-claim.ts';
 import type { Installation } from '../../../backup/installation.ts';
 import type { BackupSettings } from '../../../backup/settings.ts';
 import { textIn, type Environment } from '../../../base/environment.ts';
@@ -12,12 +13,15 @@ import type { BackupServer } from '../../../database/backup/backup-server.ts';
 import { remoteServer } from '../../../database/backup/remote-server.ts';
 import { inClusterConnection } from '../../../kube/config/connection.ts';
 import { KubeClient } from '../../../kube/kube-client.ts';
+import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import { BACKUP_FOLDERS, FORMER_KEYS, SERVERS_VARIABLE, WRITER_VARIABLE } from '../objects/backup-objects.ts';
 import { namesOf, PORTS } from '../objects/names.ts';
+import type { ConfigMap } from '../observe/kinds.ts';
 import { stateEntryText } from '../state/state-encoding.ts';
-import { podClaim } from './pod-claim.ts';
 import { PodReports } from './pod-reports.ts';
 import { PodVolumes } from './pod-volumes.ts';
+
+const CLAIM_KEY = 'claim.json';
 
 export async function podClient(env: Environment): Promise<KubeClient> {
   return new KubeClient(await inClusterConnection(env), {
@@ -95,4 +99,22 @@ async function userSecrets(): Promise<UserSecrets> {
       names.map(async (name) => [name, await filesIn(join(secrets, name), 'base64')] as const),
     ),
   );
+}
+
+/**
+ * Keeps the backup pod's claim to the archive in its ConfigMap, which a clone of the whole cluster has only as it was.
+ */
+function podClaim(client: KubeClient, app: string): ClaimStore {
+  const ref = { namespace: client.namespace, name: namesOf(app).backup };
+  return {
+    // The controller can grant only permissions that it has, and it gets no single objects.
+    async read() {
+      const selector = { namespace: ref.namespace, fieldSelector: `metadata.name=${ref.name}` };
+      return (await client.list<ConfigMap>(RESOURCE_TYPES.ConfigMap, selector)).items[0]?.data?.[CLAIM_KEY];
+    },
+    write: async (text) =>
+      void (await client.mergePatch(RESOURCE_TYPES.ConfigMap, ref, { data: { [CLAIM_KEY]: text } })),
+    // Pods move between nodes all the time.
+    host: () => Promise.resolve(undefined),
+  };
 }

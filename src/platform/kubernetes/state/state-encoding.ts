@@ -4,7 +4,7 @@
  * resort the oldest releases are dropped. Pure.
  */
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
-import { parseJson } from '../../../base/or-undefined.ts';
+import { parseJson, orUndefined } from '../../../base/or-undefined.ts';
 
 /** The capacity of a ConfigMap in bytes, with room left for the keys. */
 const MAX_DATA_BYTES = 1_000_000;
@@ -38,12 +38,11 @@ export function encodeStateData({ entries, history }: StateEntries): Record<stri
 export function stateEntryText(entry: string): string {
   if (!entry.startsWith(COMPRESSED)) return entry;
   const bytes = Buffer.from(entry.slice(COMPRESSED.length), 'base64');
-  try {
-    return brotliDecompressSync(bytes, { maxOutputLength: MAX_ENTRY_BYTES }).toString();
-  } catch {
-    // The caller will find that it is not valid JSON.
-    return entry;
-  }
+  const text = orUndefined(() =>
+    brotliDecompressSync(bytes, { maxOutputLength: MAX_ENTRY_BYTES }).toString(),
+  );
+  // The caller will find that a damaged entry is not valid JSON.
+  return text ?? entry;
 }
 
 /** Returns the value of an entry, or undefined if it is absent or corrupt. */

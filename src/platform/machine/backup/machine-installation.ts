@@ -1,16 +1,20 @@
 /** An application on this machine as backups see it. It needs only the state folder, and no controller. */
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isBucket } from '../../../app/backup-location.ts';
 import type { Installation } from '../../../backup/installation.ts';
 import type { BackupSettings } from '../../../backup/settings.ts';
 import { disappeared } from '../../../backup/store/folder-store.ts';
+import { LocalVolume } from '../../../backup/volumes/files/local-volume.ts';
+import { findVolume, type BackedUpVolume, type Volumes } from '../../../backup/volumes/files/volume-files.ts';
 import { shortDigest } from '../../../base/digest.ts';
 import type { Environment } from '../../../base/environment.ts';
-import { errorCode, UserError } from '../../../base/errors.ts';
-import { readIfThere, replaceFile, writeFileSafely } from '../../../base/files.ts';
+import { errorCode, OperationError, UserError } from '../../../base/errors.ts';
+import { readIfThere, replaceFile, unlessMissing, writeFileSafely } from '../../../base/files.ts';
+import { listed } from '../../../base/format.ts';
+import { pollUntil } from '../../../base/poll.ts';
 import { bootId } from '../../../base/process-identity.ts';
 import { adminUser, migratorUser, type Account } from '../../../database/accounts.ts';
 import { groupCertificate } from '../../../database/agent/account-files.ts';
@@ -26,10 +30,13 @@ import {
   isDatabaseServer,
   type ProcessRecord,
 } from '../processes/process-record.ts';
-import type { StateFolder } from '../state/state-folder.ts';
+import { volumeFolder, type StateFolder } from '../state/state-folder.ts';
 import { backupFiles, KEY_SEED } from './backup-files.ts';
 import { formerSeeds, readState } from './machine-state.ts';
-import { machineVolumes } from './machine-volumes.ts';
+import { requestStop } from './stopped-services.ts';
+
+/** How long instances may take to drain and exit, in ms. */
+const STOP = { interval: 100, timeout: 600_000 };
 
 /** @param env has PATH and the store's credentials */
 export function machineInstallation(
@@ -113,4 +120,32 @@ async function writerOf(state: StateFolder): Promise<string> {
     if (errorCode(error) !== 'EEXIST') throw error;
   });
   return shortDigest(`${await readFile(writer, 'utf8')} ${(await stat(state.root, { bigint: true })).ino}`);
+}
+
+/** The volumes of an application on this machine, as backups see them. */
+function machineVolumes(state: StateFolder, volumes: readonly BackedUpVolume[] | undefined): Volumes {
+  return {
+    async list() {
+      const names = (await readdir(state.volumes).catch(unlessMissing)) ?? [];
+      return names.filter((name) => findVolume(volumes, name) !== undefined).toSorted();
+    },
+    async open(id, { purpose }) {
+      const found = findVolume(volumes, id);
+      if (found === undefined) throw new OperationError(`there is no volume ${id}`);
+      const folder = volumeFolder(state, found.volume.name, found.ordinal);
+      if (purpose === 'restore') await mkdir(folder, { recursive: true });
+      return new LocalVolume(folder);
+    },
+    async stopServices(services, signal) {
+      const release = (): Promise<void> => rm(backupFiles(state).stopped, { force: true });
+      await requestStop(state, services);
+      const isStopped = async (): Promise<boolean> =>
+        (await ownRunningProcesses(state)).every(({ record }) => !services.includes(record.service ?? ''));
+      if (await pollUntil(isStopped, { ...STOP, signal })) return { [Symbol.asyncDispose]: release };
+      await release();
+      throw new OperationError(
+        `${listed(services)} did not stop, and nothing was changed. See: holdfast status`,
+      );
+    },
+  };
 }

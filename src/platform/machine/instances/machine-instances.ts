@@ -5,7 +5,7 @@ import { defined } from '../../../base/defined.ts';
 import type { Health, Service } from '../../../app/model.ts';
 import { OperationError } from '../../../base/errors.ts';
 import type { InstanceObservation } from '../../observation.ts';
-import { HealthWatch } from './health-watch.ts';
+import { HealthWatch, type HealthReport } from './health-watch.ts';
 import { observeInstance } from './instance-state.ts';
 import { findMarked } from '../../../base/process-identity.ts';
 import { listenedOn } from '../ports/port-holder.ts';
@@ -18,8 +18,7 @@ import { instanceSetting, type ActiveService } from './instance-setting.ts';
 import type { ProcessSetting } from './probe.ts';
 import { createVolumes } from './service-inputs.ts';
 import { whyNotReady } from './why-not-ready.ts';
-import { NO_PORT } from './worker-exit.ts';
-import { WorkerWatch } from './worker-watch.ts';
+import { CLEAN_EXIT, NO_PORT, WORKER_STARTED_AFTER } from './worker-exit.ts';
 
 const HOST = '127.0.0.1';
 
@@ -223,4 +222,32 @@ export class MachineInstances {
 /** Returns the path of the log file of an instance or a component. */
 export function logFile(logs: string, id: string): string {
   return join(logs, `${id}.log`);
+}
+
+/** Watches a worker, which cannot be probed. It is ready once it has kept running for a moment. */
+class WorkerWatch {
+  readonly #timer: NodeJS.Timeout;
+  #report: HealthReport;
+
+  constructor({ startedAt, lastExit }: ProcessRecord, onChange: () => void) {
+    this.#report = { hung: false, since: startedAt };
+    // Without this, an application whose workers exit every few seconds would hardly ever be ready.
+    const wait = lastExit === CLEAN_EXIT ? 0 : WORKER_STARTED_AFTER;
+    const left = Math.max(0, Math.min(wait, startedAt + wait - Date.now()));
+    this.#timer = setTimeout(() => {
+      this.#report = { ready: true, hung: false, since: Date.now() };
+      onChange();
+    }, left).unref();
+  }
+
+  get report(): HealthReport {
+    return this.#report;
+  }
+
+  /** A worker has no probe settings. */
+  askBy(): void {}
+
+  stop(): void {
+    clearTimeout(this.#timer);
+  }
 }

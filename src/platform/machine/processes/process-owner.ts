@@ -96,11 +96,7 @@ function linkTarget(link: string): string | undefined {
 }
 
 function identityOf(path: string): string | undefined {
-  try {
-    const { dev, ino } = statSync(path, { bigint: true });
-    return `${dev}:${ino}`;
-  } catch {
-    // The folder does not exist, so no process uses it.
-    return undefined;
-  }
+  // No process uses a folder that does not exist.
+  const stats = orUndefined(() => statSync(path, { bigint: true }));
+  return stats && `${stats.dev}:${stats.ino}`;
 }

@@ -14,15 +14,14 @@ import type { ServerSpec } from '../config/router-spec.ts';
 import { certificateFile } from '../config/router-tls.ts';
 import {
   clientConnections,
-  isPeerSyncDone,
   infoField,
+  isPeerSyncDone,
   mapNames,
   mapValue,
   stickyServer,
+  type ObservedServer,
 } from './runtime-replies.ts';
-import type { ObservedServer } from './runtime-replies.ts';
-import { CommandRefused } from '../../../base/haproxy/runtime-socket.ts';
-import type { RuntimeSocket } from '../../../base/haproxy/runtime-socket.ts';
+import { CommandRefused, type RuntimeSocket } from '../../../base/haproxy/runtime-socket.ts';
 import { clearStickySessions, countStickySessions } from './sticky-sessions.ts';
 import { findServer, SERVER_COMMANDS, serversByService } from './running-servers.ts';
 import { ServerRemoval } from './server-removal.ts';
