@@ -82,8 +82,8 @@ export function hasBegunContract({ inForce, contracting }: Desired): boolean {
 }
 
 /** Whether the instance is or may be running, with a revision other than the active one. */
-function isOlder({ state, mayRun, service, template }: InstanceObservation, inForce: ResolvedApp): boolean {
-  return (state !== 'dead' || mayRun === true) && inForce.templates[service] !== template;
+function isOlder({ state, mayRun, service, template }: InstanceObservation, active: ResolvedApp): boolean {
+  return (state !== 'dead' || mayRun === true) && active.templates[service] !== template;
 }
 
 function missingOf(
@@ -94,11 +94,11 @@ function missingOf(
   const rollout = observed.rollouts?.[name];
   if (rollout !== undefined) return rollout.state === 'complete' ? [] : [`${name} ${rollout.problem ?? ''}`];
   const service = app.services.find((candidate) => candidate.name === name);
-  const wanted = service === undefined ? 0 : instanceCount(service, desired.scale);
+  const desiredCount = service === undefined ? 0 : instanceCount(service, desired.scale);
   const ready = observed.instances.filter(
     (i) => i.service === name && i.state === 'ready' && i.template === templates[name],
   ).length;
-  return ready >= wanted ? [] : [`${name} ${ready} of ${wanted} ready`];
+  return ready >= desiredCount ? [] : [`${name} ${ready} of ${desiredCount} ready`];
 }
 
 /**
@@ -106,21 +106,21 @@ function missingOf(
  * needs.
  */
 export function downgradeBlocker(
-  wanted: ResolvedApp,
+  candidate: ResolvedApp,
   { desired, observed }: ContractFacts,
 ): string | undefined {
   const { inForce } = desired;
   const contract = activeContract({ desired, observed });
   if (inForce?.contract === undefined || contract?.state !== 'applied') return undefined;
-  if (wanted.contract !== undefined && compareVersions(wanted.contract, inForce.contract) >= 0)
+  if (candidate.contract !== undefined && compareVersions(candidate.contract, inForce.contract) >= 0)
     return undefined;
   return missingContractText(contract.files.join(', '));
 }
 
 /** Returns the note that a plan shows for a contract in the desired release. */
-export function announcedContract(wanted: ResolvedApp, inForce: ResolvedApp | undefined): Waiting[] {
-  const { contract } = wanted;
-  if (contract === undefined || inForce === undefined || contract === inForce.contract) return [];
+export function announcedContract(desired: ResolvedApp, active: ResolvedApp | undefined): Waiting[] {
+  const { contract } = desired;
+  if (contract === undefined || active === undefined || contract === active.contract) return [];
   const reason = `version ${contract} waits until no instance of an older version is left; then there is no way back`;
   return [{ part: 'contract', reason }];
 }

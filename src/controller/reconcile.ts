@@ -30,13 +30,13 @@ import { unreadyInstances } from './unready-instances.ts';
 export interface ReconcilePlatform<P extends ResolvedApp> {
   /** @throws UserError when the application refers to something that the cluster lacks */
   prepare(app: App): P;
-  observe(wanted: P, inForce: P | undefined): Promise<Observation>;
+  observe(desired: P, active: P | undefined): Promise<Observation>;
   /**
    * Confirms that the desired and active versions are still those that the plan was made for.
    * @throws when they are not
    */
   confirm(): Promise<void>;
-  apply(step: ClusterStep, wanted: P, inForce: P | undefined): Promise<void>;
+  apply(step: ClusterStep, desired: P, active: P | undefined): Promise<void>;
   tables(): Readonly<Record<string, OwnerTable>>;
   /** Returns the changes of a service's owner table, newest first. */
   history(service: string): readonly TableChange[];
@@ -231,16 +231,21 @@ function prepared<P extends ResolvedApp>(
   settings: ControllerState,
 ): PreparedVersions<P> {
   const attempted = app instanceof UserError ? app : attempt(platform, app);
-  const inForce = usable(platform, settings.inForce);
-  const wanted = attempted instanceof UserError ? inForce : attempted;
+  const active = usable(platform, settings.inForce);
+  const desired = attempted instanceof UserError ? active : attempted;
   const problem =
     attempted instanceof UserError
       ? { problem: attempted.message, lacksSecret: attempted instanceof SecretIsMissing }
       : {};
-  if (wanted === undefined) return problem;
+  if (desired === undefined) return problem;
   const { scale, refused, contracting } = settings;
-  const known = defined({ inForce, accepted: usable(platform, settings.accepted), refused, contracting });
-  return { desired: { wanted, scale, ...known }, ...problem };
+  const known = defined({
+    inForce: active,
+    accepted: usable(platform, settings.accepted),
+    refused,
+    contracting,
+  });
+  return { desired: { wanted: desired, scale, ...known }, ...problem };
 }
 
 /**

@@ -98,14 +98,19 @@ function hasFailed(input: StatusInput): boolean {
     desired.inForce?.app.services.some((service) => lacksHandoffProtocol(service, input)) === true ||
     // The application serves and can be released without its backups.
     COMPONENT_NAMES.some((name) => name !== 'backup' && isFailedState(observed[name]?.state)) ||
-    observed.instances.some((instance) => instance.state !== 'ready' && failsAsWanted(instance, desired))
+    observed.instances.some(
+      (instance) => instance.state !== 'ready' && failsAtDesiredRevision(instance, desired),
+    )
   );
 }
 
 /**
  * Only a failure of the desired revision counts. A failure of an outdated one is already being fixed by the rollout.
  */
-function failsAsWanted({ failed, service, template }: InstanceObservation, { wanted }: Desired): boolean {
+function failsAtDesiredRevision(
+  { failed, service, template }: InstanceObservation,
+  { wanted }: Desired,
+): boolean {
   return failed && wanted.templates[service] === template;
 }
 
@@ -149,7 +154,7 @@ function instancesStatus(
       const pinned = instance.state === 'leaving' ? usersLeft(instance, backend) : undefined;
       return {
         ...instanceStatus(instance),
-        failed: failsAsWanted(instance, desired),
+        failed: failsAtDesiredRevision(instance, desired),
         ...shareOf?.(instance.id),
         ...defined({ sessions: instance.session?.answer?.sessions, pinned }),
       };

@@ -33,7 +33,7 @@ async function runAgent(context: DaemonContext): Promise<number> {
   const about = { log, signal: over.signal, hasCertificate: (await certificate()) !== undefined };
   const agent = new DatabaseAgent({
     settings,
-    coordination: membership && (await meetingOf(membership, context, about)),
+    coordination: membership && (await coordinationOf(membership, context, about)),
     searchPath: context.env['PATH'] ?? '',
     log,
     output: (text) => void context.stdout.write(text),
@@ -68,7 +68,7 @@ interface AboutAgent {
   readonly hasCertificate: boolean;
 }
 
-async function meetingOf(
+async function coordinationOf(
   { self, lease }: Membership,
   { env }: DaemonContext,
   { log, signal, hasCertificate }: AboutAgent,

@@ -167,9 +167,9 @@ export function accountsChangeSql(
 ): string[] {
   const present = grants(before, hosts);
   const logins = new Map(present.map((grant) => [grant.user, identified(grant)]));
-  const wanted = grants(after, hosts).toReversed();
-  const gone = present.filter(({ user }) => wanted.every((grant) => grant.user !== user));
-  const changes = wanted.flatMap((grant) => {
+  const desired = grants(after, hosts).toReversed();
+  const gone = present.filter(({ user }) => desired.every((grant) => grant.user !== user));
+  const changes = desired.flatMap((grant) => {
     const login = logins.get(grant.user);
     if (login === identified(grant)) return [];
     if (login === undefined) return makeAccount(grant);

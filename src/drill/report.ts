@@ -50,7 +50,7 @@ export function textReport(shown: DrillReport): string {
 export function jsonReport(shown: DrillReport): object {
   const { drill, outcome, moved, lost, wrong, writes } = shown;
   const { lostSessions, failed, tolerated, began, ...figures } = outcome;
-  const told = (findings: readonly RequestFinding[]): object[] =>
+  const summarize = (findings: readonly RequestFinding[]): object[] =>
     findings.map((one) => findingAsJson(one, began));
   return {
     name: drill.name,
@@ -60,9 +60,9 @@ export function jsonReport(shown: DrillReport): object {
     wrong,
     ...(writes === undefined ? {} : { writes }),
     ...figures,
-    lostSessions: told(lostSessions),
-    failed: told(failed),
-    tolerated: told(tolerated),
+    lostSessions: summarize(lostSessions),
+    failed: summarize(failed),
+    tolerated: summarize(tolerated),
   };
 }
 
@@ -80,11 +80,11 @@ function kindsOf(findings: readonly RequestFinding[]): string[] {
   const kinds = [...Map.groupBy(findings, ({ what }) => what)].toSorted(
     ([, a], [, b]) => b.length - a.length,
   );
-  const told = kinds.slice(0, MOST_KINDS).map(([what, of]) => {
+  const lines = kinds.slice(0, MOST_KINDS).map(([what, of]) => {
     const users = new Set(of.map(({ request }) => request.user)).size;
     return `${what} (${counted(of.length, 'request')} of ${counted(users, 'user')})`;
   });
-  return kinds.length > MOST_KINDS ? [...told, `and ${kinds.length - MOST_KINDS} other kinds`] : told;
+  return kinds.length > MOST_KINDS ? [...lines, `and ${kinds.length - MOST_KINDS} other kinds`] : lines;
 }
 
 function describeLatency(latency: Latency | undefined): string {

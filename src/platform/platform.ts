@@ -44,12 +44,12 @@ export interface Platform<P extends ResolvedApp = ResolvedApp> {
    */
   prepare(app: App, restarts: Readonly<Record<string, number>>, state?: ActiveAppState<P>): Promise<P>;
   /** Observes the current state of the desired and the active application. */
-  observe(wanted: P, inForce: P | undefined): Promise<Observation>;
+  observe(desired: P, active: P | undefined): Promise<Observation>;
   /**
    * Executes one step.
    * @throws OperationError when the step fails; the next reconciliation plans again
    */
-  apply(step: MachineStep, wanted: P, inForce: P | undefined): Promise<void>;
+  apply(step: MachineStep, desired: P, active: P | undefined): Promise<void>;
   /** Returns the last published owner table of each service. */
   tables(): Readonly<Record<string, OwnerTable>>;
   /** Returns the id of the instance that this user's sticky session points to, if there is one. */

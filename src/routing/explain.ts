@@ -49,12 +49,12 @@ export interface ExplainFacts {
  * Returns the stateful service to explain: the named one, or the only one.
  * @throws UserError when there is no such service, or the choice is ambiguous
  */
-export function statefulServiceOf({ services }: App, wanted: string | undefined): string {
+export function statefulServiceOf({ services }: App, requested: string | undefined): string {
   const names = services.filter((service) => service.stateful !== undefined).map(({ name }) => name);
   if (names.length === 0)
     throw new UserError('no service of this application is stateful: any instance can serve any user');
   const which = `--service ${names.join(' | ')}`;
-  const name = wanted ?? (names.length === 1 ? names[0] : undefined);
+  const name = requested ?? (names.length === 1 ? names[0] : undefined);
   if (name === undefined) throw new UserError(`specify the service: ${which}`);
   if (names.includes(name)) return name;
   throw new UserError(

@@ -87,15 +87,15 @@ const CHANGES = { beside: changes, recreate: recreation, 'in-place': changesInPl
 
 /** Returns the steps that are due now. An empty list means that the service is either up to date or waiting. */
 export function planRollout(
-  wanted: DesiredRollout,
+  desired: DesiredRollout,
   instances: readonly RolloutInstance[],
   traffic: (id: string) => Traffic,
   now: number,
 ): InstanceStep[] {
-  const situation = { wanted, instances, traffic, now };
+  const situation = { wanted: desired, instances, traffic, now };
   return [
     ...shutdowns(situation),
-    ...limitConcurrentStarts(situation, CHANGES[wanted.replacement ?? 'beside'](situation)),
+    ...limitConcurrentStarts(situation, CHANGES[desired.replacement ?? 'beside'](situation)),
   ];
 }
 
@@ -259,8 +259,8 @@ function additions(
 }
 
 /** An instance that never became ready is restarted under its own id, so that its failures are counted. */
-function willRestart({ state, failed, hung, template }: RolloutInstance, wanted: DesiredRollout): boolean {
-  return state === 'stopping' && failed && !hung && template === wanted.template;
+function willRestart({ state, failed, hung, template }: RolloutInstance, desired: DesiredRollout): boolean {
+  return state === 'stopping' && failed && !hung && template === desired.template;
 }
 
 function removals(

@@ -81,7 +81,7 @@ export class SessionInstance {
   }
 
   /** The newest table in its encoded forms, or undefined before the first. */
-  get told(): TableEncodings | undefined {
+  get encodings(): TableEncodings | undefined {
     return this.#encodings;
   }
 

@@ -174,11 +174,11 @@ export class Sessions<Value> {
    */
   async left(): Promise<void> {
     this.#instance.isLeaving = true;
-    const told = now();
+    const stoppedAt = now();
     const isInTime = (): boolean => {
       const { drainMs } = this.#settings;
       const isLast = this.#server !== undefined && this.#instance.hasOnlyCopy();
-      return now() < told + (isLast ? Math.max(drainMs, LAST_MS) : drainMs);
+      return now() < stoppedAt + (isLast ? Math.max(drainMs, LAST_MS) : drainMs);
     };
     const isNamed = (): boolean => this.#server !== undefined && this.#instance.isNamed();
     const waitWhile = async (isNeeded: () => boolean): Promise<void> => {

@@ -40,7 +40,7 @@ export class LogArchiver {
   /** An entry whose request has failed is sent again unchanged, because it may have been stored. */
   #unsent: ReturnType<typeof nextEntry>;
   #sentAt = 0;
-  #wantedUntil = 0;
+  #requestedUntil = 0;
   #onPolled: (() => void) | undefined;
   #token: string | undefined;
   #tokenAt = -Infinity;
@@ -78,7 +78,7 @@ export class LogArchiver {
 
   /** Has an entry written as soon as everything up to `time` has been read, even if the application is idle. */
   flush(time: number): void {
-    this.#wantedUntil = Math.max(this.#wantedUntil, time);
+    this.#requestedUntil = Math.max(this.#requestedUntil, time);
   }
 
   /**
@@ -150,8 +150,8 @@ export class LogArchiver {
     if (this.#unsent !== undefined) return true;
     if (!isIdle(this.#pending)) return waited >= BUSY_INTERVAL;
     if (head === undefined || follower.completeUntil <= head.time) return false;
-    const isWanted = head.time < this.#wantedUntil && follower.completeUntil >= this.#wantedUntil;
-    return isWanted || waited >= IDLE_INTERVAL || (this.state ?? head.state) !== head.state;
+    const isRequested = head.time < this.#requestedUntil && follower.completeUntil >= this.#requestedUntil;
+    return isRequested || waited >= IDLE_INTERVAL || (this.state ?? head.state) !== head.state;
   }
 
   /** A full disk or a silent API server must not stop the archive, so the last token then stays in use. */

@@ -215,9 +215,9 @@ export class VolumeKeeper {
     return problem !== undefined && time > repairedAt;
   }
 
-  async #take(one: Followed, wanted: Round['kind']): Promise<TakenSnapshot> {
+  async #take(one: Followed, requested: Round['kind']): Promise<TakenSnapshot> {
     const { installation, now } = this.#deps;
-    const [at, kind] = [now(), this.#isInDoubt(one) ? 'repair' : wanted];
+    const [at, kind] = [now(), this.#isInDoubt(one) ? 'repair' : requested];
     const staysOpen = installation.settings.snapshots === undefined && one.unusedSince === undefined;
     one.running += 1;
     return this.#attempt(one, one.signal, async () => {

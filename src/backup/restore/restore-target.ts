@@ -82,8 +82,8 @@ export function matcherOf(
   database: string,
 ): (statement: string) => boolean {
   if (target.kind === 'migration') {
-    const wanted = versionKey(target.version);
-    return (statement) => versionKey(FIRST_JOURNAL_ROW.exec(statement)?.[1] ?? '') === wanted;
+    const targetKey = versionKey(target.version);
+    return (statement) => versionKey(FIRST_JOURNAL_ROW.exec(statement)?.[1] ?? '') === targetKey;
   }
   const unqualified = (sql: string): string => wordsOf(sql).replaceAll(` ${database.toLowerCase()} . `, ' ');
   const words = unqualified(target.text);

@@ -228,10 +228,10 @@ async function* inPlace({ files, listing }: Staged): AsyncGenerator<FileEntry, v
   }
 }
 
-function isStaged({ path, left: wanted, right: present }: Pair): boolean {
+function isStaged({ path, left: expected, right: present }: Pair): boolean {
   if (path === '') return true;
-  if (wanted?.kind !== 'file') return present !== undefined;
-  return present?.size === wanted.size && present.modified === wanted.modified;
+  if (expected?.kind !== 'file') return present !== undefined;
+  return present?.size === expected.size && present.modified === expected.modified;
 }
 
 /** The volume's own folder keeps its attributes, which the platform has set. */

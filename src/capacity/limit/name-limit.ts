@@ -137,8 +137,8 @@ function runs(part: PartUse): boolean {
 
 /** Whether the CPUs are saturated, by any process, while the application wants a large share of them. */
 function isShort({ busy, processors, parts }: MachineUse): boolean {
-  const wanted = parts.reduce((sum, part) => sum + part.wanted, 0);
-  return busy >= CPUS_SATURATED * processors && wanted >= MOST * processors;
+  const demand = parts.reduce((sum, part) => sum + part.wanted, 0);
+  return busy >= CPUS_SATURATED * processors && demand >= MOST * processors;
 }
 
 function isDatabaseBusiest({ machine }: StageObservation): boolean {

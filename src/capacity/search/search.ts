@@ -52,8 +52,8 @@ export function nextTrial(trials: readonly Trial[], options: SearchOptions): Sea
   const { least, most } = raised;
   const capacity = likelyCapacity(trials, { least, most });
   const isWide = capacity.high > capacity.low * WIDE;
-  const wanted = isWide ? options.mostTrials : options.trials;
-  if (trials.length < raised.used + wanted) return { kind: 'try', phase: 'search', users: capacity.users };
+  const needed = isWide ? options.mostTrials : options.trials;
+  if (trials.length < raised.used + needed) return { kind: 'try', phase: 'search', users: capacity.users };
   return done(capacity, capacity.low >= options.most);
 }
 

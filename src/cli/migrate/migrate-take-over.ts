@@ -35,7 +35,7 @@ export async function migrateTakeOver(
   return endingClearly(context, async () => {
     const base = await request(folder, context);
     const taken = await adoptDatabase({ ...base, ...(table === undefined ? {} : { table }) });
-    return told(taken, json, context);
+    return printReport(taken, json, context);
   });
 }
 
@@ -55,7 +55,11 @@ export async function migrateBaseline(
 ): Promise<number> {
   return endingClearly(context, async () => {
     const base = await request(folder, context);
-    return told(await baselineDatabase({ ...base, version, reason, despiteDifferences }), json, context);
+    return printReport(
+      await baselineDatabase({ ...base, version, reason, despiteDifferences }),
+      json,
+      context,
+    );
   });
 }
 
@@ -75,7 +79,7 @@ async function request(
   };
 }
 
-function told(taken: AdoptionReport, json: boolean | undefined, context: CommandContext): number {
+function printReport(taken: AdoptionReport, json: boolean | undefined, context: CommandContext): number {
   if (json === true) {
     printJson(context, taken);
     return 0;

@@ -135,11 +135,11 @@ function isComparing(lease: DatabaseLease, to: string): boolean {
 }
 
 function failureOf(
-  { wanted, state, obstacle, primary }: DatabaseLease,
+  { wanted: requested, state, obstacle, primary }: DatabaseLease,
   to: string,
   isLate: boolean,
 ): string | undefined {
-  const isRefused = wanted !== to && state === 'active';
+  const isRefused = requested !== to && state === 'active';
   if (!isRefused && !isLate) return undefined;
   if (obstacle !== null)
     return `the switchover was given up, and ${primary ?? ''} stays the primary: ${obstacle}. Try again when it has finished`;

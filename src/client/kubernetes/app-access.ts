@@ -53,10 +53,10 @@ export async function changeApp(
 ): Promise<AppObject> {
   for (let tries = 1; ; tries++) {
     const object = await readApp(client, ref);
-    const wanted = change(object);
-    if (wanted === undefined) return object;
+    const desired = change(object);
+    if (desired === undefined) return object;
     try {
-      return await client.mergePatch<AppObject>(RESOURCE_TYPES.App, ref, patchOf(object, wanted));
+      return await client.mergePatch<AppObject>(RESOURCE_TYPES.App, ref, patchOf(object, desired));
     } catch (error) {
       if (!isConflict(error) || tries === MOST_TRIES) throw error;
     }

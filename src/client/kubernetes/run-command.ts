@@ -81,13 +81,13 @@ async function activeSpec({ client, ref }: ClusterApp): Promise<unknown> {
 async function runningPod(client: KubeClient, job: Job, { interrupted, notify }: Target): Promise<Pod> {
   const { name, namespace = '' } = job.metadata;
   const selector = { namespace, labelSelector: `${JOB_LABEL}=${name}` };
-  let told: string | undefined;
+  let reported: string | undefined;
   const find = async (): Promise<Pod | undefined> => {
     const { items: pods } = await client.list<Pod>(RESOURCE_TYPES.Pod, selector);
     const failure = pods.map((pod) => podProblem(pod, new Set())).find((one) => one?.failed === true);
     if (failure !== undefined) throw new OperationError(`the pod cannot start: ${failure.text}`);
     const { problem } = runOf(job, { pods, silent: new Set(), now: Date.now() });
-    if (problem !== undefined && problem !== told) notify(`waiting for the pod: ${(told = problem)}`);
+    if (problem !== undefined && problem !== reported) notify(`waiting for the pod: ${(reported = problem)}`);
     return pods.find(({ status }) => status?.phase === 'Running');
   };
   const pod = await pollUntil(find, { interval: PACE, timeout: START_SECONDS * 1000, signal: interrupted });

@@ -28,7 +28,7 @@ export async function runClusterJob(
   const { client, ref } = app;
   const { metadata } = await requestRun(app, name);
   const selector = { namespace: ref.namespace, labelSelector: `${JOB_LABEL}=${metadata.name}` };
-  let told: string | undefined;
+  let reported: string | undefined;
   const tail = new ContainerTail(client, {
     find: () => undefined,
     tailLines: undefined,
@@ -40,7 +40,7 @@ export async function runClusterJob(
     if (job === undefined) throw new OperationError(`the run of ${name} was cancelled; see: holdfast status`);
     const { items: pods } = await client.list<Pod>(RESOURCE_TYPES.Pod, selector);
     const { problem } = runOf(job, { pods, silent: new Set(), now: Date.now() });
-    if (problem !== undefined && problem !== told) notify(`${name}: ${(told = problem)}`);
+    if (problem !== undefined && problem !== reported) notify(`${name}: ${(reported = problem)}`);
     // This returns when the container has exited or the connection breaks, and the next call continues from there.
     const source = pods.flatMap(logSources).find(({ id, pod, started }) => id === pod && started);
     if (source !== undefined) await tail.read(source, signal);

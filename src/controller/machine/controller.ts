@@ -77,9 +77,9 @@ export class Controller<P extends ResolvedApp> {
    * @throws UserError when it is not acceptable, in which case nothing changes
    */
   async want(app: App): Promise<void> {
-    await this.store.want(app, (wanted) => {
+    await this.store.want(app, (resolved) => {
       const [desired, observed] = [this.store.desired, this.#observed];
-      const closed = desired && observed && downgradeBlocker(wanted, { desired, observed });
+      const closed = desired && observed && downgradeBlocker(resolved, { desired, observed });
       if (closed !== undefined) throw new UserError(closed);
     });
   }
@@ -172,8 +172,8 @@ export class Controller<P extends ResolvedApp> {
 
   async #planAndBegin(desired: MachineDesired<P>): Promise<void> {
     const platform: Pick<Platform<P>, 'observe' | 'tables'> = {
-      observe: async (wanted, inForce) =>
-        withUsers(await this.#platform.observe(wanted, inForce), desired, (service) =>
+      observe: async (resolved, active) =>
+        withUsers(await this.#platform.observe(resolved, active), desired, (service) =>
           this.#usersOf(service),
         ),
       tables: () => this.#platform.tables(),

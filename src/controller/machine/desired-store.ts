@@ -23,8 +23,8 @@ export class DesiredStore<P extends ResolvedApp> {
   readonly #onChange: () => void;
   #settings: ControllerState = { scale: {}, restarts: {} };
   #turn: Promise<void> = Promise.resolve();
-  #wanted: P | undefined;
-  #inForce: P | undefined;
+  #desired: P | undefined;
+  #active: P | undefined;
 
   constructor(platform: Platform<P>, store: ControllerStateStore, onChange: () => void) {
     this.#platform = platform;
@@ -34,12 +34,12 @@ export class DesiredStore<P extends ResolvedApp> {
 
   /** Undefined until a file has been loaded. */
   get desired(): MachineDesired<P> | undefined {
-    return this.#wanted && this.desiredWith(this.#wanted);
+    return this.#desired && this.desiredWith(this.#desired);
   }
 
-  desiredWith(wanted: P): MachineDesired<P> {
-    const [scale, inForce] = [this.#settings.scale, this.#inForce];
-    return inForce === undefined ? { wanted, scale } : { wanted, scale, inForce };
+  desiredWith(desired: P): MachineDesired<P> {
+    const [scale, active] = [this.#settings.scale, this.#active];
+    return active === undefined ? { wanted: desired, scale } : { wanted: desired, scale, inForce: active };
   }
 
   /**
@@ -47,9 +47,9 @@ export class DesiredStore<P extends ResolvedApp> {
    * @throws UserError while there is none
    */
   get app(): App {
-    if (this.#wanted === undefined)
+    if (this.#desired === undefined)
       throw new UserError('the application is still starting; try again in a moment');
-    return this.#wanted.app;
+    return this.#desired.app;
   }
 
   /** Loads the stored settings and the active version. */
@@ -58,7 +58,7 @@ export class DesiredStore<P extends ResolvedApp> {
     const { inForce, restarts, contract } = this.#settings;
     if (inForce === undefined) return;
     try {
-      this.#inForce = await this.#platform.prepare(inForce, restarts, { contract });
+      this.#active = await this.#platform.prepare(inForce, restarts, { contract });
     } catch (error) {
       // The active version needs something that is gone. If the desired file needs it too, the error is reported for
       // that file.
@@ -71,14 +71,14 @@ export class DesiredStore<P extends ResolvedApp> {
   }
 
   /** @param check throws to refuse the version, in which case nothing changes */
-  async want(app: App, check: (wanted: P) => void): Promise<void> {
+  async want(app: App, check: (desired: P) => void): Promise<void> {
     await this.#inTurn(async () => {
-      const wanted = await this.prepare(app);
-      check(wanted);
+      const desired = await this.prepare(app);
+      check(desired);
       const scale = keptScale(this.#settings, app);
       if (Object.keys(scale).length !== Object.keys(this.#settings.scale).length)
         await this.#save({ ...this.#settings, scale });
-      this.#wanted = wanted;
+      this.#desired = desired;
     });
   }
 
@@ -95,34 +95,34 @@ export class DesiredStore<P extends ResolvedApp> {
     await this.#inTurn(async () => {
       const { name } = requireService(this.app, service);
       const restarts = { ...this.#settings.restarts, [name]: (this.#settings.restarts[name] ?? 0) + 1 };
-      const wanted = await this.#platform.prepare(this.app, restarts);
-      const inForce = await this.#prepareActiveAgain(restarts);
+      const desired = await this.#platform.prepare(this.app, restarts);
+      const active = await this.#prepareActiveAgain(restarts);
       await this.#save({ ...this.#settings, restarts });
-      [this.#inForce, this.#wanted] = [inForce, wanted];
+      [this.#active, this.#desired] = [active, desired];
     });
   }
 
   /** Prepares the desired and the active version again. If that throws, both stay as they were. */
   async renew(): Promise<void> {
     await this.#inTurn(async () => {
-      const inForce = await this.#prepareActiveAgain(this.#settings.restarts);
-      const wanted = this.#wanted && (await this.prepare(this.#wanted.app));
-      [this.#inForce, this.#wanted] = [inForce, wanted];
+      const active = await this.#prepareActiveAgain(this.#settings.restarts);
+      const desired = this.#desired && (await this.prepare(this.#desired.app));
+      [this.#active, this.#desired] = [active, desired];
     });
   }
 
   /** Activates a version, unless a newer one is desired by now, which needs its own migrations first. */
-  async admit(wanted: P): Promise<void> {
+  async admit(desired: P): Promise<void> {
     await this.#inTurn(async () => {
-      if (this.#wanted !== wanted) return;
+      if (this.#desired !== desired) return;
       const { contract: _, ...settings } = this.#settings;
-      await this.#save({ ...settings, inForce: wanted.app, ...defined({ contract: wanted.contract }) });
-      this.#inForce = wanted;
+      await this.#save({ ...settings, inForce: desired.app, ...defined({ contract: desired.contract }) });
+      this.#active = desired;
     });
   }
 
   async #prepareActiveAgain(restarts: ControllerState['restarts']): Promise<P | undefined> {
-    const prepared = this.#inForce;
+    const prepared = this.#active;
     return (
       prepared && this.#platform.prepare(prepared.app, restarts, { contract: prepared.contract, prepared })
     );

@@ -85,7 +85,7 @@ function waitingFor(service: Service, input: PhaseInput): Waiting[] {
   const rollout = observed.rollouts?.[name] ?? { state: 'absent', replicas: 0 };
   const own = observed.instances.filter((instance) => instance.service === name);
   // A draining or lost instance has already been replaced, so nothing waits for it.
-  const troubled = own.filter(({ state, problem }) => problem !== undefined && isWanted(state));
+  const troubled = own.filter(({ state, problem }) => problem !== undefined && isDesired(state));
   return [
     ...rolloutReason(name, rollout),
     ...recreateHint(service, own),
@@ -106,6 +106,6 @@ function rolloutReason(part: string, { state, problem }: RolloutObservation): Wa
   }
 }
 
-function isWanted(state: InstanceState): boolean {
+function isDesired(state: InstanceState): boolean {
   return state !== 'leaving' && state !== 'dead';
 }

@@ -28,9 +28,9 @@ export function planOwners(
   const planned = plannedTable(table, service, members);
   if (planned === undefined) return [];
   // The router is ahead when the stored tables were lost. A new table must not reuse an epoch that the router has seen.
-  const inForce = backend.epoch ?? 0;
-  const next = inForce > (table?.epoch ?? 0) ? { ...planned, epoch: inForce + 1 } : planned;
-  if (next === table && inForce === table.epoch) return [];
+  const active = backend.epoch ?? 0;
+  const next = active > (table?.epoch ?? 0) ? { ...planned, epoch: active + 1 } : planned;
+  if (next === table && active === table.epoch) return [];
   const moved = movedSlots(table, next);
   return [{ kind: 'publish-table', table: next, moved, reason: ownersReason(table, members, instances) }];
 }

@@ -57,7 +57,7 @@ function planBackend(service: Service, input: PhaseInput): MachineStep[] {
   const { changes, removals } = planServers({
     wanted: instances
       .filter(({ id }) => unwanted.get(id) === undefined)
-      .map((i) => wantedServer(i, hasServer(i.id))),
+      .map((i) => desiredServer(i, hasServer(i.id))),
     present,
     isStateful: stateful !== undefined,
     // An instance with a new address is a new process, so the sticky sessions of the old one must be cleared.
@@ -91,7 +91,7 @@ function whyUnwanted(
 }
 
 /** An instance is added only when it is ready and responsive. */
-function wantedServer(instance: InstanceObservation, hasServer: boolean): DesiredBackendServer {
+function desiredServer(instance: InstanceObservation, hasServer: boolean): DesiredBackendServer {
   const { id: name, host, port, state, session } = instance;
   const isReady = state === 'ready' && (hasServer || session?.isSilent !== true);
   if (isReady) return { name, host, port, state: 'ready' };

@@ -69,7 +69,7 @@ function planService(service: Service, input: PhaseInput): PhasePlan<InstanceSte
     .map((instance) => (isGivenUp(instance, table) ? { ...instance, hung: true } : instance));
   const count = countOf(service, input);
   const lacking = lackingPart(service, input);
-  const wanted: DesiredRollout = {
+  const rollout: DesiredRollout = {
     ...defined({ replacement: replacementOf(service) }),
     isHeld: lacking !== undefined,
     service: service.name,
@@ -80,19 +80,19 @@ function planService(service: Service, input: PhaseInput): PhasePlan<InstanceSte
     leaveWithin: service.stateful?.drain ?? service.stop,
     stopWithin: stopWithin(service),
   };
-  const due = planRollout(wanted, own, (id) => traffic(id, service, input), observed.now);
+  const due = planRollout(rollout, own, (id) => traffic(id, service, input), observed.now);
   const hold = lacking !== undefined || isTableFirst(service, own, input);
   const steps = hold ? due.filter((step) => step.kind !== 'start-instance') : due;
   const held: Waiting[] =
     lacking !== undefined &&
-    (steps.length < due.length || own.some(({ template }) => template !== wanted.template))
+    (steps.length < due.length || own.some(({ template }) => template !== rollout.template))
       ? [{ part: service.name, reason: `waits for ${lacking}` }]
       : [];
   return {
     steps,
     waiting: [
       ...held,
-      ...waitingFor(service.name, count, own, wanted.template),
+      ...waitingFor(service.name, count, own, rollout.template),
       ...recreateHint(service, own),
     ],
   };

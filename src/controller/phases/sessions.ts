@@ -35,8 +35,8 @@ export function planSessions(service: Service, input: PhaseInput, pace: HandoffP
   const change = nextChange({ ...situationOf(service, view), stepSizes });
   if (change?.kind === 'publish')
     return [{ ...change, kind: 'publish-table', moved: movedSlots(view.inForce, change.table) }];
-  const told = sendTableToAll(view);
-  return change === undefined ? [...told, ...followAgain(view)] : [...told, change];
+  const sends = sendTableToAll(view);
+  return change === undefined ? [...sends, ...followAgain(view)] : [...sends, change];
 }
 
 /**
@@ -184,10 +184,10 @@ function participant(instance: InstanceObservation, view: ServiceView): Particip
 /** Until an instance has reported its run id, it is assumed to be the one that the table names. */
 function memberOf(
   { id, state, session }: InstanceObservation,
-  inForce: ReplicatedTable | undefined,
+  active: ReplicatedTable | undefined,
 ): Member | undefined {
   if (state === 'dead' || session === undefined) return undefined;
-  return session.member ?? inForce?.members.find((member) => member.id === id);
+  return session.member ?? active?.members.find((member) => member.id === id);
 }
 
 /** An instance gets its first slot only when users can reach it and it knows the table. */

@@ -73,11 +73,11 @@ export async function load(context: DaemonContext): Promise<number> {
 
 /** Resolves when the users have been created, used and removed again. */
 async function runUsers(
-  { scenario: wanted, isGuessed, url }: LoadPodSettings,
+  { scenario: requested, isGuessed, url }: LoadPodSettings,
   context: DaemonContext,
   begun: (playing: RunningLoad) => void,
 ): Promise<void> {
-  const scenario = isGuessed ? await answeredScenario(wanted, url) : wanted;
+  const scenario = isGuessed ? await answeredScenario(requested, url) : requested;
   const writer = context.env['DATABASE_URL'];
   const tested = { url, ...(writer === undefined ? {} : { database: { writer } }) };
   await withUsers({ ...context, scenario, tested, notify: createLogger(context)() }, async (load) => {

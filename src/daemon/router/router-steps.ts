@@ -190,8 +190,8 @@ function newerTable(
   { service, stateful }: PublishedBackend,
 ): OwnerTable | undefined {
   const table = view.tables.get(service);
-  const inForce = running.backends[service]?.epoch ?? 0;
-  return stateful !== undefined && table !== undefined && table.epoch > inForce ? table : undefined;
+  const active = running.backends[service]?.epoch ?? 0;
+  return stateful !== undefined && table !== undefined && table.epoch > active ? table : undefined;
 }
 
 /** Returns whether a newer table is waiting for its owners to become available. */
@@ -209,8 +209,8 @@ export function awaitsOwners(view: TrackedView, running: RunningRouter): boolean
  */
 function mayBePublished(table: OwnerTable, view: TrackedView, running: RunningRouter): boolean {
   if (hasItsOwners(table, running)) return true;
-  const inForce = view.inForce.get(table.service);
-  return view.overdue.has(table.service) && (inForce === undefined || !hasItsOwners(inForce, running));
+  const active = view.inForce.get(table.service);
+  return view.overdue.has(table.service) && (active === undefined || !hasItsOwners(active, running));
 }
 
 /** Returns whether every owner is usable. A member without slots only holds session replicas, so it does not count. */
@@ -245,10 +245,10 @@ export function freedIds(
   backend: PublishedBackend,
   present: readonly ObservedServer[],
 ): Set<number> {
-  const wanted = new Set(desiredServers(view, backend, present).servers.map(({ id }) => id));
-  const going = present.map(({ id }) => id).filter((id) => !wanted.has(id));
+  const desired = new Set(desiredServers(view, backend, present).servers.map(({ id }) => id));
+  const going = present.map(({ id }) => id).filter((id) => !desired.has(id));
   const freed = [...going, ...(view.freed.get(backend.service) ?? [])];
-  return new Set(freed.filter((id) => !wanted.has(id)));
+  return new Set(freed.filter((id) => !desired.has(id)));
 }
 
 function stickTableSteps(
@@ -259,9 +259,9 @@ function stickTableSteps(
 ): RouterStep[] {
   if (!isSticky(backend)) return [];
   const { service } = backend;
-  const wanted = freedIds(view, backend, serversOf(running, service));
+  const desired = freedIds(view, backend, serversOf(running, service));
   const freed = running.freed.get(service) ?? new Set<number>();
-  const [these, without] = kind === 'free' ? [wanted, freed] : [freed, wanted];
+  const [these, without] = kind === 'free' ? [desired, freed] : [freed, desired];
   const ids = [...these].filter((id) => !without.has(id));
   return ids.length === 0 ? [] : [{ kind, service, ids }];
 }

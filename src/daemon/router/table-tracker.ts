@@ -34,16 +34,16 @@ export class TableTracker {
     });
     this.#seen = new Map(seen);
     const waited = seen.filter(([, all]) => now - (all.at(-1)?.since ?? now) >= TABLE_OWNER_WAIT_MS);
-    const inForce = seen.flatMap(([service, [first]]) =>
+    const active = seen.flatMap(([service, [first]]) =>
       first?.table.epoch === epoch(service) ? [[service, first.table] as const] : [],
     );
-    return { overdue: new Set(waited.map(([service]) => service)), inForce: new Map(inForce) };
+    return { overdue: new Set(waited.map(([service]) => service)), inForce: new Map(active) };
   }
 }
 
 /** Keeps only the active and the newest table. Older ones are obsolete, and those in between were skipped. */
-function next(known: readonly Seen[], news: Seen, inForce: number): Seen[] {
+function next(known: readonly Seen[], news: Seen, active: number): Seen[] {
   const isKnown = known.at(-1)?.table.epoch === news.table.epoch;
   const all = isKnown ? known : [...known, news];
-  return all.filter((seen, index) => seen.table.epoch === inForce || index === all.length - 1);
+  return all.filter((seen, index) => seen.table.epoch === active || index === all.length - 1);
 }

@@ -29,14 +29,11 @@ export interface PeerWaitResult {
   readonly havePins: boolean;
 }
 
-export async function waitForPeers(
-  introduction: PeerWaitOptions,
-  signal: AbortSignal,
-): Promise<PeerWaitResult> {
-  const { self, peers, within } = introduction;
+export async function waitForPeers(options: PeerWaitOptions, signal: AbortSignal): Promise<PeerWaitResult> {
+  const { self, peers, within } = options;
   const limit = AbortSignal.timeout(within);
   for (;;) {
-    const asked = peers().map(async (peer) => ({ peer, state: await stateOf(peer, introduction, signal) }));
+    const asked = peers().map(async (peer) => ({ peer, state: await stateOf(peer, options, signal) }));
     const answers = await Promise.all(asked);
     const strangers = answers.filter(({ peer, state }) => peer.serving && !canSyncTo(state, self));
     if (strangers.length === 0 || limit.aborted) {

@@ -178,14 +178,14 @@ export class AgentServer implements MemberServer {
     this.#stored = await this.#read();
   }
 
-  async start(as: ServerStart['as'], life: string): Promise<void> {
+  async start(as: ServerStart['as'], runId: string): Promise<void> {
     const { supervisor, child, onStarted } = this.#deps;
     const { folder } = this.#deps.target;
     // A replica has only what a primary sent it, so truncating its binary log could drop acknowledged writes.
     const wasReplica = (await relayLogs(folder)).length > 0;
     const start = {
       as: wasReplica ? 'primary' : as,
-      life,
+      life: runId,
       isEncrypted: await this.#writeCertificate(),
     } as const;
     // A clean shutdown removes the pid file and flushes the relay log to disk.

@@ -162,8 +162,8 @@ export function showsLife(before: DatabaseLease, after: DatabaseLease): boolean 
 }
 
 /** Returns whether the server with this run id is the standby. */
-export function isStandby({ standby }: DatabaseLease, life: string): boolean {
-  return standby?.life === life;
+export function isStandby({ standby }: DatabaseLease, runId: string): boolean {
+  return standby?.life === runId;
 }
 
 /**

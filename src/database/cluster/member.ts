@@ -117,9 +117,9 @@ export interface MemberServer {
   /**
    * Starts the server read-only, with the replication accounts locked, and resolves when it responds. As a replica it
    * truncates unacknowledged transactions from its binary log, and as a primary it keeps them.
-   * @param life the run id by which the other members know this start
+   * @param runId the run id by which the other members know this start
    */
-  start(as: 'primary' | 'replica', life: string): Promise<void>;
+  start(as: 'primary' | 'replica', runId: string): Promise<void>;
   /** Resolves when the most recently started server has exited. */
   readonly ended: Promise<void>;
   readonly isRunning: boolean;

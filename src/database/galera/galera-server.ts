@@ -84,7 +84,7 @@ export class GaleraServer {
   }
 
   /** Starts the server and resolves when it responds. A bootstrap without a position creates a new cluster. */
-  async run(start: GaleraStart, life: string): Promise<void> {
+  async run(start: GaleraStart, runId: string): Promise<void> {
     const { target } = this.#deps;
     const { folder, scratch } = target;
     const state = join(serverPaths(folder).data, 'grastate.dat');
@@ -93,7 +93,7 @@ export class GaleraServer {
     await this.process.noteGalera();
     await writeSstScript(scratch, start.position);
     this.start = start;
-    await this.process.start(start.begins ? 'primary' : 'replica', life);
+    await this.process.start(start.begins ? 'primary' : 'replica', runId);
   }
 
   /** Replaces the data with a clone of another member's. */

@@ -219,9 +219,9 @@ export class JoinerRole {
 
   async #start(begins: boolean): Promise<Started | undefined> {
     const { server, clock } = this.#deps;
-    const life = randomUUID().slice(0, 8);
+    const runId = randomUUID().slice(0, 8);
     this.#backoff = afterAttempt(this.#backoff, clock());
-    const started = server.run({ begins, position: this.#position ?? undefined }, life);
+    const started = server.run({ begins, position: this.#position ?? undefined }, runId);
     const isThere = begins || !(await killIfClusterGone(this.#deps, started));
     try {
       if (isThere) await started;
@@ -231,7 +231,7 @@ export class JoinerRole {
       this.#nextReadAt = 0;
     }
     this.#backoff = NO_BACKOFF;
-    return isThere ? { life, begins } : undefined;
+    return isThere ? { life: runId, begins } : undefined;
   }
 
   /** Publishes that the members are blocked, which lets the operator choose a server. */

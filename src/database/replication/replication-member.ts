@@ -98,8 +98,8 @@ export class ReplicationMember implements ClusterMember {
 
   get mayDonate(): boolean {
     const { lease } = this.#deps.keeper;
-    const life = this.#state.running?.life;
-    return this.#isPrimary || (lease !== undefined && life !== undefined && isStandby(lease, life));
+    const runId = this.#state.running?.life;
+    return this.#isPrimary || (lease !== undefined && runId !== undefined && isStandby(lease, runId));
   }
 
   get isResting(): boolean {
@@ -302,13 +302,13 @@ export class ReplicationMember implements ClusterMember {
 
   async #start(as: 'primary' | 'replica'): Promise<RunningServer> {
     const { server, admin, withdrawn, log, clock } = this.#deps;
-    const life = randomUUID().slice(0, 8);
+    const runId = randomUUID().slice(0, 8);
     // No proxy can be routing to a database that has never existed.
     if ((await server.describe()).hasData) await withdrawn();
     this.#backoff = afterAttempt(this.#backoff, clock());
-    await server.start(as, life);
+    await server.start(as, runId);
     void server.ended.then(() => this.#pace.alert());
-    const running = { session: await server.connect(admin, TIMING.response), life };
+    const running = { session: await server.connect(admin, TIMING.response), life: runId };
     this.#backoff = NO_BACKOFF;
     await this.#replica.recover(running);
     log(`its server has started ${as === 'replica' ? 'as a replica' : 'read-only'}`);

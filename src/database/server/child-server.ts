@@ -23,7 +23,7 @@ export class ChildServer implements ServerProcess {
   readonly #deps: ChildServerDependencies;
   readonly #events = new EventEmitter().setMaxListeners(0);
   #child: ChildProcess | undefined;
-  #life: ServerRun | undefined;
+  #run: ServerRun | undefined;
   /** The server's log message about a corrupt page. It is kept until the data has been replaced. */
   corruption: string | undefined;
   /** How many times the server was started. */
@@ -40,7 +40,7 @@ export class ChildServer implements ServerProcess {
   }
 
   get life(): ServerRun | undefined {
-    return this.#life;
+    return this.#run;
   }
 
   /** MariaDB dies of SIGTERM only if the signal arrives before it has begun to work, so that counts as clean too. */
@@ -68,15 +68,15 @@ export class ChildServer implements ServerProcess {
       throw new OperationError('MariaDB could not be started with setpriv(1)', { cause });
     });
     child.on('error', (error) => output(`a signal could not be sent: ${error.message}\n`));
-    const { failures = 0 } = this.#life ?? {};
+    const { failures = 0 } = this.#run ?? {};
     this.#child = child;
-    this.#life = { failures };
+    this.#run = { failures };
     this.exited = new Promise((resolve) => {
       child.once('close', (code, signal) => {
-        const life = { failures, ...this.#life };
+        const run = { failures, ...this.#run };
         const exitedAt = clock();
         const exit = diagnose({ code, signal, log });
-        this.#life = { ...life, exitedAt, exit, failures: failuresAfter(life, exitedAt) };
+        this.#run = { ...run, exitedAt, exit, failures: failuresAfter(run, exitedAt) };
         resolve();
         this.#events.emit('exit');
       });
@@ -85,7 +85,7 @@ export class ChildServer implements ServerProcess {
 
   /** Resolves when no server is running, or the signal is aborted. Unlike a wait for `exited`, an aborted one frees its memory. */
   async untilExit(signal: AbortSignal): Promise<void> {
-    if (isRunning(this.#life)) await once(this.#events, 'exit', { signal }).catch(() => undefined);
+    if (isRunning(this.#run)) await once(this.#events, 'exit', { signal }).catch(() => undefined);
   }
 
   signal(signal: 'SIGTERM' | 'SIGKILL'): void {
@@ -93,6 +93,6 @@ export class ChildServer implements ServerProcess {
   }
 
   async noteReady(readyAt: number): Promise<void> {
-    if (this.#life !== undefined) this.#life = { ...this.#life, readyAt };
+    if (this.#run !== undefined) this.#run = { ...this.#run, readyAt };
   }
 }

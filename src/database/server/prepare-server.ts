@@ -42,7 +42,7 @@ export type DesiredServer = Pick<
 /** @throws UserError if MariaDB is not installed, or is older than the version that last used the data */
 export async function prepareServer(
   location: ServerLocation,
-  wanted: DesiredServer,
+  desired: DesiredServer,
   signal: AbortSignal,
 ): Promise<{ readonly command: ServerCommand; readonly version: ServerVersion }> {
   const { folder, searchPath } = location;
@@ -53,35 +53,35 @@ export async function prepareServer(
   await initialiseDataFolder({ folder: data, searchPath, signal });
   const temporary = await emptyTemporaryFolder(folder);
   const [tools, isUpgrade] = [{ searchPath, scratch: temporary }, needsUpgrade(data, version)];
-  if (wanted.replication === undefined || isUpgrade)
-    await recoverWithBinlog(data, tools, signal, wanted.replication);
+  if (desired.replication === undefined || isUpgrade)
+    await recoverWithBinlog(data, tools, signal, desired.replication);
   if (isUpgrade) await upgradeData(data, version, tools, signal);
-  await prepareBinlog(data, wanted);
+  await prepareBinlog(data, desired);
   const volume = (await volumeOf(folder)) ?? { size: 0, free: 0 };
   const volumeSize = volume.size;
-  if (wanted.galera !== undefined) await createSparseGcache(data, volumeSize);
+  if (desired.galera !== undefined) await createSparseGcache(data, volumeSize);
   const { paths, defaultsFile, args } = serverConfig({
     ...location,
-    ...wanted,
+    ...desired,
     volumeSize,
-    redoLog: redoLogSize(wanted.memory, volume, presentRedoLog(data)),
+    redoLog: redoLogSize(desired.memory, volume, presentRedoLog(data)),
     collations: collationLine(data, version),
     // The path is relative to the data directory, so that it keeps working if the folder is moved.
     temporary: relative(data, temporary),
     runsAsRoot: process.getuid?.() === 0,
   });
   await writeFile(paths.defaults, defaultsFile, { mode: 0o600 });
-  const accounts = accountsSql(wanted.accounts, hostsOf(location));
+  const accounts = accountsSql(desired.accounts, hostsOf(location));
   // Each server has its own accounts, so these statements are neither replicated nor archived.
-  const own = `SET SESSION sql_log_bin = 0;\n${wanted.galera === undefined ? '' : `${WSREP_OFF};\n`}`;
+  const own = `SET SESSION sql_log_bin = 0;\n${desired.galera === undefined ? '' : `${WSREP_OFF};\n`}`;
   // A connection keeps the privileges on the database that it started with, so they are narrowed before the first one is accepted.
-  const routines = [...routinesSql(wanted.accounts.database, hostsOf(location)), SYNC_TABLE_PRIVILEGES];
-  const variables = variablesOf(wanted);
+  const routines = [...routinesSql(desired.accounts.database, hostsOf(location)), SYNC_TABLE_PRIVILEGES];
+  const variables = variablesOf(desired);
   const statements = [...routines, ...initFileSql(variables)];
   await writeFile(paths.accounts, `${own}${accounts}${statements.join(';\n')};\n`, { mode: 0o600 });
-  const given = { ...restartSettings(wanted.settings), ...variables };
+  const given = { ...restartSettings(desired.settings), ...variables };
   await replaceFile(givenSettingsFile(location), JSON.stringify(given));
-  return { command: { program, args, port: wanted.port }, version };
+  return { command: { program, args, port: desired.port }, version };
 }
 
 async function prepareBinlog(

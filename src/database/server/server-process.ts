@@ -30,6 +30,6 @@ export interface ServerProcess {
   noteReady(at: number): Promise<void>;
 }
 
-export function isRunning(life: ServerRun | undefined): boolean {
-  return life !== undefined && life.exitedAt === undefined;
+export function isRunning(run: ServerRun | undefined): boolean {
+  return run !== undefined && run.exitedAt === undefined;
 }

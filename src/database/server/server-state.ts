@@ -18,12 +18,12 @@ export interface ServerState {
 
 /** @param answer the result of the last probe, if there has been one */
 export function serverState(
-  life: ServerRun | undefined,
+  run: ServerRun | undefined,
   answer: ServerState | undefined,
   now: number,
 ): ServerState {
-  if (life === undefined) return { state: 'absent' };
-  const { exitedAt, failures, exit: problem = 'it has exited' } = life;
+  if (run === undefined) return { state: 'absent' };
+  const { exitedAt, failures, exit: problem = 'it has exited' } = run;
   if (exitedAt === undefined) return answer ?? { state: 'starting' };
   const died = { since: exitedAt, failures };
   return { state: stateAfterEnd(died, now), problem, startsIn: restartsIn(died, now) };

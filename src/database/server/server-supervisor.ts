@@ -142,17 +142,17 @@ export class ServerSupervisor {
   async #start(): Promise<void> {
     const { process, place, signal } = this.#deps;
     // If the desired settings cannot be read, a server that has run before restarts with its previous ones.
-    const wanted = await this.#deps.wanted().catch((error: unknown) => {
+    const desired = await this.#deps.wanted().catch((error: unknown) => {
       if (this.#given === undefined) throw error;
       return this.#given;
     });
     // The folder may have been removed since the last start.
     await mkdir(place.folder, { recursive: true, mode: 0o700 });
-    const { command, version } = await prepareServer(place, wanted, signal);
+    const { command, version } = await prepareServer(place, desired, signal);
     this.version = version;
     await this.#deps.beforeStart?.();
     await process.start(command);
-    this.#given = wanted;
+    this.#given = desired;
     [this.#tables, this.#live, this.settings] = [undefined, undefined, undefined];
     this.#watch?.reset();
     this.#watch ??= this.#startProbing();

@@ -67,11 +67,11 @@ async function attempt(query: Query, changes: readonly SettingChange[]): Promise
 }
 
 /** Compares a number or a switch with what the server has made of it. Other types fail loudly by themselves. Pure. */
-export function valueProblem({ value, type, range }: Variable, wanted: string): string | undefined {
+export function valueProblem({ value, type, range }: Variable, requested: string): string | undefined {
   if (type === 'BOOLEAN')
-    return /^(?:ON|OFF|0|1)$/i.test(plainSwitch(wanted))
+    return /^(?:ON|OFF|0|1)$/i.test(plainSwitch(requested))
       ? undefined
-      : `expected ON or OFF; found "${wanted}"`;
-  if (!/INT|DOUBLE/.test(type) || Number(settingNumber(wanted)) === Number(value)) return undefined;
-  return `MariaDB would use ${value} instead of ${wanted}${range === undefined ? '' : `; it takes ${range}`}`;
+      : `expected ON or OFF; found "${requested}"`;
+  if (!/INT|DOUBLE/.test(type) || Number(settingNumber(requested)) === Number(value)) return undefined;
+  return `MariaDB would use ${value} instead of ${requested}${range === undefined ? '' : `; it takes ${range}`}`;
 }

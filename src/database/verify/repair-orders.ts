@@ -27,10 +27,10 @@ export class RepairOrders {
     if (this.#due().length === 0) return void (this.#waitsSince = undefined);
     if (state.clock() < this.#nextAt || (await state.isMigrating())) return;
     const server = this.#next();
-    const life = server === undefined ? undefined : state.survey.peer(server).life;
-    if (server === undefined || life === undefined) return;
+    const runId = server === undefined ? undefined : state.survey.peer(server).life;
+    if (server === undefined || runId === undefined) return;
     this.#waitsSince = undefined;
-    state.record = { ...state.record, repair: { id: randomUUID(), server, life } };
+    state.record = { ...state.record, repair: { id: randomUUID(), server, life: runId } };
     state.log(`has ${server} clone its data, because the two differ`, 'warn');
   }
 

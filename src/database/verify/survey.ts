@@ -89,10 +89,10 @@ export class Survey {
   }
 
   async #read(id: string, isRepairing: boolean): Promise<Omit<Peer, 'seenAt'>> {
-    const told = await this.#deps.stateOf(id);
-    if (told === undefined) return { state: 'absent' };
-    if (told.compares !== true) return { state: 'older', life: undefined, marks: undefined };
-    const { life, role, applies } = told;
+    const reported = await this.#deps.stateOf(id);
+    if (reported === undefined) return { state: 'absent' };
+    if (reported.compares !== true) return { state: 'older', life: undefined, marks: undefined };
+    const { life, role, applies } = reported;
     const state = life !== undefined && role === 'replica' && applies === true ? 'ready' : 'starting';
     if (life === undefined || (life === this.peer(id).life && !isRepairing)) return { state };
     const { marks, lineage, repair } = await this.#deps.ask(id)({ ask: 'survey' });

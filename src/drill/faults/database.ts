@@ -97,9 +97,9 @@ function primaryOf({ database }: Status): MemberStatus | undefined {
 }
 
 /** @throws DrillNotApplicable */
-export function requireTopology(drill: string, { database }: Status, wanted: readonly string[]): void {
-  if (wanted.includes(database.topology)) return;
+export function requireTopology(drill: string, { database }: Status, supported: readonly string[]): void {
+  if (supported.includes(database.topology)) return;
   throw new DrillNotApplicable(
-    `${drill} needs a database with \`topology: ${wanted.join('` or `')}\`; it is ${database.topology}`,
+    `${drill} needs a database with \`topology: ${supported.join('` or `')}\`; it is ${database.topology}`,
   );
 }

@@ -122,12 +122,12 @@ async function readFiles(paths: readonly string[]): Promise<{ path: string; text
 
 function chooseContext(
   config: Kubeconfig,
-  wanted: string | undefined,
+  requested: string | undefined,
   where: string,
 ): { name: string; entry: ContextEntry } {
   const names = [...config.contexts.keys()].toSorted();
   const there = names.length === 0 ? 'There is none.' : `There are: ${names.join(', ')}.`;
-  const name = wanted ?? config.currentContext;
+  const name = requested ?? config.currentContext;
   if (name === undefined) {
     throw new UserError(`No context is current in ${where}. Name one with --context. ${there}`);
   }

@@ -69,12 +69,12 @@ export class LeaderCandidate {
 
   async #write(decision: LeaseDecision, signal: AbortSignal): Promise<boolean> {
     const before = this.#seen?.lease;
-    const wanted = heldLease(before, this.#claim, Date.now());
+    const desired = heldLease(before, this.#claim, Date.now());
     try {
       const lease =
         decision.do === 'create'
-          ? await this.#client.create(wanted, { signal })
-          : await this.#client.replace(wanted, { signal });
+          ? await this.#client.create(desired, { signal })
+          : await this.#client.replace(desired, { signal });
       this.#seen = { lease, since: performance.now() };
       return true;
     } catch (error) {

@@ -59,8 +59,8 @@ function noProxyMatcher({ host, port }: Target): (entry: string) => boolean {
     const entry = text.trim().toLowerCase();
     if (entry === '' || entry === '*') return entry === '*';
     if (entry.includes('/')) return isInNetwork(host, entry);
-    const [, name = entry, wantedPort = port] = /^(\[.*\]|[^:]*):(\d+)$/.exec(entry) ?? [];
-    return wantedPort === port && isNamedBy(host, name.replaceAll(/^\[|\]$|^\*(?=\.)/g, ''));
+    const [, name = entry, entryPort = port] = /^(\[.*\]|[^:]*):(\d+)$/.exec(entry) ?? [];
+    return entryPort === port && isNamedBy(host, name.replaceAll(/^\[|\]$|^\*(?=\.)/g, ''));
   };
 }
 

@@ -204,10 +204,10 @@ async function findSubmitted(
   submissions: readonly Submission[],
 ): Promise<Map<string, ExistingEntry>> {
   if (submissions.length === 0) return new Map();
-  const wanted = submissions.map(({ log, key }) => `(${text(log)},${text(key)})`);
+  const pairs = submissions.map(({ log, key }) => `(${text(log)},${text(key)})`);
   const rows = await session.rows(
     `SELECT i.log, i.entry_key, i.payload, e.seq, e.time, e.salt, e.payload_hash
-     FROM ${itemTable} i LEFT JOIN ${entryTable} e ON e.item = i.id WHERE (i.log, i.entry_key) IN (${wanted.join()})`,
+     FROM ${itemTable} i LEFT JOIN ${entryTable} e ON e.item = i.id WHERE (i.log, i.entry_key) IN (${pairs.join()})`,
   );
   return new Map(rows.map((row) => found(row)));
 }

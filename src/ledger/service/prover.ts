@@ -33,16 +33,16 @@ export class Prover {
   }
 
   /**
-   * @param wanted the size, by default that of the whole log
+   * @param requested the size, by default that of the whole log
    * @throws HttpError
    */
-  async view(log: string, wanted?: number): Promise<LogView> {
+  async view(log: string, requested?: number): Promise<LogView> {
     const committed = (await this.#reader.head(log))?.size ?? 0;
     const tree = this.#guard.treeOf(log);
     // A client may have read entries whose commit the sequencer has not seen yet, or that it did not write.
-    if (committed > tree.size && (wanted ?? Infinity) > tree.size)
-      return this.#viewSoon(log, committed, wanted);
-    return this.#viewOf(log, wanted);
+    if (committed > tree.size && (requested ?? Infinity) > tree.size)
+      return this.#viewSoon(log, committed, requested);
+    return this.#viewOf(log, requested);
   }
 
   /**
@@ -96,18 +96,18 @@ export class Prover {
     return { path: path.map(encoded), checkpoint };
   }
 
-  async #viewSoon(log: string, committed: number, wanted: number | undefined): Promise<LogView> {
+  async #viewSoon(log: string, committed: number, requested: number | undefined): Promise<LogView> {
     for (let waited = 0; waited < COMMIT_SEEN_WITHIN_MS; waited += POLL_MS) {
       await sleep(POLL_MS);
-      if (this.#guard.treeOf(log).size >= committed) return this.#viewOf(log, wanted);
+      if (this.#guard.treeOf(log).size >= committed) return this.#viewOf(log, requested);
     }
     void this.#guard.requestCheck();
     throw retryLater(503, `the log ${log} is being compared with its checkpoint; try again`);
   }
 
-  #viewOf(log: string, wanted: number | undefined): LogView {
+  #viewOf(log: string, requested: number | undefined): LogView {
     const tree = this.#guard.treeOf(log);
-    const size = wanted ?? tree.size;
+    const size = requested ?? tree.size;
     if (tree.size === 0) throw noSuchLog(log);
     if (size > tree.size)
       throw new HttpError(404, `the log ${log} has ${tree.size} entries so far, not ${size}`);

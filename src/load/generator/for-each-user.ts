@@ -20,17 +20,17 @@ export async function forEachUser<User>(
   turnOf: (user: User) => Promise<UserResult>,
   isOver: () => boolean = () => false,
 ): Promise<string[]> {
-  const told = new Set<string>();
+  const distinct = new Set<string>();
   const waiting = users.toReversed();
   let failures = 0;
   const next = (): User | undefined => (failures < MOST_FAILURES && !isOver() ? waiting.pop() : undefined);
   const worker = async (): Promise<void> => {
     for (let user = next(); user !== undefined; user = next()) {
       const { problems, hasFailed } = await turnOf(user);
-      for (const problem of problems) told.add(problem);
+      for (const problem of problems) distinct.add(problem);
       if (hasFailed) failures += 1;
     }
   };
   await Promise.all(Array.from({ length: AT_ONCE }, worker));
-  return [...told].slice(0, MOST_PROBLEMS);
+  return [...distinct].slice(0, MOST_PROBLEMS);
 }

@@ -112,7 +112,7 @@ export class UserGroup {
     const giveUp = machineTime() + PATIENCE;
     for (let repeated = 0; ; repeated += 1) {
       const sent = machineTime();
-      const { failure, retryAfter, ...told } = await this.#ask(user, step, users);
+      const { failure, retryAfter, ...outcome } = await this.#ask(user, step, users);
       const answered = machineTime();
       const pause = Math.max(RETRY_PAUSE, (retryAfter ?? Infinity) * 1000);
       if (answered + pause > giveUp || this.#isStopped) {
@@ -123,7 +123,7 @@ export class UserGroup {
           sent,
           answered,
           repeated,
-          ...told,
+          ...outcome,
           ...defined({ problem }),
         };
       }
@@ -184,7 +184,7 @@ export class UserGroup {
 
   async #ask(user: VirtualUser, request: UserRequest, users: number): Promise<SeenResponse> {
     const outcome = await this.#send(user, request, users);
-    const told =
+    const result =
       outcome instanceof Error
         ? { losesCookie: false }
         : {
@@ -192,7 +192,7 @@ export class UserGroup {
             ...defined({ status: outcome.status, retryAfter: outcome.retryAfter }),
           };
     const failed = (what: string): SeenResponse => ({
-      ...told,
+      ...result,
       failure: { what: `${nameOf(request)}: ${what}`, isLate: outcome instanceof ResponseTimeout },
     });
     if (outcome instanceof Error) return failed(outcome.message);
@@ -201,7 +201,7 @@ export class UserGroup {
     if (!isRight)
       return failed(`${status}${request.status === undefined ? '' : `, expected ${request.status}`}`);
     const lacking = user.remember(request, outcome);
-    return lacking === undefined ? told : failed(`the response (${status}) has no ${lacking} to keep`);
+    return lacking === undefined ? result : failed(`the response (${status}) has no ${lacking} to keep`);
   }
 
   async #send(user: VirtualUser, request: UserRequest, users: number): Promise<RequestOutcome> {

@@ -132,8 +132,8 @@ async function count(
     await restoreSession(connection, await readSession(connection));
     const site: JournaledDatabase = { connection, database, journal: new Journal(connection, database) };
     await using locks = await holdLocks(target, lockOptions(options));
-    const wanted = requireTaken(await decide(site));
-    const counted = new Set([...wanted.kept, ...wanted.files.map(({ file }) => file.version)]);
+    const decided = requireTaken(await decide(site));
+    const counted = new Set([...decided.kept, ...decided.files.map(({ file }) => file.version)]);
     const set = await setForDatabase(site, options.set);
     const applied = set.files.filter(({ version }) => counted.has(version));
     const comparison = await compareExistingSchema(site, { ...options, set }, applied);
@@ -152,7 +152,7 @@ async function count(
       files: files.map(({ file }) => file.file),
       notes: [...notes, ...comparison.notes, ...schemaNotes],
       reason,
-      others: others.filter((object) => object !== `table ${wanted.history ?? ''}`),
+      others: others.filter((object) => object !== `table ${decided.history ?? ''}`),
     };
   });
 }

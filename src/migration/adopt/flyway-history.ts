@@ -28,13 +28,13 @@ interface EffectiveHistory {
 export function flywayFiles(rows: readonly FlywayRow[], source: AdoptionSource): HistoryFindings {
   const failed = rows.filter(({ success }) => !success);
   if (failed.length > 0) return { files: [], notes: [], problems: failed.map(failedRow) };
-  const inForce = readRows(rows);
+  const active = readRows(rows);
   const { set } = source;
   const known = new Map(set.files.map((file) => [file.version, file]));
   const problems: string[] = [];
   const notes: string[] = [];
-  const files: AdoptedFile[] = belowBaseline(inForce, source);
-  for (const [version, row] of inForce.versions) {
+  const files: AdoptedFile[] = belowBaseline(active, source);
+  for (const [version, row] of active.versions) {
     const file = known.get(version);
     if (file) take(file, row, { source, files, problems });
     else if (row.type === 'SQL') problems.push(missingFile(version, set, 'Flyway'));
@@ -43,8 +43,8 @@ export function flywayFiles(rows: readonly FlywayRow[], source: AdoptionSource):
         `version ${version} (${row.script}) was applied by Flyway as ${row.type}: no file is needed`,
       );
   }
-  files.push(...unchangedRepeatables(inForce, source));
-  const covered = new Set([...files.map(({ file }) => file.version), ...inForce.versions.keys()]);
+  files.push(...unchangedRepeatables(active, source));
+  const covered = new Set([...files.map(({ file }) => file.version), ...active.versions.keys()]);
   problems.push(...skipped(set, covered, 'Flyway'));
   return {
     files: files.toSorted((a, b) => compareVersions(a.file.version, b.file.version)),
@@ -61,25 +61,25 @@ function failedRow({ script }: FlywayRow): string {
 }
 
 function readRows(rows: readonly FlywayRow[]): EffectiveHistory {
-  const inForce: EffectiveHistory = { versions: new Map(), repeatables: new Map(), baseline: undefined };
-  for (const row of rows.toSorted((a, b) => a.rank - b.rank)) readRow(row, inForce);
-  return inForce;
+  const active: EffectiveHistory = { versions: new Map(), repeatables: new Map(), baseline: undefined };
+  for (const row of rows.toSorted((a, b) => a.rank - b.rank)) readRow(row, active);
+  return active;
 }
 
-function readRow(row: FlywayRow, inForce: EffectiveHistory): void {
+function readRow(row: FlywayRow, active: EffectiveHistory): void {
   const { type, version } = row;
   if (type === 'SCHEMA') return;
   if (version === undefined) {
     const file = basename(row.script);
-    if (type === 'DELETE') inForce.repeatables.delete(file);
-    else inForce.repeatables.set(file, row);
+    if (type === 'DELETE') active.repeatables.delete(file);
+    else active.repeatables.set(file, row);
     return;
   }
   const key = canonical(version);
   // SQL_BASELINE is a B… file that Flyway ran instead of all earlier versions.
-  if (type === 'BASELINE' || type === 'SQL_BASELINE') inForce.baseline = row;
-  else if (type === 'DELETE' || type.startsWith('UNDO')) inForce.versions.delete(key);
-  else inForce.versions.set(key, row);
+  if (type === 'BASELINE' || type === 'SQL_BASELINE') active.baseline = row;
+  else if (type === 'DELETE' || type.startsWith('UNDO')) active.versions.delete(key);
+  else active.versions.set(key, row);
 }
 
 function belowBaseline({ baseline, versions }: EffectiveHistory, { set }: AdoptionSource): AdoptedFile[] {

@@ -113,12 +113,12 @@ export async function dropObjects(
 export async function installObjects(
   session: ByteSession,
   schema: string,
-  wanted: readonly StoredObject[],
+  desired: readonly StoredObject[],
   skipsBroken = false,
 ): Promise<void> {
   const present = await readObjects(session, schema);
-  await dropObjects(session, without(present, wanted));
-  const missing = without(wanted, present);
+  await dropObjects(session, without(present, desired));
+  const missing = without(desired, present);
   const views = missing.filter(({ type }) => type === 'VIEW');
   for (const object of missing)
     if (object.type !== 'VIEW') await create(session, object);

@@ -174,12 +174,12 @@ function tooLong({ holder }: LeaseRow, database: string): OperationError {
 
 /** Measures on the local clock how long a holder has sent no heartbeat. */
 class ExpiryTimer {
-  readonly #lifeMs: number;
+  readonly #ttlMs: number;
   #last: LeaseRow | undefined;
   #since = 0;
 
-  constructor(lifeMs: number) {
-    this.#lifeMs = lifeMs;
+  constructor(ttlMs: number) {
+    this.#ttlMs = ttlMs;
   }
 
   /**
@@ -190,7 +190,7 @@ class ExpiryTimer {
     const now = performance.now();
     if (this.#last?.epoch !== row.epoch || this.#last.beats !== row.beats) this.#since = now;
     this.#last = row;
-    return now - this.#since > this.#lifeMs;
+    return now - this.#since > this.#ttlMs;
   }
 }
 

@@ -100,14 +100,14 @@ class Splitter {
     delimiterCommand.lastIndex = this.#position;
     const match = delimiterCommand.exec(this.#text);
     if (!match) return false;
-    const wanted = delimiterArgument
+    const delimiterText = delimiterArgument
       .exec((match[1] ?? '').trim())
       ?.slice(1)
       .find(Boolean);
-    if (wanted === undefined) {
+    if (delimiterText === undefined) {
       this.#problem(this.#position, 'DELIMITER needs characters other than a backslash, such as //');
     } else {
-      this.#delimiter = wanted;
+      this.#delimiter = delimiterText;
     }
     this.#position += match[0].length;
     return true;

@@ -35,7 +35,7 @@ const MAX_BATCH_PAUSE_MS = 250;
 /** A table together with its wire and storage encodings, which are slow to compute. */
 export interface PreEncodedTable {
   readonly table: ReplicatedTable;
-  readonly told: TableEncodings;
+  readonly encodings: TableEncodings;
   /** The platform's storage encoding. */
   readonly stored: object | undefined;
 }
@@ -153,22 +153,22 @@ export class HandoffCoordinator {
    * have the table
    */
   async publish(table: ReplicatedTable, store: StoreTable): Promise<() => Promise<void>> {
-    const told = await this.#publish(this.#encode(table), store, []);
+    const delivered = await this.#publish(this.#encode(table), store, []);
     return async () => {
       // Encoding the table for the router is slow and users are waiting for the instances, so the instances go first.
       // An instance that hangs delays the router only briefly.
-      const isTold = told();
-      await Promise.race([isTold, sleep(ROUTER_AFTER_MS)]);
-      await Promise.all([isTold, this.#router.take(table.service, table)]);
+      const isDelivered = delivered();
+      await Promise.race([isDelivered, sleep(ROUTER_AFTER_MS)]);
+      await Promise.all([isDelivered, this.#router.take(table.service, table)]);
     };
   }
 
   /**
    * Moves slots in batches with a pause in between, and publishes a table after each batch.
-   * @param inForce the table that the order was planned from
+   * @param active the table that the order was planned from
    * @throws OperationError when no slot was moved; the next table unfreezes the slots that were frozen
    */
-  async handOff(order: HandoffStep, inForce: ReplicatedTable, store: StoreTable): Promise<void> {
+  async handOff(order: HandoffStep, active: ReplicatedTable, store: StoreTable): Promise<void> {
     const { service, slots, atATime, from } = order;
     if (this.#busy.has(service)) throw new OperationError(`${service} already has a handoff in progress`);
     const end = new AbortController();
@@ -178,7 +178,7 @@ export class HandoffCoordinator {
       end,
     });
     try {
-      let table = inForce;
+      let table = active;
       for (let at = 0; at < slots.length && !end.signal.aborted; at += atATime) {
         const some = { ...order, epoch: table.epoch + 1, slots: slots.slice(at, at + atATime) };
         const began = performance.now();
@@ -192,10 +192,10 @@ export class HandoffCoordinator {
 
   async #handOffBatch(
     order: HandoffStep,
-    inForce: ReplicatedTable,
+    active: ReplicatedTable,
     store: StoreTable,
   ): Promise<ReplicatedTable> {
-    const next = await this.#moveBatch(order, inForce);
+    const next = await this.#moveBatch(order, active);
     await (
       await this.#publish(next, store, [order.to.url, order.from.url])
     )();
@@ -204,25 +204,25 @@ export class HandoffCoordinator {
     return next.table;
   }
 
-  async #moveBatch(order: HandoffStep, inForce: ReplicatedTable): Promise<PreEncodedTable> {
+  async #moveBatch(order: HandoffStep, active: ReplicatedTable): Promise<PreEncodedTable> {
     const { service, from, to } = order;
     // Requests for these slots are blocked from here on, so the most likely next table is computed while the instances
     // work.
     const [slots, expected] = await Promise.all([
       requestHandoff(from.url, await this.#platform.token(service), order),
-      setImmediate().then(() => this.#encode(tableAfterHandoff(inForce, order, order.slots))),
+      setImmediate().then(() => this.#encode(tableAfterHandoff(active, order, order.slots))),
     ]);
     this.#postponed.note(service, order.slots, slots);
     if (slots.length === 0) throw new OperationError(`${from.id} could not hand off any slot to ${to.id}`);
     return slots.length === order.slots.length
       ? expected
-      : this.#encode(tableAfterHandoff(inForce, order, slots));
+      : this.#encode(tableAfterHandoff(active, order, slots));
   }
 
   #encode(table: ReplicatedTable): PreEncodedTable {
     const encodings = new TableEncodings(toWireTable(table));
     encodings.prepare();
-    return { table, told: encodings, stored: this.#platform.storedForm?.(table) };
+    return { table, encodings, stored: this.#platform.storedForm?.(table) };
   }
 
   async #publish(
@@ -243,14 +243,17 @@ export class HandoffCoordinator {
       over();
       throw error;
     }
-    const told = this.#enqueue(service, () => this.#sendToAll(table, first)).finally(over);
-    return () => told;
+    const delivered = this.#enqueue(service, () => this.#sendToAll(table, first)).finally(over);
+    return () => delivered;
   }
 
   /** Ignores failures. An instance that misses the table gets it again as soon as it reports an older epoch. */
-  async #sendToAll({ table: { service }, told }: PreEncodedTable, first: readonly string[]): Promise<void> {
+  async #sendToAll(
+    { table: { service }, encodings }: PreEncodedTable,
+    first: readonly string[],
+  ): Promise<void> {
     const token = await this.#platform.token(service);
-    const tell = (url: string): Promise<void> => sendTable(url, token, told).catch(() => undefined);
+    const tell = (url: string): Promise<void> => sendTable(url, token, encodings).catch(() => undefined);
     const others = this.#platform.urls(service).filter((url) => !first.includes(url));
     await broadcastTable(first, others, tell);
   }

@@ -138,15 +138,15 @@ export class ClusterPlatform {
     return prepared;
   }
 
-  async observe(wanted: ClusterResolvedApp, inForce: ClusterResolvedApp | undefined): Promise<Observation> {
+  async observe(desired: ClusterResolvedApp, active: ClusterResolvedApp | undefined): Promise<Observation> {
     const { view, scale, now, object, routers, confirmed, sessions, databaseTurns, loadLooks } = this.#input;
     const observed = await observeApplication({
       view,
       namespace: this.#namespace,
       name: this.#name,
       uid: object.metadata.uid ?? '',
-      wanted,
-      inForce: inForce ?? wanted,
+      wanted: desired,
+      inForce: active ?? desired,
       scale,
       tables: this.tables(),
       lastEpochs: epochsOf(object),
@@ -157,7 +157,7 @@ export class ClusterPlatform {
       probes: this.#input.probes,
       databaseReady: appCondition(object, 'DatabaseReady'),
       routerProblem: routerProblem({
-        app: (inForce ?? wanted).app,
+        app: (active ?? desired).app,
         secret: this.#renderContext().secret,
         httpRoute: view.get('HTTPRoute', { namespace: this.#namespace, name: namesOf(this.#name).router }),
         now: now(),
@@ -170,11 +170,11 @@ export class ClusterPlatform {
     const key = `${this.#namespace}/${this.#name}`;
     const problem = this.#hold;
     const held =
-      problem === undefined ? {} : ({ state: 'held', set: wanted.migrationSet ?? '', problem } as const);
+      problem === undefined ? {} : ({ state: 'held', set: desired.migrationSet ?? '', problem } as const);
     return {
       ...observed,
       migrations: { ...observed.migrations, ...held },
-      database: { ...databaseTurns.seen(key, observed.database, now()), ...this.#emptyStart(wanted.app) },
+      database: { ...databaseTurns.seen(key, observed.database, now()), ...this.#emptyStart(desired.app) },
     };
   }
 
@@ -235,11 +235,11 @@ export class ClusterPlatform {
    */
   async apply(
     step: ClusterStep,
-    wanted: ClusterResolvedApp,
-    inForce: ClusterResolvedApp | undefined,
+    desired: ClusterResolvedApp,
+    active: ClusterResolvedApp | undefined,
   ): Promise<void> {
     try {
-      await asStep(this.#writes.carryOut(step, wanted, inForce));
+      await asStep(this.#writes.carryOut(step, desired, active));
     } catch (error) {
       if (step.kind === 'apply-object' && step.object === 'HTTPRoute' && isNotFound(error))
         throw new StepRefused(NO_GATEWAY_API, { cause: error });

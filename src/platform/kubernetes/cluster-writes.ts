@@ -54,19 +54,19 @@ export class ClusterWrites {
   /** @throws KubeApiError */
   async carryOut(
     step: ClusterStep,
-    wanted: ClusterResolvedApp,
-    inForce: ClusterResolvedApp | undefined,
+    desired: ClusterResolvedApp,
+    active: ClusterResolvedApp | undefined,
   ): Promise<void> {
     if (isJobStep(step)) return applyJobStep(step, this.#input);
     switch (step.kind) {
       case 'apply-object':
-        return this.#applyObject(step, wanted, inForce);
+        return this.#applyObject(step, desired, active);
       case 'delete-object':
         return this.#deleteObject(step);
       case 'migrate':
-        return this.#migrate(wanted, { extent: step.extent });
+        return this.#migrate(desired, { extent: step.extent });
       case 'contract':
-        return this.#migrate(inForce ?? wanted, { extent: 'contract', contracts: step.files });
+        return this.#migrate(active ?? desired, { extent: 'contract', contracts: step.files });
       case 'publish-table':
         if (isReplicated(step.table)) return this.#sessions(step);
         return this.#publish(step);
@@ -76,7 +76,7 @@ export class ClusterWrites {
       case 'rank-instances':
         return this.#rank(step.ranks);
       case 'scale-service':
-        return this.#scale(step, inForce ?? wanted);
+        return this.#scale(step, active ?? desired);
     }
   }
 
@@ -93,11 +93,11 @@ export class ClusterWrites {
 
   async #applyObject(
     { object, name }: { readonly object: string; readonly name: string },
-    wanted: ClusterResolvedApp,
-    inForce: ClusterResolvedApp = wanted,
+    desired: ClusterResolvedApp,
+    active: ClusterResolvedApp = desired,
   ): Promise<void> {
-    if (await this.#database.apply({ object, name }, wanted, inForce)) return;
-    const found = desiredObject(wanted, inForce, { kind: object, name });
+    if (await this.#database.apply({ object, name }, desired, active)) return;
+    const found = desiredObject(desired, active, { kind: object, name });
     if (found === undefined) return;
     const live = this.#live(found.manifest);
     const next = live === undefined ? pausedIfService(found) : keepingReplicas(found.manifest, live);

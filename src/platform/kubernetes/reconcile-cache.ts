@@ -95,13 +95,13 @@ export class ReconcileCache {
   }
 
   /** A cached `driftOf` for the object with its hash annotation. It relies on live objects never being mutated. */
-  drift(wanted: DesiredObject, live: KubeObject): string | undefined {
-    const known = this.#compared.get(wanted);
+  drift(desired: DesiredObject, live: KubeObject): string | undefined {
+    const known = this.#compared.get(desired);
     if (known?.live === live) return known.drift;
     const isSameHash = known !== undefined && appliedHash(known.live) === appliedHash(live);
-    const marked = isSameHash ? known.marked : withHashAnnotation(wanted, live).manifest;
+    const marked = isSameHash ? known.marked : withHashAnnotation(desired, live).manifest;
     const drift = driftOf(marked, live);
-    this.#compared.set(wanted, { marked, live, drift });
+    this.#compared.set(desired, { marked, live, drift });
     return drift;
   }
 

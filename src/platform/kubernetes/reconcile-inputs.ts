@@ -71,8 +71,8 @@ export async function reconcileInputs(
   const { name, namespace = '' } = object.metadata;
   const key = `${namespace}/${name}`;
   const computed = context.computed.of(key);
-  const wanted = desiredAppOf(object, computed);
-  const app = wanted instanceof UserError ? undefined : wanted;
+  const desired = desiredAppOf(object, computed);
+  const app = desired instanceof UserError ? undefined : desired;
   const view = cache.view();
   const memory = view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(name).memory });
   const store = new ConfigMapStateStore({
@@ -124,7 +124,7 @@ export async function reconcileInputs(
   return {
     platform,
     store,
-    wanted,
+    wanted: desired,
     upkeep: { steps: upkeep, apply: (step) => asStep(applyUpkeep(client, step)) },
   };
 }

@@ -139,18 +139,18 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
     return resolveMachineApp({ app, restarts, context, ports: this.#ports, table: this.#table, ...known });
   }
 
-  async observe(wanted: MachineResolvedApp, inForce: MachineResolvedApp | undefined): Promise<Observation> {
+  async observe(desired: MachineResolvedApp, active: MachineResolvedApp | undefined): Promise<Observation> {
     const now = Date.now();
-    this.#app = inForce?.app ?? wanted.app;
+    this.#app = active?.app ?? desired.app;
     // This is read first. If it shows no handoff, then the instances' responses are newer than the last handoff.
     const handoffs = this.#sessions.activity();
-    const seen = this.#instances.observe(activeServices(inForce ?? wanted));
+    const seen = this.#instances.observe(activeServices(active ?? desired));
     const [instances, router] = await Promise.all([
       this.#sessions.observe(seen),
-      this.#router.observe(inForce ?? wanted, seen, now),
+      this.#router.observe(active ?? desired, seen, now),
     ]);
     const load = await this.#load.observe(this.#app, instances, router);
-    const ledger = this.#ledger.observe((inForce ?? wanted).ledger);
+    const ledger = this.#ledger.observe((active ?? desired).ledger);
     this.#observed = {
       now,
       instances,
@@ -158,12 +158,12 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
         ledger,
         load,
         jobs: await this.jobs.observe(),
-        serviceProxy: this.#serviceProxy.observe(inForce, instances, now),
-        backup: await this.#backup.observe(wanted.backup),
-        stopped: await this.#backup.stoppedServices(wanted.backup),
+        serviceProxy: this.#serviceProxy.observe(active, instances, now),
+        backup: await this.#backup.observe(desired.backup),
+        stopped: await this.#backup.stoppedServices(desired.backup),
       }),
-      database: await this.#database.observe(wanted.database),
-      migrations: this.#migrations.observe(wanted),
+      database: await this.#database.observe(desired.database),
+      migrations: this.#migrations.observe(desired),
       router,
       processors: availableParallelism(),
       handOvers: handoffs,
@@ -173,20 +173,20 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
 
   async apply(
     step: MachineStep,
-    wanted: MachineResolvedApp,
-    inForce: MachineResolvedApp | undefined,
+    desired: MachineResolvedApp,
+    active: MachineResolvedApp | undefined,
   ): Promise<void> {
     void this.rest.wake();
-    const current = inForce ?? wanted;
+    const current = active ?? desired;
     const seen = this.#observed?.instances ?? [];
     if (isJobStep(step)) return this.jobs.apply(step, current);
     switch (step.kind) {
       case 'start-database':
         return this.#database.start(step.id);
       case 'apply-settings':
-        return this.#database.applySettings(wanted.database);
+        return this.#database.applySettings(desired.database);
       case 'migrate':
-        return this.#migrations.run(wanted, step.extent, inForce);
+        return this.#migrations.run(desired, step.extent, active);
       case 'contract':
         return this.#migrations.runContract(current);
       case 'start-instance':
@@ -200,13 +200,13 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
       case 'kill-instance':
         return this.#instances.kill(step.id);
       case 'forget-instance':
-        return this.#forget(step.id, [wanted.app, current.app]);
+        return this.#forget(step.id, [desired.app, current.app]);
       case 'start-ledger':
         return this.#ledger.start(current.ledger);
       case 'stop-ledger':
         return this.#ledger.stop();
       case 'start-backup':
-        return this.#backup.start(wanted.backup);
+        return this.#backup.start(desired.backup);
       case 'stop-backup':
         return this.#backup.stop();
       case 'update-service-proxy':

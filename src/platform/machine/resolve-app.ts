@@ -178,8 +178,8 @@ async function resolveRouterPorts(
   const { app, table } = preparation;
   const running = table.isRunning(ROUTER) ? table.get(ROUTER) : undefined;
   const { port, tls } = app.router;
-  const choose = (name: string, wanted: number, key: string, held: number | undefined): Promise<number> =>
-    routerPort(preparation, { name, wanted, key, held });
+  const choose = (name: string, preferred: number, key: string, held: number | undefined): Promise<number> =>
+    routerPort(preparation, { name, wanted: preferred, key, held });
   const chosen = await choose(ROUTER, port, 'router.port', running?.port);
   if (tls === undefined) return { routerPort: chosen };
   const forTls = await choose(`${ROUTER} tls`, tls.port, 'router.tls.port', running?.tlsPort);

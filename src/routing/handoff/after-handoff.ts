@@ -14,24 +14,24 @@ type HandoffTarget = Pick<HandoffStep, 'to' | 'as'>;
  * an owner or backup owner.
  */
 export function tableAfterHandoff(
-  inForce: ReplicatedTable,
+  active: ReplicatedTable,
   given: HandoffTarget,
   slots: readonly number[],
 ): ReplicatedTable {
-  return editedTable(inForce, given, slots) ?? newTable(inForce, given, slots);
+  return editedTable(active, given, slots) ?? newTable(active, given, slots);
 }
 
 /** Rebuilds the table, which adds new members and drops those without slots. */
 function newTable(
-  inForce: ReplicatedTable,
+  active: ReplicatedTable,
   { to, as }: HandoffTarget,
   slots: readonly number[],
 ): ReplicatedTable {
-  const draft = draftOf(inForce, [to]);
+  const draft = draftOf(active, [to]);
   const { owners, seconds, members } = draft;
   const taker = members.findIndex(({ incarnation }) => incarnation === to.incarnation);
   for (const slot of slots) [owners[slot], seconds[slot]] = rolesAfter(ownersAt(draft, slot), taker, as);
-  return tableFromDraft(inForce, draft, { service: inForce.service });
+  return tableFromDraft(active, draft, { service: active.service });
 }
 
 function rolesAfter(
@@ -45,24 +45,24 @@ function rolesAfter(
 
 /** Edits a copy of the table. Returns undefined if the set of members changes. */
 function editedTable(
-  inForce: ReplicatedTable,
+  active: ReplicatedTable,
   { to, as }: HandoffTarget,
   slots: readonly number[],
 ): ReplicatedTable | undefined {
-  const taker = inForce.members.findIndex(({ incarnation }) => incarnation === to.incarnation);
+  const taker = active.members.findIndex(({ incarnation }) => incarnation === to.incarnation);
   if (taker === -1) return undefined;
-  const epoch = inForce.epoch + 1;
+  const epoch = active.epoch + 1;
   const next = {
-    ...inForce,
+    ...active,
     epoch,
-    slots: inForce.slots.slice(),
-    seconds: inForce.seconds.slice(),
-    terms: inForce.terms.slice(),
-    ownerSince: inForce.ownerSince.slice(),
-    secondSince: inForce.secondSince.slice(),
+    slots: active.slots.slice(),
+    seconds: active.seconds.slice(),
+    terms: active.terms.slice(),
+    ownerSince: active.ownerSince.slice(),
+    secondSince: active.secondSince.slice(),
   };
   const before = new Set<number>();
-  const { slots: owners, seconds, ownerSince, secondSince } = inForce;
+  const { slots: owners, seconds, ownerSince, secondSince } = active;
   for (const slot of slots) {
     const [owner = NOBODY, second = NOBODY] = [owners[slot], seconds[slot]];
     const since = (place: number): number => {
@@ -85,6 +85,6 @@ function editedTable(
 }
 
 /** Returns a table without owners, for when the application shuts down and its sessions end. */
-export function unownedTable(inForce: ReplicatedTable): ReplicatedTable {
-  return tableFromDraft(inForce, draftOf(undefined, []), { service: inForce.service });
+export function unownedTable(active: ReplicatedTable): ReplicatedTable {
+  return tableFromDraft(active, draftOf(undefined, []), { service: active.service });
 }

@@ -12,12 +12,12 @@ const MOST_CHANGES = 5_000;
  * Returns the table once the owners have settled. Session replicas may still move after that.
  * @param ids the desired members; any others in the table are drained
  */
-export function expectedTable(inForce: ReplicatedTable, ids: readonly string[]): ReplicatedTable {
-  const wanted = new Set(ids);
-  const named = new Set(inForce.owners);
+export function expectedTable(active: ReplicatedTable, ids: readonly string[]): ReplicatedTable {
+  const included = new Set(ids);
+  const named = new Set(active.owners);
   const unknown = ids.filter((id) => !named.has(id));
   const members = [
-    ...inForce.members,
+    ...active.members,
     ...unknown.map((id) => ({ id, incarnation: id, url: 'http://none', http: 'http://none' })),
   ];
   const participants = new Map(
@@ -25,13 +25,13 @@ export function expectedTable(inForce: ReplicatedTable, ids: readonly string[]):
       member.incarnation,
       {
         member,
-        state: wanted.has(member.id) ? 'member' : 'leaving',
-        epoch: inForce.epoch,
+        state: included.has(member.id) ? 'member' : 'leaving',
+        epoch: active.epoch,
         lacking: new Set(),
       },
     ]),
   );
-  let table = inForce;
+  let table = active;
   for (let changes = 0; changes < MOST_CHANGES; changes += 1) {
     const change = nextChange({
       service: table.service,

@@ -171,11 +171,11 @@ function excuse(state: PollState, starved: number, passed: number): void {
 }
 
 function newPollState(
-  life: string,
+  runId: string,
   { now, starved }: { readonly now: number; readonly starved: number },
 ): PollState {
   return {
-    life,
+    life: runId,
     answer: undefined,
     respondedAt: now,
     starved,

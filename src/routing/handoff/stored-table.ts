@@ -34,6 +34,6 @@ export function decodeStored(value: unknown): OwnerTable | ReplicatedTable {
   if (copies !== undefined && 'planes' in copies) return decodeCompact(value);
   const table = decodeTable(plain);
   if (copies === undefined) return table;
-  const told = decodeHandoffTable({ service: table.service, epoch: table.epoch, ...copies });
-  return { ...table, ...fromWireTable(told) };
+  const decoded = decodeHandoffTable({ service: table.service, epoch: table.epoch, ...copies });
+  return { ...table, ...fromWireTable(decoded) };
 }

@@ -14,8 +14,8 @@ export interface PresentServer extends Pick<ServerSpec, 'name' | 'host' | 'port'
   readonly draining: boolean;
 }
 
-export interface ComparedBackend<Wanted, Present> {
-  readonly wanted: readonly Wanted[];
+export interface ComparedBackend<Desired, Present> {
+  readonly wanted: readonly Desired[];
   readonly present: readonly Present[];
   /**
    * A stateful service's servers are never put into drain, because the owner table and the sticky sessions decide who
@@ -23,31 +23,31 @@ export interface ComparedBackend<Wanted, Present> {
    */
   readonly isStateful: boolean;
   /** Returns whether two servers with the same name are the same process. */
-  readonly isSame: (wanted: Wanted, present: Present) => boolean;
+  readonly isSame: (desired: Desired, present: Present) => boolean;
 }
 
-export interface ServerPlan<Wanted, Present> {
+export interface ServerPlan<Desired, Present> {
   /** `add` also updates the address of an existing server. */
-  readonly changes: readonly { readonly kind: 'add' | 'drain' | 'undrain'; readonly server: Wanted }[];
+  readonly changes: readonly { readonly kind: 'add' | 'drain' | 'undrain'; readonly server: Desired }[];
   readonly removals: readonly Present[];
 }
 
 /** If a different process now has a server's name, the server is removed. A later plan adds the new one. */
-export function planServers<Wanted extends DesiredBackendServer, Present extends PresentServer>({
+export function planServers<Desired extends DesiredBackendServer, Present extends PresentServer>({
   wanted,
   present,
   isStateful,
   isSame,
-}: ComparedBackend<Wanted, Present>): ServerPlan<Wanted, Present> {
+}: ComparedBackend<Desired, Present>): ServerPlan<Desired, Present> {
   const changes = wanted.flatMap((server) => {
     const existing = present.find(({ name }) => name === server.name);
     if (existing !== undefined && !isSame(server, existing)) return [];
     const kind = changeOf(server, existing, isStateful);
     return kind === undefined ? [] : [{ kind, server }];
   });
-  const isWanted = (existing: Present): boolean =>
+  const isDesired = (existing: Present): boolean =>
     wanted.some((server) => server.name === existing.name && isSame(server, existing));
-  return { changes, removals: present.filter((existing) => !isWanted(existing)) };
+  return { changes, removals: present.filter((existing) => !isDesired(existing)) };
 }
 
 function changeOf(

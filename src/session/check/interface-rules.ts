@@ -85,10 +85,10 @@ export const tableRules: readonly ProtocolRule[] = [
       await stage.publish({ owner: stage.self });
       const answer = await stage.ask('GET', '/table');
       expect(answer, 200, { epoch: stage.epoch });
-      const [shown, told] = [answer.text, stage.other.table.text].map(
+      const [shown, sent] = [answer.text, stage.other.table.text].map(
         (text) => encodeHandoffTable(decodeHandoffTable(JSON.parse(text))).slots,
       );
-      if (shown !== told) expectSame('slots', 'those of the table', 'others');
+      if (shown !== sent) expectSame('slots', 'those of the table', 'others');
     },
   },
   {

@@ -53,8 +53,8 @@ export function createInstanceServer(options: InstanceServerOptions): Server {
 /** Compares digests, so that the timing reveals nothing about the token. */
 export function tokenCheck(token: string): (request: IncomingMessage) => boolean {
   const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
-  const wanted = digest(`Bearer ${token}`);
-  return ({ headers }) => timingSafeEqual(digest(headers.authorization ?? ''), wanted);
+  const expected = digest(`Bearer ${token}`);
+  return ({ headers }) => timingSafeEqual(digest(headers.authorization ?? ''), expected);
 }
 
 function routesOf({ instance, formatVersion, upgrade }: InstanceServerOptions): Map<string, Route> {
@@ -70,11 +70,11 @@ function routesOf({ instance, formatVersion, upgrade }: InstanceServerOptions): 
     [
       'GET /table',
       () => {
-        const { told } = instance;
+        const { encodings } = instance;
         return Promise.resolve(
-          told === undefined
+          encodings === undefined
             ? { status: 404, body: { error: 'there is no table yet' } }
-            : { status: 200, body: told.whole },
+            : { status: 200, body: encodings.whole },
         );
       },
     ],

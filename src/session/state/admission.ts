@@ -9,10 +9,10 @@ export type Admission =
 /** Whether a response may be sent. `wait` means not now, but possibly later. */
 export type MayRespond = 'yes' | 'wait' | 'no';
 
-/** A running request. `stint` identifies the period of ownership in which it began. */
+/** A running request. `ownership` identifies the period of ownership in which it began. */
 export interface RunningRequest {
   readonly slot: number;
-  readonly stint: number;
+  readonly ownership: number;
 }
 
 /** The write tickets that were resolved since the last call of `takeNews`. */

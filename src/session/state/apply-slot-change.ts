@@ -27,7 +27,7 @@ export interface SlotChange {
   /** The import for this slot under the new term, or under the epoch in which this instance became a member. */
   readonly imported: Imported | undefined;
   /** The id for a new period of ownership, if one begins. */
-  readonly stint: number;
+  readonly ownership: number;
   readonly servesFrom: ServesFrom;
 }
 
@@ -41,7 +41,7 @@ export interface ServesFrom {
 }
 
 export interface SlotUpdate {
-  readonly hold: SlotState | undefined;
+  readonly state: SlotState | undefined;
   /** The tickets of writes that are now acknowledged. */
   readonly settled: readonly number[];
   /** The tickets of writes whose outcome this instance will never learn. */
@@ -53,78 +53,78 @@ export function applySlotChange(held: SlotState | undefined, change: SlotChange)
   const { owner } = seat;
   const since = memberSince(seat, self);
   if (owner === undefined || since === undefined)
-    return { hold: undefined, settled: NO_TICKETS, lost: ticketsOf(held) };
+    return { state: undefined, settled: NO_TICKETS, lost: ticketsOf(held) };
   const kept = held?.since === since ? held : undefined;
   const dropped = kept === undefined ? ticketsOf(held) : NO_TICKETS;
-  const hold = kept ?? newSlotState(slot, owner);
-  hold.since = since;
+  const state = kept ?? newSlotState(slot, owner);
+  state.since = since;
   const { settled, lost } =
-    owner.incarnation === self ? own(hold, owner, change) : second(hold, owner, change);
-  return { hold, settled, lost: dropped.length === 0 ? lost : [...dropped, ...lost] };
+    owner.incarnation === self ? own(state, owner, change) : second(state, owner, change);
+  return { state, settled, lost: dropped.length === 0 ? lost : [...dropped, ...lost] };
 }
 
-function ticketsOf(hold: SlotState | undefined): readonly number[] {
-  return hold === undefined ? NO_TICKETS : takeTickets(hold);
+function ticketsOf(state: SlotState | undefined): readonly number[] {
+  return state === undefined ? NO_TICKETS : takeTickets(state);
 }
 
-type Tickets = Omit<SlotUpdate, 'hold'>;
+type Tickets = Omit<SlotUpdate, 'state'>;
 
 const NOBODY_WAITED: Tickets = { settled: NO_TICKETS, lost: NO_TICKETS };
 
-function own(hold: SlotState, owner: Member, change: SlotChange): Tickets {
+function own(state: SlotState, owner: Member, change: SlotChange): Tickets {
   const { seat } = change;
-  const goesOn = hold.role === 'owner';
-  if (!goesOn) beginToOwn(hold, change);
-  const { exported } = hold;
-  hold.isCopied = exported?.epoch === seat.term && exported.to === seat.second?.incarnation;
-  if (hold.isCopied) hold.isProven = true;
-  hold.term = seat.term;
-  hold.owner = owner;
-  hold.second = seat.second;
+  const goesOn = state.role === 'owner';
+  if (!goesOn) beginToOwn(state, change);
+  const { exported } = state;
+  state.isCopied = exported?.epoch === seat.term && exported.to === seat.second?.incarnation;
+  if (state.isCopied) state.isProven = true;
+  state.term = seat.term;
+  state.owner = owner;
+  state.second = seat.second;
   if (seat.second !== undefined) {
-    if (hold.pending !== undefined) for (const pending of hold.pending.values()) unsend(pending);
+    if (state.pending !== undefined) for (const pending of state.pending.values()) unsend(pending);
     return NOBODY_WAITED;
   }
-  hold.isProven = true;
-  return { settled: takeTickets(hold), lost: NO_TICKETS };
+  state.isProven = true;
+  return { settled: takeTickets(state), lost: NO_TICKETS };
 }
 
-function beginToOwn(hold: SlotState, { imported, servesFrom, stint }: SlotChange): void {
-  const takesOver = hold.isCurrent;
-  hold.role = 'owner';
-  hold.stint = stint;
-  hold.running = 0;
-  hold.frozenFor = 0;
-  hold.exported = undefined;
-  hold.staging = undefined;
-  hold.isCurrent = true;
+function beginToOwn(state: SlotState, { imported, servesFrom, ownership }: SlotChange): void {
+  const takesOver = state.isCurrent;
+  state.role = 'owner';
+  state.ownership = ownership;
+  state.running = 0;
+  state.frozenFor = 0;
+  state.exported = undefined;
+  state.staging = undefined;
+  state.isCurrent = true;
   if (imported !== undefined) {
-    hold.sessions = imported.sessions;
-    hold.isProven = true;
-    hold.servesFrom = servesFrom.imported;
+    state.sessions = imported.sessions;
+    state.isProven = true;
+    state.servesFrom = servesFrom.imported;
   } else if (takesOver) {
-    hold.isProven = false;
-    hold.servesFrom = servesFrom.takenOver(hold.owner);
+    state.isProven = false;
+    state.servesFrom = servesFrom.takenOver(state.owner);
   } else {
-    hold.sessions = undefined;
-    hold.isProven = true;
-    hold.servesFrom = servesFrom.empty(hold.slot);
+    state.sessions = undefined;
+    state.isProven = true;
+    state.servesFrom = servesFrom.empty(state.slot);
   }
 }
 
-function second(hold: SlotState, owner: Member, { seat, imported }: SlotChange): Tickets {
-  const lost = takeTickets(hold);
-  hold.role = 'second';
-  hold.term = seat.term;
-  hold.owner = owner;
-  hold.second = seat.second;
-  hold.frozenFor = 0;
-  hold.exported = undefined;
-  hold.staging = undefined;
-  hold.isCopied = imported !== undefined;
+function second(state: SlotState, owner: Member, { seat, imported }: SlotChange): Tickets {
+  const lost = takeTickets(state);
+  state.role = 'second';
+  state.term = seat.term;
+  state.owner = owner;
+  state.second = seat.second;
+  state.frozenFor = 0;
+  state.exported = undefined;
+  state.staging = undefined;
+  state.isCopied = imported !== undefined;
   if (imported !== undefined) {
-    hold.sessions = imported.sessions;
-    hold.isCurrent = true;
+    state.sessions = imported.sessions;
+    state.isCurrent = true;
   }
   return { settled: NO_TICKETS, lost };
 }

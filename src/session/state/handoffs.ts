@@ -35,9 +35,9 @@ export class Handoffs {
   /** Freezes and returns those of `slots` that this instance owns and may serve. */
   freeze(epoch: number, slots: readonly number[], now: number): number[] {
     return slots.filter((slot) => {
-      const hold = this.#owned(slot);
-      if (hold === undefined || now < hold.servesFrom) return false;
-      hold.frozenFor = Math.max(hold.frozenFor, epoch);
+      const state = this.#owned(slot);
+      if (state === undefined || now < state.servesFrom) return false;
+      state.frozenFor = Math.max(state.frozenFor, epoch);
       this.#frozen.add(slot);
       return true;
     });
@@ -51,19 +51,19 @@ export class Handoffs {
   }
 
   isReady(slot: number, { to, as }: Recipient): boolean {
-    const hold = this.#owned(slot);
-    if (hold === undefined) return false;
-    const isSecond = hold.second?.incarnation === to;
+    const state = this.#owned(slot);
+    if (state === undefined) return false;
+    const isSecond = state.second?.incarnation === to;
     if (as === 'second') return !isSecond;
     // A target that is the backup owner may miss the import's table, so its own replica must be complete.
-    return isQuiescent(hold) && (!isSecond || hold.isCopied);
+    return isQuiescent(state) && (!isSecond || state.isCopied);
   }
 
   leaveOut(epoch: number, slots: readonly number[]): void {
     for (const slot of slots) {
-      const hold = this.#owned(slot);
-      if (hold?.exported !== undefined || hold?.frozenFor !== epoch) continue;
-      hold.frozenFor = 0;
+      const state = this.#owned(slot);
+      if (state?.exported !== undefined || state?.frozenFor !== epoch) continue;
+      state.frozenFor = 0;
       this.#frozen.delete(slot);
     }
   }
@@ -73,11 +73,11 @@ export class Handoffs {
     const given: number[] = [];
     const sessions: CarriedSession[] = [];
     for (const slot of slots) {
-      const hold = this.#owned(slot);
-      if (hold?.frozenFor !== epoch) continue;
+      const state = this.#owned(slot);
+      if (state?.frozenFor !== epoch) continue;
       given.push(slot);
-      hold.exported = { epoch, to };
-      for (const entry of hold.sessions ?? []) sessions.push(carried(slot, entry, now));
+      state.exported = { epoch, to };
+      for (const entry of state.sessions ?? []) sessions.push(carried(slot, entry, now));
     }
     return { epoch, from: this.#self, slots: given, sessions };
   }
@@ -112,11 +112,11 @@ export class Handoffs {
   }
 
   #thaw(slot: number, epoch: number): void {
-    const hold = this.#owned(slot);
-    if (hold !== undefined && hold.frozenFor > epoch) return;
+    const state = this.#owned(slot);
+    if (state !== undefined && state.frozenFor > epoch) return;
     this.#frozen.delete(slot);
-    if (hold === undefined) return;
-    hold.frozenFor = 0;
-    hold.exported = undefined;
+    if (state === undefined) return;
+    state.frozenFor = 0;
+    state.exported = undefined;
   }
 }

@@ -9,7 +9,7 @@ import type { Tally } from './tally.ts';
 import { PROMISE_MS } from '../timing.ts';
 
 export class IncomingCopies {
-  readonly #hold: (slot: number) => SlotState | undefined;
+  readonly #stateOf: (slot: number) => SlotState | undefined;
   readonly #known: { readonly term: (slot: number) => number; readonly tally: Tally };
   /** The last sequence number from each owner. */
   readonly #sequences = new Map<string, number>();
@@ -18,10 +18,10 @@ export class IncomingCopies {
 
   /** @param known `term` returns a slot's term in the newest table */
   constructor(
-    hold: (slot: number) => SlotState | undefined,
+    stateOf: (slot: number) => SlotState | undefined,
     known: { readonly term: (slot: number) => number; readonly tally: Tally },
   ) {
-    this.#hold = hold;
+    this.#stateOf = stateOf;
     this.#known = known;
   }
 
@@ -51,35 +51,36 @@ export class IncomingCopies {
   }
 
   #keep(from: string, slot: number, { entry, now }: { entry: ReplicationEntry; now: number }): boolean {
-    const hold = this.#hold(slot);
-    if (hold?.role !== 'second' || hold.owner.incarnation !== from || hold.term !== entry.term) return false;
+    const state = this.#stateOf(slot);
+    if (state?.role !== 'second' || state.owner.incarnation !== from || state.term !== entry.term)
+      return false;
     switch (entry.type) {
       case 'whole':
-        hold.staging = new Map();
+        state.staging = new Map();
         return true;
       case 'complete':
-        return complete(hold, this.#known.tally);
+        return complete(state, this.#known.tally);
       case 'session':
-        return change(hold, (sessions) => sessions.set(entry.session.key, arrived(entry.session, now)));
+        return change(state, (sessions) => sessions.set(entry.session.key, arrived(entry.session, now)));
       case 'deleted':
-        return change(hold, (sessions) => sessions.delete(entry.key));
+        return change(state, (sessions) => sessions.delete(entry.key));
     }
   }
 }
 
 /** The old sessions are kept until the full copy is complete, because they have every write acknowledged so far. */
-function complete(hold: SlotState, tally: Tally): boolean {
-  if (hold.staging === undefined) return false;
-  hold.sessions = hold.staging.size === 0 ? undefined : hold.staging;
-  hold.staging = undefined;
-  hold.isCopied = true;
-  tally.setCurrent(hold);
+function complete(state: SlotState, tally: Tally): boolean {
+  if (state.staging === undefined) return false;
+  state.sessions = state.staging.size === 0 ? undefined : state.staging;
+  state.staging = undefined;
+  state.isCopied = true;
+  tally.setCurrent(state);
   return true;
 }
 
-function change(hold: SlotState, apply: (sessions: Sessions) => void): boolean {
-  if (hold.staging === undefined && !hold.isCopied) return false;
-  apply(hold.staging ?? (hold.sessions ??= new Map()));
+function change(state: SlotState, apply: (sessions: Sessions) => void): boolean {
+  if (state.staging === undefined && !state.isCopied) return false;
+  apply(state.staging ?? (state.sessions ??= new Map()));
   return true;
 }
 

@@ -33,7 +33,7 @@ export class SessionKeeper {
   #table: HandoffTable | undefined;
   /** The state of each slot of which this instance is a member. */
   // oxlint-disable-next-line no-new-array -- a hundred times as fast as Array.from, with so many
-  readonly #holds = new Array<SlotState | undefined>(SLOTS).fill(undefined);
+  readonly #slots = new Array<SlotState | undefined>(SLOTS).fill(undefined);
   readonly #handoffs: Handoffs;
   readonly #outgoing: OutgoingCopies;
   readonly #incoming: IncomingCopies;
@@ -41,19 +41,19 @@ export class SessionKeeper {
   readonly #tally = new Tally();
   #settled: number[] = [];
   #lost: number[] = [];
-  #stints = 0;
+  #ownerships = 0;
   /** The slot that was last swept for idle sessions. */
   #swept = 0;
 
   constructor(options: KeeperOptions) {
     this.#self = options;
-    const holdOf = (slot: number): SlotState | undefined => this.#holds[slot];
+    const stateOf = (slot: number): SlotState | undefined => this.#slots[slot];
     this.#handoffs = new Handoffs(options.incarnation, (slot) => this.#owned(slot));
     const tally = this.#tally;
-    const outgoing = new OutgoingCopies(options.incarnation, holdOf, tally);
+    const outgoing = new OutgoingCopies(options.incarnation, stateOf, tally);
     this.#outgoing = outgoing;
     this.#sessions = new OwnedSessions({ idleMs: options.idleMs, outgoing, tally });
-    this.#incoming = new IncomingCopies(holdOf, {
+    this.#incoming = new IncomingCopies(stateOf, {
       term: (slot) => this.#table?.terms[slot] ?? 0,
       tally,
     });
@@ -97,58 +97,58 @@ export class SessionKeeper {
   /** Decides what to do with a request for this slot. */
   admit(slot: number, now: number): Admission {
     if (this.#table === undefined) return { to: 'wait' };
-    const hold = this.#holds[slot];
-    if (hold?.role !== 'owner') {
+    const state = this.#slots[slot];
+    if (state?.role !== 'owner') {
       const { owner } = assignmentOf(this.#table, slot);
       // An owner with this instance's id is an earlier run of it.
       return owner === undefined || owner.id === this.#self.id ? { to: 'nobody' } : { to: 'forward', owner };
     }
-    return { to: hold.frozenFor === 0 && this.#mayServe(hold, now) ? 'run' : 'wait' };
+    return { to: state.frozenFor === 0 && this.#mayServe(state, now) ? 'run' : 'wait' };
   }
 
   /** Counts an admitted request as running. */
   begin(slot: number): RunningRequest {
-    const hold = this.#owned(slot);
-    if (hold === undefined) return { slot, stint: 0 };
-    hold.running += 1;
-    return { slot, stint: hold.stint };
+    const state = this.#owned(slot);
+    if (state === undefined) return { slot, ownership: 0 };
+    state.running += 1;
+    return { slot, ownership: state.ownership };
   }
 
-  end({ slot, stint }: RunningRequest): void {
-    const hold = this.#owned(slot);
-    if (hold?.stint === stint) hold.running -= 1;
+  end({ slot, ownership }: RunningRequest): void {
+    const state = this.#owned(slot);
+    if (state?.ownership === ownership) state.running -= 1;
   }
 
   /**
    * Whether a request's response may be sent. It may wait for the lease only if no other instance has owned the slot
    * since.
    */
-  mayAnswer({ slot, stint }: RunningRequest, now: number): MayRespond {
-    const hold = this.#owned(slot);
-    if (hold?.stint !== stint) return 'no';
-    return this.#mayServe(hold, now) ? 'yes' : 'wait';
+  mayAnswer({ slot, ownership }: RunningRequest, now: number): MayRespond {
+    const state = this.#owned(slot);
+    if (state?.ownership !== ownership) return 'no';
+    return this.#mayServe(state, now) ? 'yes' : 'wait';
   }
 
   /** Whether this slot's sessions may be read and written here now. */
   access(slot: number, now: number): 'open' | 'wait' | 'elsewhere' {
     if (this.#table === undefined) return 'wait';
-    const hold = this.#owned(slot);
-    if (hold === undefined) return 'elsewhere';
-    return hold.exported === undefined && this.#mayServe(hold, now) ? 'open' : 'wait';
+    const state = this.#owned(slot);
+    if (state === undefined) return 'elsewhere';
+    return state.exported === undefined && this.#mayServe(state, now) ? 'open' : 'wait';
   }
 
   /** Returns a session, including unacknowledged changes. `access` must have returned `open`. */
   read(slot: number, key: string, now: number): Readonly<StoredSession> | undefined {
-    const hold = this.#owned(slot);
-    return hold && this.#sessions.read(hold, key, now);
+    const state = this.#owned(slot);
+    return state && this.#sessions.read(state, key, now);
   }
 
   /**
    * Registers `ticket` to be resolved when the session's writes are acknowledged. Returns false if they already are.
    */
   await(slot: number, key: string, ticket: number): boolean {
-    const hold = this.#owned(slot);
-    return hold !== undefined && this.#sessions.await(hold, key, ticket);
+    const state = this.#owned(slot);
+    return state !== undefined && this.#sessions.await(state, key, ticket);
   }
 
   /**
@@ -156,9 +156,9 @@ export class SessionKeeper {
    * acknowledged, in which case its ticket is never resolved.
    */
   write(slot: number, key: string, change: SessionWrite): boolean {
-    const hold = this.#owned(slot);
-    if (hold === undefined) throw new Error(`slot ${slot} is not owned`);
-    return this.#sessions.write(hold, key, change);
+    const state = this.#owned(slot);
+    if (state === undefined) throw new Error(`slot ${slot} is not owned`);
+    return this.#sessions.write(state, key, change);
   }
 
   /** Expires the idle sessions of the next `slots` slots, continuing where the last call stopped. */
@@ -166,7 +166,7 @@ export class SessionKeeper {
     const { length } = this.#table?.owners ?? [];
     for (let n = 0; n < slots; n += 1) {
       this.#swept = this.#swept + 1 < length ? this.#swept + 1 : 0;
-      this.#endIdle(this.#holds[this.#swept], now);
+      this.#endIdle(this.#slots[this.#swept], now);
     }
   }
 
@@ -253,7 +253,7 @@ export class SessionKeeper {
 
   /** Returns a read-only view of a slot's state. */
   held(slot: number): Readonly<SlotState> | undefined {
-    return this.#holds[slot];
+    return this.#slots[slot];
   }
 
   /** Returns an owned session's format version, without counting that as a use. */
@@ -267,37 +267,37 @@ export class SessionKeeper {
   }
 
   #owned(slot: number): SlotState | undefined {
-    const hold = this.#holds[slot];
-    return hold?.role === 'owner' ? hold : undefined;
+    const state = this.#slots[slot];
+    return state?.role === 'owner' ? state : undefined;
   }
 
-  #mayServe(hold: SlotState, now: number): boolean {
-    return now >= hold.servesFrom && this.#outgoing.hasLease(hold, now);
+  #mayServe(state: SlotState, now: number): boolean {
+    return now >= state.servesFrom && this.#outgoing.hasLease(state, now);
   }
 
   /** Only the owner expires sessions, and not while another instance might already be serving them. */
-  #endIdle(hold: SlotState | undefined, now: number): void {
-    if (hold?.role !== 'owner' || hold.frozenFor > 0 || !this.#mayServe(hold, now)) return;
-    this.#sessions.endIdle(hold, now);
+  #endIdle(state: SlotState | undefined, now: number): void {
+    if (state?.role !== 'owner' || state.frozenFor > 0 || !this.#mayServe(state, now)) return;
+    this.#sessions.endIdle(state, now);
   }
 
   #follow(slot: number, table: HandoffTable, servesFrom: ServesFrom): void {
     const seat = assignmentOf(table, slot);
-    const held = this.#holds[slot];
+    const held = this.#slots[slot];
     this.#tally.count(held, -1);
-    const { hold, settled, lost } = applySlotChange(held, {
+    const { state, settled, lost } = applySlotChange(held, {
       slot,
       self: this.#self.incarnation,
       seat,
       imported: this.#handoffs.importedFor(slot, seat),
-      stint: (this.#stints += 1),
+      ownership: (this.#ownerships += 1),
       servesFrom,
     });
     for (const ticket of settled) this.#settled.push(ticket);
     for (const ticket of lost) this.#lost.push(ticket);
-    this.#tally.count(hold, 1);
-    this.#holds[slot] = hold;
-    if (hold?.role === 'owner') this.#outgoing.follow(hold);
+    this.#tally.count(state, 1);
+    this.#slots[slot] = state;
+    if (state?.role === 'owner') this.#outgoing.follow(state);
   }
 
   #takesOverAt({ incarnation }: Member, now: number): number {

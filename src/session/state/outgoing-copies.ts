@@ -16,8 +16,8 @@ export const USE_SHARE = 1 / 8;
 
 /** One slot's share of a copy in flight. */
 interface Part {
-  readonly hold: SlotState;
-  readonly stint: number;
+  readonly state: SlotState;
+  readonly ownership: number;
   readonly term: number;
   readonly whole: boolean;
   readonly keys: readonly string[];
@@ -52,14 +52,14 @@ export interface CopyOutcome {
 
 export class OutgoingCopies {
   readonly #self: string;
-  readonly #hold: (slot: number) => SlotState | undefined;
+  readonly #stateOf: (slot: number) => SlotState | undefined;
   readonly #tally: Tally;
   readonly #peers = new Map<string, Peer>();
   #sequence = 0;
 
-  constructor(self: string, hold: (slot: number) => SlotState | undefined, tally: Tally) {
+  constructor(self: string, stateOf: (slot: number) => SlotState | undefined, tally: Tally) {
     this.#self = self;
-    this.#hold = hold;
+    this.#stateOf = stateOf;
     this.#tally = tally;
   }
 
@@ -86,15 +86,15 @@ export class OutgoingCopies {
   }
 
   /** Whether the owner has the serving lease for a slot. */
-  hasLease(hold: SlotState, now: number): boolean {
-    if (hold.second === undefined) return true;
-    const lease = this.#peers.get(hold.second.incarnation)?.lease;
-    return lease !== undefined && lease.epoch >= hold.term && now < lease.until;
+  hasLease(state: SlotState, now: number): boolean {
+    if (state.second === undefined) return true;
+    const lease = this.#peers.get(state.second.incarnation)?.lease;
+    return lease !== undefined && lease.epoch >= state.term && now < lease.until;
   }
 
   /** Marks a slot as having something to replicate. */
-  due(hold: SlotState): void {
-    if (hold.second !== undefined) this.#peers.get(hold.second.incarnation)?.due.add(hold.slot);
+  due(state: SlotState): void {
+    if (state.second !== undefined) this.#peers.get(state.second.incarnation)?.due.add(state.slot);
   }
 
   /** Returns when the next copy for this backup owner is due, in ms, or Infinity while one is in flight. */
@@ -109,10 +109,10 @@ export class OutgoingCopies {
     const slots = new Set<number>();
     for (const { due, underWay } of this.#peers.values()) {
       for (const slot of due) slots.add(slot);
-      for (const { hold } of underWay?.parts ?? []) slots.add(hold.slot);
+      for (const { state } of underWay?.parts ?? []) slots.add(state.slot);
     }
     let count = 0;
-    for (const slot of slots) count += this.#hold(slot)?.pending?.size ?? 0;
+    for (const slot of slots) count += this.#stateOf(slot)?.pending?.size ?? 0;
     return count;
   }
 
@@ -125,9 +125,9 @@ export class OutgoingCopies {
     for (const slot of peer.due) {
       if (characters > COPY_CHARACTERS) break;
       peer.due.delete(slot);
-      const hold = this.#hold(slot);
-      if (hold?.role !== 'owner' || hold.second?.incarnation !== to) continue;
-      const part = takePart(hold);
+      const state = this.#stateOf(slot);
+      if (state?.role !== 'owner' || state.second?.incarnation !== to) continue;
+      const part = takePart(state);
       parts.push(part);
       characters += size(part);
     }
@@ -139,10 +139,10 @@ export class OutgoingCopies {
   }
 
   /** Records that an owned slot has a new term. */
-  follow(hold: SlotState): void {
-    const peer = hold.second && this.#peers.get(hold.second.incarnation);
-    if (peer !== undefined) peer.term = Math.max(peer.term, hold.term);
-    if (!hold.isCopied || hold.pending !== undefined) this.due(hold);
+  follow(state: SlotState): void {
+    const peer = state.second && this.#peers.get(state.second.incarnation);
+    if (peer !== undefined) peer.term = Math.max(peer.term, state.term);
+    if (!state.isCopied || state.pending !== undefined) this.due(state);
   }
 
   /**
@@ -177,38 +177,41 @@ export class OutgoingCopies {
   }
 
   #settle(part: Part, { refused }: ReplicationResponse): number[] {
-    const { hold } = part;
-    const known = refused.get(hold.slot);
+    const { state } = part;
+    const known = refused.get(state.slot);
     if (known !== undefined) {
-      if (known === part.term && this.#isAsSent(part)) this.#tally.setCopied(hold, false);
+      if (known === part.term && this.#isAsSent(part)) this.#tally.setCopied(state, false);
       this.#again(part);
       return [];
     }
     if (!this.#isAsSent(part)) return [];
     if (part.whole) {
-      this.#tally.setCopied(hold, true);
-      hold.isProven = true;
+      this.#tally.setCopied(state, true);
+      state.isProven = true;
     }
-    const tickets = part.keys.flatMap((key) => settleKey(hold, key));
-    if (hold.pending !== undefined) this.due(hold);
+    const tickets = part.keys.flatMap((key) => settleKey(state, key));
+    if (state.pending !== undefined) this.due(state);
     return tickets;
   }
 
   #again(part: Part): void {
     if (!this.#isAsSent(part)) return;
     for (const key of part.keys) {
-      const pending = part.hold.pending?.get(key);
+      const pending = part.state.pending?.get(key);
       if (pending !== undefined) unsend(pending);
     }
-    this.due(part.hold);
+    this.due(part.state);
   }
 
   /**
    * Whether the slot is in the same ownership and term as when it was sent. It may have been lost, and even regained.
    */
-  #isAsSent({ hold, stint, term }: Part): boolean {
+  #isAsSent({ state, ownership, term }: Part): boolean {
     return (
-      this.#hold(hold.slot) === hold && hold.role === 'owner' && hold.stint === stint && hold.term === term
+      this.#stateOf(state.slot) === state &&
+      state.role === 'owner' &&
+      state.ownership === ownership &&
+      state.term === term
     );
   }
 }
@@ -228,9 +231,9 @@ function gapBetween(own: number, theirs: number): CopyOutcome['gap'] {
 /** A shared empty list, because most slots in a full copy have no pending keys. */
 const NO_KEYS: readonly string[] = [];
 
-function takePart(hold: SlotState): Part {
-  const { stint, term, pending: all } = hold;
-  const part = { hold, stint, term, whole: !hold.isCopied };
+function takePart(state: SlotState): Part {
+  const { ownership, term, pending: all } = state;
+  const part = { state, ownership, term, whole: !state.isCopied };
   if (all === undefined) return { ...part, keys: NO_KEYS };
   const keys: string[] = [];
   for (const [key, pending] of all) {
@@ -243,20 +246,23 @@ function takePart(hold: SlotState): Part {
   return { ...part, keys };
 }
 
-function settleKey(hold: SlotState, key: string): number[] {
-  const pending = hold.pending?.get(key);
+function settleKey(state: SlotState, key: string): number[] {
+  const pending = state.pending?.get(key);
   if (pending === undefined) return [];
   const { sent } = pending;
   pending.sent = [];
-  if (!pending.isDirty && pending.tickets.length === 0) hold.pending?.delete(key);
-  if (hold.pending?.size === 0) hold.pending = undefined;
+  if (!pending.isDirty && pending.tickets.length === 0) state.pending?.delete(key);
+  if (state.pending?.size === 0) state.pending = undefined;
   return sent;
 }
 
-function size({ hold, whole, keys }: Part): number {
-  if (hold.sessions === undefined) return keys.length * 100;
-  const copied = whole ? [...(hold.sessions?.keys() ?? [])] : keys;
-  return copied.reduce((sum, key) => sum + key.length + (hold.sessions?.get(key)?.text.length ?? 0) + 100, 0);
+function size({ state, whole, keys }: Part): number {
+  if (state.sessions === undefined) return keys.length * 100;
+  const copied = whole ? [...(state.sessions?.keys() ?? [])] : keys;
+  return copied.reduce(
+    (sum, key) => sum + key.length + (state.sessions?.get(key)?.text.length ?? 0) + 100,
+    0,
+  );
 }
 
 /** Builds a copy's entries. Full copies come first, grouped by term. */
@@ -267,28 +273,32 @@ function entriesOf(parts: readonly Part[], now: number): ReplicationEntry[] {
     ({ term }) => term,
   );
   for (const [term, group] of wholes) {
-    const slots = group.map(({ hold }) => hold.slot);
+    const slots = group.map(({ state }) => state.slot);
     entries.push({ type: 'whole', term, slots });
-    for (const { hold } of group) {
-      for (const key of hold.sessions?.keys() ?? []) entries.push(entryOf(hold, key, now));
+    for (const { state } of group) {
+      for (const key of state.sessions?.keys() ?? []) entries.push(entryOf(state, key, now));
     }
     entries.push({ type: 'complete', term, slots });
   }
-  for (const { hold, whole, keys } of parts) {
-    if (!whole) for (const key of keys) entries.push(entryOf(hold, key, now));
+  for (const { state, whole, keys } of parts) {
+    if (!whole) for (const key of keys) entries.push(entryOf(state, key, now));
   }
   return entries;
 }
 
-function entryOf(hold: SlotState, key: string, now: number): ReplicationEntry {
-  const { slot, term } = hold;
-  const session = hold.sessions?.get(key);
+function entryOf(state: SlotState, key: string, now: number): ReplicationEntry {
+  const { slot, term } = state;
+  const session = state.sessions?.get(key);
   if (session === undefined) return { type: 'deleted', term, slot, key };
-  session.told = session.used;
+  session.replicatedUse = session.used;
   return { type: 'session', term, session: carried(slot, [key, session], now) };
 }
 
 /** Whether a session's use is due for replication. The backup owner does not need every one. */
-export function shouldReplicateUse(session: { readonly told: number }, idleMs: number, now: number): boolean {
-  return now - session.told > idleMs * USE_SHARE;
+export function shouldReplicateUse(
+  session: { readonly replicatedUse: number },
+  idleMs: number,
+  now: number,
+): boolean {
+  return now - session.replicatedUse > idleMs * USE_SHARE;
 }

@@ -18,18 +18,18 @@ export class OwnedSessions {
     this.#parts = parts;
   }
 
-  read(hold: SlotState, key: string, now: number): Readonly<StoredSession> | undefined {
+  read(state: SlotState, key: string, now: number): Readonly<StoredSession> | undefined {
     const { idleMs } = this.#parts;
-    const session = hold.sessions?.get(key);
+    const session = state.sessions?.get(key);
     if (session === undefined) return undefined;
     if (now - session.used >= idleMs) {
-      this.#forget(hold, key);
+      this.#forget(state, key);
       return undefined;
     }
     session.used = now;
-    if (hold.second !== undefined && shouldReplicateUse(session, idleMs, now)) {
-      session.told = now;
-      this.#changed(hold, key);
+    if (state.second !== undefined && shouldReplicateUse(session, idleMs, now)) {
+      session.replicatedUse = now;
+      this.#changed(state, key);
     }
     return session;
   }
@@ -37,49 +37,49 @@ export class OwnedSessions {
   /**
    * Registers `ticket` to be resolved when the session's writes are acknowledged. Returns false if they already are.
    */
-  await(hold: SlotState, key: string, ticket: number): boolean {
-    if (!hold.isProven) {
-      this.#changed(hold, key, ticket);
+  await(state: SlotState, key: string, ticket: number): boolean {
+    if (!state.isProven) {
+      this.#changed(state, key, ticket);
       return true;
     }
-    const pending = hold.pending?.get(key);
+    const pending = state.pending?.get(key);
     if (pending === undefined || isSettled(pending)) return false;
     (pending.isDirty ? pending.tickets : pending.sent).push(ticket);
     return true;
   }
 
   /** Returns false if the write is already acknowledged, in which case its ticket is never resolved. */
-  write(hold: SlotState, key: string, { text, formatVersion, now, ticket }: SessionWrite): boolean {
-    this.#leave(hold, key);
+  write(state: SlotState, key: string, { text, formatVersion, now, ticket }: SessionWrite): boolean {
+    this.#leave(state, key);
     if (text !== undefined) {
-      (hold.sessions ??= new Map()).set(key, { text, formatVersion, used: now, told: now });
+      (state.sessions ??= new Map()).set(key, { text, formatVersion, used: now, replicatedUse: now });
       this.#parts.tally.countSession(formatVersion, 1);
     }
-    if (hold.second === undefined) return false;
-    this.#changed(hold, key, ticket);
+    if (state.second === undefined) return false;
+    this.#changed(state, key, ticket);
     return true;
   }
 
-  endIdle(hold: SlotState, now: number): void {
-    for (const [key, { used }] of hold.sessions ?? []) {
-      if (now - used >= this.#parts.idleMs) this.#forget(hold, key);
+  endIdle(state: SlotState, now: number): void {
+    for (const [key, { used }] of state.sessions ?? []) {
+      if (now - used >= this.#parts.idleMs) this.#forget(state, key);
     }
   }
 
-  #forget(hold: SlotState, key: string): void {
-    this.#leave(hold, key);
-    if (hold.second !== undefined) this.#changed(hold, key);
+  #forget(state: SlotState, key: string): void {
+    this.#leave(state, key);
+    if (state.second !== undefined) this.#changed(state, key);
   }
 
-  #leave(hold: SlotState, key: string): void {
-    const session = hold.sessions?.get(key);
+  #leave(state: SlotState, key: string): void {
+    const session = state.sessions?.get(key);
     if (session === undefined) return;
     this.#parts.tally.countSession(session.formatVersion, -1);
-    hold.sessions?.delete(key);
+    state.sessions?.delete(key);
   }
 
-  #changed(hold: SlotState, key: string, ticket?: number): void {
-    markDirty(hold, key, ticket);
-    this.#parts.outgoing.due(hold);
+  #changed(state: SlotState, key: string, ticket?: number): void {
+    markDirty(state, key, ticket);
+    this.#parts.outgoing.due(state);
   }
 }

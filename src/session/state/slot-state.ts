@@ -12,7 +12,7 @@ export interface StoredSession {
   /** The last use, in ms on the instance's clock. */
   used: number;
   /** The last use that was replicated to the backup owner. */
-  told: number;
+  replicatedUse: number;
 }
 
 export type Sessions = Map<string, StoredSession>;
@@ -31,7 +31,7 @@ export interface SlotState {
   readonly slot: number;
   role: 'owner' | 'second';
   /** The id of the current period of ownership, which changes whenever the instance becomes the owner. */
-  stint: number;
+  ownership: number;
   term: number;
   /** The epoch since which the instance has been a member without a break. */
   since: number;
@@ -68,7 +68,7 @@ export function newSlotState(slot: number, owner: Member): SlotState {
   return {
     slot,
     role: 'second',
-    stint: 0,
+    ownership: 0,
     term: 0,
     since: 0,
     owner,
@@ -87,12 +87,12 @@ export function newSlotState(slot: number, owner: Member): SlotState {
 }
 
 /** Marks a session for replication. `ticket` is resolved when the backup owner has it. */
-export function markDirty(hold: SlotState, key: string, ticket?: number): void {
-  hold.pending ??= new Map();
-  const pending = hold.pending.get(key) ?? { isDirty: true, tickets: [], sent: [] };
+export function markDirty(state: SlotState, key: string, ticket?: number): void {
+  state.pending ??= new Map();
+  const pending = state.pending.get(key) ?? { isDirty: true, tickets: [], sent: [] };
   pending.isDirty = true;
   if (ticket !== undefined) pending.tickets.push(ticket);
-  hold.pending.set(key, pending);
+  state.pending.set(key, pending);
 }
 
 /** Whether no caller is waiting for this session's replication. Uses and expiries have no ticket. */
@@ -101,18 +101,18 @@ export function isSettled(pending: PendingChange | undefined): boolean {
 }
 
 /** Whether no request is running, and every write is acknowledged. */
-export function isQuiescent(hold: SlotState): boolean {
-  return hold.running === 0 && [...(hold.pending?.values() ?? [])].every(isSettled);
+export function isQuiescent(state: SlotState): boolean {
+  return state.running === 0 && [...(state.pending?.values() ?? [])].every(isSettled);
 }
 
 /** A shared empty list, because most slots have no tickets. */
 export const NO_TICKETS: readonly number[] = [];
 
 /** Clears a slot's pending changes, and returns their tickets. */
-export function takeTickets(hold: SlotState): readonly number[] {
-  if (hold.pending === undefined) return NO_TICKETS;
-  const tickets = [...hold.pending.values()].flatMap(({ sent, tickets }) => [...sent, ...tickets]);
-  hold.pending = undefined;
+export function takeTickets(state: SlotState): readonly number[] {
+  if (state.pending === undefined) return NO_TICKETS;
+  const tickets = [...state.pending.values()].flatMap(({ sent, tickets }) => [...sent, ...tickets]);
+  state.pending = undefined;
   return tickets;
 }
 
@@ -133,5 +133,5 @@ export function carried(
 }
 
 export function arrived({ text, formatVersion, unused }: CarriedSession, now: number): StoredSession {
-  return { text, formatVersion, used: now - unused, told: now - unused };
+  return { text, formatVersion, used: now - unused, replicatedUse: now - unused };
 }

@@ -50,21 +50,21 @@ export class Tally {
   }
 
   /** Must be called with -1 before a table changes a slot's state, and with 1 afterwards. */
-  count(hold: SlotState | undefined, by: 1 | -1): void {
-    if (hold === undefined) return;
-    if (!hold.isCurrent) {
-      if (by === 1) this.#lacking.add(hold.slot);
-      else this.#lacking.delete(hold.slot);
+  count(state: SlotState | undefined, by: 1 | -1): void {
+    if (state === undefined) return;
+    if (!state.isCurrent) {
+      if (by === 1) this.#lacking.add(state.slot);
+      else this.#lacking.delete(state.slot);
     }
-    if (hold.role === 'second') {
+    if (state.role === 'second') {
       this.#second += by;
       return;
     }
     this.#owned += by;
-    if (hold.second === undefined) this.#alone += by;
-    else if (!hold.isCopied) this.#incomplete += by;
-    if (hold.sessions === undefined) return;
-    for (const { formatVersion } of hold.sessions.values()) this.countSession(formatVersion, by);
+    if (state.second === undefined) this.#alone += by;
+    else if (!state.isCopied) this.#incomplete += by;
+    if (state.sessions === undefined) return;
+    for (const { formatVersion } of state.sessions.values()) this.countSession(formatVersion, by);
   }
 
   /** Records that a session was added to or removed from an owned slot. */
@@ -74,15 +74,15 @@ export class Tally {
   }
 
   /** Records whether an owned slot's backup owner has a full copy. */
-  setCopied(hold: SlotState, isCopied: boolean): void {
-    if (hold.isCopied === isCopied) return;
-    hold.isCopied = isCopied;
+  setCopied(state: SlotState, isCopied: boolean): void {
+    if (state.isCopied === isCopied) return;
+    state.isCopied = isCopied;
     this.#incomplete += isCopied ? -1 : 1;
   }
 
   /** Records that this instance now has every acknowledged write of a slot. */
-  setCurrent(hold: SlotState): void {
-    hold.isCurrent = true;
-    this.#lacking.delete(hold.slot);
+  setCurrent(state: SlotState): void {
+    state.isCurrent = true;
+    this.#lacking.delete(state.slot);
   }
 }

@@ -33,8 +33,8 @@ import {
   platformOf,
   platformsOf,
   serviceImages,
-  type WantedImage,
-} from './images/wanted-images.ts';
+  type DesiredImage,
+} from './images/desired-images.ts';
 import type { MigrationContents } from './migration-files.ts';
 
 export interface Preparation {
@@ -59,7 +59,7 @@ interface Inputs {
 }
 
 /** The references that pods use. A step adds those that were missing. */
-type References = Map<WantedImage, string>;
+type References = Map<DesiredImage, string>;
 
 /** Returns undefined if images have nowhere to go: there is no registry, and the cluster is not a local one. */
 export async function planPreparation(
@@ -142,7 +142,7 @@ async function planSteps(inputs: Inputs, destination: Destination): Promise<Prep
 async function planOwn(
   { cluster, target }: Inputs,
   { store: { prefix }, platform, isMixed }: Destination,
-): Promise<{ controller: ControllerPlan; own: WantedImage[] }> {
+): Promise<{ controller: ControllerPlan; own: DesiredImage[] }> {
   const helmBlocker = isMixed
     ? 'Helm manages it, and the nodes need multi-platform images; push those, then run helm upgrade'
     : undefined;
@@ -154,7 +154,7 @@ async function planOwn(
 }
 
 async function imageSteps(
-  images: readonly WantedImage[],
+  images: readonly DesiredImage[],
   { store, platform }: Destination,
   references: References,
   target: Target,

@@ -109,12 +109,12 @@ function isRecent({ major, minor }: Readonly<Record<string, unknown>>): boolean 
 }
 
 async function checkDefinition({ client }: CheckInput): Promise<Finding> {
-  const wanted = appCustomResourceDefinition() as KubeObject;
-  const { name } = wanted.metadata;
+  const desired = appCustomResourceDefinition() as KubeObject;
+  const { name } = desired.metadata;
   const live = await client.get<KubeObject>(RESOURCE_TYPES.CustomResourceDefinition, { name });
   const check = 'definition';
   if (live === undefined) return { check, ok: false, found: 'the App CRD is not installed', remedy: INSTALL };
-  const difference = differenceOf(valueAt(wanted, 'spec', 'versions'), valueAt(live, 'spec', 'versions'));
+  const difference = differenceOf(valueAt(desired, 'spec', 'versions'), valueAt(live, 'spec', 'versions'));
   if (difference === undefined) return { check, ok: true, found: name };
   const found = `${name} is from another version of Holdfast than this program (${difference})`;
   return { check, ok: false, found, remedy: INSTALL };

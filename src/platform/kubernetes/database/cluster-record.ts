@@ -102,8 +102,9 @@ function isReady({ view, namespace }: RecordInput, name: string): boolean {
  */
 function appHadDatabase(input: RecordInput): boolean {
   const { accepted, inForce } = input.memory;
-  const told = (key: string): unknown => valueAt(input.object.status, 'database', key);
-  if (hasOwnDatabase(accepted) || (told('state') === 'ready' && told('topology') !== 'external')) return true;
+  const reported = (key: string): unknown => valueAt(input.object.status, 'database', key);
+  if (hasOwnDatabase(accepted) || (reported('state') === 'ready' && reported('topology') !== 'external'))
+    return true;
   // A spec that has just switched from an external database can be active before its own server has run, but in that
   // case a record exists.
   return liveMap(input) === undefined && hasOwnDatabase(inForce) && inForce?.migrations !== undefined;

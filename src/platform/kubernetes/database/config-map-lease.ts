@@ -80,8 +80,8 @@ export class ConfigMapLease implements LeaseStore {
   }
 
   #lastPublished(key: string): string | undefined {
-    const told = this.#watched()?.data?.[key];
-    if (told !== undefined) this.#published.set(key, told);
+    const watched = this.#watched()?.data?.[key];
+    if (watched !== undefined) this.#published.set(key, watched);
     return this.#published.get(key);
   }
 
@@ -89,10 +89,10 @@ export class ConfigMapLease implements LeaseStore {
   async announce({ id, address, hasCertificate }: MemberAnnouncement, signal: AbortSignal): Promise<void> {
     const data = { [ADDRESS + id]: address, ...(hasCertificate ? { [CERTIFICATE + id]: address } : {}) };
     while (!signal.aborted) {
-      const told = this.#watched()?.data ?? {};
-      const isTold = Object.entries(data).every(([key, value]) => told[key] === value);
+      const watched = this.#watched()?.data ?? {};
+      const isPublished = Object.entries(data).every(([key, value]) => watched[key] === value);
       // If the API server is unreachable, the next iteration retries.
-      if (!isTold) await this.#patch({ data }, signal).catch(() => undefined);
+      if (!isPublished) await this.#patch({ data }, signal).catch(() => undefined);
       await this.news(signal);
     }
   }

@@ -38,16 +38,16 @@ export class DatabaseWrites {
   /** @returns true if the object needs special handling, which has then been done */
   async apply(
     { object, name }: { readonly object: string; readonly name: string },
-    wanted: ClusterResolvedApp,
-    inForce: ClusterResolvedApp,
+    desired: ClusterResolvedApp,
+    active: ClusterResolvedApp,
   ): Promise<boolean> {
-    const change = leaseUpdate(wanted.app, this.#input.view, this.#ref);
+    const change = leaseUpdate(desired.app, this.#input.view, this.#ref);
     if (object === 'Pod') await this.#refreshMounts(name);
     else if (object === 'PersistentVolumeClaim' && this.#input.view.get(object, { ...this.#ref, name }))
-      await this.#patchClaim(name, wanted);
-    else if (object === 'Job') await this.#createPreflightJob(name, wanted, inForce);
+      await this.#patchClaim(name, desired);
+    else if (object === 'Job') await this.#createPreflightJob(name, desired, active);
     else if (object === 'ConfigMap' && name === namesOf(this.#ref.name).record)
-      await this.#publishSettings(wanted);
+      await this.#publishSettings(desired);
     else if (object === 'ConfigMap' && name === namesOf(this.#ref.name).database && change !== undefined)
       await this.#changeLease(change);
     else return false;
@@ -69,11 +69,14 @@ export class DatabaseWrites {
   /** Creates a preflight Job, once for each desired server configuration. */
   async #createPreflightJob(
     name: string,
-    wanted: ClusterResolvedApp,
-    inForce: ClusterResolvedApp,
+    desired: ClusterResolvedApp,
+    active: ClusterResolvedApp,
   ): Promise<void> {
     const { view, object, client } = this.#input;
-    const jobs = neededPreflightJobs({ view, ...this.#ref, wanted, inForce }, ownerOf(object));
+    const jobs = neededPreflightJobs(
+      { view, ...this.#ref, wanted: desired, inForce: active },
+      ownerOf(object),
+    );
     const job = jobs.find(({ metadata }) => metadata.name === name);
     if (job !== undefined && view.get('Job', job.metadata) === undefined) await client.create(job);
   }

@@ -208,9 +208,9 @@ export class AppSessions {
       case 'tell-table':
         return this.#sendTable(step.service, step.id);
       case 'hand-over': {
-        const inForce = this.#planned.get(step.service)?.table;
-        if (!isReplicated(inForce) || inForce.epoch !== step.epoch - 1) return;
-        this.#inBackground(this.#coordinator.handOff(step, inForce, this.#store(step, write)));
+        const active = this.#planned.get(step.service)?.table;
+        if (!isReplicated(active) || active.epoch !== step.epoch - 1) return;
+        this.#inBackground(this.#coordinator.handOff(step, active, this.#store(step, write)));
       }
     }
   }
@@ -277,8 +277,8 @@ export class AppSessions {
   async #release(): Promise<void> {
     const released = [...this.#stored.values()].map(async ({ table }) => {
       if (!isReplicated(table)) return;
-      const told = await this.#coordinator.publish(unownedTable(table), () => Promise.resolve());
-      await told();
+      const delivered = await this.#coordinator.publish(unownedTable(table), () => Promise.resolve());
+      await delivered();
     });
     await Promise.allSettled(released);
   }

@@ -51,25 +51,27 @@ function livenessOf(
   { id, incarnation }: Member,
   { pods, present, lives, latest, now }: LivenessInput,
 ): MemberLiveness {
-  const life = lives.get(incarnation);
+  const sighting = lives.get(incarnation);
   const pod = pods.find(({ metadata }) =>
-    life === undefined ? metadata.name === id : metadata.uid === life.uid,
+    sighting === undefined ? metadata.name === id : metadata.uid === sighting.uid,
   );
   if (pod === undefined) return 'missing';
   const heard = latest.get(pod.metadata.uid ?? '');
   if (heard !== undefined && heard !== incarnation) return 'ended';
-  if (hasEnded(serviceContainer(pod), life, now)) return 'ended';
+  if (hasEnded(serviceContainer(pod), sighting, now)) return 'ended';
   return present.has(pod.metadata.name) ? 'there' : 'missing';
 }
 
 /** For a member that has never responded, the restart count proves nothing; only a terminated container does. */
 function hasEnded(
   container: ContainerStatus | undefined,
-  life: RunSighting | undefined,
+  sighting: RunSighting | undefined,
   now: number,
 ): boolean {
-  if (container === undefined || now - (life?.heardAt ?? -Infinity) < RECENT_RESPONSE_MS) return false;
-  return container.restartCount > (life?.restarts ?? Infinity) || container.state?.terminated !== undefined;
+  if (container === undefined || now - (sighting?.heardAt ?? -Infinity) < RECENT_RESPONSE_MS) return false;
+  return (
+    container.restartCount > (sighting?.restarts ?? Infinity) || container.state?.terminated !== undefined
+  );
 }
 
 /** Returns the status of the service's own container. */

@@ -66,11 +66,11 @@ export function spread(
  * that idle CPU can be used.
  */
 export function resources(given: Resources | undefined, usual: Amounts): ResourceRequirements {
-  const wanted = given ?? {};
-  const limits = { ...defined({ memory: wanted.memory }), ...wanted.limits };
+  const desired = given ?? {};
+  const limits = { ...defined({ memory: desired.memory }), ...desired.limits };
   // Kubernetes rejects a request above its limit, which a default must not cause.
   const request = (key: keyof Amounts): number =>
-    wanted[key] ?? Math.min(usual[key], limits[key] ?? Infinity);
+    desired[key] ?? Math.min(usual[key], limits[key] ?? Infinity);
   const requests = quantities({ cpu: request('cpu'), memory: request('memory') });
   return Object.keys(limits).length === 0 ? { requests } : { requests, limits: quantities(limits) };
 }

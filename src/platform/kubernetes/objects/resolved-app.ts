@@ -12,17 +12,17 @@ export interface ClusterResolvedApp extends ResolvedApp {
   readonly objects: readonly DesiredObject[];
 }
 
-export function desiredObjects(wanted: ClusterResolvedApp, inForce: ClusterResolvedApp): DesiredObject[] {
-  return effectiveObjects(wanted, inForce).map((object) => withHashAnnotation(object));
+export function desiredObjects(desired: ClusterResolvedApp, active: ClusterResolvedApp): DesiredObject[] {
+  return effectiveObjects(desired, active).map((object) => withHashAnnotation(object));
 }
 
 /** Returns one desired object, without the cost of hashing all of them. */
 export function desiredObject(
-  wanted: ClusterResolvedApp,
-  inForce: ClusterResolvedApp,
+  desired: ClusterResolvedApp,
+  active: ClusterResolvedApp,
   named: Named,
 ): DesiredObject | undefined {
-  const found = effectiveObject(wanted, inForce, named);
+  const found = effectiveObject(desired, active, named);
   return found && withHashAnnotation(found);
 }
 
@@ -33,8 +33,8 @@ interface Named {
 
 /** Like `desiredObject`, but without the hash annotation. */
 export function effectiveObject(
-  wanted: ClusterResolvedApp,
-  inForce: ClusterResolvedApp,
+  desired: ClusterResolvedApp,
+  active: ClusterResolvedApp,
   { kind, name }: Named,
 ): DesiredObject | undefined {
   const only = (prepared: ClusterResolvedApp): ClusterResolvedApp => ({
@@ -43,26 +43,26 @@ export function effectiveObject(
       ({ manifest }) => manifest.kind === kind && manifest.metadata.name === name,
     ),
   });
-  return effectiveObjects(only(wanted), only(inForce))[0];
+  return effectiveObjects(only(desired), only(active))[0];
 }
 
 /** The database, ledger and Secrets follow the desired spec. Services and routes follow the active spec. */
-export function effectiveObjects(wanted: ClusterResolvedApp, inForce: ClusterResolvedApp): DesiredObject[] {
+export function effectiveObjects(desired: ClusterResolvedApp, active: ClusterResolvedApp): DesiredObject[] {
   const isFoundation = ({ phase }: DesiredObject): boolean => phase === 'database';
   return [
-    ...withStillUsed(wanted.objects.filter(isFoundation), inForce.objects.filter(isFoundation)),
-    ...inForce.objects.filter((object) => !isFoundation(object)),
+    ...withStillUsed(desired.objects.filter(isFoundation), active.objects.filter(isFoundation)),
+    ...active.objects.filter((object) => !isFoundation(object)),
   ];
 }
 
 /** The active spec keeps the objects that it needs, even a whole database, until another spec becomes active. */
-function withStillUsed(wanted: readonly DesiredObject[], inForce: readonly DesiredObject[]): DesiredObject[] {
+function withStillUsed(desired: readonly DesiredObject[], active: readonly DesiredObject[]): DesiredObject[] {
   const keyOf = ({ manifest: { kind, metadata } }: DesiredObject): string => `${kind} ${metadata.name}`;
-  const used = new Map(inForce.map((object) => [keyOf(object), object]));
-  const names = new Set(wanted.map(keyOf));
+  const used = new Map(active.map((object) => [keyOf(object), object]));
+  const names = new Set(desired.map(keyOf));
   return [
-    ...wanted.map((object) => withKeysOf(object, used.get(keyOf(object)))),
-    ...inForce.filter((object) => !names.has(keyOf(object))),
+    ...desired.map((object) => withKeysOf(object, used.get(keyOf(object)))),
+    ...active.filter((object) => !names.has(keyOf(object))),
   ];
 }
 
@@ -70,13 +70,13 @@ function withStillUsed(wanted: readonly DesiredObject[], inForce: readonly Desir
  * A Secret gets the keys of both specs. The active spec's values win, except for the migrator's, which works for the
  * desired spec.
  */
-function withKeysOf(wanted: DesiredObject, used: DesiredObject | undefined): DesiredObject {
-  if (used === undefined || used === wanted || wanted.manifest.kind !== 'Secret') return wanted;
-  const next = dataOf(wanted);
+function withKeysOf(desired: DesiredObject, used: DesiredObject | undefined): DesiredObject {
+  if (used === undefined || used === desired || desired.manifest.kind !== 'Secret') return desired;
+  const next = dataOf(desired);
   const own = Object.fromEntries(
     [MIGRATOR_KEY, REPLICAS_KEY].flatMap((key) => (key in next ? [[key, next[key]]] : [])),
   );
-  return { ...wanted, manifest: { ...wanted.manifest, data: { ...next, ...dataOf(used), ...own } } };
+  return { ...desired, manifest: { ...desired.manifest, data: { ...next, ...dataOf(used), ...own } } };
 }
 
 function dataOf({ manifest }: DesiredObject): Readonly<Record<string, unknown>> {

@@ -142,10 +142,10 @@ function databasePasswords(input: SecretsInput): Values {
 
 /** Returns the accounts that the members of a database with several servers use among themselves. */
 function memberAccounts({ app, members }: SecretsInput): string[] {
-  const wanted = hasSeveralServers(app.database) ? databaseServers(app).map(({ pod }) => pod) : [];
+  const desired = hasSeveralServers(app.database) ? databaseServers(app).map(({ pod }) => pod) : [];
   // The user's own Secret only needs the accounts of the desired members.
   const present = accountsSecret(app) === namesOf(app.name).database ? members : [];
-  const pods = [...new Set([...wanted, ...present])];
+  const pods = [...new Set([...desired, ...present])];
   return pods.length === 0 ? [] : [heartbeatUser, ...pods.map(replicaUser)];
 }
 

@@ -16,7 +16,7 @@ export interface ClaimChange {
   readonly patch: object;
 }
 
-export interface WantedClaim {
+export interface DesiredClaim {
   /** Where the file describes it, and its key for the size there. */
   readonly at: string;
   readonly sizeKey: string;
@@ -35,8 +35,8 @@ export function claimChange(
   claim: PersistentVolumeClaim | undefined,
   classes: readonly StorageClass[],
 ): ClaimChange | undefined {
-  const wanted = claimOf(database);
-  return wanted && possibleChange(wanted, claim, classes);
+  const desired = claimOf(database);
+  return desired && possibleChange(desired, claim, classes);
 }
 
 export function claimProblem(
@@ -44,48 +44,48 @@ export function claimProblem(
   claim: PersistentVolumeClaim | undefined,
   classes: readonly StorageClass[],
 ): string | undefined {
-  const wanted = claimOf(database);
-  return wanted && impossibleChange(wanted, claim, classes);
+  const desired = claimOf(database);
+  return desired && impossibleChange(desired, claim, classes);
 }
 
-function claimOf(database: Database | undefined): WantedClaim | undefined {
+function claimOf(database: Database | undefined): DesiredClaim | undefined {
   if (database === undefined || database.topology === 'external') return undefined;
   return { at: 'database', sizeKey: 'storage', size: database.storage, storageClass: database.storageClass };
 }
 
 /** Returns undefined when no change is both needed and possible. */
 export function possibleChange(
-  wanted: WantedClaim,
+  desired: DesiredClaim,
   claim: PersistentVolumeClaim | undefined,
   classes: readonly StorageClass[],
 ): ClaimChange | undefined {
   if (claim?.spec === undefined) return undefined;
   const { storageClassName } = claim.spec;
-  if (storageClassName === undefined) return classChange(wanted.storageClass);
+  if (storageClassName === undefined) return classChange(desired.storageClass);
   const mayGrow = canGrow(storageClassName, classes) && claim.status?.phase === 'Bound';
-  return mayGrow ? growth(wanted.size, claim.spec) : undefined;
+  return mayGrow ? growth(desired.size, claim.spec) : undefined;
 }
 
 /** Describes a requested change that is impossible, and what to do. Returns undefined if there is none. */
 export function impossibleChange(
-  wanted: WantedClaim,
+  desired: DesiredClaim,
   claim: PersistentVolumeClaim | undefined,
   classes: readonly StorageClass[],
 ): string | undefined {
   if (claim?.spec === undefined) return undefined;
   const { storageClassName: present } = claim.spec;
-  const { at, storageClass } = wanted;
+  const { at, storageClass } = desired;
   if (present === undefined) return undefined;
   if (storageClass !== undefined && storageClass !== present)
     return (
       `${at}.storageClass is ${storageClass}, but the volume was created with ${present}, which cannot be changed. ` +
       `Write storageClass: ${present}, or leave it out`
     );
-  return sizeProblem(wanted, claim.spec, canGrow(present, classes));
+  return sizeProblem(desired, claim.spec, canGrow(present, classes));
 }
 
 function sizeProblem(
-  { at, sizeKey, size }: WantedClaim,
+  { at, sizeKey, size }: DesiredClaim,
   { resources, storageClassName = '' }: ClaimSpec,
   mayGrow: boolean,
 ): string | undefined {

@@ -10,8 +10,8 @@ import { quantity } from '../../../kube/quantity.ts';
  * Returns the path of the first difference, such as `spec.replicas`, or undefined if there is none.
  * @param settled fields that count as equal whatever their value
  */
-export function differenceOf(wanted: unknown, live: unknown, settled?: FieldTree): string | undefined {
-  return difference(wanted, live, { path: [], settled });
+export function differenceOf(desired: unknown, live: unknown, settled?: FieldTree): string | undefined {
+  return difference(desired, live, { path: [], settled });
 }
 
 interface FieldPosition {
@@ -19,11 +19,11 @@ interface FieldPosition {
   readonly settled: FieldTree | undefined;
 }
 
-function difference(wanted: unknown, live: unknown, position: FieldPosition): string | undefined {
-  if (wanted === undefined || isSettled(position)) return undefined;
-  if (Array.isArray(wanted)) return differenceOfLists(wanted, live, position);
-  if (isMap(wanted)) return differenceOfMaps(wanted, live, position);
-  const isSame = isSameValue(wanted, live) || isSameAmount(wanted, live, position.path);
+function difference(desired: unknown, live: unknown, position: FieldPosition): string | undefined {
+  if (desired === undefined || isSettled(position)) return undefined;
+  if (Array.isArray(desired)) return differenceOfLists(desired, live, position);
+  if (isMap(desired)) return differenceOfMaps(desired, live, position);
+  const isSame = isSameValue(desired, live) || isSameAmount(desired, live, position.path);
   return isSame ? undefined : where(position.path);
 }
 
@@ -32,50 +32,50 @@ function isSettled({ settled }: FieldPosition): boolean {
 }
 
 function differenceOfMaps(
-  wanted: Readonly<Record<string, unknown>>,
+  desired: Readonly<Record<string, unknown>>,
   live: unknown,
   { path, settled }: FieldPosition,
 ): string | undefined {
   const known = isMap(live) ? live : {};
   if (!isMap(live) && settled === undefined)
-    return isEmpty(wanted) && live === undefined ? undefined : where(path);
-  return first(Object.entries(wanted), ([key, value]) =>
+    return isEmpty(desired) && live === undefined ? undefined : where(path);
+  return first(Object.entries(desired), ([key, value]) =>
     difference(value, known[key], { path: [...path, key], settled: settled?.[`f:${key}`] }),
   );
 }
 
 /** A list of named items is compared as a map by name, as the API server does. Other lists are compared in order. */
 function differenceOfLists(
-  wanted: readonly unknown[],
+  desired: readonly unknown[],
   live: unknown,
   position: FieldPosition,
 ): string | undefined {
   const { path, settled } = position;
   const keys = Object.keys(settled ?? {}).filter((step) => step.startsWith('k:'));
   if (keys.length > 0)
-    return differenceByKeys(wanted, Array.isArray(live) ? live : [], { ...position, keys });
-  if (!Array.isArray(live)) return wanted.length === 0 && live === undefined ? undefined : where(path);
+    return differenceByKeys(desired, Array.isArray(live) ? live : [], { ...position, keys });
+  if (!Array.isArray(live)) return desired.length === 0 && live === undefined ? undefined : where(path);
   const list: readonly unknown[] = live;
-  if (wanted.length > 0 && wanted.every((item) => nameOf(item) !== undefined)) {
-    return first(wanted, (item) => {
+  if (desired.length > 0 && desired.every((item) => nameOf(item) !== undefined)) {
+    return first(desired, (item) => {
       const name = nameOf(item) ?? '';
       const other = list.find((candidate) => nameOf(candidate) === name) ?? null;
       return difference(item, other, { path: [...path, name], settled: undefined });
     });
   }
-  if (list.length !== wanted.length) return where(path);
-  return first([...wanted.entries()], ([index, item]) =>
+  if (list.length !== desired.length) return where(path);
+  return first([...desired.entries()], ([index, item]) =>
     difference(item, list[index], { path: [...path, String(index)], settled: undefined }),
   );
 }
 
 /** Matches items by the list's merge keys, as the API server does. Items that belong to other managers are ignored. */
 function differenceByKeys(
-  wanted: readonly unknown[],
+  desired: readonly unknown[],
   live: readonly unknown[],
   { path, settled, keys }: FieldPosition & { readonly keys: readonly string[] },
 ): string | undefined {
-  return first([...wanted.entries()], ([index, item]) => {
+  return first([...desired.entries()], ([index, item]) => {
     const step = keys.find((key) => hasKey(item, key));
     const at = [...path, nameOf(item) ?? String(index)];
     if (step === undefined) return where(at);
@@ -101,15 +101,17 @@ function first<T>(items: readonly T[], find: (item: T) => string | undefined): s
   return undefined;
 }
 
-function isSameValue(wanted: unknown, live: unknown): boolean {
-  if (wanted === live) return true;
+function isSameValue(desired: unknown, live: unknown): boolean {
+  if (desired === live) return true;
   // The API server does not distinguish an empty string from an absent value.
-  return wanted === '' && live === undefined;
+  return desired === '' && live === undefined;
 }
 
 /** A quantity can be written in several ways, such as `0.5` and `500m`, or `1Gi` and `1024Mi`. */
-function isSameAmount(wanted: unknown, live: unknown, path: readonly string[]): boolean {
-  return path.includes('resources') && quantity(wanted) !== undefined && quantity(wanted) === quantity(live);
+function isSameAmount(desired: unknown, live: unknown, path: readonly string[]): boolean {
+  return (
+    path.includes('resources') && quantity(desired) !== undefined && quantity(desired) === quantity(live)
+  );
 }
 
 export function nameOf(item: unknown): string | undefined {

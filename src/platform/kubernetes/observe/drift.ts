@@ -9,15 +9,15 @@ import type { Manifest } from '../objects/manifest.ts';
 import { differenceOf } from './difference.ts';
 
 /** Returns the path of the first difference that an apply would correct, or undefined if there is none. */
-export function driftOf(wanted: Manifest, live: KubeObject): string | undefined {
-  if (wanted.kind === 'Secret' && hasStaleOwner(wanted, live)) return 'metadata.ownerReferences';
+export function driftOf(desired: Manifest, live: KubeObject): string | undefined {
+  if (desired.kind === 'Secret' && hasStaleOwner(desired, live)) return 'metadata.ownerReferences';
   // The hash annotation of a Secret does not cover its values.
-  const isSame = wanted.kind !== 'Secret' && appliedHash(wanted) === appliedHash(live);
-  return differenceOf(wanted, live, isSame ? appliedFields(live) : undefined);
+  const isSame = desired.kind !== 'Secret' && appliedHash(desired) === appliedHash(live);
+  return differenceOf(desired, live, isSame ? appliedFields(live) : undefined);
 }
 
 /** A Secret's hash annotation does not cover its owner, who would take the passwords along after `delete-data` was removed. */
-function hasStaleOwner(wanted: Manifest, live: KubeObject): boolean {
+function hasStaleOwner(desired: Manifest, live: KubeObject): boolean {
   const applied = appliedFields(live)?.['f:metadata']?.['f:ownerReferences'];
-  return wanted.metadata.ownerReferences === undefined && applied !== undefined;
+  return desired.metadata.ownerReferences === undefined && applied !== undefined;
 }

@@ -38,10 +38,10 @@ export async function observeLoad(input: LoadInput): Promise<LoadSample | undefi
 
 /** Returns each instance's request count summed over all routers, or undefined unless every router responds. */
 async function servedRequests({ routers, states }: LoadInput): Promise<Map<string, number> | undefined> {
-  const told = await Promise.all(routers.map((router) => states.state(router)));
-  if (told.length === 0 || told.includes(undefined)) return undefined;
+  const reported = await Promise.all(routers.map((router) => states.state(router)));
+  if (reported.length === 0 || reported.includes(undefined)) return undefined;
   const served = new Map<string, number>();
-  for (const { name, served: count = 0 } of told.flatMap((state) =>
+  for (const { name, served: count = 0 } of reported.flatMap((state) =>
     Object.values(state?.services ?? {}).flatMap(({ servers }) => servers),
   ))
     served.set(name, (served.get(name) ?? 0) + count);

@@ -133,10 +133,10 @@ function outdatedMembers(set: StatefulSet | undefined, pods: readonly Pod[]): re
   const { updateRevision, observedGeneration } = set?.status ?? {};
   // The StatefulSet controller has not seen the new template yet.
   if (updateRevision === undefined || observedGeneration !== set?.metadata.generation) return pods;
-  const wanted = memberCountIn(set?.spec.template?.spec);
+  const desired = memberCountIn(set?.spec.template?.spec);
   return pods.filter(
     (pod) =>
-      pod.metadata.labels?.[REVISION] !== updateRevision && (startedWith(pod, set) ?? wanted) >= wanted,
+      pod.metadata.labels?.[REVISION] !== updateRevision && (startedWith(pod, set) ?? desired) >= desired,
   );
 }
 

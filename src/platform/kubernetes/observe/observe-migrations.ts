@@ -145,8 +145,8 @@ function contractFiles(
   contract: Job | undefined,
   pods: readonly Pod[],
 ): readonly string[] | undefined {
-  const told = jobs.filter((job) => job !== contract).map((job) => reportOf(job, pods));
-  const later = told.find((report) => report !== undefined)?.later;
+  const reports = jobs.filter((job) => job !== contract).map((job) => reportOf(job, pods));
+  const later = reports.find((report) => report !== undefined)?.later;
   return later ?? readNames(contract?.metadata.annotations?.[ANNOTATIONS.contracts]);
 }
 

@@ -80,21 +80,21 @@ type Counts = typeof NONE;
 
 const NONE = { observedGeneration: 0, replicas: 0, updatedReplicas: 0, availableReplicas: 0 };
 
-function isComplete(wanted: number, { replicas, updatedReplicas, availableReplicas }: Counts): boolean {
-  return updatedReplicas === wanted && availableReplicas >= wanted && replicas === wanted;
+function isComplete(desired: number, { replicas, updatedReplicas, availableReplicas }: Counts): boolean {
+  return updatedReplicas === desired && availableReplicas >= desired && replicas === desired;
 }
 
 /** Returns the number of ready instances, and the first known problem. */
 function progressOf(
-  wanted: number,
+  desired: number,
   { availableReplicas, updatedReplicas }: Counts,
   instances: readonly InstanceObservation[],
 ): string {
   // If enough instances are ready, some of them are still of the old revision.
   const progress =
-    availableReplicas < wanted
-      ? `${availableReplicas} of ${wanted} ready`
-      : `${Math.min(updatedReplicas, wanted)} of ${wanted} replaced`;
+    availableReplicas < desired
+      ? `${availableReplicas} of ${desired} ready`
+      : `${Math.min(updatedReplicas, desired)} of ${desired} replaced`;
   const troubled = instances.find(({ problem }) => problem !== undefined);
   return troubled === undefined ? progress : `${troubled.id}: ${troubled.problem ?? ''} (${progress})`;
 }

@@ -49,8 +49,8 @@ export function observeRouter(input: RouterObservationInput): RouterObservation 
 const EPOCHS_TO_SKIP = 100;
 
 function epochOf(service: string, { tables, lastEpochs }: RouterObservationInput): number | undefined {
-  const told = lastEpochs[service];
-  return tables[service]?.epoch ?? (told === undefined ? undefined : told + EPOCHS_TO_SKIP);
+  const reported = lastEpochs[service];
+  return tables[service]?.epoch ?? (reported === undefined ? undefined : reported + EPOCHS_TO_SKIP);
 }
 
 function serversOf(service: string, { instances }: RouterObservationInput): BackendObservation['servers'] {

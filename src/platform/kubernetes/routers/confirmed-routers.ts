@@ -35,12 +35,12 @@ export class ConfirmedRouters {
   /** Returns one sentence for each router that is behind the expected configuration. */
   async lacks({ app, routers, expected, ask }: RouterSyncCheck): Promise<string[]> {
     const before = this.#known.get(app);
-    const wanted = JSON.stringify(expected);
+    const expectedText = JSON.stringify(expected);
     const found = await Promise.all(
       routers.map(async (router) => {
-        const life = runIdOf(router);
-        if (before?.confirmed.get(life) === wanted) return { life };
-        return { life, router, lack: routingLag(await ask(router), expected) };
+        const runId = runIdOf(router);
+        if (before?.confirmed.get(runId) === expectedText) return { life: runId };
+        return { life: runId, router, lack: routingLag(await ask(router), expected) };
       }),
     );
     const lacks = found.flatMap(({ router, lack }) =>
@@ -48,7 +48,7 @@ export class ConfirmedRouters {
     );
     const confirmed = found
       .filter(({ lack }) => lack === undefined)
-      .map(({ life }) => [life, wanted] as const);
+      .map(({ life }) => [life, expectedText] as const);
     this.#known.set(app, {
       confirmed: new Map(confirmed),
       asked: lacks.length === 0 ? 0 : (before?.asked ?? 0) + 1,

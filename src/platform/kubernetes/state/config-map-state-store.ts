@@ -51,18 +51,18 @@ export class ConfigMapStateStore implements ControllerStateStore {
 
   load(): Promise<ControllerState> {
     const { object, memory } = this.#input;
-    const inForce = this.#read('inForce');
+    const active = this.#read('inForce');
     const accepted = this.#read('accepted');
     const refused = stateEntryValue(memory?.data?.['refused']) as
       | { spec: string; reason: string }
       | undefined;
     const isRefused = refused?.spec !== undefined && refused.spec === digest(object.spec);
     return Promise.resolve({
-      ...(inForce === undefined ? {} : { inForce }),
+      ...(active === undefined ? {} : { inForce: active }),
       ...(accepted === undefined ? {} : { accepted }),
       ...(isRefused ? { refused: refused.reason } : {}),
       ...this.#contracting(),
-      scale: scaleOf(object, [this.#input.wanted, inForce]),
+      scale: scaleOf(object, [this.#input.wanted, active]),
       restarts: restartsOf(object),
     });
   }

@@ -16,8 +16,8 @@ export function scaleAnnotations(
   app: App,
   counts: Readonly<Record<string, number>>,
 ): Annotations {
-  const wanted = { ...scaleOf(object, [app]), ...counts };
-  const overrides = Object.entries(wanted).map(([name, count]): [string, ScaleOverride] => [
+  const desired = { ...scaleOf(object, [app]), ...counts };
+  const overrides = Object.entries(desired).map(([name, count]): [string, ScaleOverride] => [
     name,
     { count, ...requireWithinBounds(app, name, count) },
   ]);

@@ -43,10 +43,10 @@ export async function reportStatus(
 
 /** Keeps the last reported epoch while an owner table is lost, so that the next table can continue from it. */
 function withEpochs(services: unknown, before: unknown): readonly object[] {
-  const told = listOf(before);
-  if (services === undefined) return told;
+  const reported = listOf(before);
+  if (services === undefined) return reported;
   return listOf(services).map((service) => {
-    const epoch = told.find(({ name }) => name === service.name)?.epoch;
+    const epoch = reported.find(({ name }) => name === service.name)?.epoch;
     return epoch === undefined ? service : { epoch, ...service };
   });
 }
@@ -105,10 +105,10 @@ interface CountedInstance {
  * Masks the counters that change with every session write. They are only written along with another change, because
  * each status write triggers another reconciliation.
  */
-function withoutCounts(status: object | undefined, told: object | undefined): object | undefined {
+function withoutCounts(status: object | undefined, reported: object | undefined): object | undefined {
   const services = countedIn(status);
   if (services.length === 0) return status;
-  const instances = countedIn(told).flatMap((service) => service.instances ?? []);
+  const instances = countedIn(reported).flatMap((service) => service.instances ?? []);
   return { ...status, services: services.map((service) => roughly(service, instances)) };
 }
 
@@ -117,21 +117,24 @@ function countedIn(status: object | undefined): readonly Counted[] {
   return Array.isArray(services) ? (services as readonly Counted[]) : [];
 }
 
-function roughly(service: Counted, told: readonly CountedInstance[]): object {
+function roughly(service: Counted, reported: readonly CountedInstance[]): object {
   const { copies, instances } = service;
   return {
     ...service,
     ...defined({
       copies: copies && { ...copies, pending: 0 },
-      instances: instances?.map((instance) => withReportedSessions(instance, told)),
+      instances: instances?.map((instance) => withReportedSessions(instance, reported)),
     }),
   };
 }
 
 /** A session count within 20% of the reported one counts as unchanged. */
-function withReportedSessions(instance: CountedInstance, told: readonly CountedInstance[]): CountedInstance {
+function withReportedSessions(
+  instance: CountedInstance,
+  reported: readonly CountedInstance[],
+): CountedInstance {
   const { id, sessions } = instance;
-  const before = told.find((one) => one.id === id)?.sessions;
+  const before = reported.find((one) => one.id === id)?.sessions;
   if (sessions === undefined || before === undefined) return instance;
   return Math.abs(sessions - before) > before / 5 ? instance : { ...instance, sessions: before };
 }

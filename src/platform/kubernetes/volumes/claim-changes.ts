@@ -3,7 +3,7 @@ import type { App } from '../../../app/model.ts';
 import { databaseServers } from '../objects/names.ts';
 import { claimChange, possibleChange, type ClaimChange } from '../observe/claim-change.ts';
 import { volumeClaims } from './volume-claims.ts';
-import { wantedClaim, type Storage } from './volume-problems.ts';
+import { desiredClaim, type Storage } from './volume-problems.ts';
 
 export interface NamedClaimChange extends ClaimChange {
   readonly name: string;
@@ -20,7 +20,7 @@ export function claimChanges(app: App, { claims, classes }: Storage): NamedClaim
     return change === undefined ? [] : [{ ...change, name, part: 'database' } as const];
   });
   const ofVolumes = volumeClaims(app, claims).flatMap(({ volume, claim }) => {
-    const change = possibleChange(wantedClaim(volume), claim, classes);
+    const change = possibleChange(desiredClaim(volume), claim, classes);
     return change === undefined ? [] : [{ ...change, name: claim.metadata.name, part: 'volumes' } as const];
   });
   return [...ofDatabase, ...ofVolumes];

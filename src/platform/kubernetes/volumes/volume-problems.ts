@@ -4,7 +4,7 @@ import { isUsedByMany } from '../../../app/volumes.ts';
 import { UserError } from '../../../base/errors.ts';
 import { listed } from '../../../base/format.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
-import { impossibleChange, type StorageClass, type WantedClaim } from '../observe/claim-change.ts';
+import { impossibleChange, type StorageClass, type DesiredClaim } from '../observe/claim-change.ts';
 import type { PersistentVolumeClaim } from '../observe/kinds.ts';
 import { SHARED, volumeClaims } from './volume-claims.ts';
 
@@ -60,14 +60,14 @@ export function keyOf({ name, services }: Volume): string {
   return `services.${services[0]}.volumes.${name}`;
 }
 
-export function wantedClaim(volume: Volume): WantedClaim {
+export function desiredClaim(volume: Volume): DesiredClaim {
   return { at: keyOf(volume), sizeKey: 'size', size: volume.size, storageClass: volume.storageClass };
 }
 
 /** Returns the changes of size and class that Kubernetes does not allow. The volumes keep working without them. */
 export function changeProblems(app: App, { claims, classes }: Storage): string[] {
   const problems = volumeClaims(app, claims).flatMap(
-    ({ volume, claim }) => impossibleChange(wantedClaim(volume), claim, classes) ?? [],
+    ({ volume, claim }) => impossibleChange(desiredClaim(volume), claim, classes) ?? [],
   );
   return [...new Set(problems)];
 }

@@ -246,7 +246,7 @@ export class MachineDatabase {
     return new ServerSupervisor({
       process,
       place: { folder: state.database, socketPath: join(state.sockets, `${DATABASE}.sock`), searchPath },
-      wanted: () => this.#wanted(),
+      wanted: () => this.#desired(),
       beforeStart: async () => {
         if ((await this.#record.read())?.isAccepted === true) onAccepted();
         await this.#guard.beforeStart();
@@ -275,7 +275,7 @@ export class MachineDatabase {
     return { id, role, state, address: `${HOST}:${port}`, ...defined({ pid, problem }) };
   }
 
-  async #wanted(): Promise<DesiredServer> {
+  async #desired(): Promise<DesiredServer> {
     if (this.#prepared.topology === 'single') {
       // The passwords are read again, because they can be rotated while everything runs.
       const files = await readAccountFiles(join(this.#state.generated, 'database'));

@@ -114,11 +114,13 @@ export class MachineMembers {
    */
   async #outdated(prepared: ResolvedMembers, members: readonly DatabaseMember[]): Promise<string[]> {
     const { table, state: folder } = this.#deps;
-    const wanted = [{ id: DATABASE_PROXY, state: 'ready' }, ...members];
-    const surplus = table.all().filter(({ id }) => this.#isAgent(id) && wanted.every((one) => one.id !== id));
+    const expected = [{ id: DATABASE_PROXY, state: 'ready' }, ...members];
+    const surplus = table
+      .all()
+      .filter(({ id }) => this.#isAgent(id) && expected.every((one) => one.id !== id));
     const all = [
       ...surplus.map(({ id }) => ({ id, isReady: true, isOutdated: true })),
-      ...wanted.map(({ id, state }) => ({
+      ...expected.map(({ id, state }) => ({
         id,
         isReady: state === 'ready',
         isNew: this.#isNew(id),
@@ -275,8 +277,8 @@ export class MachineMembers {
     const about = { id, address: `${HOST}:${port}`, role: 'replica' } as const;
     if (record === undefined || !isAgentRecord(record)) return { ...about, state: 'absent' };
     const watch = this.#watches.get(id) ?? this.#watch(id);
-    const life = { ...record, exit: `its agent: ${record.exit ?? 'ended'}` };
-    const { state, problem } = serverState(life, watch.state, Date.now());
+    const run = { ...record, exit: `its agent: ${record.exit ?? 'ended'}` };
+    const { state, problem } = serverState(run, watch.state, Date.now());
     const { role, gtid, behind, warnings } = this.#states.get(id) ?? {};
     const pid = record.exitedAt === undefined ? record.identity?.pid : undefined;
     return {
@@ -302,11 +304,11 @@ export class MachineMembers {
     }
     const before = this.#states.get(id)?.role;
     try {
-      const told = await this.#stateOf(member);
-      this.#states.set(id, told);
-      if (before !== told.role) this.#onChange();
-      const state = told.life !== undefined && told.role !== 'down' ? 'ready' : 'unready';
-      return { state, ...defined({ problem: told.problem }) };
+      const reported = await this.#stateOf(member);
+      this.#states.set(id, reported);
+      if (before !== reported.role) this.#onChange();
+      const state = reported.life !== undefined && reported.role !== 'down' ? 'ready' : 'unready';
+      return { state, ...defined({ problem: reported.problem }) };
     } catch {
       this.#states.delete(id);
       return { state: 'unready' };

@@ -80,9 +80,9 @@ export class MachineMigrations {
   run(
     { migrations, migrationCommand }: MachineResolvedApp,
     extent: 'expand' | 'everything',
-    inForce: Pick<MachineResolvedApp, 'contract'> | undefined,
+    active: Pick<MachineResolvedApp, 'contract'> | undefined,
   ): void {
-    if (migrations !== undefined) this.#begin(() => this.#apply(migrations, extent, inForce?.contract));
+    if (migrations !== undefined) this.#begin(() => this.#apply(migrations, extent, active?.contract));
     else if (migrationCommand !== undefined) this.#begin(() => this.#command(migrationCommand));
   }
 

@@ -216,6 +216,6 @@ export function memberRevisionHash(id: string, prepared: ResolvedMembers): strin
           ...(prepared.verify === undefined ? [] : [prepared.verify]),
         ];
   const modes = [...(writesAlone ? ['alone'] : []), ...(prepared.isMultiPrimary ? ['multi-primary'] : [])];
-  const told = JSON.stringify([known, memory, ...modes, revision, failoverTimeout]);
-  return `${AGENTS[topology]}-${shortDigest(told)}`;
+  const settings = JSON.stringify([known, memory, ...modes, revision, failoverTimeout]);
+  return `${AGENTS[topology]}-${shortDigest(settings)}`;
 }

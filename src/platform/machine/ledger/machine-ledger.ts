@@ -42,8 +42,8 @@ export class MachineLedger {
     // The process creates this folder after its tables.
     const hasTables = existsSync(ledgerFiles(this.#deps.state).checkpoints);
     if (record === undefined) return prepared && { state: 'absent', hasTables };
-    const life = { ...record, exit: `the ledger's process: ${record.exit ?? 'ended'}` };
-    const { state, problem } = serverState(life, this.#lastProbe(record.mark), Date.now());
+    const run = { ...record, exit: `the ledger's process: ${record.exit ?? 'ended'}` };
+    const { state, problem } = serverState(run, this.#lastProbe(record.mark), Date.now());
     const isRunning = table.isRunning(LEDGER);
     return {
       state: isRunning && this.#isHalted ? 'failed' : state,

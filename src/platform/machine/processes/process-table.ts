@@ -261,8 +261,8 @@ export class ProcessTable {
 
 /** A requested stop does not count as a failure. */
 function failuresAt(record: ProcessRecord, exitedAt: number): number {
-  const isWanted = record.stoppingSince !== undefined && record.failed !== true;
-  return isWanted ? record.failures : failuresAfter(record, exitedAt);
+  const isRequested = record.stoppingSince !== undefined && record.failed !== true;
+  return isRequested ? record.failures : failuresAfter(record, exitedAt);
 }
 
 /** Returns the leader among the processes that carry the tag. */

@@ -76,8 +76,8 @@ export class MachineRouter {
     if (record === undefined) return { state: 'absent', url, backends: {}, since: now };
     const about = { url, backends: {}, since: record.startedAt };
     if (this.#deps.table.isRunning(ROUTER)) {
-      const inForce = this.#changes.certificates;
-      const certificate = await this.#certificates.observe(prepared.app, { inForce, now });
+      const active = this.#changes.certificates;
+      const certificate = await this.#certificates.observe(prepared.app, { inForce: active, now });
       const asked = await this.#query(instances, now);
       const problems = [certificate.problem, asked.problem].filter((problem) => problem !== undefined);
       return {

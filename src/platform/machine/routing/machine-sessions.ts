@@ -83,27 +83,27 @@ export class MachineSessions {
     const { tables } = this.#deps;
     this.#coordinator.interrupt(table.service);
     try {
-      const told = await this.#coordinator.publish(table, this.#store(reason));
-      await told();
+      const delivered = await this.#coordinator.publish(table, this.#store(reason));
+      await delivered();
     } catch (error) {
-      const inForce = tables.get(table.service);
+      const active = tables.get(table.service);
       // It is not a failure if a handoff has superseded this table. Failing would delay the next table, which users may
       // be waiting for.
-      if (inForce === table || table.epoch > (inForce?.epoch ?? 0)) throw error;
+      if (active === table || table.epoch > (active?.epoch ?? 0)) throw error;
     }
   }
 
   /** @throws OperationError when no slot was moved; the next table unfreezes the slots that were frozen */
   async handOff(order: HandoffStep): Promise<void> {
     const { service, epoch, reason } = order;
-    const inForce = this.#deps.tables.get(service);
-    if (!isReplicated(inForce) || inForce.epoch !== epoch - 1)
+    const active = this.#deps.tables.get(service);
+    if (!isReplicated(active) || active.epoch !== epoch - 1)
       throw new OperationError(`the owner table of ${service} has changed meanwhile`);
-    await this.#coordinator.handOff(order, inForce, this.#store(reason));
+    await this.#coordinator.handOff(order, active, this.#store(reason));
   }
 
   #store(reason: string): StoreTable {
-    return ({ table, told }) => this.#deps.tables.publish(table, reason, told.changes);
+    return ({ table, encodings }) => this.#deps.tables.publish(table, reason, encodings.changes);
   }
 
   /**
@@ -130,10 +130,10 @@ export class MachineSessions {
 
   async #pollTarget(record: ProcessRecord): Promise<PollTarget> {
     const { id, url } = addresses(record);
-    const { mark: life, service = '', identity } = record;
+    const { mark: runId, service = '', identity } = record;
     const newest = (): number => this.#deps.tables.get(service)?.epoch ?? 0;
     const starved = identity === undefined ? 0 : runQueueWaitMs(identity.pid);
-    return { id, life, url, token: await this.#token(service), newest, starved };
+    return { id, life: runId, url, token: await this.#token(service), newest, starved };
   }
 
   async #token(service: string): Promise<string> {

@@ -9,7 +9,7 @@ import { address, quoted, token } from '../../../base/haproxy/syntax.ts';
 export const LOOPBACK = '127.0.0.1';
 
 /** One port of one service. */
-export interface WantedListener {
+export interface DesiredListener {
   readonly service: string;
   /** The port's name, or undefined for the main port. */
   readonly named: string | undefined;
@@ -19,7 +19,7 @@ export interface WantedListener {
   readonly publish: number | undefined;
 }
 
-export interface Listener extends WantedListener {
+export interface Listener extends DesiredListener {
   /** The port on the loopback interface. */
   readonly port: number;
 }
@@ -29,7 +29,7 @@ export function listenerName(service: string, port: string): string {
 }
 
 /** Returns a listener for each port that another service has the address of, or that is published. */
-export function wantedListeners(app: App): WantedListener[] {
+export function desiredListeners(app: App): DesiredListener[] {
   const addressed = new Set(app.services.flatMap((service) => addressedServices(app, service)));
   return app.services.flatMap((service) =>
     portsOf(service)

@@ -19,7 +19,7 @@ import { takenPort } from '../ports/taken-port.ts';
 import { SERVICE_PROXY } from '../processes/process-record.ts';
 import type { ProcessView } from '../processes/process-table.ts';
 import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';
-import { LOOPBACK, proxyConfig, wantedListeners, type Listener } from './listeners.ts';
+import { LOOPBACK, proxyConfig, desiredListeners, type Listener } from './listeners.ts';
 
 const CONFIG_FILE = 'service-proxy.cfg';
 /** A master that is still busy loses the reload signal, so the step fails and is repeated after this many ms. */
@@ -33,15 +33,15 @@ const STOP_WITHIN = 2_000;
 export async function resolveListeners(app: App, ports: SavedPorts, table: ProcessView): Promise<Listener[]> {
   const held = (table.isRunning(SERVICE_PROXY) ? table.get(SERVICE_PROXY)?.namedPorts : undefined) ?? {};
   const listeners: Listener[] = [];
-  for (const wanted of wantedListeners(app)) {
-    const { service, name, named, publish } = wanted;
+  for (const desired of desiredListeners(app)) {
+    const { service, name, named, publish } = desired;
     const isNew = publish !== undefined && !Object.values(held).includes(publish);
     const taken = isNew ? await takenPort(app.router.host, [publish]) : undefined;
     if (taken !== undefined)
       throw new UserError(
         `services.${service}.ports.${named}.publish: ${taken}. Stop that program, or choose another port.`,
       );
-    listeners.push({ ...wanted, port: held[name] ?? (await ports.port(name, LOOPBACK)) });
+    listeners.push({ ...desired, port: held[name] ?? (await ports.port(name, LOOPBACK)) });
   }
   return listeners;
 }

@@ -80,13 +80,13 @@ function column(row: Row, name: string): string {
 
 /**
  * Parses the rows after the header line, which starts with `# `.
- * @param wanted the columns to keep, which saves time where there are 200
+ * @param selected the columns to keep, which saves time where there are 200
  */
-export function table(reply: string, separator: string, wanted?: readonly string[]): Row[] {
+export function table(reply: string, separator: string, selected?: readonly string[]): Row[] {
   const lines = reply.split('\n');
   const header = lines.findIndex((line) => line.startsWith('# '));
   const all = lines[header]?.slice(2).split(separator) ?? [];
-  const columns = (wanted ?? all).map((name) => [name, all.indexOf(name)] as const);
+  const columns = (selected ?? all).map((name) => [name, all.indexOf(name)] as const);
   return lines
     .slice(header + 1)
     .filter((line) => line !== '')

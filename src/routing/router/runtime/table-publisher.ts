@@ -46,9 +46,9 @@ export class TablePublisher {
 
   /** See `HaproxyRouter.publishTable`. */
   async publish(table: OwnerTable, signal?: AbortSignal): Promise<void> {
-    const inForce = await this.#activeEpochs(table.service, signal);
-    if (!isNewer(table, inForce)) return;
-    const base = this.#base(table.service, inForce);
+    const active = await this.#activeEpochs(table.service, signal);
+    if (!isNewer(table, active)) return;
+    const base = this.#base(table.service, active);
     const whole = ownerMap(table);
     const changes = base && this.#changes(base, table, whole);
     if (changes !== undefined) {
@@ -81,9 +81,9 @@ export class TablePublisher {
   /**
    * Returns the table that HAProxy's base map was made from. A restarted HAProxy has loaded the last table as its base.
    */
-  #base(service: string, inForce: ActiveEpochs | undefined): OwnerTable | undefined {
+  #base(service: string, active: ActiveEpochs | undefined): OwnerTable | undefined {
     const known = this.#known.get(service);
-    return [known?.base, known?.last].find((table) => table !== undefined && table.epoch === inForce?.base);
+    return [known?.base, known?.last].find((table) => table !== undefined && table.epoch === active?.base);
   }
 
   /** Replaces all entries of a map atomically. */
@@ -108,8 +108,8 @@ export class TablePublisher {
 }
 
 /** @throws OperationError when the table is older than the active one */
-function isNewer({ service, epoch }: OwnerTable, inForce: ActiveEpochs | undefined): boolean {
-  const present = inForce?.epoch ?? 0;
+function isNewer({ service, epoch }: OwnerTable, active: ActiveEpochs | undefined): boolean {
+  const present = active?.epoch ?? 0;
   if (present <= epoch) return present < epoch;
   throw new OperationError(
     `The router has epoch ${present} of ${service}'s owner table and does not go back to ${epoch}`,

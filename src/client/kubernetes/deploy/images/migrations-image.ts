@@ -6,7 +6,7 @@ import { sha256 } from '../../../../base/digest.ts';
 import type { Environment } from '../../../../base/environment.ts';
 import type { MigrationContents } from '../migration-files.ts';
 import { TAG_LENGTH, type BuildInput } from './build-context.ts';
-import type { WantedImage } from './wanted-images.ts';
+import type { DesiredImage } from './desired-images.ts';
 
 /** Holdfast's own images have the same base, so the nodes have its layer. It provides `cp`. */
 const BASE = 'docker.io/library/debian:bookworm-slim';
@@ -18,7 +18,7 @@ export function migrationsImage(
   files: MigrationContents,
   platform: string,
   env: Environment,
-): WantedImage {
+): DesiredImage {
   const args = { BASE: env['HOLDFAST_BASE_IMAGE'] ?? BASE };
   const digests = Object.entries(files).map(([name, content]) => `${sha256(content)} ${name}`);
   return {

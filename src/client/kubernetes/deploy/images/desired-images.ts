@@ -12,7 +12,7 @@ import type { ClusterFile } from '../cluster-file.ts';
 import { contentTag, resolveBuild, type BuildInput } from './build-context.ts';
 import type { ImageName } from './image-store.ts';
 
-export interface WantedImage extends ImageName {
+export interface DesiredImage extends ImageName {
   /** Calls `build` while the build context exists. */
   withInput(build: (input: BuildInput) => Promise<void>): Promise<void>;
   /** The services that run it. Holdfast's own images and that of the migrations have none. */
@@ -43,8 +43,8 @@ export function platformsOf(nodes: readonly KubeObject[]): string[] {
 }
 
 /** Services with the same `build` share the image of the first. */
-export async function serviceImages({ app, folder }: ClusterFile, platform: string): Promise<WantedImage[]> {
-  const images = new Map<string, WantedImage>();
+export async function serviceImages({ app, folder }: ClusterFile, platform: string): Promise<DesiredImage[]> {
+  const images = new Map<string, DesiredImage>();
   for (const { name, build } of app.services) {
     if (build === undefined) continue;
     try {
@@ -70,7 +70,7 @@ export function ownTag(platform: string): string {
   return `${version()}-${platform.replace('linux/', '')}`;
 }
 
-export function ownImages(tag: string, platform: string, env: Environment): WantedImage[] {
+export function ownImages(tag: string, platform: string, env: Environment): DesiredImage[] {
   const isCheckout = existsSync(join(PACKAGE_FOLDER, 'src'));
   const dockerfile = isCheckout ? 'images/Containerfile' : 'dist/image/Containerfile';
   const args = defined({ BASE: env['HOLDFAST_BASE_IMAGE'], NODE: env['HOLDFAST_NODE_IMAGE'] });
