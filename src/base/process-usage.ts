@@ -105,14 +105,14 @@ function cpuTimes(stat: string, allowed: readonly number[]): { busy: number; tot
 
 /** Returns the CPUs that a process may run on, which `taskset` and cpusets can restrict. */
 function allowedCpus(pid: number): number[] {
-  const [, list = ''] = /^Cpus_allowed_list:\s*(.*)$/m.exec(readIfRuns(`/proc/${pid}/status`)) ?? [];
+  const [, list = ''] = /^Cpus_allowed_list:\s*(.*)$/m.exec(readProcFile(`/proc/${pid}/status`)) ?? [];
   return [...list.matchAll(/(\d+)(?:-(\d+))?/g)].flatMap(([, first, last = first]) =>
     Array.from({ length: Number(last) - Number(first) + 1 }, (_, at) => Number(first) + at),
   );
 }
 
 function statOf(pid: number): Stat[] {
-  const text = readIfRuns(`/proc/${pid}/stat`);
+  const text = readProcFile(`/proc/${pid}/stat`);
   // The second field is the program's name in parentheses, and may itself contain parentheses and spaces.
   const fields = text
     .slice(text.lastIndexOf(')') + 2)
@@ -124,12 +124,12 @@ function statOf(pid: number): Stat[] {
 }
 
 function writtenBy(pid: number): number {
-  return Number(/^write_bytes: (\d+)$/m.exec(readIfRuns(`/proc/${pid}/io`))?.[1] ?? 0);
+  return Number(/^write_bytes: (\d+)$/m.exec(readProcFile(`/proc/${pid}/io`))?.[1] ?? 0);
 }
 
 function threadsOf(pid: number): [string, ThreadTimes][] {
   return tasksOf(pid).map((tid) => {
-    const [ran = 0, waited = 0] = readIfRuns(`/proc/${pid}/task/${tid}/schedstat`).split(' ').map(Number);
+    const [ran = 0, waited = 0] = readProcFile(`/proc/${pid}/task/${tid}/schedstat`).split(' ').map(Number);
     return [`${pid}/${tid}`, { ran: ran / 1e6, waited: waited / 1e6 }];
   });
 }
@@ -139,7 +139,7 @@ function tasksOf(pid: number): string[] {
   return orUndefined(() => readdirSync(`/proc/${pid}/task`)) ?? [];
 }
 
-/** Returns an empty string for a process that has exited or that we may not inspect. */
-function readIfRuns(file: string): string {
+/** Returns an empty string if the process has exited or may not be inspected, or the kernel lacks the file. */
+export function readProcFile(file: string): string {
   return orUndefined(() => readFileSync(file, 'latin1')) ?? '';
 }

@@ -41,7 +41,6 @@ import { ReconcileCounts } from '../reconcile-counts.ts';
 import { statusOf, withStickySessions } from '../status.ts';
 import { DesiredStore, type MachineDesired } from './desired-store.ts';
 import { changesBetween, type ControllerEvent } from './events.ts';
-import { Pause } from './pause.ts';
 import { RunningSteps } from './running-steps.ts';
 import { withUsers } from './user-counts.ts';
 
@@ -273,4 +272,32 @@ function sessionsOf(service: string, observed: Observation | undefined): Readonl
     session?.answer === undefined ? [] : [[id, session.answer.sessions] as const],
   );
   return Object.fromEntries(known);
+}
+
+/**
+ * The interruptible pause between two reconciliations. Calling `end` before `take` skips the next pause, so no wake-up
+ * is lost.
+ */
+class Pause {
+  #end: (() => void) | undefined;
+  #isOver = false;
+
+  end(): void {
+    this.#isOver = true;
+    this.#end?.();
+  }
+
+  /** Resolves after `ms`, or when `end` is called. */
+  async take(ms: number): Promise<void> {
+    await new Promise<void>((resolve) => {
+      if (this.#isOver) return resolve();
+      const timer = setTimeout(resolve, ms);
+      this.#end = () => {
+        clearTimeout(timer);
+        resolve();
+      };
+    });
+    this.#end = undefined;
+    this.#isOver = false;
+  }
 }

@@ -1,5 +1,4 @@
 /** The `bad-release` drill releases an image that does not exist, and expects Holdfast to roll back on its own. */
-import type { App } from '../../app/model.ts';
 import { UserError } from '../../base/errors.ts';
 import { valueAt } from '../../base/raw-value.ts';
 import { hasOwnVolumes } from '../../app/volumes.ts';

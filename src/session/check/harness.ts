@@ -5,7 +5,7 @@ import { OperationError } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import { SLOTS, slotOf } from '../../protocol/slot.ts';
 import { encodeHandoffTable } from '../../protocol/table-form.ts';
-import { NOBODY, type Member, type HandoffTable } from '../../protocol/handoff-table.ts';
+import { NOBODY, type Member, type HandoffTable, type SlotAssignment } from '../../protocol/handoff-table.ts';
 import type { CheckPeer } from './check-peer.ts';
 
 /**
@@ -66,21 +66,13 @@ export interface SlotMembers {
   readonly gone?: readonly Member[];
 }
 
-interface Row {
-  readonly owner: Member | undefined;
-  readonly second: Member | undefined;
-  readonly term: number;
-  readonly ownerSince: number;
-  readonly secondSince: number;
-}
-
 export class CheckHarness {
   readonly checked: CheckedInstance;
   readonly other: CheckPeer;
   /** The checked instance, as tables name it. */
   readonly self: Member;
   epoch = 0;
-  #row: Row = { owner: undefined, second: undefined, term: 0, ownerSince: 0, secondSince: 0 };
+  #row: SlotAssignment = { owner: undefined, second: undefined, term: 0, ownerSince: 0, secondSince: 0 };
   readonly #formatVersion: number;
   #users = 0;
 

@@ -1,8 +1,9 @@
 /**
  * Finds out from /proc which process listens on which port, for error messages. Other users' processes are not visible.
  */
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { readdirSync, readlinkSync } from 'node:fs';
 import { orUndefined } from '../../../base/or-undefined.ts';
+import { readProcFile } from '../../../base/process-usage.ts';
 
 /** State 0A is LISTEN in /proc/net/tcp (proc(5)). */
 const LISTEN = '0A';
@@ -35,7 +36,7 @@ export function listenedOn(pids: readonly number[]): string[] {
 
 function listeners(): Listener[] {
   return ['/proc/net/tcp', '/proc/net/tcp6'].flatMap((table) =>
-    readOrEmpty(table)
+    readProcFile(table)
       .split('\n')
       .slice(1)
       .map((line) => line.trim().split(/\s+/))
@@ -69,10 +70,5 @@ function orNone(read: () => string[]): string[] {
 }
 
 function nameOf(pid: string): string {
-  return readOrEmpty(`/proc/${pid}/comm`).trim();
-}
-
-function readOrEmpty(path: string): string {
-  // IPv6 is disabled, or the process has just exited.
-  return orUndefined(() => readFileSync(path, 'latin1')) ?? '';
+  return readProcFile(`/proc/${pid}/comm`).trim();
 }
