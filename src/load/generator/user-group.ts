@@ -4,7 +4,6 @@ import { placeholderName, requestName } from '../scenario/request-name.ts';
 import type { Scenario, Step, UserRequest } from '../scenario/scenario.ts';
 import { machineTime, type RequestRecord } from '../request-record.ts';
 import { ResponseTimeout, Connections, type RequestOutcome } from './connections.ts';
-import { drawStep } from './draw-step.ts';
 import { forEachUser, type UserResult } from './for-each-user.ts';
 import { VirtualUser, type Chance } from './virtual-user.ts';
 import type { LoadPart } from '../messages.ts';
@@ -113,7 +112,7 @@ export class UserGroup {
     const giveUp = machineTime() + PATIENCE;
     for (let repeated = 0; ; repeated += 1) {
       const sent = machineTime();
-      const { failure, retryAfter, ...told } = await this.#ask(user, step, users);
+      const { failure, retryAfter, ...outcome } = await this.#ask(user, step, users);
       const answered = machineTime();
       const pause = Math.max(RETRY_PAUSE, (retryAfter ?? Infinity) * 1000);
       if (answered + pause > giveUp || this.#isStopped) {
@@ -124,7 +123,7 @@ export class UserGroup {
           sent,
           answered,
           repeated,
-          ...told,
+          ...outcome,
           ...defined({ problem }),
         };
       }
@@ -185,7 +184,7 @@ export class UserGroup {
 
   async #ask(user: VirtualUser, request: UserRequest, users: number): Promise<SeenResponse> {
     const outcome = await this.#send(user, request, users);
-    const told =
+    const result =
       outcome instanceof Error
         ? { losesCookie: false }
         : {
@@ -193,7 +192,7 @@ export class UserGroup {
             ...defined({ status: outcome.status, retryAfter: outcome.retryAfter }),
           };
     const failed = (what: string): SeenResponse => ({
-      ...told,
+      ...result,
       failure: { what: `${nameOf(request)}: ${what}`, isLate: outcome instanceof ResponseTimeout },
     });
     if (outcome instanceof Error) return failed(outcome.message);
@@ -202,7 +201,7 @@ export class UserGroup {
     if (!isRight)
       return failed(`${status}${request.status === undefined ? '' : `, expected ${request.status}`}`);
     const lacking = user.remember(request, outcome);
-    return lacking === undefined ? told : failed(`the response (${status}) has no ${lacking} to keep`);
+    return lacking === undefined ? result : failed(`the response (${status}) has no ${lacking} to keep`);
   }
 
   async #send(user: VirtualUser, request: UserRequest, users: number): Promise<RequestOutcome> {
@@ -224,4 +223,22 @@ export class UserGroup {
 
 function nameOf(request: UserRequest | Step): string {
   return 'name' in request ? request.name : requestName(request);
+}
+
+/**
+ * Draws by weight among the steps that the user can take. If there is none, it draws among all, so that the failure is
+ * reported.
+ */
+function drawStep(steps: readonly Step[], canTake: (step: Step) => boolean, random: () => number): Step {
+  // The first draw usually works, which saves checking every step. The odds are the same as with a single filtered
+  // draw.
+  const first = byWeight(steps, random());
+  if (canTake(first)) return first;
+  const possible = steps.filter(canTake);
+  return possible.length === 0 ? first : byWeight(possible, random());
+}
+
+function byWeight(steps: readonly Step[], chance: number): Step {
+  let left = chance * steps.reduce((sum, { weight }) => sum + weight, 0);
+  return (steps.find(({ weight }) => (left -= weight) < 0) ?? steps.at(-1)) as Step;
 }
