@@ -4,12 +4,9 @@
  * version that knows none of these columns uses the table throughout.
  */
 import { spawn } from 'node:child_process';
-import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdir, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { counted } from '../base/format.ts';
@@ -20,6 +17,7 @@ import { errorNumber } from '../database/server-error.ts';
 import { Interrupted } from '../load/interrupted.ts';
 import { closeConnection } from '../database/close-connection.ts';
 import { DEADLOCK, NO_SUCH_TABLE, OldVersion } from './old-version.ts';
+import { temporaryFolder, type TemporaryFolder } from './temporary-folder.ts';
 import { requireFreeSchema } from './writes.ts';
 
 const STEPS = Array.from({ length: 30 }, (_, index) => index + 1);
@@ -157,45 +155,4 @@ function miscounted(applied: readonly number[]): string[] {
   return Object.entries(found).flatMap(([what, { length }]) =>
     length === 0 ? [] : [`${what}: ${counted(length, 'step')} of the migration`],
   );
-}
-
-interface TemporaryFolder {
-  readonly path: string;
-  /**
-   * Pass this in the `stdio` of a child that uses the folder. After a kill, the folder then stays until that child has
-   * exited too.
-   */
-  readonly hold: Writable;
-  remove(): Promise<void>;
-}
-
-/**
- * The kernel closes the pipe with the last process that holds it. Removal is retried, because their children may still
- * be writing.
- */
-const REMOVAL = 'read -r _; for try in 1 2 3 4 5; do rm -rf -- "$1" && exit; sleep 1; done';
-
-/** A temporary folder that is removed even if the process that created it is killed. */
-async function temporaryFolder(prefix: string): Promise<TemporaryFolder> {
-  const path = join(tmpdir(), `${prefix}${randomUUID().slice(0, 8)}`);
-  const remover = spawn('/bin/sh', ['-c', REMOVAL, 'sh', path], {
-    stdio: ['pipe', 'ignore', 'ignore'],
-    detached: true,
-  });
-  remover.stdin.on('error', () => undefined);
-  await once(remover, 'spawn');
-  const ended = once(remover, 'exit');
-  await mkdir(path, { mode: 0o700 }).catch((error: unknown) => {
-    // The existing folder is not ours, and must not be removed.
-    remover.kill('SIGKILL');
-    throw error;
-  });
-  return {
-    path,
-    hold: remover.stdin,
-    async remove() {
-      remover.stdin.end();
-      await ended;
-    },
-  };
 }

@@ -144,38 +144,41 @@ describe('a release under load', () => {
     }
   });
 
-  soak('scales login up and down, and each session stays on its instance until that has drained', async () => {
-    const load = await startLoad(url, crew(2));
-    using history = await PodHistory.watch(app);
-    try {
-      await app.scale({ login: 4 });
-      await app.until(
-        'four are ready',
-        60_000,
-        async () => (await app.pods('login')).filter(isReady).length === 4,
-      );
-      await settled();
-      await assertUnharmedIn(app, load);
-      const newcomers = await startLoad(url, crew(0));
+  soak(
+    'scales login up and down, and each session stays on its instance until that has drained',
+    async () => {
+      const load = await startLoad(url, crew(2));
+      using history = await PodHistory.watch(app);
       try {
-        await app.scale({ login: 2 });
-        await app.until('two are leaving', 60_000, async () =>
-          Promise.resolve(history.of('login', 'leaving').length === 2),
+        await app.scale({ login: 4 });
+        await app.until(
+          'four are ready',
+          60_000,
+          async () => (await app.pods('login')).filter(isReady).length === 4,
         );
         await settled();
-        assertDrained(load, history);
-        assertDrained(newcomers, history);
-        assert.ok(
-          newcomers.lost.length > 10,
-          `${newcomers.lost.length} newcomers were with leaving instances`,
-        );
+        await assertUnharmedIn(app, load);
+        const newcomers = await startLoad(url, crew(0));
+        try {
+          await app.scale({ login: 2 });
+          await app.until('two are leaving', 60_000, async () =>
+            Promise.resolve(history.of('login', 'leaving').length === 2),
+          );
+          await settled();
+          assertDrained(load, history);
+          assertDrained(newcomers, history);
+          assert.ok(
+            newcomers.lost.length > 10,
+            `${newcomers.lost.length} newcomers were with leaving instances`,
+          );
+        } finally {
+          await newcomers.end();
+        }
       } finally {
-        await newcomers.end();
+        await load.end();
       }
-    } finally {
-      await load.end();
-    }
-  });
+    },
+  );
 
   soak('restarts both services without a failed request', async () => {
     const load = await startLoad(url, crew(1));

@@ -99,38 +99,32 @@ test('an application started by the first release keeps running, and this versio
   await app.requireEnded();
 });
 
-soak(
-  'servers that replicate without a certificate get one while they run, and lose no write',
-  async (t) => {
-    await using released = await checkOut(UNENCRYPTED);
-    if (released === undefined)
-      return t.skip(`this clone lacks the commit ${UNENCRYPTED}: git fetch --unshallow`);
-    await using app = await AppFolder.create(
-      file.replace('topology: single, memory: 16Mi', 'topology: replication, memory: 32Mi'),
-    );
-    runWith(released.program, app, ['up', '--detach']);
-    const isWell = async (): Promise<boolean> => (await app.run(['database', 'status'])).code === 0;
-    const noted = ['database', 'database-2', 'database-3'].map((id) =>
-      join(app.state.database, `${id}.identity`),
-    );
-    // There is a standby before the third server has its copy of the data.
-    await eventually('all servers have started', async () => noted.every(existsSync) && (await isWell()));
-    assert.ok(!noted.some(speaksEncrypted));
-    const url = (await app.must('database', 'url', '--login', 'migrator')).stdout.trim();
+soak('servers that replicate without a certificate get one while they run, and lose no write', async (t) => {
+  await using released = await checkOut(UNENCRYPTED);
+  if (released === undefined)
+    return t.skip(`this clone lacks the commit ${UNENCRYPTED}: git fetch --unshallow`);
+  await using app = await AppFolder.create(
+    file.replace('topology: single, memory: 16Mi', 'topology: replication, memory: 32Mi'),
+  );
+  runWith(released.program, app, ['up', '--detach']);
+  const isWell = async (): Promise<boolean> => (await app.run(['database', 'status'])).code === 0;
+  const noted = ['database', 'database-2', 'database-3'].map((id) =>
+    join(app.state.database, `${id}.identity`),
+  );
+  // There is a standby before the third server has its copy of the data.
+  await eventually('all servers have started', async () => noted.every(existsSync) && (await isWell()));
+  assert.ok(!noted.some(speaksEncrypted));
+  const url = (await app.must('database', 'url', '--login', 'migrator')).stdout.trim();
 
-    const over = new AbortController();
-    const written = keepWriting(url, AbortSignal.any([over.signal, t.signal]));
-    await app.must('up', '--detach');
-    await eventually(
-      'all have the certificate',
-      async () => noted.every(speaksEncrypted) && (await isWell()),
-    );
-    over.abort();
-    await assertKept(app, await written);
-    await app.must('down');
-    await app.requireEnded();
-  },
-);
+  const over = new AbortController();
+  const written = keepWriting(url, AbortSignal.any([over.signal, t.signal]));
+  await app.must('up', '--detach');
+  await eventually('all have the certificate', async () => noted.every(speaksEncrypted) && (await isWell()));
+  over.abort();
+  await assertKept(app, await written);
+  await app.must('down');
+  await app.requireEnded();
+});
 
 test('up replaces other code of the same version, also in the foreground, and never a newer version', async () => {
   await using other = await copyOfProgram();

@@ -1,11 +1,9 @@
 /** Restores into a folder of its own, on a server without a network. Nothing of the live database is touched. */
 import { mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Writable } from 'node:stream';
 import { OperationError, UserError } from '../../base/errors.ts';
-import { megabytes, printable } from '../../base/format.ts';
+import { printable } from '../../base/format.ts';
 import { identify } from '../../base/process-identity.ts';
-import { requireProgram } from '../../base/programs.ts';
 import { replaySettings } from '../../database/backup/replay-settings.ts';
 import type { EventStatus, StoredEvent } from '../../database/events/event-plan.ts';
 import { readEvents, resetOriginators, writeStatus } from '../../database/events/event-sql.ts';
@@ -15,19 +13,20 @@ import {
   type TemporaryServer,
   type TemporaryServerOptions,
 } from '../../database/server/temporary-server.ts';
-import { DIES_WITH_PARENT, startTool, type ToolEnvironment } from '../../database/server/tools.ts';
-import { collationLine, needsUpgrade, upgradeData } from '../../database/server/upgrade-data.ts';
-import { dataVersion, programVersion, refuseDowngrade } from '../../database/server/server-version.ts';
+import { startTool, type ToolEnvironment } from '../../database/server/tools.ts';
+import { collationLine } from '../../database/server/upgrade-data.ts';
+import { dataVersion } from '../../database/server/server-version.ts';
 import { optionLines } from '../../database/settings/setting-syntax.ts';
 import { TOLERATE_MEMORY_TABLES } from '../../database/tables/memory-tables.ts';
 import { DamagedArchive, type Archive } from '../archive/archive.ts';
 import type { DependentStatement } from '../archive/dependent-statements.ts';
 import type { Base } from '../archive/format.ts';
 import type { Route } from '../archive/history.ts';
-import { baseContent, recordDamage } from '../archive/holes.ts';
+import { recordDamage } from '../archive/holes.ts';
 import { eventStatuses } from './event-status.ts';
-import { rebuildUnlinked, removeLinks } from './linked-tables.ts';
+import { rebuildUnlinked } from './linked-tables.ts';
 import { writeRelayLogs, type RelayLog } from './relay-log.ts';
+import { unpackBase } from './unpack-base.ts';
 import type { Work } from './work.ts';
 
 export const RESTORE_USER = 'holdfast-restore';
@@ -267,62 +266,4 @@ function afterDependent([first]: readonly DependentStatement[]): string {
 export async function removeReplayFiles(data: string): Promise<void> {
   for (const name of await readdir(data))
     if (/^(relay[.-]|multi-master\.info$|master\.info$)/.test(name)) await rm(join(data, name));
-}
-
-interface UnpackTarget extends ToolEnvironment {
-  readonly data: string;
-}
-
-/**
- * Turns a base backup into a data directory that this MariaDB can start on.
- * @returns the result of `removeLinks`
- * @throws DamagedArchive unless the object is exactly what was stored
- */
-async function unpackBase(archive: Archive, base: Base, target: UnpackTarget, work: Work): Promise<string[]> {
-  const { data } = target;
-  const { progress, signal } = work;
-  for (const program of ['mariadb-backup', 'zstd'] as const) requireProgram(program, target.searchPath);
-  await rm(data, { recursive: true, force: true });
-  await mkdir(data, { mode: 0o700 });
-  await extract(archive, base, target, work);
-  const unlinked = await removeLinks(data);
-  const version = await programVersion(requireProgram('mariadbd', target.searchPath));
-  refuseDowngrade(`the base backup ${base.id}`, dataVersion(data), version);
-  progress(`preparing the base backup ${base.id}`);
-  await startTool(
-    [...DIES_WITH_PARENT, 'mariadb-backup', '--no-defaults', '--prepare', `--target-dir=${data}`],
-    target,
-    signal,
-  ).done;
-  if (needsUpgrade(data, version)) await upgradeData(data, version, target, signal);
-  return unlinked;
-}
-
-async function extract(
-  archive: Archive,
-  base: Base,
-  target: UnpackTarget,
-  { progress, signal }: Work,
-): Promise<void> {
-  const stored = baseContent(archive, base, (bytes) =>
-    progress(`reading the base backup ${base.id}: ${megabytes(bytes)} of ${megabytes(base.bytes)}`),
-  );
-  const mbstream = startTool([...DIES_WITH_PARENT, 'mbstream', '-x', '-C', target.data], target, signal);
-  const zstd = startTool([...DIES_WITH_PARENT, 'zstd', '-d'], target, signal, mbstream);
-  const { stdin } = zstd.child;
-  if (stdin === null) throw new OperationError('zstd has no input');
-  const [read, ...tools] = await Promise.allSettled([feed(stored, stdin), mbstream.done, zstd.done]);
-  signal.throwIfAborted();
-  if (read.status === 'rejected') throw read.reason;
-  for (const result of tools) if (result.status === 'rejected') throw result.reason;
-}
-
-/** Reads to the end even if the program has exited, because only the digest shows whether its input was to blame. */
-async function feed(source: AsyncIterable<Uint8Array>, input: Writable): Promise<void> {
-  input.on('error', () => undefined);
-  try {
-    for await (const chunk of source) await new Promise((resolve) => input.write(chunk, resolve));
-  } finally {
-    input.end();
-  }
 }

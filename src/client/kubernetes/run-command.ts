@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { PassThrough } from 'node:stream';
 import type { ReadStream } from 'node:tty';
-import type { App, Service } from '../../app/model.ts';
+import type { Service } from '../../app/model.ts';
 import { appFromData } from '../../app/parse.ts';
 import { messageOf, OperationError } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll.ts';
@@ -10,12 +10,8 @@ import type { ExecStreams } from '../../kube/http/exec-stream.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { JOB_LABEL, runOf } from '../../platform/kubernetes/jobs/observe-jobs.ts';
-import { manifest, ownerOf, type Manifest } from '../../platform/kubernetes/objects/manifest.ts';
-import { labelsOf, namesOf } from '../../platform/kubernetes/objects/names.ts';
-import { jobSpec } from '../../platform/kubernetes/objects/pod.ts';
-import { escaped } from '../../platform/kubernetes/objects/service-environment.ts';
-import { commandPod } from '../../platform/kubernetes/objects/service-pod.ts';
-import type { AppObject, ConfigMap, Job, Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import { namesOf } from '../../platform/kubernetes/objects/names.ts';
+import type { ConfigMap, Job, Pod } from '../../platform/kubernetes/observe/kinds.ts';
 import { podProblem } from '../../platform/kubernetes/observe/pod-problem.ts';
 import { stateEntryValue } from '../../platform/kubernetes/state/state-encoding.ts';
 import { requireService } from '../../scaling/override-checks.ts';
@@ -25,26 +21,10 @@ import { readApp } from './app-access.ts';
 import { PACE } from './app-control.ts';
 import { findClusterApp, type ClusterApp } from './connection.ts';
 import { requireExec } from './database-access.ts';
+import { CONTAINER, HEARTBEAT, oneOffJob, START_SECONDS, STOP_LINE } from './one-off-job.ts';
 
 /** The time between two heartbeats, in ms. */
 const HEARTBEAT_INTERVAL = 10_000;
-const CONTAINER = 'run';
-
-/** How long the pod may take to start, in seconds. The client lifts this deadline once the pod runs. */
-const START_SECONDS = 300;
-/** How long the container lives without a heartbeat, in seconds. */
-const SILENCE_SECONDS = 60;
-/** How long a finished Job is kept, so that the client can still read why its pod has failed, in seconds. */
-const KEPT_SECONDS = 5;
-
-/** The container's first process. Each SIGUSR1 restarts its countdown, and its exit kills everything in the container. */
-const WAITING = `trap 'exit 0' TERM; trap : USR1; while sleep ${SILENCE_SECONDS} & wait $!; [ $? -gt 128 ]; do kill $! 2>/dev/null; done`;
-
-/** The line that makes `HEARTBEAT` send SIGTERM to the command and its children. */
-const STOP_LINE = 'stop';
-
-/** Takes each line on stdin as a heartbeat. Kubernetes closes stdin when the client disappears, which ends the container. */
-const HEARTBEAT = `while read -r line; do kill -USR1 1; [ "$line" != ${STOP_LINE} ] || kill -TERM -1; done; kill 1`;
 
 /** @returns the command's exit code */
 export async function runOnCluster(target: Target, request: OneOffCommand): Promise<number> {
@@ -127,29 +107,4 @@ async function runInPod(
     ended.abort();
     await beating;
   }
-}
-
-/**
- * The Job for `holdfast run`. Its container only waits, and the command is started in it by exec, which loses no output
- * and keeps stdout and stderr apart. The Job removes itself if the client disappears.
- * @param suffix makes the name unique
- */
-function oneOffJob(object: AppObject, app: App, service: Service, suffix: string): Manifest {
-  // No service has a dot in its name, so no selector takes this pod for an instance.
-  const labels = labelsOf(app.name, 'holdfast.run');
-  const about = {
-    namespace: object.metadata.namespace ?? '',
-    labels,
-    // The controller would prune an object that the App controls.
-    owner: { ...ownerOf(object), controller: false, blockOwnerDeletion: false },
-  };
-  const pod = commandPod(app, service, { name: CONTAINER, command: ['/bin/sh', '-c', escaped(WAITING)] });
-  const limits = {
-    backoffLimit: 0,
-    activeDeadlineSeconds: START_SECONDS,
-    ttlSecondsAfterFinished: KEPT_SECONDS,
-  };
-  return manifest('batch/v1 Job', `${app.name}-run-${suffix}`, about, {
-    spec: jobSpec(app, { ...limits, labels, pod }),
-  });
 }

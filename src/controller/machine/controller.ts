@@ -22,25 +22,19 @@ import {
   type MachineStep,
   type ScaleStep,
 } from '../../platform/step.ts';
-import {
-  explainKey,
-  remainingDrainTime,
-  requireTable,
-  statefulServiceOf,
-  type ExplainRequest,
-  type Explanation,
-} from '../../routing/explain.ts';
-import { isReplicated } from '../../routing/handoff/replicated-table.ts';
+import type { Explanation, ExplainRequest } from '../../routing/explain.ts';
 import type { TableChange } from '../../routing/table-history.ts';
-import { announcedContract, downgradeBlocker } from '../contract.ts';
+import { downgradeBlocker } from '../contract.ts';
 import { LoadScaling } from '../load-scaling.ts';
 import { observeAndPlan } from '../observe-and-plan.ts';
-import type { PhaseInput } from '../phase.ts';
-import { isSettled, MACHINE_PHASES, plan, type NamedPhasePlan } from '../plan.ts';
+import { isSettled, MACHINE_PHASES, type NamedPhasePlan } from '../plan.ts';
 import { ReconcileCounts } from '../reconcile-counts.ts';
 import { statusOf, withStickySessions } from '../status.ts';
 import { DesiredStore, type MachineDesired } from './desired-store.ts';
 import { changesBetween, type ControllerEvent } from './events.ts';
+import { explainOnMachine } from './explain.ts';
+import { firstSteps } from './first-steps.ts';
+import { Pause } from './pause.ts';
 import { RunningSteps } from './running-steps.ts';
 import { withUsers } from './user-counts.ts';
 
@@ -76,9 +70,9 @@ export class Controller<P extends ResolvedApp> {
    * @throws UserError when it is not acceptable, in which case nothing changes
    */
   async want(app: App): Promise<void> {
-    await this.store.want(app, (resolved) => {
+    await this.store.want(app, (wanted) => {
       const [desired, observed] = [this.store.desired, this.#observed];
-      const closed = desired && observed && downgradeBlocker(resolved, { desired, observed });
+      const closed = desired && observed && downgradeBlocker(wanted, { desired, observed });
       if (closed !== undefined) throw new UserError(closed);
     });
   }
@@ -171,8 +165,8 @@ export class Controller<P extends ResolvedApp> {
 
   async #planAndBegin(desired: MachineDesired<P>): Promise<void> {
     const platform: Pick<Platform<P>, 'observe' | 'tables'> = {
-      observe: async (resolved, active) =>
-        withUsers(await this.#platform.observe(resolved, active), desired, (service) =>
+      observe: async (wanted, inForce) =>
+        withUsers(await this.#platform.observe(wanted, inForce), desired, (service) =>
           this.#usersOf(service),
         ),
       tables: () => this.#platform.tables(),
@@ -221,83 +215,5 @@ export class Controller<P extends ResolvedApp> {
 
   #isBusy(): boolean {
     return !isSettled(this.#phases) && Date.now() - this.#lastChange < BUSY_FOR;
-  }
-}
-
-/** Plans the first steps for a version without applying them, for `up --dry-run`. */
-function firstSteps(input: PhaseInput): readonly NamedPhasePlan[] {
-  const { wanted, scale, inForce } = input.desired;
-  const now = plan(MACHINE_PHASES, input);
-  // If the desired version could be activated at once, the plan shows what would follow from that.
-  const isAdmitted = now.some((phase) => phase.steps.some((step) => step.kind === 'admit'));
-  const phases = isAdmitted
-    ? plan(MACHINE_PHASES, { ...input, desired: { wanted, scale, inForce: wanted } })
-    : now;
-  const announced = announcedContract(wanted, inForce);
-  return phases.map((phase) => (phase.name === 'contract' ? { ...phase, waiting: announced } : phase));
-}
-
-interface ExplainInput<P extends ResolvedApp> {
-  readonly app: App;
-  readonly platform: Platform<P>;
-  readonly observed: Observation | undefined;
-}
-
-/**
- * Answers `explain` on a machine, from the owner table and the router's sticky sessions.
- * @throws UserError for a stateless service, or one that has no owner table yet
- */
-async function explainOnMachine<P extends ResolvedApp>(
-  { service, key, changes }: ExplainRequest,
-  { app, platform, observed }: ExplainInput<P>,
-): Promise<Explanation> {
-  const name = statefulServiceOf(app, service);
-  const table = requireTable(name, platform.tables()[name]);
-  const pin = await platform.pinOf(name, key);
-  const users = (): Promise<Readonly<Record<string, number>>> | Readonly<Record<string, number>> =>
-    isReplicated(table) ? sessionsOf(name, observed) : platform.pinsOf(name);
-  return explainKey(table, key, {
-    pin,
-    leavesIn: remainingDrainTime(pin, observed?.instances ?? [], Date.now()),
-    history: platform.history(name),
-    changes,
-    users: changes.length === 0 ? {} : await users(),
-  });
-}
-
-/** Returns the session counts by instance, as instances with handoff report them. */
-function sessionsOf(service: string, observed: Observation | undefined): Readonly<Record<string, number>> {
-  const own = observed?.instances.filter((instance) => instance.service === service) ?? [];
-  const known = own.flatMap(({ id, session }) =>
-    session?.answer === undefined ? [] : [[id, session.answer.sessions] as const],
-  );
-  return Object.fromEntries(known);
-}
-
-/**
- * The interruptible pause between two reconciliations. Calling `end` before `take` skips the next pause, so no wake-up
- * is lost.
- */
-class Pause {
-  #end: (() => void) | undefined;
-  #isOver = false;
-
-  end(): void {
-    this.#isOver = true;
-    this.#end?.();
-  }
-
-  /** Resolves after `ms`, or when `end` is called. */
-  async take(ms: number): Promise<void> {
-    await new Promise<void>((resolve) => {
-      if (this.#isOver) return resolve();
-      const timer = setTimeout(resolve, ms);
-      this.#end = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-    });
-    this.#end = undefined;
-    this.#isOver = false;
   }
 }

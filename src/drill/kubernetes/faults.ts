@@ -1,12 +1,10 @@
 /** The fault that each drill injects on a cluster. */
 import type { App } from '../../app/model.ts';
-import { OperationError } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../kube/kube-object.ts';
 import type { ClusterLoad } from '../../load/kubernetes/cluster-load.ts';
-import { databaseServers, selectorOf } from '../../platform/kubernetes/objects/names.ts';
-import { isConditionTrue, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import { selectorOf } from '../../platform/kubernetes/objects/names.ts';
 import type { InstanceStatus } from '../../platform/status.ts';
 import type { DrillName } from '../drills.ts';
 import { databaseFault, isDatabaseDrill, migratorFault, type ServerProcesses } from '../faults/database.ts';
@@ -19,12 +17,13 @@ import {
   type ActiveDrill,
   type Fault,
 } from '../faults/fault.ts';
-import { loseDisk, type MemberDisk } from '../faults/lose-disk.ts';
+import { loseDisk } from '../faults/lose-disk.ts';
 import { scale } from '../faults/scale.ts';
 import { registerUndo, withUndo } from '../faults/undo.ts';
 import { untilHealthy } from '../health.ts';
 import { badRelease } from './bad-release.ts';
-import { drainedNode, evictFrom, setSchedulable, type FaultTarget } from './drain-node.ts';
+import { clusterDisk } from './disk.ts';
+import { drainedNode, evictFrom, setSchedulable } from './drain-node.ts';
 import { killContainer, killLeader, type KilledContainer } from './kill-container.ts';
 
 export interface DrilledCluster {
@@ -139,35 +138,5 @@ async function drainNode(cluster: DrilledCluster, drilled: ActiveDrill): Promise
         drained,
         `${node} is still cordoned: kubectl uncordon ${node}`,
       ),
-  };
-}
-
-/** Destroys a database member's disk on a cluster. The StatefulSet replaces the deleted claim and pod. */
-function clusterDisk({ client, app, namespace }: FaultTarget, id: string, signal: AbortSignal): MemberDisk {
-  const server = databaseServers(app).find(({ pod }) => pod === id);
-  if (server === undefined) throw new OperationError(`${id} is not a member of the database of ${app.name}`);
-  const pod = { namespace, name: id };
-  const claim = { namespace, name: server.claim };
-  const claimUid = async (): Promise<string | undefined> =>
-    (await client.get(RESOURCE_TYPES.PersistentVolumeClaim, claim))?.metadata.uid;
-  let lostUid: string | undefined;
-  return {
-    lose: async () => {
-      lostUid = await claimUid();
-      if (lostUid === undefined) return `${id} has no claim ${claim.name}`;
-      // Kubernetes keeps the claim until the pod is gone.
-      await client.remove(RESOURCE_TYPES.PersistentVolumeClaim, claim, { uid: lostUid });
-      try {
-        // The container is killed first, because deleting the pod alone would give the primary time for a switchover.
-        return await killContainer(client, { pod, container: 'database' }, signal);
-      } finally {
-        await client.remove(RESOURCE_TYPES.Pod, pod, { gracePeriodSeconds: 0 });
-      }
-    },
-    isReplaced: async () => {
-      if ([undefined, lostUid].includes(await claimUid())) return false;
-      const found = await client.get<Pod>(RESOURCE_TYPES.Pod, pod);
-      return found !== undefined && isConditionTrue(found, 'Ready');
-    },
   };
 }

@@ -4,14 +4,13 @@
  * lost. It never shows an older state after a newer one.
  */
 import { restartDelay, type Backoff } from '../../base/backoff.ts';
-import { OperationError } from '../../base/errors.ts';
-import { isThrottled, KubeApiError, KubeUnreachable, parseObject, type KubeStatus } from '../kube-error.ts';
+import { isThrottled, KubeUnreachable } from '../kube-error.ts';
 import type { KubeClient } from '../kube-client.ts';
 import { keyOf, type KubeObject, type ResourceType } from '../kube-object.ts';
-import { asSelected, selectionPath, type Selector } from '../list.ts';
+import type { Selector } from '../list.ts';
 import { pause } from '../pause.ts';
-import { lines } from './lines.ts';
 import { ObjectStore, type ChangeListener } from './object-store.ts';
+import { watch, type WatchEvent } from './watch.ts';
 
 /** All times are in ms. */
 export interface InformerTiming {
@@ -197,61 +196,4 @@ export class Informer<T extends KubeObject> {
   #delay(failures: number): number {
     return restartDelay(failures, this.#timing.delays) * (0.5 + this.#options.random() / 2);
   }
-}
-
-interface WatchEvent<T extends KubeObject> {
-  /** A BOOKMARK's object only carries the resource version up to which all events have been sent. */
-  readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK';
-  readonly object: T;
-}
-
-interface WatchOptions extends Selector {
-  /** The watch starts after this version of the collection. */
-  readonly resourceVersion: string;
-  /** The server ends the watch after this many seconds. */
-  readonly timeoutSeconds: number;
-  readonly signal: AbortSignal;
-  /** Called when the server has accepted the watch. */
-  readonly onOpen?: () => void;
-}
-
-/**
- * Yields a watch's events, one for each line of JSON, until the server ends it
- * (https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes).
- * @throws KubeApiError; if it `isGone`, list again
- */
-async function* watch<T extends KubeObject>(
-  client: KubeClient,
-  type: ResourceType,
-  options: WatchOptions,
-): AsyncGenerator<WatchEvent<T>, void> {
-  const path = selectionPath(type, options, {
-    watch: 'true',
-    allowWatchBookmarks: 'true',
-    resourceVersion: options.resourceVersion,
-    timeoutSeconds: String(options.timeoutSeconds),
-  });
-  for await (const line of lines(client.stream(path, options.signal, options.onOpen)))
-    yield readEvent<T>(type, line, options);
-}
-
-function readEvent<T extends KubeObject>(
-  type: ResourceType,
-  line: string,
-  selector: Selector,
-): WatchEvent<T> {
-  const event = parseObject(line) as { type?: string; object?: T & KubeStatus } | undefined;
-  switch (event?.type) {
-    case 'ADDED':
-    case 'MODIFIED':
-    case 'DELETED':
-    case 'BOOKMARK':
-      if (event.object?.metadata === undefined) break;
-      return { type: event.type, object: asSelected<T>(event.object, selector) };
-    case 'ERROR':
-      throw new KubeApiError(`watch ${type.plural}`, event.object?.code ?? 500, event.object ?? {});
-    case undefined:
-    default:
-  }
-  throw new OperationError(`Cannot watch ${type.plural}: the API server sent an invalid event`);
 }

@@ -8,12 +8,14 @@
  */
 import { randomBytes } from 'node:crypto';
 import { OperationError } from '../../base/errors.ts';
-import { payloadHash, SALT_BYTES, timeText, type Receipt } from '../entry.ts';
-import { decodeTree, EMPTY_TREE, encodeFrontier, type GrowingTree } from '../merkle/growing-tree.ts';
-import { entryTable, headTable, itemTable, nodeTable, sequencerTable } from '../../database/ledger-tables.ts';
-import type { AppendOutcome, PendingAppend, Submission } from './append-queue.ts';
-import { bufferOf, bytes, text, type Row, type Statements } from './ledger-session.ts';
-import { NEW_HEAD, numberEntries, type Head, type HeadChange, type Numbered } from './number-entries.ts';
+import { SALT_BYTES } from '../entry.ts';
+import { decodeTree, EMPTY_TREE, type GrowingTree } from '../merkle/growing-tree.ts';
+import { entryTable, headTable, itemTable, sequencerTable } from '../../database/ledger-tables.ts';
+import type { AppendOutcome, PendingAppend } from './append-queue.ts';
+import { findSubmitted, outcomeFor, keyOf, type ExistingEntry } from './find-submitted.ts';
+import { bufferOf, text, type Row, type Statements } from './ledger-session.ts';
+import { numberEntries, type Head, type HeadChange, type Numbered } from './number-entries.ts';
+import { insertItems, moveHeads, unqueue, unqueueFree, writeEntries } from './write-statements.ts';
 
 /** Another sequencer has taken over. */
 export class LeaseLost extends OperationError {}
@@ -185,122 +187,4 @@ function outcomesOf(
       return outcome === undefined ? [] : [[one, outcome] as const];
     }),
   );
-}
-
-interface ExistingEntry {
-  /** Unset while the entry is inserted but not numbered. */
-  readonly receipt?: Receipt;
-  /** Whether the entry was submitted with this payload, as far as that can still be determined. */
-  readonly isSame: (payload: string) => boolean;
-}
-
-/**
- * Looks up keys that may already exist, because a client has retried or a commit's outcome is unknown. The result's
- * keys come from `keyOf`.
- */
-async function findSubmitted(
-  session: Statements,
-  submissions: readonly Submission[],
-): Promise<Map<string, ExistingEntry>> {
-  if (submissions.length === 0) return new Map();
-  const pairs = submissions.map(({ log, key }) => `(${text(log)},${text(key)})`);
-  const rows = await session.rows(
-    `SELECT i.log, i.entry_key, i.payload, e.seq, e.time, e.salt, e.payload_hash
-     FROM ${itemTable} i LEFT JOIN ${entryTable} e ON e.item = i.id WHERE (i.log, i.entry_key) IN (${pairs.join()})`,
-  );
-  return new Map(rows.map((row) => found(row)));
-}
-
-function found(row: Row): [string, ExistingEntry] {
-  const [log, key] = [String(row['log']), String(row['entry_key'])];
-  if (row['seq'] === null) return [keyOf({ log, key }), { isSame: (other) => row['payload'] === other }];
-  const hash = bufferOf(row['payload_hash']).toString('hex');
-  const { salt } = row;
-  const receipt = { log, seq: Number(row['seq']), time: timeText(Number(row['time'])), key, hash };
-  // An erased payload cannot be compared, so it matches anything.
-  const isSame = (other: string): boolean =>
-    !Buffer.isBuffer(salt) || payloadHash(salt.toString('hex'), other) === hash;
-  return [keyOf({ log, key }), { receipt, isSame }];
-}
-
-function outcomeFor({ payload }: Submission, found: ExistingEntry | undefined): AppendOutcome | undefined {
-  if (found === undefined) return undefined;
-  if (!found.isSame(payload)) return { kind: 'conflict' };
-  return found.receipt && { kind: 'numbered', receipt: found.receipt };
-}
-
-/** The result is unambiguous, because a log's name cannot contain a newline. */
-function keyOf({ log, key }: Pick<Submission, 'log' | 'key'>): string {
-  return `${log}\n${key}`;
-}
-
-/** HTTP entries are numbered in the same transaction, so they are inserted with `queued = 0`. */
-function insertItems(
-  items: readonly { readonly log: string; readonly key: string; readonly payload: string }[],
-): string {
-  const values = items.map(({ log, key, payload }) => `(${text(log)},${text(key)},0,${text(payload)})`);
-  return `INSERT INTO ${itemTable} (log, entry_key, queued, payload) VALUES ${values.join()} RETURNING id`;
-}
-
-/** Returns the statements that insert the entries, their tree nodes, and the heads of new logs. */
-function writeEntries(
-  items: readonly number[],
-  entries: readonly Numbered[],
-  heads: readonly HeadChange[],
-): string[] {
-  const values = entries.map(
-    ({ log, seq, time, salt, hash }, index) =>
-      `('${log}',${seq},${items[index]},${time},${bytes(salt)},${bytes(hash)})`,
-  );
-  const nodes = heads.flatMap((head) =>
-    head.nodes.map(
-      ({ level, position, hash }) => `('${head.log}',${level},${position},${bytes(hash.toString('hex'))})`,
-    ),
-  );
-  const begun = heads.filter(({ before }) => before === NEW_HEAD).map(({ log }) => `('${log}',0,0,0,'')`);
-  return [
-    `INSERT INTO ${entryTable} (log, seq, item, time, salt, payload_hash) VALUES ${values.join()}`,
-    ...(nodes.length === 0
-      ? []
-      : [`INSERT INTO ${nodeTable} (log, level, position, hash) VALUES ${nodes.join()}`]),
-    ...(begun.length === 0
-      ? []
-      : [`INSERT INTO ${headTable} (log, epoch, size, time, frontier) VALUES ${begun.join()}`]),
-  ];
-}
-
-/** Returns a compare-and-swap of the heads. Its affected-row count omits any head that has changed. */
-function moveHeads(heads: readonly HeadChange[]): string {
-  const changes = heads.map(({ log, before, after }) => [
-    log,
-    before.epoch,
-    before.tree.size,
-    after.epoch,
-    after.tree.size,
-    after.time,
-    encodeFrontier(after.tree).toString('hex'),
-  ]);
-  return `UPDATE JSON_TABLE(${text(JSON.stringify(changes))}, '$[*]' COLUMNS (
-       log VARCHAR(64) CHARACTER SET ascii COLLATE ascii_bin PATH '$[0]',
-       old_epoch BIGINT UNSIGNED PATH '$[1]', old_size BIGINT UNSIGNED PATH '$[2]',
-       epoch BIGINT UNSIGNED PATH '$[3]', size BIGINT UNSIGNED PATH '$[4]',
-       time BIGINT UNSIGNED PATH '$[5]', frontier VARCHAR(4096) PATH '$[6]')) j
-     STRAIGHT_JOIN ${headTable} h FORCE INDEX (PRIMARY)
-       ON h.log = j.log AND h.epoch = j.old_epoch AND h.size = j.old_size
-     SET h.epoch = j.epoch, h.size = j.size, h.time = j.time, h.frontier = UNHEX(j.frontier)`;
-}
-
-/** Uses one primary key lookup per row, because a range scan would also wait for open transactions' rows. */
-function unqueue(ids: readonly number[]): string {
-  return `UPDATE JSON_TABLE('${JSON.stringify(ids)}', '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) j
-    STRAIGHT_JOIN ${itemTable} i FORCE INDEX (PRIMARY) ON i.id = j.id SET i.queued = 0`;
-}
-
-/** Clears `queued` unless the row is locked. */
-async function unqueueFree(session: Statements, id: number): Promise<void> {
-  // With a lock timeout of 0, the server fails the statement even with SKIP LOCKED.
-  const free = await session.rows(
-    `SET STATEMENT innodb_lock_wait_timeout = 1 FOR SELECT id FROM ${itemTable} WHERE id = ${id} FOR UPDATE SKIP LOCKED`,
-  );
-  if (free.length > 0) await session.change(`UPDATE ${itemTable} SET queued = 0 WHERE id = ${id}`);
 }

@@ -4,6 +4,7 @@ import { placeholderName, requestName } from '../scenario/request-name.ts';
 import type { Scenario, Step, UserRequest } from '../scenario/scenario.ts';
 import { machineTime, type RequestRecord } from '../request-record.ts';
 import { ResponseTimeout, Connections, type RequestOutcome } from './connections.ts';
+import { drawStep } from './draw-step.ts';
 import { forEachUser, type UserResult } from './for-each-user.ts';
 import { VirtualUser, type Chance } from './virtual-user.ts';
 import type { LoadPart } from '../messages.ts';
@@ -223,22 +224,4 @@ export class UserGroup {
 
 function nameOf(request: UserRequest | Step): string {
   return 'name' in request ? request.name : requestName(request);
-}
-
-/**
- * Draws by weight among the steps that the user can take. If there is none, it draws among all, so that the failure is
- * reported.
- */
-function drawStep(steps: readonly Step[], canTake: (step: Step) => boolean, random: () => number): Step {
-  // The first draw usually works, which saves checking every step. The odds are the same as with a single filtered
-  // draw.
-  const first = byWeight(steps, random());
-  if (canTake(first)) return first;
-  const possible = steps.filter(canTake);
-  return possible.length === 0 ? first : byWeight(possible, random());
-}
-
-function byWeight(steps: readonly Step[], chance: number): Step {
-  let left = chance * steps.reduce((sum, { weight }) => sum + weight, 0);
-  return (steps.find(({ weight }) => (left -= weight) < 0) ?? steps.at(-1)) as Step;
 }

@@ -1,13 +1,9 @@
 /** Imports a dump completely or not at all: it is loaded into a staging schema, which then replaces the database. */
-import type { RowDataPacket } from 'mysql2/promise';
-import type { SeveralServers } from '../../app/several-servers.ts';
 import { messageOf, OperationError, UserError } from '../../base/errors.ts';
 import { listed, printable } from '../../base/format.ts';
 import { pollUntil } from '../../base/poll.ts';
 import { itemTable, ledgerTables } from '../../database/ledger-tables.ts';
 import { refusalNumber } from '../../database/server-error.ts';
-import { tablesIn, tablesQuery } from '../../database/tables/read-tables.ts';
-import { describeProblem, tableProblems } from '../../database/tables/table-safety.ts';
 import { findForeignTables } from '../adopt/read-foreign-history.ts';
 import type { DatabaseTarget } from '../connection/connect.ts';
 import { withTarget } from '../connection/with-target.ts';
@@ -19,6 +15,7 @@ import { ByteSession, OWN_SETTINGS } from './byte-session.ts';
 import { literal, toBytes, toText } from './byte-string.ts';
 import { dumpText } from './decompress.ts';
 import { DumpProblem } from './dump-problem.ts';
+import { contentOf, requireWholeDump, tableWarnings } from './import-checks.ts';
 import { PLAN_TABLE } from './interrupted-import.ts';
 import { loadDump } from './load-dump.ts';
 import { stagingAdvice } from './staging-advice.ts';
@@ -288,52 +285,4 @@ async function undoInPlace(session: ByteSession, database: string): Promise<void
   const kept = [PLAN_TABLE, ...LEASE_TABLES, ...ledgerTables];
   const tables = (await tableNames(session, database)).filter((name) => !kept.includes(name));
   for (const name of [...tables, PLAN_TABLE]) await session.run(`DROP TABLE ${quoted(name)}`);
-}
-
-/** Returns the names of what the current database contains. The tables of a ledger without entries do not count. */
-async function contentOf(session: ByteSession, database: string): Promise<string[]> {
-  const tables = await tableNames(session, database);
-  const hasEntries =
-    tables.includes(itemTable) && (await session.rows(`SELECT 1 FROM ${itemTable} LIMIT 1`)).length > 0;
-  const own = [...LEASE_TABLES, ...(hasEntries ? [] : ledgerTables)];
-  const objects = (await objectNames(session, database)).map(({ name }) => name);
-  return [...tables.filter((name) => !own.includes(name)), ...objects].map(toText);
-}
-
-/** @throws DumpProblem if the dump had no tables, or only a part of a ledger */
-function requireWholeDump(tables: readonly string[]): void {
-  if (tables.every((name) => name === PLAN_TABLE || LEASE_TABLES.includes(name)))
-    throw new DumpProblem('the file creates no table. Check that it is a complete SQL dump');
-  const ledger = ledgerTables.filter((name) => !LEASE_TABLES.includes(name));
-  const missing = ledger.filter((name) => !tables.includes(name));
-  if (missing.length > 0 && missing.length < ledger.length)
-    throw new DumpProblem(
-      `the dump has a ledger without ${missing.join(', ')}. Dump all of its tables, or none`,
-    );
-}
-
-/**
- * Returns the warnings about tables that are unsafe on several servers.
- * @throws DumpProblem for those that the topology rejects
- */
-async function tableWarnings(
-  { connection, database }: Pick<DatabaseTarget, 'connection' | 'database'>,
-  topology: SeveralServers,
-  allowsNoKey: boolean,
-): Promise<string[]> {
-  const [rows] = await connection.query<RowDataPacket[]>(tablesQuery(database));
-  const problems = tablesIn(rows).flatMap((table) => tableProblems(table, topology));
-  const refused = problems.filter(
-    ({ isRefused, rule }) => isRefused && !(allowsNoKey && rule === 'no-primary-key'),
-  );
-  if (refused.length === 0) return problems.map((problem) => `Warning: ${describeProblem(problem)}`);
-  throw new DumpProblem(
-    [
-      `the topology ${topology} rejects some tables. Fix them and dump again` +
-        (refused.some(({ rule }) => rule === 'no-primary-key')
-          ? ', or accept missing keys with --allow-no-primary-key:'
-          : ':'),
-      ...refused.map(describeProblem),
-    ].join('\n  '),
-  );
 }

@@ -3,17 +3,13 @@
  * be interrupted anywhere and called again, and applies every statement exactly once.
  */
 
-import type { RowDataPacket } from 'mysql2/promise';
 import type { SeveralServers } from '../../app/several-servers.ts';
-import { UserError } from '../../base/errors.ts';
-import { requireOwnHistory } from '../adopt/first-run-blockers.ts';
-import { blockersOf } from '../files/blockers.ts';
 import { CleanSession } from '../session-state/clean-session.ts';
-import type { DatabaseTarget, SqlSessionSettings } from '../connection/connect.ts';
+import type { DatabaseTarget } from '../connection/connect.ts';
 import { SecondConnection } from '../connection/second-connection.ts';
-import { unclearBackslashes } from '../sql/backslashes.ts';
 import { Predictions } from './predictions.ts';
 import { schemaFingerprint } from '../schema/fingerprint.ts';
+import { requireUnambiguousEscapes, requireMatchingJournal, requirePacketSize } from './validate.ts';
 import { setForDatabase } from '../files/flyway-in-use.ts';
 import { Journal } from '../journal/journal.ts';
 import type { HeldLease } from '../locks/lease.ts';
@@ -23,10 +19,10 @@ import { inspectAndPlan, pendingSteps, type JournaledDatabase } from './inspect.
 import { MigrationRefused } from '../migration-failure.ts';
 import type { MigrationFile, MigrationSet } from '../files/migration-set.ts';
 import { OwnCommits } from '../journal/own-commits.ts';
-import { fileStatuses, type PlannedFile } from '../plan.ts';
+import type { PlannedFile } from '../plan.ts';
 import type { ReportProgress } from '../progress.ts';
 import type { LiveSchema } from './recovery.ts';
-import { contractWarning, divideByContract, type PhaseSplit, type ReleasePhase } from '../release-phase.ts';
+import type { ReleasePhase } from '../release-phase.ts';
 import { requireNoHold } from './restore-hold.ts';
 import { leavesTraces, runFile, type AppliedFile } from './run-file.ts';
 import type { MigrationContext } from './run-statement.ts';
@@ -36,7 +32,6 @@ import { readTableSizes, smallBytes } from '../schema/table-sizes.ts';
 import { readOwnTopology } from '../tables/own-topology.ts';
 import { predictGuarded, type GuardedPlan } from '../tables/table-guard.ts';
 import { withTarget } from '../connection/with-target.ts';
-import { tagged } from './statement-tag.ts';
 
 export interface RunOptions {
   /** The migrator's database URL. See connection-url.ts. */
@@ -256,63 +251,4 @@ async function reportSchemaMismatch(
     kind: 'note',
     text: 'everything is applied, but the schema differs from the dry run: holdfast migrate verify shows where',
   });
-}
-
-interface ValidationRequest {
-  readonly set: MigrationSet;
-  readonly phase?: ReleasePhase;
-  readonly progress: ReportProgress;
-}
-
-/**
- * Returns the pending files, divided into those due now and later. Throws if the files do not match what was applied.
- */
-async function requireMatchingJournal(
-  site: JournaledDatabase,
-  { set, phase, progress }: ValidationRequest,
-): Promise<PhaseSplit<MigrationFile>> {
-  const rows = await site.journal.rows();
-  await requireOwnHistory(site, set, rows);
-  const statuses = fileStatuses(set, rows);
-  const applied = new Set(statuses.filter(({ state }) => state === 'applied').map(({ version }) => version));
-  const pending = set.files.filter(({ version }) => !applied.has(version));
-  const isWrong = statuses.some(({ state }) => state === 'changed' || state === 'missing');
-  if (isWrong || blockersOf(set, pending).length > 0) {
-    const { plan } = await inspectAndPlan(site, set);
-    if (plan.kind === 'refused') throw new MigrationRefused(plan.problems);
-  }
-  if (phase === 'expand') return requireReachable(pending);
-  const warning = phase === undefined && applied.size > 0 ? contractWarning(pending) : undefined;
-  if (warning !== undefined) progress({ kind: 'note', text: warning });
-  return { now: pending, later: [] };
-}
-
-/** Versions are applied in order, so a version after a contract migration cannot run before it. */
-function requireReachable(pending: readonly MigrationFile[]): PhaseSplit<MigrationFile> {
-  const division = divideByContract(pending, (file) => file);
-  if (division.problem !== undefined) throw new MigrationRefused([division.problem]);
-  return division;
-}
-
-/** Rejects statements whose backslashes the server would read differently than the splitter did. */
-function requireUnambiguousEscapes(files: readonly MigrationFile[], session: SqlSessionSettings): void {
-  const problems = unclearBackslashes(files, String(session['sql_mode']));
-  if (problems.length > 0) throw new MigrationRefused(problems);
-}
-
-/** Rejects a statement that exceeds `max_allowed_packet` before the first one has run. */
-async function requirePacketSize(
-  { connection }: DatabaseTarget,
-  files: readonly MigrationFile[],
-): Promise<void> {
-  const [rows] = await connection.query<RowDataPacket[]>('SELECT @@max_allowed_packet AS bytes');
-  const bytes = Number(rows[0]?.['bytes']);
-  for (const file of files) {
-    const tooLong = file.statements.find(({ sql }) => Buffer.byteLength(tagged(sql)) >= bytes);
-    if (!tooLong) continue;
-    throw new UserError(
-      `${file.file}:${tooLong.line}: statement ${tooLong.index} is longer than the ${bytes} bytes that the server accepts: ` +
-        'split it, or raise max_allowed_packet',
-    );
-  }
 }

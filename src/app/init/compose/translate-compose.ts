@@ -2,17 +2,15 @@
 import { posix } from 'node:path';
 import { defined } from '../../../base/defined.ts';
 import { entriesOf } from '../../../base/raw-value.ts';
-import { shellWord } from '../../../base/shell-command.ts';
-import { build as buildSchema } from '../../schema/service-schema.ts';
 import { unlessEmpty } from '../../to-service.ts';
 import type { FolderFacts } from '../folder-facts.ts';
 import { NO_COMMAND } from '../init-file.ts';
-import { freeName, FRONT_NAMES, hasFile, recognise, toLabel, type AppGuess } from '../recognise.ts';
-import type { ComposeService } from './compose-schema.ts';
-import { dockerfileOf, type ComposeFacts } from './inspect-compose.ts';
-import { hasPlaceholder, isSecretName, rewrite } from './interpolate.ts';
+import { freeName, FRONT_NAMES, recognise, toLabel, type AppGuess } from '../recognise.ts';
+import type { ComposeFacts } from './inspect-compose.ts';
+import { hasPlaceholder } from './interpolate.ts';
 import { findPeers } from './peers.ts';
-import { withoutInlineSecrets } from './translate-environment.ts';
+import { buildCommand, buildOf, imageOf, runOf } from './translate-build.ts';
+import { translateDatabase } from './translate-database.ts';
 import { translateService } from './translate-service.ts';
 import { noteOtherKeys, type Keys, type Note, type Peer, type ServiceContext } from './translation.ts';
 
@@ -140,135 +138,4 @@ function withFolderServices(file: Keys, guess: AppGuess): Keys {
   const migrations = unlessEmpty(defined({ path: guess.migrations, run: guess.migrate }));
   const { name, database } = file;
   return { name, services, routes, ...(database === undefined ? {} : defined({ database, migrations })) };
-}
-
-type Build = NonNullable<ComposeService['build']>;
-
-/** Names the image of a service that Compose builds. Services with the same `build` share the image of the first. */
-function imageOf(app: string, { peer, peers, note }: ServiceContext): string {
-  const { image, build } = peer.source;
-  const first = peers.find(({ source }) => JSON.stringify(source.build) === JSON.stringify(build)) ?? peer;
-  const name = image ?? first.source.image ?? `${app}-${first.name}:1`;
-  if (hasPlaceholder(name))
-    note('image', `${name} uses a variable that has no value in .env; replace "unset"`);
-  return rewrite(name, String, () => 'unset');
-}
-
-/** Returns the `build` key. There is none without the Dockerfile, or if an argument must stay out of the file. */
-function buildOf({ peer, facts }: ServiceContext): Keys | undefined {
-  const { build } = peer.source;
-  if (build === undefined || !facts.dockerfiles.has(dockerfileOf(build))) return undefined;
-  const { context = '.', dockerfile, target, args = {} } = build;
-  if (Object.entries(args).some(([name, value]) => isFromShell(name, value))) return undefined;
-  const keys = defined({ context, dockerfile, target, args: unlessEmpty(args) });
-  return buildSchema.safeParse(keys).success ? keys : undefined;
-}
-
-function isFromShell(name: string, value: string): boolean {
-  return isSecretName(name) || hasPlaceholder(withoutInlineSecrets(value, name));
-}
-
-/** Returns nothing if the Dockerfile does not exist. */
-function buildCommand(image: string, build: Build, { facts, note }: ServiceContext): string[] {
-  noteOtherKeys(build, ['context', 'dockerfile', 'target', 'args'], 'build', note);
-  const { context = '.', dockerfile, target, args = {} } = build;
-  if (!facts.dockerfiles.has(dockerfileOf(build))) {
-    note('build', `${dockerfileOf(build)} does not exist, so the image ${image} must come from elsewhere`);
-    return [];
-  }
-  // Without a value, Docker takes an argument from the shell.
-  const options = Object.entries(args).flatMap(([name, value]) => [
-    '--build-arg',
-    isFromShell(name, value) ? name : `${name}=${value}`,
-  ]);
-  if (dockerfile !== undefined) options.push('--file', dockerfileOf(build));
-  if (target !== undefined) options.push('--target', target);
-  return [['docker', 'build', '--tag', image, ...options, context].map(shellWord).join(' ')];
-}
-
-/**
- * Returns the command that starts a service on a machine, if it is built from this folder. A server's own command is
- * of no use, because it listens on a fixed port.
- */
-function runOf({ source, ports }: Peer, isFront: boolean, folder: FolderFacts): string | undefined {
-  const { build, entrypoint = [], command = [] } = source;
-  if (build === undefined || !/^\.\/?$/.test(build.context ?? '.')) return undefined;
-  if (ports.length === 0) return workerRun([...entrypoint, ...command], folder);
-  return isFront ? serverRun(folder) : undefined;
-}
-
-function serverRun(folder: FolderFacts): string | undefined {
-  const [only, ...others] = recognise(folder).services.filter(({ isWorker }) => isWorker !== true);
-  return others.length === 0 ? only?.run : undefined;
-}
-
-/** Only an interpreter with a script from the folder, and with plain options, is sure to mean the same outside a container. */
-function workerRun(
-  [program = '', script = '', ...rest]: readonly string[],
-  folder: FolderFacts,
-): string | undefined {
-  const isPlain = rest.every((word) => /^[\w=:,-]+$/.test(word) && !isSecretName(word.split('=')[0] ?? ''));
-  const isRunnable = /^\w+$/.test(program) && hasFile(folder, script) && isPlain;
-  return isRunnable ? [program, script, ...rest].map(shellWord).join(' ') : undefined;
-}
-
-/** Holdfast has its own accounts, health checks and process for the server. */
-const REPLACED_KEYS: readonly string[] = [
-  'image',
-  'restart',
-  'healthcheck',
-  'expose',
-  'container_name',
-  'hostname',
-  'secrets',
-];
-const ACCOUNT_VARIABLE = /^(MYSQL|MARIADB)_(DATABASE|USER|\w*PASSWORD\w*|ROOT_HOST|AUTO_UPGRADE)(_FILE)?$/;
-
-/** Options that only MySQL has, or that are not system variables. */
-const NOT_SETTINGS =
-  /^(default_authentication_plugin|mysql_native_password|innodb_file_format|innodb_large_prefix|user)$/;
-
-/** Translates the MariaDB or MySQL service into `database`. */
-function translateDatabase({ source, variables }: Peer, note: Note): Keys {
-  note(
-    '',
-    'became `database`, an empty MariaDB with generated accounts; load a dump with `holdfast database import`',
-  );
-  noteLeftOut(source, note);
-  const name = variables['MARIADB_DATABASE'] ?? variables['MYSQL_DATABASE'];
-  return {
-    topology: 'single',
-    ...defined({
-      name: name === undefined || hasPlaceholder(name) ? undefined : name,
-      settings: unlessEmpty(toSettings(source.command ?? [], note)),
-    }),
-  };
-}
-
-function noteLeftOut(source: Peer['source'], note: Note): void {
-  noteOtherKeys(source, [...REPLACED_KEYS, 'environment', 'env_file', 'command', 'volumes'], '', note);
-  for (const name of Object.keys(source.environment ?? {}))
-    if (!ACCOUNT_VARIABLE.test(name)) note(`environment.${name}`, 'left out');
-  for (const { target } of source.volumes ?? [])
-    if (!/^\/(var\/lib\/mysql|bitnami\/\w+)\/?$/.test(target))
-      note(
-        'volumes',
-        `${target} is left out; use \`migrations\` for SQL files, and \`database.settings\` for options`,
-      );
-}
-
-function toSettings(command: readonly string[], note: Note): Keys {
-  const options = command.filter((word) => !/^(mysqld|mariadbd)$/.test(word));
-  const entries = options.flatMap((word): [string, string][] => {
-    const [, option = '', value] = /^--([\w-]+)(?:=(.*))?$/s.exec(word) ?? [];
-    const name = option.replaceAll('-', '_');
-    const isSetting = value !== undefined && !NOT_SETTINGS.test(name) && !isSecretName(name);
-    if (isSetting && !hasPlaceholder(value) && !value.includes('_0900_')) return [[name, value]];
-    note(
-      'command',
-      `${option === '' ? 'an argument' : `--${option}`} is left out; see \`database.settings\``,
-    );
-    return [];
-  });
-  return Object.fromEntries(entries);
 }

@@ -3,19 +3,13 @@
  * empty database. Its backup pod then reads the archive, and the data is swapped in as in any other restore. The hold ends last, so
  * a restore that was killed is resumed by running it again.
  */
-import { spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { PassThrough, type Readable } from 'node:stream';
-import { text } from 'node:stream/consumers';
 import { isBucket } from '../../../app/backup-location.ts';
 import type { App } from '../../../app/model.ts';
 import { appFromData } from '../../../app/parse.ts';
 import type { ApplicationState } from '../../../backup/archive/application-state.ts';
-import { MANIFEST } from '../../../backup/archive/format.ts';
 import { NOT_RESTORED_YET } from '../../../backup/messages.ts';
 import { defined } from '../../../base/defined.ts';
-import { OperationError, UserError } from '../../../base/errors.ts';
+import { UserError } from '../../../base/errors.ts';
 import { timeText } from '../../../base/format.ts';
 import { isMap } from '../../../base/raw-value.ts';
 import { holdReason } from '../../../database/migration-hold.ts';
@@ -30,9 +24,8 @@ import { acceptData } from '../../database/accept-data.ts';
 import { switchPrimary } from '../../database/switchover.ts';
 import { targetFlags } from '../../problems.ts';
 import { changeApp, readApp } from '../app-access.ts';
-import { backupPod, clusterBackup, inBackupPod, noteKeyExported } from '../backup.ts';
+import { clusterBackup, inBackupPod, noteKeyExported } from '../backup.ts';
 import { findClusterApp, type ClusterApp } from '../connection.ts';
-import { requireExec } from '../database-access.ts';
 import { clusterDatabase } from '../database.ts';
 import { connectKubernetes } from '../kubernetes-client.ts';
 import { clusterSecrets } from '../secrets.ts';
@@ -40,6 +33,7 @@ import { annotate, deployForRestore, desiredApp, findApp, requireCredentials } f
 import { endLossWarning, restartLedger, writeKey, writeValues } from './own-secrets.ts';
 import { untilBackupPod, untilDatabase, untilReleased, type Waiter } from './restore-waits.ts';
 import { lacksDatabase, restoreHold } from './starting-point.ts';
+import { uploadArchive } from './upload-archive.ts';
 
 interface Source {
   readonly from: string;
@@ -245,43 +239,4 @@ async function sourceOfCopy(
 function withoutBackup({ spec }: AppObject): { spec: object } {
   const { backup: _, ...rest } = isMap(spec) ? spec : {};
   return { spec: rest };
-}
-
-/** The folder gets its name last, so an upload that is interrupted never counts as an archive. */
-const UNPACK =
-  'rm -rf "$1.upload" && mkdir -p "$1.upload" && tar -x --no-overwrite-dir -C "$1.upload" && sync -f "$1.upload"';
-const COMMIT = 'mv -T "$1.upload" "$1"';
-
-/**
- * Brings an archive that is a folder of this machine into the backup's volume, which a new cluster has only empty. An
- * archive that the volume has already is the one that counts.
- */
-async function uploadArchive(from: string, { cluster, target, progress }: Waiter): Promise<void> {
-  const folder = resolve(target.cwd, from);
-  if (isBucket(from) || !existsSync(join(folder, MANIFEST))) return;
-  const { metadata: pod } = await backupPod(cluster);
-  const run = async (script: string, stdin?: Readable): Promise<{ isDone: boolean; said: string }> => {
-    const output = new PassThrough();
-    const said = text(output);
-    const command = { pod, container: 'backup', command: ['sh', '-c', script, 'sh', locationInPod(from)] };
-    const streams = { ...(stdin && { stdin }), stdout: output, stderr: output, signal: target.interrupted };
-    const code = await cluster.client
-      .exec(command, streams)
-      .catch(requireExec)
-      .finally(() => output.end());
-    return { isDone: code === 0, said: (await said).trim() };
-  };
-  if ((await run(`test -e "$1/${MANIFEST}"`)).isDone)
-    return target.notify(`The backup's volume has an archive, which is used instead of ${folder}.`);
-  progress(`copying ${folder} into the backup's volume`);
-  const tar = spawn('tar', ['-c', '-C', folder, '.'], { env: target.env, stdio: ['ignore', 'pipe', 'pipe'] });
-  const ended = new Promise<unknown>((done) => tar.once('error', done).once('close', done));
-  const complaint = text(tar.stderr);
-  const unpacked = await run(UNPACK, tar.stdout).finally(() => tar.stdout.destroy());
-  const last = unpacked.isDone && (await ended) === 0 ? await run(COMMIT) : { ...unpacked, isDone: false };
-  if (!last.isDone)
-    throw new OperationError(
-      `${folder} could not be copied into the backup's volume: ${last.said || (await complaint)}`,
-    );
-  target.notify(`${folder} was copied into the backup's volume.`);
 }

@@ -7,14 +7,12 @@ import { defined } from '../../../base/defined.ts';
 import type { App, Service } from '../../../app/model.ts';
 import { parseConnectionUrl } from '../../../database/connection-url.ts';
 import type { OwnerTable } from '../../../routing/owner-table.ts';
-import { instanceCount } from '../../../scaling/instance-count.ts';
 import {
   blockedDatabase,
   databaseOf,
   type DatabaseMember,
   type DatabaseObservation,
   type InstanceObservation,
-  type LedgerObservation,
   type MigrationsObservation,
   type Observation,
   type RolloutObservation,
@@ -32,7 +30,6 @@ import { missingUserObject, type FindUserObject } from '../objects/user-objects.
 import { claimProblem } from './claim-change.ts';
 import type { ConfirmedRouters } from '../routers/confirmed-routers.ts';
 import type { AgentReport } from '../database/single-agents.ts';
-import { podProblem } from './pod-problem.ts';
 import type { UnreadyProbes } from './unready-probes.ts';
 import type { ReconcileCache } from '../reconcile-cache.ts';
 import { tokenSecret, type ConnectRouters, type RouterStates } from '../routers/router-states.ts';
@@ -51,6 +48,7 @@ import {
 import { observeBackup } from './observe-backup.ts';
 import { observeDatabase, readySince } from './observe-database.ts';
 import { observeInstances } from './observe-instances.ts';
+import { observeLedger } from './observe-ledger.ts';
 import { observeLoad } from './observe-load.ts';
 import { observeMigrations } from './observe-migrations.ts';
 import { observeObjects } from './observe-objects.ts';
@@ -61,6 +59,7 @@ import { observeRouter } from './observe-router.ts';
 import { observeScaling } from './observe-scaling.ts';
 import { observePreflight } from './observe-preflight.ts';
 import { hasNewSettings } from './observe-settings.ts';
+import { observeUsers } from './observe-users.ts';
 import { expectedRouting, servingRouters } from '../routers/routing-lag.ts';
 import { changeProblems, storageIn } from '../volumes/volume-problems.ts';
 import { comparisonStatus } from '../../../database/verify/comparison-record.ts';
@@ -306,49 +305,4 @@ function migrationsOf(input: ApplicationInput, pods: readonly Pod[]): Migrations
   return isCommand
     ? { ...observed, contract: { set: inForce.migrationSet, state: 'none', files: [] } }
     : observed;
-}
-
-/**
- * Converts the ledger's pods into an observation.
- * @param pods all pods of the application
- */
-function observeLedger(
-  { name, ledger }: App,
-  deployment: Deployment | undefined,
-  pods: readonly Pod[],
-  checkpoints: ConfigMap | undefined,
-): LedgerObservation | undefined {
-  if (ledger === undefined) return undefined;
-  const address = `${namesOf(name).ledger}:80`;
-  // The standby stays ready when the leader halts, so the Deployment does not show a halt.
-  const halt = checkpoints?.metadata.annotations?.[ANNOTATIONS.ledgerHalt];
-  if (halt !== undefined) return { state: 'failed', address, problem: halt };
-  if ((deployment?.status?.availableReplicas ?? 0) > 0) return { state: 'ready', address };
-  const own = pods.filter((pod) => pod.metadata.labels?.['app.kubernetes.io/name'] === 'ledger');
-  const problem = own.map((pod) => podProblem(pod, new Set())?.text).find((text) => text !== undefined);
-  return { state: 'starting', address, ...defined({ problem }) };
-}
-
-/**
- * Returns the counts by instance id. The routers are only queried when it matters: an instance is draining, or a
- * scale-down is pending.
- */
-async function observeUsers(
-  instances: readonly InstanceObservation[],
-  app: App,
-  scale: Readonly<Record<string, number>>,
-  routers: RouterStates,
-): Promise<Record<string, number>> {
-  const stateful = app.services.filter((service) => service.stateful !== undefined);
-  const asked = stateful.flatMap((service) => {
-    const own = instances.filter((instance) => instance.service === service.name);
-    const staying = own.filter(({ state }) => state !== 'leaving' && state !== 'dead');
-    const shrinks = staying.length > instanceCount(service, scale);
-    return own.filter(({ state }) => state === 'leaving' || (shrinks && state === 'ready'));
-  });
-  const answers = asked.map(async ({ service, id }) => [id, await routers.users(service, id)] as const);
-  const known = (await Promise.all(answers)).flatMap(([id, count]) =>
-    count === undefined ? [] : [[id, count]],
-  );
-  return Object.fromEntries(known) as Record<string, number>;
 }

@@ -1,0 +1,82 @@
+/** Names the image of a service that Compose builds, and finds the command that runs it from the folder. Pure. */
+import { defined } from '../../../base/defined.ts';
+import { shellWord } from '../../../base/shell-command.ts';
+import { build as buildSchema } from '../../schema/service-schema.ts';
+import { unlessEmpty } from '../../to-service.ts';
+import type { FolderFacts } from '../folder-facts.ts';
+import { hasFile, recognise } from '../recognise.ts';
+import type { ComposeService } from './compose-schema.ts';
+import { dockerfileOf } from './inspect-compose.ts';
+import { hasPlaceholder, isSecretName, rewrite } from './interpolate.ts';
+import { withoutInlineSecrets } from './translate-environment.ts';
+import { noteOtherKeys, type Keys, type Peer, type ServiceContext } from './translation.ts';
+
+type Build = NonNullable<ComposeService['build']>;
+
+/** Services with the same `build` share the image of the first. */
+export function imageOf(app: string, { peer, peers, note }: ServiceContext): string {
+  const { image, build } = peer.source;
+  const first = peers.find(({ source }) => JSON.stringify(source.build) === JSON.stringify(build)) ?? peer;
+  const name = image ?? first.source.image ?? `${app}-${first.name}:1`;
+  if (hasPlaceholder(name))
+    note('image', `${name} uses a variable that has no value in .env; replace "unset"`);
+  return rewrite(name, String, () => 'unset');
+}
+
+/** Returns the `build` key. There is none without the Dockerfile, or if an argument must stay out of the file. */
+export function buildOf({ peer, facts }: ServiceContext): Keys | undefined {
+  const { build } = peer.source;
+  if (build === undefined || !facts.dockerfiles.has(dockerfileOf(build))) return undefined;
+  const { context = '.', dockerfile, target, args = {} } = build;
+  if (Object.entries(args).some(([name, value]) => isFromShell(name, value))) return undefined;
+  const keys = defined({ context, dockerfile, target, args: unlessEmpty(args) });
+  return buildSchema.safeParse(keys).success ? keys : undefined;
+}
+
+function isFromShell(name: string, value: string): boolean {
+  return isSecretName(name) || hasPlaceholder(withoutInlineSecrets(value, name));
+}
+
+/** Returns nothing if the Dockerfile does not exist. */
+export function buildCommand(image: string, build: Build, { facts, note }: ServiceContext): string[] {
+  noteOtherKeys(build, ['context', 'dockerfile', 'target', 'args'], 'build', note);
+  const { context = '.', dockerfile, target, args = {} } = build;
+  if (!facts.dockerfiles.has(dockerfileOf(build))) {
+    note('build', `${dockerfileOf(build)} does not exist, so the image ${image} must come from elsewhere`);
+    return [];
+  }
+  // Without a value, Docker takes an argument from the shell.
+  const options = Object.entries(args).flatMap(([name, value]) => [
+    '--build-arg',
+    isFromShell(name, value) ? name : `${name}=${value}`,
+  ]);
+  if (dockerfile !== undefined) options.push('--file', dockerfileOf(build));
+  if (target !== undefined) options.push('--target', target);
+  return [['docker', 'build', '--tag', image, ...options, context].map(shellWord).join(' ')];
+}
+
+/**
+ * Returns the command that starts a service on a machine, if it is built from this folder. A server's own command is
+ * of no use, because it listens on a fixed port.
+ */
+export function runOf({ source, ports }: Peer, isFront: boolean, folder: FolderFacts): string | undefined {
+  const { build, entrypoint = [], command = [] } = source;
+  if (build === undefined || !/^\.\/?$/.test(build.context ?? '.')) return undefined;
+  if (ports.length === 0) return workerRun([...entrypoint, ...command], folder);
+  return isFront ? serverRun(folder) : undefined;
+}
+
+function serverRun(folder: FolderFacts): string | undefined {
+  const [only, ...others] = recognise(folder).services.filter(({ isWorker }) => isWorker !== true);
+  return others.length === 0 ? only?.run : undefined;
+}
+
+/** Only an interpreter with a script from the folder, and with plain options, is sure to mean the same outside a container. */
+function workerRun(
+  [program = '', script = '', ...rest]: readonly string[],
+  folder: FolderFacts,
+): string | undefined {
+  const isPlain = rest.every((word) => /^[\w=:,-]+$/.test(word) && !isSecretName(word.split('=')[0] ?? ''));
+  const isRunnable = /^\w+$/.test(program) && hasFile(folder, script) && isPlain;
+  return isRunnable ? [program, script, ...rest].map(shellWord).join(' ') : undefined;
+}

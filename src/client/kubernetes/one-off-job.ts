@@ -1,0 +1,50 @@
+/**
+ * The Job for `holdfast run`. Its container only waits, and the command is started in it by exec, which loses no output and
+ * keeps stdout and stderr apart. The Job removes itself if the client disappears. Pure.
+ */
+import type { App, Service } from '../../app/model.ts';
+import { manifest, ownerOf, type Manifest } from '../../platform/kubernetes/objects/manifest.ts';
+import { labelsOf } from '../../platform/kubernetes/objects/names.ts';
+import { jobSpec } from '../../platform/kubernetes/objects/pod.ts';
+import { escaped } from '../../platform/kubernetes/objects/service-environment.ts';
+import { commandPod } from '../../platform/kubernetes/objects/service-pod.ts';
+import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
+
+export const CONTAINER = 'run';
+
+/** How long the pod may take to start, in seconds. The client lifts this deadline once the pod runs. */
+export const START_SECONDS = 300;
+/** How long the container lives without a heartbeat, in seconds. */
+const SILENCE_SECONDS = 60;
+/** How long a finished Job is kept, so that the client can still read why its pod has failed, in seconds. */
+const KEPT_SECONDS = 5;
+
+/** The container's first process. Each SIGUSR1 restarts its countdown, and its exit kills everything in the container. */
+const WAITING = `trap 'exit 0' TERM; trap : USR1; while sleep ${SILENCE_SECONDS} & wait $!; [ $? -gt 128 ]; do kill $! 2>/dev/null; done`;
+
+/** The line that makes `HEARTBEAT` send SIGTERM to the command and its children. */
+export const STOP_LINE = 'stop';
+
+/** Takes each line on stdin as a heartbeat. Kubernetes closes stdin when the client disappears, which ends the container. */
+export const HEARTBEAT = `while read -r line; do kill -USR1 1; [ "$line" != ${STOP_LINE} ] || kill -TERM -1; done; kill 1`;
+
+/** @param suffix makes the name unique */
+export function oneOffJob(object: AppObject, app: App, service: Service, suffix: string): Manifest {
+  // No service has a dot in its name, so no selector takes this pod for an instance.
+  const labels = labelsOf(app.name, 'holdfast.run');
+  const about = {
+    namespace: object.metadata.namespace ?? '',
+    labels,
+    // The controller would prune an object that the App controls.
+    owner: { ...ownerOf(object), controller: false, blockOwnerDeletion: false },
+  };
+  const pod = commandPod(app, service, { name: CONTAINER, command: ['/bin/sh', '-c', escaped(WAITING)] });
+  const limits = {
+    backoffLimit: 0,
+    activeDeadlineSeconds: START_SECONDS,
+    ttlSecondsAfterFinished: KEPT_SECONDS,
+  };
+  return manifest('batch/v1 Job', `${app.name}-run-${suffix}`, about, {
+    spec: jobSpec(app, { ...limits, labels, pod }),
+  });
+}

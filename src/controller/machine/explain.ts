@@ -1,0 +1,47 @@
+/** Answers `explain` on a machine, from the owner table and the router's sticky sessions. */
+import type { App } from '../../app/model.ts';
+import type { Observation } from '../../platform/observation.ts';
+import type { Platform, ResolvedApp } from '../../platform/platform.ts';
+import {
+  explainKey,
+  remainingDrainTime,
+  requireTable,
+  statefulServiceOf,
+  type Explanation,
+  type ExplainRequest,
+} from '../../routing/explain.ts';
+import { isReplicated } from '../../routing/handoff/replicated-table.ts';
+
+export interface ExplainInput<P extends ResolvedApp> {
+  readonly app: App;
+  readonly platform: Platform<P>;
+  readonly observed: Observation | undefined;
+}
+
+/** @throws UserError for a stateless service, or one that has no owner table yet */
+export async function explainOnMachine<P extends ResolvedApp>(
+  { service, key, changes }: ExplainRequest,
+  { app, platform, observed }: ExplainInput<P>,
+): Promise<Explanation> {
+  const name = statefulServiceOf(app, service);
+  const table = requireTable(name, platform.tables()[name]);
+  const pin = await platform.pinOf(name, key);
+  const users = (): Promise<Readonly<Record<string, number>>> | Readonly<Record<string, number>> =>
+    isReplicated(table) ? sessionsOf(name, observed) : platform.pinsOf(name);
+  return explainKey(table, key, {
+    pin,
+    leavesIn: remainingDrainTime(pin, observed?.instances ?? [], Date.now()),
+    history: platform.history(name),
+    changes,
+    users: changes.length === 0 ? {} : await users(),
+  });
+}
+
+/** Returns the session counts by instance, as instances with handoff report them. */
+function sessionsOf(service: string, observed: Observation | undefined): Readonly<Record<string, number>> {
+  const own = observed?.instances.filter((instance) => instance.service === service) ?? [];
+  const known = own.flatMap(({ id, session }) =>
+    session?.answer === undefined ? [] : [[id, session.answer.sessions] as const],
+  );
+  return Object.fromEntries(known);
+}
