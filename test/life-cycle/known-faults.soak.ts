@@ -18,13 +18,14 @@ const FAULTS: Record<string, [Partial<Application>, EventName[], finding: RegExp
     ['release', 'restore to a time'],
     OTHER_VALUES,
   ],
-  'migrations that are held after a restore that undid none': [
+  'a controller that crashes after a restore with `migrations.run`': [
     { migrations: 'command' },
     ['restore to a time'],
-    /AssertionError.*holdfast (status|restore)[^]*held/,
+    /--yes -> 0\n.*its controller is not running/,
   ],
+  'a file that is not archived within 30 s': [{}, ['disaster'], /backup status --json: .*lastSnapshot/],
   'an empty database that starts beside its backup': [
-    {},
+    { volume: false },
     ['disaster'],
     /^disaster\n[^]*up --detach -> \d\n[^]*another installation/m,
   ],

@@ -301,8 +301,9 @@ export class AgentMember {
     const { self, failoverTimeout } = this.#deps.membership;
     const end = clock() + 0.85 * checkTimeout(failoverTimeout);
     while (!this.acceptsWrites && clock() < end) {
-      const { keeper } = this.#lifecycle;
-      await keeper.nextChange(keeper.lease?.primary === self ? keeper.relax(OPEN_POLL) : end - clock());
+      const { keeper, stopped } = this.#lifecycle;
+      if (stopped.aborted || keeper.lease?.primary === self) await keeper.nextChange(keeper.relax(OPEN_POLL));
+      else await keeper.nextChange(end - clock(), stopped);
     }
   }
 

@@ -59,6 +59,8 @@ export class MemberLifecycle {
   #phase: MemberPhase;
   /** Stops the member's loops, and resolves when they have finished. */
   #stopMember = (): Promise<void> => Promise.resolve();
+  /** It is aborted when the member stops, after which its keeper reports no more changes. */
+  stopped = new AbortController().signal;
   keeper: LeaseKeeper;
   member: ClusterMember;
 
@@ -118,6 +120,7 @@ export class MemberLifecycle {
   #runMember(): void {
     const over = new AbortController();
     const running = this.member.run(over.signal);
+    this.stopped = over.signal;
     this.#stopMember = () => {
       over.abort();
       return running;

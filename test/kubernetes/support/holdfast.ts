@@ -113,7 +113,10 @@ async function makeNamespace(client: KubeClient, name: string): Promise<TestName
     await client.remove(RESOURCE_TYPES.Namespace, { name });
     const isGone = async (): Promise<boolean> =>
       (await client.get(RESOURCE_TYPES.Namespace, { name })) === undefined;
-    await until(`namespace ${name} is gone`, namespaceGoneMs, isGone);
+    await until(`namespace ${name} is gone`, namespaceGoneMs, isGone).catch(async (cause: unknown) => {
+      const { items } = await client.list(RESOURCE_TYPES.Pod, { namespace: name });
+      throw new Error(`${String(cause)}: ${items.map(({ metadata }) => metadata.name).join(', ')}`);
+    });
   };
   // A run that was killed may have left it behind.
   await remove();
