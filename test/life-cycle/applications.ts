@@ -176,7 +176,7 @@ function backupOf(application: Application, { endpoint }: Surroundings): object 
     keep: '7d',
     schedule: '0 3 * * *',
     verify: '0 5 1 1 *',
-    ...(platform && { serviceAccountAnnotations: { 'example.org/role': 'backup' } }),
+    ...(store === 's3' && platform && { serviceAccountAnnotations: { 'example.org/role': 'backup' } }),
     ...(!upgrade && { userSecrets: true }),
     ...(store === 's3' && { endpoint, region: 'us-east-1', ...(platform && { secret: 's3' }) }),
     ...(store === 'folder' && platform && { storage: '1Gi', storageClass: 'standard' }),

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { appFromData } from '../../src/app/parse.ts';
 import { appJsonSchema } from '../../src/app/schema/json-schema.ts';
 import { valueAt } from '../../src/base/raw-value.ts';
 import { program } from '../support/programs.ts';
@@ -32,15 +33,14 @@ test('the fixed applications have every pair of features', () => {
   assert.notDeepEqual(missingPairs(APPLICATIONS.slice(1)), []);
 });
 
+function firstFileOf(app: Application): object {
+  const release = { version: '1', topology: app.topology, schema: [], rowFormat: 'compact' } as const;
+  return fileOf(app, release, { endpoint: 'http://127.0.0.1:1', registry: '127.0.0.1:1' });
+}
+
 /** Returns the schema's keys at the top and in each section, such as `services.volumes`, that none of the applications has. */
 function unusedKeys(applications: readonly Application[]): string[] {
-  const files = applications.map((app) =>
-    fileOf(
-      app,
-      { version: '1', topology: app.topology, schema: [], rowFormat: 'compact' },
-      { endpoint: 'x' },
-    ),
-  );
+  const files = applications.map(firstFileOf);
   const keysOf = (schema: unknown): string[] => Object.keys(valueAt(schema, 'properties') ?? {});
   const schema = appJsonSchema();
   const top = keysOf(schema).filter((key) => files.every((file) => !(key in file)));
@@ -56,6 +56,11 @@ function unusedKeys(applications: readonly Application[]): string[] {
   });
   return [...top, ...inner].toSorted();
 }
+
+test('the files of all applications are valid', () => {
+  for (const app of [...APPLICATIONS, ...CLUSTER_APPLICATIONS])
+    assert.equal(appFromData(firstFileOf(app)).name, 'bank');
+});
 
 test('every key of the schema is in an application, or in a test that is named for it', () => {
   const elsewhere = Object.values(TESTED_ELSEWHERE).flat().toSorted();
