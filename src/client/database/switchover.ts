@@ -1,4 +1,5 @@
 /** Makes another server the primary: as a planned switchover, or as the operator's choice when Holdfast cannot prove which data is newest. */
+import { hasSeveralServers } from '../../app/several-servers.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { sleepOrThrow } from '../../base/sleep.ts';
 import type { LeaseStore } from '../../database/cluster/lease-store.ts';
@@ -17,6 +18,8 @@ const SWITCHOVER_TIMEOUT = 60_000;
 
 const POLL_INTERVAL = 50;
 
+const NEEDS_SERVERS = 'only a database with topology replication or galera can switch over';
+
 export interface SwitchoverResult {
   readonly primary: string;
   readonly epoch: number;
@@ -31,12 +34,15 @@ export async function switchPrimary(
   server: string | undefined,
   target: Target,
 ): Promise<SwitchoverResult> {
+  // The agents switch over without the controller, so an unavailable status does not block the switchover.
+  const database = await databaseStatusOf(client).catch(() => undefined);
+  const members = database?.members ?? [];
+  if (database !== undefined && !hasSeveralServers(database) && members.length <= 1)
+    throw new UserError(NEEDS_SERVERS);
   const store = await (await client.database()).leaseStore();
   const before = await afterStandbyChange(store, target.interrupted);
   const to = newPrimary(server, before);
   const wasChoice = isChoice(before);
-  // The agents switch over without the controller, so an unavailable status does not block the switchover.
-  const { members = [] } = await databaseStatusOf(client).catch(() => ({ members: undefined }));
   requireMember(to, members);
   const lost = wasChoice ? [] : unreplicatedRows(members);
   if (lost.length > 0) throw new UserError(['a switchover would lose rows:', ...lost].join('\n  '));
@@ -73,8 +79,7 @@ function isChoice({ primary, blocked }: DatabaseLease): boolean {
 
 function newPrimary(to: string | undefined, lease: DatabaseLease): string {
   if (to === undefined && lease.blocked !== null) throw new UserError(lease.blocked);
-  if (to === undefined && lease.primary === null)
-    throw new UserError('only a database with topology replication or galera can switch over');
+  if (to === undefined && lease.primary === null) throw new UserError(NEEDS_SERVERS);
   const target = to ?? lease.standby?.id;
   if (target === undefined) throw new OperationError('there is no standby to promote right now');
   if (target === lease.primary && !isChoice(lease)) throw new UserError(`${target} is the primary already`);
