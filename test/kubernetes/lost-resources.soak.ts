@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { until } from '../cluster/until.ts';
 import { pagesOf, PRODUCTION, RecoveringUser, type WikiContent } from './support/recovering-user.ts';
+import { removeNamespace } from './support/remove-namespace.ts';
 
 const WITHIN = 300_000;
 const DATABASE = '--selector=app.kubernetes.io/name=database';
@@ -65,7 +66,7 @@ describe('an installation on a cluster that loses', () => {
   });
 
   it('its namespace is not deployed empty, and a restore that was killed resumes', async () => {
-    await user.kubectl('delete', 'namespace', 'shop');
+    await removeNamespace(user.user.cluster, 'shop');
     await user.setCredentials();
     await user.must(`holdfast secret set mail password ${PRODUCTION}`, 'newer');
     const refused = await user.run('holdfast deploy production');

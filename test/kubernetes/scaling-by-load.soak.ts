@@ -99,12 +99,27 @@ describe('autoscaling on a cluster', () => {
       assert.deepEqual(failures, []);
     });
 
-  it('instances of a deleted application do not wait for a handoff target', async () => {
-    const app = { namespace: space.name, name: NAME };
-    await holdfast.client.remove(RESOURCE_TYPES.App, app);
-    await until('no instance is left', WITHIN, async () => {
+  const untilNoPods = (): Promise<void> =>
+    until('no instance is left', WITHIN, async () => {
       const { items } = await holdfast.client.list(RESOURCE_TYPES.Pod, { namespace: space.name });
       return items.length === 0;
     });
+
+  it('instances of a deleted application do not wait for a handoff target', async () => {
+    await holdfast.client.remove(RESOURCE_TYPES.App, { namespace: space.name, name: NAME });
+    await untilNoPods();
+  });
+
+  it('neither do those of a deleted namespace, which outlives its pods', async () => {
+    const services = { notes: { ...SPEC.services.notes, instances: { min: 2 } } };
+    const app = {
+      apiVersion: 'holdfast.dev/v1alpha1',
+      kind: 'App',
+      spec: { ...SPEC, services, routes: { '/': NAME } },
+    };
+    await holdfast.client.apply({ ...app, metadata: { namespace: space.name, name: NAME } });
+    await until('both are ready', WITHIN, async () => String(await ready()) === '2');
+    await holdfast.client.remove(RESOURCE_TYPES.Namespace, { name: space.name });
+    await untilNoPods();
   });
 });

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { S3Server } from '../backup/s3-server.ts';
 import { startDistribution } from '../kubernetes/support/distribution.ts';
 import { CACHE, newUser, NODE, runProgram, succeeded } from '../kubernetes/support/new-user.ts';
+import { removeNamespace } from '../kubernetes/support/remove-namespace.ts';
 import { AppFolder, killNow } from '../support/app-folder.ts';
 import { serverPids } from '../support/database-sql.ts';
 import { eventually } from '../support/haproxy.ts';
@@ -117,6 +118,6 @@ export async function onCluster(application: Application, resources: AsyncDispos
       await cluster.killNode(1);
       await cluster.reviveNode(1);
     },
-    lose: async () => void (await cluster.kubectl(['delete', 'namespace/bank'])),
+    lose: () => removeNamespace(cluster, 'bank'),
   };
 }

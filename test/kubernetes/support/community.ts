@@ -9,7 +9,6 @@ import { parse } from 'yaml';
 import type { App } from '../../../src/app/model.ts';
 import { appFromData } from '../../../src/app/parse.ts';
 import type { KubeClient } from '../../../src/kube/kube-client.ts';
-import { isNotFound } from '../../../src/kube/kube-error.ts';
 import { RESOURCE_TYPES, type KubeObject, type ResourceType } from '../../../src/kube/kube-object.ts';
 import {
   conditionOf,
@@ -22,12 +21,12 @@ import { restartAnnotations, scaleAnnotations } from '../../../src/platform/kube
 import { until } from '../../cluster/until.ts';
 import type { TestCluster } from './cluster.ts';
 import type { Holdfast } from './holdfast.ts';
+import { removeNamespace } from './remove-namespace.ts';
 
 const NAME = 'community';
 const example = fileURLToPath(new URL('../../../examples/community', import.meta.url));
 /** How long an installation or a change may take to become Ready on a busy machine, in ms. */
 export const READY_WITHIN = 180_000;
-const GONE_WITHIN = 120_000;
 
 /** `holdfast.yaml` as data, as far as tests change it. */
 export interface Spec {
@@ -274,32 +273,12 @@ export class Community implements AsyncDisposable {
   }
 
   /** Removes the App and its namespace; returns when they are gone, so that no pod of theirs disturbs what follows. */
-  async end(): Promise<void> {
-    const ref = { name: this.namespace };
-    await this.client.remove(RESOURCE_TYPES.Namespace, ref).catch((error: unknown) => {
-      if (!isNotFound(error)) throw error;
-    });
-    await this.#hurryPods();
-    await until(
-      `namespace ${this.namespace} is gone`,
-      GONE_WITHIN,
-      async () => (await this.client.get(RESOURCE_TYPES.Namespace, ref)) === undefined,
-    );
+  end(): Promise<void> {
+    return removeNamespace(this.cluster, this.namespace);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.end();
-  }
-
-  /** Deletes the pods without a grace period, because there are no users left to drain. */
-  async #hurryPods(): Promise<void> {
-    for (const { metadata } of (await this.client.list(RESOURCE_TYPES.Pod, { namespace: this.namespace }))
-      .items)
-      await this.client.remove(
-        RESOURCE_TYPES.Pod,
-        { namespace: this.namespace, name: metadata.name },
-        { gracePeriodSeconds: 0 },
-      );
   }
 }
 

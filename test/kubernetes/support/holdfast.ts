@@ -6,17 +6,15 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { basename, dirname, join } from 'node:path';
 import { cacheFolder, repository } from '../../cluster/run-script.ts';
-import { until } from '../../cluster/until.ts';
 import { kubeconfigConnection } from '../../../src/kube/config/kubeconfig.ts';
 import { KubeClient } from '../../../src/kube/kube-client.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
+import type { KubeObject } from '../../../src/kube/kube-object.ts';
 import type { Manifest } from '../../../src/platform/kubernetes/objects/manifest.ts';
 import { buildImages, startCluster, type TestCluster } from './cluster.ts';
+import { removeNamespace } from './remove-namespace.ts';
 
 /** Where the controller is. */
 export const CONTROLLER_NAMESPACE = 'holdfast-system';
-/** Namespaces may hold pods that take leave of their users. */
-const namespaceGoneMs = 120_000;
 /** Any one command of Helm, whatever it waits for itself. */
 const helmMs = 400_000;
 
@@ -99,7 +97,7 @@ function onCluster(cluster: TestCluster, client: KubeClient, build: string): Hol
     cluster,
     build,
     client,
-    namespace: (name) => makeNamespace(client, name),
+    namespace: (name) => makeNamespace(cluster, client, name),
     helm: (version, args, values) => runHelm({ version, args, values, kubeconfig: cluster.kubeconfig }),
     [Symbol.asyncDispose]: async () => {
       client.close();
@@ -108,16 +106,8 @@ function onCluster(cluster: TestCluster, client: KubeClient, build: string): Hol
   };
 }
 
-async function makeNamespace(client: KubeClient, name: string): Promise<TestNamespace> {
-  const remove = async (): Promise<void> => {
-    await client.remove(RESOURCE_TYPES.Namespace, { name });
-    const isGone = async (): Promise<boolean> =>
-      (await client.get(RESOURCE_TYPES.Namespace, { name })) === undefined;
-    await until(`namespace ${name} is gone`, namespaceGoneMs, isGone).catch(async (cause: unknown) => {
-      const { items } = await client.list(RESOURCE_TYPES.Pod, { namespace: name });
-      throw new Error(`${String(cause)}: ${items.map(({ metadata }) => metadata.name).join(', ')}`);
-    });
-  };
+async function makeNamespace(cluster: TestCluster, client: KubeClient, name: string): Promise<TestNamespace> {
+  const remove = (): Promise<void> => removeNamespace(cluster, name);
   // A run that was killed may have left it behind.
   await remove();
   const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };

@@ -9,6 +9,7 @@ import { text } from 'node:stream/consumers';
 import { version } from '../../../src/base/own-build.ts';
 import { cacheFolder, clusterFolder, repository } from '../../cluster/run-script.ts';
 import { buildImages, startCluster, type TestCluster } from './cluster.ts';
+import { removeNamespace } from './remove-namespace.ts';
 
 export const BASE = 'localhost/holdfast-test/debian:12';
 export const NODE = 'localhost/holdfast-test/node:24';
@@ -64,13 +65,8 @@ export function succeeded(result: Result): Result {
 
 /** @param namespace the application's */
 export async function removeHoldfast(cluster: TestCluster, namespace: string): Promise<void> {
-  await cluster.kubectl(['delete', `namespace/${namespace}`, '--ignore-not-found']);
-  await cluster.kubectl([
-    'delete',
-    'namespace/holdfast-system',
-    'crd/apps.holdfast.dev',
-    '--ignore-not-found',
-  ]);
+  await Promise.all([namespace, 'holdfast-system'].map((name) => removeNamespace(cluster, name)));
+  await cluster.kubectl(['delete', 'crd/apps.holdfast.dev', '--ignore-not-found']);
   await cluster.kubectl([
     'delete',
     'clusterrole,clusterrolebinding',
