@@ -61,7 +61,10 @@ test('an idle application sends about one request a minute', async () => {
   const before = s3.requests.length;
   await delay(120_000);
   const sent = s3.requests.slice(before);
-  assert.ok(sent.length >= 1 && sent.length <= 3, sent.join('\n'));
+  // The first retention lists the snapshots, and every tenth entry looks for the base backup. Each may fall into this time once.
+  const rare = [/^GET .*snapshots/, /^HEAD .*\/base\//].filter((kind) => sent.some((one) => kind.test(one)));
+  const usual = sent.length - rare.length;
+  assert.ok(usual >= 1 && usual <= 3, sent.join('\n'));
   await must(app, 'backup', 'status');
 });
 
