@@ -14,6 +14,7 @@ import {
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
+import { until as untilSo } from '../cluster/until.ts';
 import { until } from '../database/command.ts';
 import { SmallDisk } from '../database/small-disk.ts';
 import type { AppFolder } from '../support/app-folder.ts';
@@ -57,14 +58,13 @@ test('an idle application sends about one request a minute', async () => {
     env: s3.env,
   });
   await start(app);
-  await delay(10_000);
+  // The first retention lists the snapshots once, and the count begins with the entry after that.
+  const isStartOver = (): boolean => /^GET .*snapshots.*\n(.*\n)*PUT .*\/log\//m.test(s3.requests.join('\n'));
+  await untilSo('the first retention is over', 300_000, () => Promise.resolve(isStartOver()));
   const before = s3.requests.length;
   await delay(120_000);
   const sent = s3.requests.slice(before);
-  // The first retention lists the snapshots, and every tenth entry looks for the base backup. Each may fall into this time once.
-  const rare = [/^GET .*snapshots/, /^HEAD .*\/base\//].filter((kind) => sent.some((one) => kind.test(one)));
-  const usual = sent.length - rare.length;
-  assert.ok(usual >= 1 && usual <= 3, sent.join('\n'));
+  assert.ok(sent.length >= 1 && sent.length <= 3, sent.join('\n'));
   await must(app, 'backup', 'status');
 });
 

@@ -37,10 +37,6 @@ for (const database of ['topology: replication', 'topology: galera', 'topology: 
     await untilAll(app, IDS, '1,3');
     await untilRedundant(app);
 
-    // The log of a Galera clone is linked to the archive by the first write after the clone.
-    await write(app, "UPDATE orders SET note = 'linked' WHERE id = 3");
-    await mark(app);
-
     // No server may take over with the data from before the restore.
     const { id } = (await membersOf(app)).find(({ role }) => role === 'primary') ?? {};
     for (const { pid } of app.processes().filter((one) => one.id === id)) killNow(pid);

@@ -1,7 +1,7 @@
 import { until } from '../../cluster/until.ts';
 import type { TestCluster } from './cluster.ts';
 
-const GONE_WITHIN = 180_000;
+const GONE_WITHIN = 120_000;
 
 /** Deletes a namespace if it exists. Its pods get no grace period, because there are no users left to drain. */
 export async function removeNamespace(cluster: TestCluster, name: string): Promise<void> {
