@@ -66,7 +66,11 @@ async function copyEnd(
   try {
     const target = await open(to, 'w', 0o600);
     try {
-      const stream = source.createReadStream({ start: Math.max(0, length - bytes), autoClose: false });
+      const stream = source.createReadStream({
+        start: Math.max(0, length - bytes),
+        end: length - 1,
+        autoClose: false,
+      });
       for await (const chunk of stream) await target.write(chunk as Buffer);
     } finally {
       await target.close();
