@@ -25,7 +25,7 @@ const FAULTS: Record<string, [Partial<Application>, EventName[], finding: RegExp
   ],
   'a file that is not archived within 30 s': [{}, ['disaster'], /backup status --json: .*lastSnapshot/],
   'an empty database that starts beside its backup': [
-    { volume: false },
+    { volume: false, secrets: false },
     ['disaster'],
     /^disaster\n[^]*up --detach -> \d\n[^]*another installation/m,
   ],

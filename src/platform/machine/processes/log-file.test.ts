@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
+import { appendFileSync, writeFileSync } from 'node:fs';
 import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { rotateLog, rotatedLog, openLog } from './log-file.ts';
+import { rotateLog, rotatedLog, openLog, sizeOf } from './log-file.ts';
 
 test('a full log is rotated, and its process continues at the start of the file', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-test-'));
@@ -27,4 +28,19 @@ test('a log within its limit, or a missing one, is left alone', async (t) => {
   await writeFile(path, '0123456789');
   await rotateLog(path, 10);
   assert.equal(await readFile(path, 'utf8'), '0123456789');
+});
+
+test('the rotated file keeps its limit although the log grows during the copy', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'holdfast-log-'));
+  t.after(() => rm(folder, { recursive: true }));
+  const log = join(folder, 'a.log');
+  writeFileSync(log, 'x'.repeat(5_000));
+  let writer: NodeJS.Immediate;
+  const write = (): void => {
+    appendFileSync(log, 'y');
+    writer = setImmediate(write);
+  };
+  writer = setImmediate(write);
+  await rotateLog(log, 1_000).finally(() => clearImmediate(writer));
+  assert.equal(await sizeOf(rotatedLog(log)), 1_000);
 });
