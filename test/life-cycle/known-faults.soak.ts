@@ -23,7 +23,11 @@ const FAULTS: Record<string, [Partial<Application>, EventName[], finding: RegExp
     ['restore to a time'],
     /--yes -> 0\n.*its controller is not running/,
   ],
-  'a file that is not archived within 30 s': [{}, ['disaster'], /backup status --json: .*lastSnapshot/],
+  "a user's secret that is lost with the machine": [
+    { volume: false },
+    ['disaster'],
+    /^disaster\n[^]*the secret "mail" has no "password"/m,
+  ],
   'an empty database that starts beside its backup': [
     { volume: false, secrets: false },
     ['disaster'],
