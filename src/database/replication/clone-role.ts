@@ -59,16 +59,15 @@ export class CloneRole {
     const { others, fetchRunning, server } = this.#deps;
     const primary = others.find(({ id }) => id === lease.primary);
     if (lease.state !== 'active' || primary === undefined || this.problem !== undefined) return false;
+    // The replica may still be applying writes, so its position is read before the primary's.
+    const own = running && (await appliedPosition(running.session));
     const primaryState = await fetchRunning(primary);
     if (!isIntactPrimary(primaryState)) return false;
     const { hasData, history } = await server.describe();
     this.#due = { failure: undefined, isRedundant: false };
     if (!hasData || history !== lease.history) return true;
-    return this.#mayReplace(
-      cause,
-      lease,
-      running && (await this.#compare(running, primary, primaryState.gtid, cause)),
-    );
+    const comparison = own === undefined ? own : await this.#compare(own, primary, primaryState.gtid, cause);
+    return this.#mayReplace(cause, lease, comparison);
   }
 
   /** Decides for data that belongs to this database. */
@@ -92,13 +91,12 @@ export class CloneRole {
    * must have everything except the replica's own errant writes.
    */
   async #compare(
-    { session }: RunningServer,
+    own: string,
     primary: MemberAddress,
     reached: string | undefined,
     cause: string,
   ): Promise<ReplicaComparison> {
     const { order, self, logged } = this.#deps;
-    const own = await appliedPosition(session);
     const serverId = order.indexOf(self.id) + 1;
     const logState = { serverId, logged: await logged(primary) };
     const isAhead = own !== '' && (sequenceOf(own) > sequenceOf(reached) || isErrant(own, logState));
@@ -164,6 +162,7 @@ export class CloneRole {
   }
 }
 
+/** A primary whose server has not told its position would seem to lack every write. */
 function isIntactPrimary(state: MemberState | undefined): state is MemberState {
-  return state?.role === 'primary' && state.data?.damage === undefined;
+  return state?.role === 'primary' && state.gtid !== undefined && state.data?.damage === undefined;
 }
