@@ -15,7 +15,10 @@ import { nameOf, type Ask, type FiledTable, type Question } from './questions.ts
 import { settleUnderRowLocks, settleUnderTableLock } from './settle-range.ts';
 import { isBroken, whySkipped } from './table-errors.ts';
 
-/** Ranges are sized to take this many ms, which is also how long a schema change may have to wait for one. */
+/**
+ * Ranges are sized to take the primary this many ms, which is also how long a schema change may have to wait for one. The other
+ * servers' time does not count, since a smaller range shortens neither the network's latency nor their lag.
+ */
 const RANGE_TIME = 150;
 /** The first range is small, because rows can be large. Each may be this many times as large as the last. */
 const FIRST_ROWS = 64;
@@ -148,8 +151,8 @@ export class TableComparison {
     do {
       const began = clock();
       range = await firstRange(own.session, table, { after: range.until }, size);
-      const { mine, unequal } = await this.#read(range, [...this.#active]);
-      const fitting = size * Math.min(GROWTH, RANGE_TIME / Math.max(1, clock() - began));
+      const { mine, unequal, readAt } = await this.#read(range, [...this.#active]);
+      const fitting = size * Math.min(GROWTH, RANGE_TIME / Math.max(1, readAt - began));
       this.rows += mine.rows;
       yield* this.#narrow(table, { range, rows: Math.min(size, mine.rows) }, unequal);
       // Smaller ranges are less likely to be written to while they are read.
@@ -172,18 +175,17 @@ export class TableComparison {
       for (const id of left()) yield* this.#settle(table, within.range, id);
       return;
     }
-    const size = Math.ceil(within.rows / PIECES);
-    for (let { after } = within.range; left().length > 0;) {
+    const { until } = within.range;
+    for (let [{ after }, piece] = [within.range, 1]; left().length > 0; piece += 1) {
       yield;
-      const range = await firstRange(
-        this.#deps.own.session,
-        table,
-        { after, until: within.range.until },
-        size,
-      );
+      // Further pieces hold new rows. They grow until they catch up with the inserts, and the last is settled whole.
+      const size = Math.ceil(within.rows / PIECES) * 2 ** Math.max(0, piece - PIECES);
+      const range = await firstRange(this.#deps.own.session, table, { after, until }, size);
       const { mine, unequal } = await this.#read(range, left());
-      yield* this.#narrow(table, { range, rows: Math.min(size, mine.rows) }, unequal);
-      if (String(range.until) === String(within.range.until)) return;
+      const isLast = String(range.until) === String(until);
+      const rows = isLast && piece > PIECES ? 1 : Math.min(size, mine.rows);
+      yield* this.#narrow(table, { range, rows }, unequal);
+      if (isLast) return;
       after = range.until;
     }
   }
@@ -224,15 +226,15 @@ export class TableComparison {
   async #read(
     range: KeyRange,
     servers: readonly string[],
-  ): Promise<{ mine: Checksum; theirs: unknown; unequal: string[] }> {
-    const { own } = this.#deps;
+  ): Promise<{ mine: Checksum; theirs: unknown; unequal: string[]; readAt: number }> {
+    const { own, clock } = this.#deps;
     const asked = this.#question(range, await own.position());
-    const [mine, ...theirs] = await Promise.all([
-      own.ask(this.#question(range, '')),
+    const [{ mine, readAt }, ...theirs] = await Promise.all([
+      own.ask(this.#question(range, '')).then((checksum) => ({ mine: checksum, readAt: clock() })),
       ...servers.map((id) => this.#rowsOf(id, asked)),
     ]);
     const unequal = servers.filter((_, at) => !isSameChecksum(mine, theirs[at] ?? mine));
-    return { mine, theirs, unequal };
+    return { mine, theirs, unequal, readAt };
   }
 
   /** Returns undefined for a server that is left out. */
