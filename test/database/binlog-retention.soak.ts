@@ -1,7 +1,7 @@
 /** Binary logs stay within their share of small volumes on real servers, and rotating them often loses nothing. */
 import assert from 'node:assert/strict';
 import { statSync } from 'node:fs';
-import { readdir, writeFile } from 'node:fs/promises';
+import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { ServerSession } from '../../src/database/server/server-session.ts';
@@ -11,6 +11,7 @@ import { begin } from './by-topology.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { SmallDisk } from './small-disk.ts';
 import { until } from './command.ts';
+import { whileDown } from './volumes.ts';
 
 const MIB = 1_048_576;
 const ADMIN = { user: 'holdfast', password: 'password of holdfast' };
@@ -121,8 +122,10 @@ test('a standby that restarts replays transactions that are larger than a binary
   await insert(101);
   await insert(201);
   const { epoch } = await database.lease();
-  database.agents.get(primary)?.kill('SIGKILL');
-  database.killServer(standby);
+  // A restarted standby waits for the former primary, which must then have nothing to offer.
+  await whileDown(database, [primary, standby], () =>
+    rm(join(database.folder, primary, 'data'), { recursive: true }),
+  );
   assert.equal((await database.changed(epoch)).primary, standby);
   assert.equal(await (await sessionAt(standby)).text('(SELECT COUNT(*) FROM app.blobs)'), '300');
 });

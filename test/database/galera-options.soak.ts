@@ -33,15 +33,13 @@ async function afterCloneUnderWrites(volumeSize: string): Promise<'joins' | 'clo
   const envOf = (id: string) => ({ PATH: id === 'db-3' ? programs + delimiter + PATH : PATH });
   const database = stack.use(await ReplicatedDatabase.create(3, { isGalera: true, envOf }));
   for (const { id } of database.members) stack.use(await SmallDisk.at(join(database.folder, id), volumeSize));
-  for (const id of ['db-1', 'db-2']) database.start(id);
-  await database.healthy();
+  await begin(database);
   await asMigrator(database, async (migrator) => {
     await migrator.query('CREATE TABLE IF NOT EXISTS blobs (id INT PRIMARY KEY, content LONGBLOB)');
   });
   const { blocks } = await stat(join(database.folder, 'db-1', 'data', 'galera.cache'));
   assert.ok(blocks * 512 < 70_000_000, 'a new cache takes no more space than the smallest one');
 
-  database.start('db-3');
   await until(
     () => `the clone is taken: ${database.told()}`,
     () => existsSync(marker),

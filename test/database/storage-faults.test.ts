@@ -66,7 +66,8 @@ soak('with two lost volumes the members stop until the third is named', () =>
     const { blocked: text, state } = await blocked(database, new RegExp(`${third}: 0-\\d-\\d+`));
     assert.match(text ?? '', new RegExp(`${primary}: empty.*switchover --to`));
     assert.notEqual(state, 'active');
-    assert.deepEqual(await readdir(join(database.folder, primary)), ['lock'], 'nothing is initialised');
+    const files = await readdir(join(database.folder, primary));
+    assert.deepEqual(files, ['compared-tables.json', 'lock'], 'nothing is initialised');
     await database.want(third);
     await assertKept(database, writers.writes);
   }),

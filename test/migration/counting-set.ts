@@ -32,7 +32,7 @@ export const mixedFiles = {
   'V4__to_fill.sql': `CREATE TABLE f (id INT PRIMARY KEY, n INT NOT NULL DEFAULT 0);
 INSERT INTO f (id) SELECT 2 * seq FROM seq_1_to_1000;
 CREATE TABLE filled (at INT PRIMARY KEY AUTO_INCREMENT, id INT NOT NULL);
-CREATE TABLE scratch (id INT);`,
+CREATE TABLE scratch (id INT PRIMARY KEY);`,
   'V5__fill.sql': `-- holdfast: backfill f by id, 200 rows
 UPDATE f SET n = n + 1 WHERE id BETWEEN @chunk_first AND @chunk_last;
 INSERT INTO filled (id) SELECT id FROM f WHERE id BETWEEN @chunk_first AND @chunk_last;`,

@@ -24,12 +24,12 @@ export class WriteAddress implements AsyncDisposable {
     this.#end = end;
   }
 
-  /** @param about `from` is the proxy's source address, and `interval` its health check interval */
+  /** @param about `from` is the proxy's source address, and `interval` that of its health checks, whether a server is up or down */
   static async open(
     database: ReplicatedDatabase,
     {
       from,
-      interval = '200ms',
+      interval,
       ...timeout
     }: { readonly from: string; readonly interval?: string; readonly failoverTimeout?: number },
   ): Promise<WriteAddress> {
@@ -49,7 +49,10 @@ export class WriteAddress implements AsyncDisposable {
       members: await Promise.all(seen),
     });
     const config = await readFile(file, 'utf8');
-    await writeFile(file, config.replace(' inter 200ms ', ` inter ${interval} `));
+    await writeFile(
+      file,
+      interval === undefined ? config : config.replaceAll(/ (inter|downinter) \d+ms/g, ` $1 ${interval}`),
+    );
     const haproxy = spawn(await haproxyBinary(), ['-db', '-f', file], {
       stdio: ['ignore', 'ignore', 'pipe'],
     });
