@@ -3,7 +3,7 @@
  * so the tools of 11.8 clone and replay its data.
  */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { describe, it } from 'node:test';
 import { programVersion } from '../../src/database/server/server-version.ts';
 import { requireProgram } from '../../src/base/programs.ts';
 import { passWith } from '../support/other-programs.ts';
@@ -21,10 +21,11 @@ const FILES = [
 const { server, tools } = await newerMariadb();
 const SERIES = { '11.4': [...(await secondMariadb()), tools], '11.8': [server, tools] };
 
-for (const [series, folders] of Object.entries(SERIES))
-  test(`the replication and Galera guarantees hold on MariaDB ${series}`, async (t) => {
-    const version = await programVersion(requireProgram('mariadbd', folders.join(':')));
-    assert.ok(version.startsWith(`${series}.`), version);
-    const env = { HOLDFAST_DATABASE_FAULTS: '12', HOLDFAST_POWER_CUTS: '10' };
-    t.diagnostic(await passWith(folders, FILES, { cwd: import.meta.dirname, env, signal: t.signal }));
-  });
+describe('the replication and Galera guarantees', { concurrency: true }, () => {
+  for (const [series, folders] of Object.entries(SERIES))
+    it(`hold on MariaDB ${series}`, async (t) => {
+      const version = await programVersion(requireProgram('mariadbd', folders.join(':')));
+      assert.ok(version.startsWith(`${series}.`), version);
+      t.diagnostic(await passWith(folders, FILES, { cwd: import.meta.dirname, env: {}, signal: t.signal }));
+    });
+});

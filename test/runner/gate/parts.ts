@@ -53,7 +53,6 @@ export const PARTS: Readonly<Record<string, Part>> = {
       MIGRATORS: 40,
       RECORDED_CHANGES: 1_000,
       DATA_MEGABYTES: 50,
-      SECOND_SERIES_KILLS: 40,
       GALERA_ROUNDS: 40,
       GALERA_KILLS: 40,
     },
@@ -68,9 +67,24 @@ export const PARTS: Readonly<Record<string, Part>> = {
     sources: [...BACKUP, 'src/database/compare/', 'src/platform/machine/backup/'],
   },
   database: {
-    tests: ['test/database/power-cut.', 'test/database/faults.', 'test/database/'],
+    tests: [
+      ...['storage-faults', 'faults', 'fault-scenarios', 'migration-failover'].map(
+        (name) => `test/database/${name}.`,
+      ),
+      'test/database/',
+    ],
     sources: MACHINE_DATABASE,
     counts: { DATABASE_FAULTS: 20, MIGRATION_FAILOVERS: 5, POWER_CUTS: 10 },
+  },
+  'mariadb-series': {
+    tests: [
+      'test/database/newer-series.',
+      'test/database/server-dependent/newer-series.',
+      'test/migration/second-series.',
+      'test/machine/mariadb-upgrade.',
+    ],
+    sources: [...MACHINE_DATABASE, 'src/migration/'],
+    counts: { DATABASE_FAULTS: 12, POWER_CUTS: 10, SECOND_SERIES_KILLS: 40 },
   },
   divergence: {
     tests: ['test/database/verify.', 'test/database/server-dependent/'],
