@@ -71,6 +71,8 @@ export const heartbeatUser = 'holdfast-heartbeat';
 
 /** The table that holds the heartbeat rows. */
 export const HEARTBEAT_TABLE = 'holdfast_heartbeat.beat';
+/** Each heartbeat inserts a new row, because an update would wait for the row lock of an unacknowledged heartbeat. */
+export const BEAT = `INSERT INTO ${HEARTBEAT_TABLE} () VALUES ()`;
 
 /** Holdfast owns the accounts with this prefix, and drops those whose service no longer exists. */
 const servicePrefix = 'holdfast-service-';

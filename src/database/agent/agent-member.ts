@@ -31,7 +31,8 @@ import { DiskWatch } from '../storage/disk-watch.ts';
 import { TableWatch } from '../tables/table-watch.ts';
 import type { AgentSettings, Membership } from './agent-settings.ts';
 import { requestClone } from './clone-request.ts';
-import { asDonor } from './donor.ts';
+import type { ServerSession } from '../server/server-session.ts';
+import { asDonor, linkCloneLog } from './donor.ts';
 import { watchExit } from './exit-watch.ts';
 import { MemberAuth } from './member-auth.ts';
 import { MemberLifecycle } from './member-lifecycle.ts';
@@ -387,10 +388,13 @@ export class AgentMember {
   serveClone(send: (stream: Readable) => Promise<void>, signal: AbortSignal): Promise<void> {
     const socketPath = join(this.#cloneTarget.scratch, 'mariadb.sock');
     const source = { tools: this.#cloneTarget, socketPath, admin: this.#admin };
-    return this.#asDonor(() => sendClone(source, send, signal));
+    return this.#asDonor(async (session) => {
+      await sendClone(source, send, signal);
+      if (this.#galera !== undefined) await linkCloneLog(session);
+    });
   }
 
-  #asDonor<Result>(work: () => Promise<Result>): Promise<Result> {
+  #asDonor<Result>(work: (session: ServerSession) => Promise<Result>): Promise<Result> {
     const hasStandby = (): boolean => this.#lifecycle.keeper.hasStandby;
     const donor = { server: this.#server, admin: this.#accounts.admin, isGalera: this.#galera !== undefined };
     return asDonor({ ...donor, hasStandby, log: this.#deps.log }, work);

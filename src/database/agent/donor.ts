@@ -1,4 +1,6 @@
 /** Protects a member's server while mariadb-backup reads it, for a clone or a base backup. */
+import { BEAT } from '../accounts.ts';
+import type { ServerSession } from '../server/server-session.ts';
 import type { MemberDependencies } from '../cluster/member-dependencies.ts';
 import type { MemberServer } from '../cluster/member.ts';
 import { unblockClone } from '../cluster/unblock-clone.ts';
@@ -13,7 +15,10 @@ export interface Donor extends Pick<MemberDependencies, 'admin' | 'log'> {
 }
 
 /** Runs mariadb-backup's `work`, and breaks the deadlocks that its locks can cause. */
-export async function asDonor<Result>(donor: Donor, work: () => Promise<Result>): Promise<Result> {
+export async function asDonor<Result>(
+  donor: Donor,
+  work: (session: ServerSession) => Promise<Result>,
+): Promise<Result> {
   const { server, admin, hasStandby } = donor;
   const session = await server.connect(admin, SESSION_TIMEOUT);
   const over = new AbortController();
@@ -23,10 +28,18 @@ export async function asDonor<Result>(donor: Donor, work: () => Promise<Result>)
     () => undefined,
   );
   try {
-    return await work();
+    return await work(session);
   } finally {
     over.abort();
     await freeing;
     session.close();
   }
+}
+
+/**
+ * A clone's binary log begins empty, and the archive follows a failover only through a transaction that both logs have. Galera has no
+ * regular heartbeats, so the donor writes one. The clone is good without it.
+ */
+export async function linkCloneLog(session: ServerSession): Promise<void> {
+  await session.run(BEAT).catch(() => undefined);
 }

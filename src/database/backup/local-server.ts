@@ -5,7 +5,7 @@ import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { DatabaseSettings } from '../../app/database-settings.ts';
 import { errorCode, OperationError } from '../../base/errors.ts';
-import { HEARTBEAT_TABLE, hexText, type Account } from '../accounts.ts';
+import { BEAT, hexText, type Account } from '../accounts.ts';
 import { sequenceOf } from '../replication/gtid.ts';
 import { serverPaths } from '../server/server-config.ts';
 import { ServerSession } from '../server/server-session.ts';
@@ -154,7 +154,7 @@ export class LocalServer implements BackupServer {
     if (limit.committed?.file === '') return { kind: 'broken' };
     if (this.#deps.role.isMember && (await firstPosition(this.#data, { sequence: Infinity })) === undefined) {
       // Only a transaction that both have can link this log to another member's.
-      await this.#query((session) => session.run(`INSERT INTO ${HEARTBEAT_TABLE} () VALUES ()`));
+      await this.#query((session) => session.run(BEAT));
       return { kind: 'not-primary' };
     }
     return {

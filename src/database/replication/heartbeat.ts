@@ -3,7 +3,7 @@
  * and counts as a lease renewal. An unreachable lease store therefore causes no failover by itself.
  */
 import { sleep } from '../../base/sleep.ts';
-import { HEARTBEAT_TABLE } from '../accounts.ts';
+import { BEAT, HEARTBEAT_TABLE } from '../accounts.ts';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import type { ReconcilePace } from '../cluster/reconcile-pace.ts';
 import type { ReplicationDependencies } from './dependencies.ts';
@@ -18,8 +18,6 @@ const TIMEOUT = 1_000;
 const KEPT = 100;
 const SWEEP_EVERY = 500;
 
-/** Each heartbeat inserts a new row, because an update would wait for the row lock of an unacknowledged heartbeat. */
-const BEAT = `INSERT INTO ${HEARTBEAT_TABLE} () VALUES ()`;
 const SWEEP = `DELETE FROM ${HEARTBEAT_TABLE} WHERE id < (SELECT MAX(id) - ${KEPT} FROM ${HEARTBEAT_TABLE})`;
 
 /** Returns the pause between two heartbeats, in ms. */
