@@ -36,6 +36,7 @@ export class CoWriterRole {
   /** A position that survives a crash, which the primary records in the lease. */
   flushed: string | undefined;
   #flushedAt = -Infinity;
+  problem: string | undefined;
 
   constructor(deps: GaleraDependencies) {
     this.#deps = deps;
@@ -63,8 +64,7 @@ export class CoWriterRole {
     const { keeper, isMultiPrimary } = this.#deps;
     if (!isMultiPrimary) return;
     while (!signal.aborted) {
-      // The member's own loop reports a server that fails.
-      if (hasJoined()) await this.#reconcile().catch(() => this.#disconnect());
+      if (hasJoined()) await this.#reconcile().catch((error: unknown) => this.#failed(error));
       await sleep(keeper.relax(TIMING.reconcile), signal);
     }
     this.#disconnect();
@@ -75,6 +75,7 @@ export class CoWriterRole {
     this.isOpen = false;
     this.#tables = undefined;
     this.flushed = undefined;
+    this.problem = undefined;
     this.#disconnect();
   }
 
@@ -87,6 +88,15 @@ export class CoWriterRole {
     if (this.isDesired && status.isSynced && this.#isKnown) await this.#open(session);
     else if (!this.isDesired && this.isOpen && keeper.lease?.primary !== self.id) await this.#close(session);
     await this.#flush(session, status);
+    this.problem = undefined;
+  }
+
+  /** The member's own loop reports a server that does not respond. */
+  #failed(error: unknown): void {
+    const problem = isFatal(error) ? undefined : `it can't accept writes: ${messageOf(error)}`;
+    if (problem !== undefined && problem !== this.problem) this.#deps.log(problem, 'warn');
+    this.problem = problem;
+    this.#disconnect();
   }
 
   /** The lease names a member before its first write, so that after a crash of all servers nobody waits for one that has never written. */

@@ -86,7 +86,7 @@ export class GaleraMember implements ClusterMember {
       applies: galera.isSynced,
       gtid: galera.position ?? undefined,
       behind: galera.isSynced ? 0 : undefined,
-      problem: this.#problem ?? this.#problems.text,
+      problem: this.#problem ?? this.#problems.text ?? this.#coWriter.problem,
       data: { ...stored, position: galera.position },
       galera,
     };
