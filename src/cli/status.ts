@@ -1,5 +1,6 @@
 /** `holdfast status` shows the health of every component, once or continuously. */
 import { EXIT_FAILED } from '../base/errors.ts';
+import { withTargetFlags } from '../base/advice.ts';
 import { sleep } from '../base/sleep.ts';
 import type { AppClient } from '../client/app-client.ts';
 import { connect } from '../client/connect.ts';
@@ -75,7 +76,7 @@ async function formatStatus(found: AppStatus, { client, options, context }: Stat
   });
   const hint = await schemaHint(found, (id, lines) => client.lastLines(id, lines));
   return [
-    renderStatus(found, Date.now(), paint),
+    withTargetFlags(renderStatus(found, Date.now(), paint), targetFlags(options)),
     ...(await Promise.all(outputs)),
     ...[hint, comparisonNote(found, options), ...backupWarnings(found, options)].flatMap((text) =>
       text === undefined ? [] : ['', paint('yellow', text)],

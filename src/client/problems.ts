@@ -1,5 +1,6 @@
 /** Describes why an application is not ready. Pure. */
 import { saveKeyAdvice, UNSAVED_KEY } from '../backup/messages.ts';
+import { withTargetFlags } from '../base/advice.ts';
 import { timeText } from '../base/format.ts';
 import type { AppStatus } from '../controller/control.ts';
 import type { Target } from './app-client.ts';
@@ -16,12 +17,8 @@ export function describeProblems(status: AppStatus, options: ClusterFlags = {}):
     failing === undefined || status.migrations.state === 'running'
       ? 'holdfast status'
       : `holdfast logs ${failing}`;
-  return [
-    'Not everything is ready:',
-    ...(problem === '' ? [] : [problem]),
-    ...lines,
-    `See: ${next}${targetFlags(options)}`,
-  ].join('\n');
+  const text = ['Not everything is ready:', ...(problem === '' ? [] : [problem]), ...lines].join('\n');
+  return `${withTargetFlags(text, targetFlags(options))}\nSee: ${next}${targetFlags(options)}`;
 }
 
 /** Returns the flags that point another command at the same target, such as ` --context prod --namespace shop`. */

@@ -7,9 +7,11 @@ import { startHoldfast } from './support/holdfast.ts';
 describe('volumes on a cluster without a schedule for their snapshots', () => {
   const resources = new AsyncDisposableStack();
   let blog: Blog;
-  const agents = async (): Promise<string[]> => {
+  const agents = async (...flags: string[]): Promise<string[]> => {
     const selector = 'app.kubernetes.io/name=volume-agent';
-    return (await blog.kubectl('get', 'pods', '-l', selector, '-o', 'name')).split('\n').filter(Boolean);
+    return (await blog.kubectl('get', 'pods', '-l', selector, '-o', 'name', ...flags))
+      .split('\n')
+      .filter(Boolean);
   };
   const nodeOf = (pod: string): Promise<string> =>
     blog.kubectl('get', pod, '-o', 'jsonpath={.spec.nodeName}');
@@ -69,6 +71,7 @@ describe('volumes on a cluster without a schedule for their snapshots', () => {
 
   it('let the application stop', async () => {
     await blog.must('down');
-    assert.deepEqual(await agents(), []);
+    assert.deepEqual(await agents('--field-selector=status.phase!=Succeeded,status.phase!=Failed'), []);
+    await blog.until('the finished agents are collected', async () => (await agents()).length === 0);
   });
 });

@@ -1,6 +1,7 @@
 /** Reconciles one App, reports its status and Events, and decides when to requeue it. */
 import { messageOf } from '../../base/errors.ts';
 import type { LogLevel } from '../../base/log.ts';
+import { unknownContextFlags, withTargetFlags } from '../../base/advice.ts';
 import { conditionsOf } from '../../controller/conditions.ts';
 import type { LoadScaling } from '../../controller/load-scaling.ts';
 import { reconcile, type ReconcileInput, type ReconcileResult } from '../../controller/reconcile.ts';
@@ -157,7 +158,11 @@ async function report(
   context: ReconcileContext,
 ): Promise<void> {
   const { client, now } = context;
-  const conditions = conditionsOf(result, paused);
+  const flags = unknownContextFlags(object.metadata.namespace);
+  const conditions = conditionsOf(result, paused).map((one) => ({
+    ...one,
+    message: withTargetFlags(one.message, flags),
+  }));
   await reportStatus(client, object, { conditions, detail: { ...result.status } }, now());
   const before = (object.status?.['conditions'] ?? []) as readonly Condition[];
   const services = (object.status?.['services'] ?? []) as readonly ServiceStatus[];

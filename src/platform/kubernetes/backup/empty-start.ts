@@ -2,6 +2,7 @@
  * Keeps a new database from starting beside a backup of its application. The controller has no access to the store, so the servers
  * are created only after the backup pod has looked. Pure.
  */
+import { unknownContextFlags } from '../../../base/advice.ts';
 import type { App } from '../../../app/model.ts';
 import { emptyStartRefusal, NOT_RESTORED_YET, type ArchiveFinding } from '../../../backup/messages.ts';
 import type { StoreSettings } from '../../../backup/store/open-store.ts';
@@ -38,7 +39,7 @@ export function emptyStartHold(app: App, { view, object, now }: EmptyStartInput)
   const finding = findingIn(map, subjectOf({ ...backup, to: locationInPod(backup.to) }));
   if (finding === undefined)
     return waitingFor(backup.to, observeBackup(app, view, { namespace, name }, now)?.problem);
-  const refusal = emptyStartRefusal(backup.to, finding, ` --context NAME --namespace ${namespace}`);
+  const refusal = emptyStartRefusal(backup.to, finding, unknownContextFlags(namespace));
   return refusal === undefined ? undefined : { state: 'failed', problem: refusal, held: refusal };
 }
 

@@ -1,0 +1,19 @@
+/** Completes the commands that messages recommend. Pure. */
+
+/** A command with at most one subcommand or argument, and its flags, between a colon and the end of a sentence or color. */
+const ADVICE =
+  /(?<=: )holdfast [a-z]+(?: [a-z][\w-]*)?(?: --[a-z-]+(?: (?!--)[^\s.\p{Cc}]+)?)*(?=\.?(?:$|\p{Cc})|\. )/gmu;
+
+/**
+ * Points the commands in a text at a cluster. The controller and the agents word their advice alike on both platforms, and without
+ * the flags it would act on the user's own machine.
+ * @param flags such as ` --context prod --namespace shop`
+ */
+export function withTargetFlags(text: string, flags: string): string {
+  return text.replaceAll(ADVICE, (line) => (line.includes(' --context ') ? line : line + flags));
+}
+
+/** Returns the flags for advice that is worded in a cluster, which does not know what the user's kubeconfig calls it. */
+export function unknownContextFlags(namespace = 'default'): string {
+  return ` --context NAME --namespace ${namespace}`;
+}
