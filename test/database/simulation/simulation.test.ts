@@ -6,7 +6,8 @@
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { test } from 'node:test';
+import { availableParallelism } from 'node:os';
+import { describe, it } from 'node:test';
 import { Worker } from 'node:worker_threads';
 import { inSoak } from '../../support/soak.ts';
 import { FAULTY } from './faulty-members.ts';
@@ -32,47 +33,49 @@ async function simulated(runs: Omit<Runs, 'faults'>): Promise<Findings> {
   return findings;
 }
 
-test(`${RUNS * FAULTS} faults lose no acknowledged write, cause no stale read, and are recovered from`, async (t) => {
-  const { failed, acknowledged, changes, storageFaults } = await simulated({
-    scenario: 'faults',
-    firstSeed: FIRST_SEED,
-    count: RUNS,
-  });
-  if (failed !== undefined) assert.fail([`seed ${failed.seed}`, ...failed.wrong, failed.said].join('\n'));
-  t.diagnostic(`${acknowledged} writes were acknowledged, and the primary changed ${changes} times`);
-  t.diagnostic(`${storageFaults} of the faults struck a volume or the lease`);
-  assert.ok(storageFaults > RUNS, 'volumes have failed');
-  assert.ok(changes > 2 * RUNS, 'something has happened');
-});
-
-for (const scenario of ['Galera power cuts', 'replication power cuts'] as const)
-  test(`${CUT_RUNS * CUTS} ${scenario} with intact volumes need no operator and lose no acknowledged write`, async (t) => {
-    const { failed, acknowledged, changes } = await simulated({
-      scenario,
+describe('the simulated database', { concurrency: inSoak(availableParallelism(), 1) }, () => {
+  it(`${RUNS * FAULTS} faults lose no acknowledged write, cause no stale read, and are recovered from`, async (t) => {
+    const { failed, acknowledged, changes, storageFaults } = await simulated({
+      scenario: 'faults',
       firstSeed: FIRST_SEED,
-      count: CUT_RUNS,
+      count: RUNS,
     });
     if (failed !== undefined) assert.fail([`seed ${failed.seed}`, ...failed.wrong, failed.said].join('\n'));
     t.diagnostic(`${acknowledged} writes were acknowledged, and the primary changed ${changes} times`);
-    assert.ok(changes > (CUT_RUNS * CUTS) / 2, 'something has happened');
+    t.diagnostic(`${storageFaults} of the faults struck a volume or the lease`);
+    assert.ok(storageFaults > RUNS, 'volumes have failed');
+    assert.ok(changes > 2 * RUNS, 'something has happened');
   });
 
-for (const scenario of ['topology changes', 'restores'] as const)
-  test(`${CHANGE_RUNS * CHANGES} ${scenario} under faults leave every member with the right data`, async () => {
-    const { failed, changes } = await simulated({ scenario, firstSeed: FIRST_SEED, count: CHANGE_RUNS });
-    if (failed !== undefined) assert.fail([`seed ${failed.seed}`, ...failed.wrong, failed.said].join('\n'));
-    assert.ok(changes > CHANGE_RUNS * CHANGES, 'something has happened');
+  for (const scenario of ['Galera power cuts', 'replication power cuts'] as const)
+    it(`${CUT_RUNS * CUTS} ${scenario} with intact volumes need no operator and lose no acknowledged write`, async (t) => {
+      const { failed, acknowledged, changes } = await simulated({
+        scenario,
+        firstSeed: FIRST_SEED,
+        count: CUT_RUNS,
+      });
+      if (failed !== undefined) assert.fail([`seed ${failed.seed}`, ...failed.wrong, failed.said].join('\n'));
+      t.diagnostic(`${acknowledged} writes were acknowledged, and the primary changed ${changes} times`);
+      assert.ok(changes > (CUT_RUNS * CUTS) / 2, 'something has happened');
+    });
+
+  for (const scenario of ['topology changes', 'restores'] as const)
+    it(`${CHANGE_RUNS * CHANGES} ${scenario} under faults leave every member with the right data`, async () => {
+      const { failed, changes } = await simulated({ scenario, firstSeed: FIRST_SEED, count: CHANGE_RUNS });
+      if (failed !== undefined) assert.fail([`seed ${failed.seed}`, ...failed.wrong, failed.said].join('\n'));
+      assert.ok(changes > CHANGE_RUNS * CHANGES, 'something has happened');
+    });
+
+  it('a primary that is replaced while it hangs does not commit its topology change', async () => {
+    const { failed } = await simulated({ scenario: 'topology changes', firstSeed: 39, count: 1 });
+    assert.deepEqual(failed?.wrong, undefined);
   });
 
-test('a primary that is replaced while it hangs does not commit its topology change', async () => {
-  const { failed } = await simulated({ scenario: 'topology changes', firstSeed: 39, count: 1 });
-  assert.deepEqual(failed?.wrong, undefined);
+  for (const [faulty, { seed, scenario = 'faults', finding = /./ }] of Object.entries(FAULTY))
+    it(`the checks find ${faulty}`, async (t) => {
+      const { failed } = await simulated({ scenario, firstSeed: seed, count: RUNS_TO_FIND, faulty });
+      assert.ok(failed, `not found in ${RUNS_TO_FIND} runs`);
+      assert.match(failed.wrong[0] ?? '', finding);
+      t.diagnostic(`seed ${failed.seed}: ${failed.wrong[0] ?? ''}`);
+    });
 });
-
-for (const [faulty, { seed, scenario = 'faults', finding = /./ }] of Object.entries(FAULTY))
-  test(`the checks find ${faulty}`, async (t) => {
-    const { failed } = await simulated({ scenario, firstSeed: seed, count: RUNS_TO_FIND, faulty });
-    assert.ok(failed, `not found in ${RUNS_TO_FIND} runs`);
-    assert.match(failed.wrong[0] ?? '', finding);
-    t.diagnostic(`seed ${failed.seed}: ${failed.wrong[0] ?? ''}`);
-  });
