@@ -5,6 +5,7 @@ import type { AppClient, DatabaseClient, Target } from '../../src/client/app-cli
 import type { AppStatus } from '../../src/controller/control.ts';
 import { serveDashboard, type Dashboard } from '../../src/dashboard/server.ts';
 import { NO_LEASE } from '../../src/database/cluster/lease.ts';
+import type { ComparisonStatus } from '../../src/database/verify/comparison-status.ts';
 import type { History } from '../../src/platform/history.ts';
 import type { InstanceStatus, ServiceStatus } from '../../src/platform/status.ts';
 
@@ -66,6 +67,17 @@ export class FakeApplication {
           },
     );
     this.status = { ...this.status, services };
+  }
+
+  /** Lets the last database server differ from the primary, while a comparison is still running. */
+  diverge(table: string): void {
+    const comparison: ComparisonStatus = {
+      state: 'differs',
+      differences: [{ server: 'database-3', table, kind: 'rows', range: 'id from 41 to 42' }],
+      progress: { reason: 'schedule', done: 3, total: 12 },
+      repaired: [{ server: 'database-2', kept: 'data.replaced', at: Date.now() - 90 * MINUTE }],
+    };
+    this.status = { ...this.status, database: { ...this.status.database, comparison } };
   }
 
   serve({ allowsActions = false, port = 0 } = {}): Promise<Dashboard> {

@@ -16,6 +16,7 @@ test('the page is under 150 KB compressed', async (t) => {
 test('every view is accessible in the dark and on a phone, and the page recovers from an outage', async () => {
   const fake = new FakeApplication();
   fake.changeInstance({ state: 'dead', problem: '<b>exit code 1</b>' });
+  fake.diverge('shop.<u>orders</u>');
   await using dashboard = await fake.serve({ allowsActions: true });
   await using opened = await openPage(dashboard.link);
   const { page } = opened;
@@ -30,6 +31,7 @@ test('every view is accessible in the dark and on a phone, and the page recovers
   for (const view of VIEW_NAMES) {
     await show(page, view);
     if (view === 'Sessions') await findUser(page, '<i>alice</i>');
+    if (view === 'Database') await page.getByRole('cell', { name: 'shop.<u>orders</u>' }).waitFor();
     if (view === 'Logs') await page.getByLabel('Search the logs').fill('/cart/499');
     await assertAccessible(page, view);
     assert.equal(await page.evaluate('document.documentElement.scrollWidth'), 360, view);
