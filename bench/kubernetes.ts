@@ -17,7 +17,7 @@ import type { Bench } from './bench.ts';
 import { timeToFirstLogin } from './first-login.ts';
 import { median, spread, type Measurement } from './measurement.ts';
 import { OWN_CLUSTER } from './own-cluster.ts';
-import { timesInForce } from './routers-in-force.ts';
+import { timesUntilActive } from './routers-active.ts';
 
 const ROOT = join(import.meta.dirname, '..');
 const WAIT = 180_000;
@@ -29,7 +29,7 @@ export const kubernetes: Bench = {
     const quick = await onCluster(OWN_CLUSTER, async (holdfast) => [
       ...(await installations(holdfast, progress)),
       ...(await release(holdfast, progress)),
-      ...(await inForce(holdfast, progress)),
+      ...(await untilActive(holdfast, progress)),
       ...(await deadNode(holdfast, 'kubernetes.node', progress)),
     ]);
     const stock = await onCluster({ ...OWN_CLUSTER, HOLDFAST_CLUSTER_TIMING: 'stock' }, (holdfast) =>
@@ -86,11 +86,11 @@ async function release(holdfast: Holdfast, progress: Progress): Promise<Measurem
 }
 
 /** Scales `login` while a hundred members make 200 requests/s. */
-async function inForce(holdfast: Holdfast, progress: Progress): Promise<Measurement[]> {
+async function untilActive(holdfast: Holdfast, progress: Progress): Promise<Measurement[]> {
   await using app = await community(holdfast);
   const load = await startLoad(await app.url(), crew(0));
   try {
-    const times = await timesInForce(app);
+    const times = await timesUntilActive(app);
     const [value, slowest] = [median(times), Math.max(...times)];
     progress(
       `${times.length} owner tables active after ${value.toFixed(0)} ms, at most ${slowest.toFixed(0)} ms`,

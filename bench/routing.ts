@@ -32,7 +32,7 @@ const CHANGES = 9;
 const SIZES = [100, 1_000] as const;
 /** The goals for computing a table, in ms by number of instances. */
 const COMPUTING_GOALS: Readonly<Record<(typeof SIZES)[number], number>> = { 100: 10, 1_000: 50 };
-const IN_FORCE_GOAL = 100;
+const ACTIVE_GOAL = 100;
 
 export const routing: Bench = {
   title: 'CPU time of a request that is routed by its user, and of changes of the owner table',
@@ -129,7 +129,7 @@ async function publishingTimes(): Promise<Measurement[]> {
     }
     const about = `median, ${spread(changed)} changes of one instance; peer: the whole table, ${spread(whole)}`;
     const [value, peer] = [median(changed), median(whole)];
-    found.push({ name: `routing.in-force.${size}`, value, unit: 'ms', peer, goal: IN_FORCE_GOAL, about });
+    found.push({ name: `routing.in-force.${size}`, value, unit: 'ms', peer, goal: ACTIVE_GOAL, about });
   }
   return found;
 }
@@ -163,7 +163,7 @@ class Publisher {
   /** Returns the ms until HAProxy uses the table for `size` instances. */
   async change(size: number): Promise<number> {
     const start = performance.now();
-    await this.#putInForce(steadyTable(this.#table, SERVICE, members(size)), this.#router);
+    await this.#activate(steadyTable(this.#table, SERVICE, members(size)), this.#router);
     return performance.now() - start;
   }
 
@@ -171,7 +171,7 @@ class Publisher {
   async whole(): Promise<number> {
     const start = performance.now();
     const next = { ...this.#table, epoch: this.#table.epoch + 1 };
-    await this.#putInForce(next, new HaproxyRouter(this.#haproxy.runtime));
+    await this.#activate(next, new HaproxyRouter(this.#haproxy.runtime));
     const time = performance.now() - start;
     // This resynchronises the publisher, so that the next change is a delta again.
     this.#table = { ...next, epoch: next.epoch + 1 };
@@ -179,7 +179,7 @@ class Publisher {
     return time;
   }
 
-  async #putInForce(table: OwnerTable, router: HaproxyRouter): Promise<void> {
+  async #activate(table: OwnerTable, router: HaproxyRouter): Promise<void> {
     await this.#files.writeMap(SERVICE, table);
     await router.publishTable(table);
     this.#table = table;

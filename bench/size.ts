@@ -73,7 +73,7 @@ function lastInstance(count: number): Measurement {
   const settle = (instances: number): void => {
     const participants = new Map(Array.from({ length: instances }, (_, n) => participant(`web-${n}`)));
     const plan = (): HandoffChange | undefined =>
-      nextChange({ ...AT_REST, service: 'web', inForce: table, participants });
+      nextChange({ ...AT_REST, service: 'web', active: table, participants });
     for (let change = plan(); change !== undefined; change = plan())
       if (change.kind === 'publish') table = change.table;
       else if (table !== undefined)

@@ -70,7 +70,7 @@ function input({
   desired,
 }: Seen = {}): PhaseInput {
   return {
-    desired: { wanted: TWO, inForce: TWO, scale: {}, ...desired },
+    desired: { wanted: TWO, active: TWO, scale: {}, ...desired },
     observed: {
       now: 1_000,
       database: { state: 'ready' },
@@ -114,7 +114,7 @@ test('an unfinished release blocks it', () => {
   const seen = input({ instances: [first, instance('pages-4', 'p2', { state: 'starting' })] });
   assert.equal(contractBlocker(seen), 'waits until the release is finished: pages 1 of 2 ready');
   assert.ok(!isDue({ observed: { database: { state: 'unready' } } }));
-  assert.ok(!isDue({ desired: { wanted: ONE, inForce: ONE } }), 'another version is in force');
+  assert.ok(!isDue({ desired: { wanted: ONE, active: ONE } }), 'another version is in force');
 });
 
 test('on a cluster it runs after the rollout, and after the release was accepted', () => {
@@ -183,7 +183,7 @@ test('a started contract is completed before other files become active', () => {
 test('only a database that no version uses gets everything at once', () => {
   const extent = (desired: Partial<Desired>, instances: readonly InstanceObservation[]): unknown => {
     const migrations: MigrationsObservation = { state: 'unknown', applied: 0, pending: 5 };
-    const { inForce: _, ...rest } = input({ instances, observed: { migrations } }).desired;
+    const { active: _, ...rest } = input({ instances, observed: { migrations } }).desired;
     const seen = { ...input({ instances, observed: { migrations } }), desired: { ...rest, ...desired } };
     const [step] = planMigrations(seen).steps;
     return step?.kind === 'migrate' ? step.extent : step;
@@ -191,7 +191,7 @@ test('only a database that no version uses gets everything at once', () => {
   assert.equal(extent({}, []), 'everything');
   assert.equal(extent({}, [instance('a', 'p2', { state: 'starting' })]), 'everything', 'it waits in its pod');
   assert.equal(extent({}, [instance('a', 'p1')]), 'expand', 'what was in force is forgotten, and runs');
-  assert.equal(extent({ inForce: ONE }, []), 'expand');
+  assert.equal(extent({ active: ONE }, []), 'expand');
 });
 
 test('the plan announces a contract that comes with a release', () => {

@@ -51,25 +51,25 @@ export function contractStatus(facts: ContractFacts): ContractStatus | undefined
 /** Returns the observed contract, provided that it belongs to the active set of migration files. */
 export function activeContract({ desired, observed }: ContractFacts): ContractObservation | undefined {
   const { contract } = observed.migrations;
-  const set = desired.inForce?.migrationSet;
+  const set = desired.active?.migrationSet;
   return set !== undefined && contract?.set === set ? contract : undefined;
 }
 
 /** Returns the reason why the contract may not be applied now. */
 export function contractBlocker({ desired, observed }: ContractFacts): string | undefined {
-  const { inForce, accepted } = desired;
-  if (inForce === undefined) return 'waits until a version is active';
+  const { active, accepted } = desired;
+  if (active === undefined) return 'waits until a version is active';
   if (hasBegunContract(desired)) return undefined;
   const older = observed.instances
-    .filter((instance) => isOlder(instance, inForce))
+    .filter((instance) => isOlder(instance, active))
     .map(({ id }) => id)
     .concat(olderRuns({ desired, observed }));
   if (older.length > 0) return `waits for instances of an older version to stop: ${older.join(', ')}`;
-  const missing = inForce.app.services.flatMap(({ name }) => missingOf(name, inForce, { desired, observed }));
+  const missing = active.app.services.flatMap(({ name }) => missingOf(name, active, { desired, observed }));
   if (missing.length > 0) return `waits until the release is finished: ${missing.join(', ')}`;
   if (observed.database.state !== 'ready') return 'waits for the database';
   // On a platform with automatic rollback, the old version can come back until this release is accepted.
-  if (observed.rollouts !== undefined && inForce !== accepted) return 'waits until the release is accepted';
+  if (observed.rollouts !== undefined && active !== accepted) return 'waits until the release is accepted';
   return undefined;
 }
 
@@ -77,8 +77,8 @@ export function contractBlocker({ desired, observed }: ContractFacts): string | 
  * Once a contract has begun it may take effect at any moment, even through a controller that has been paused since. It
  * is therefore always completed.
  */
-export function hasBegunContract({ inForce, contracting }: Desired): boolean {
-  return contracting !== undefined && contracting === inForce?.migrationSet;
+export function hasBegunContract({ active, contracting }: Desired): boolean {
+  return contracting !== undefined && contracting === active?.migrationSet;
 }
 
 /** Whether the instance is or may be running, with a revision other than the active one. */
@@ -109,10 +109,10 @@ export function downgradeBlocker(
   candidate: ResolvedApp,
   { desired, observed }: ContractFacts,
 ): string | undefined {
-  const { inForce } = desired;
+  const { active } = desired;
   const contract = activeContract({ desired, observed });
-  if (inForce?.contract === undefined || contract?.state !== 'applied') return undefined;
-  if (candidate.contract !== undefined && compareVersions(candidate.contract, inForce.contract) >= 0)
+  if (active?.contract === undefined || contract?.state !== 'applied') return undefined;
+  if (candidate.contract !== undefined && compareVersions(candidate.contract, active.contract) >= 0)
     return undefined;
   return missingContractText(contract.files.join(', '));
 }
@@ -131,11 +131,11 @@ export function announcedContract(desired: ResolvedApp, active: ResolvedApp | un
  * fix.
  */
 export function waitsForContract(facts: ContractFacts): string | undefined {
-  const { wanted, inForce } = facts.desired;
-  if (inForce === undefined || wanted.migrationSet === inForce.migrationSet) return undefined;
+  const { wanted, active } = facts.desired;
+  if (active === undefined || wanted.migrationSet === active.migrationSet) return undefined;
   const state = activeContract(facts)?.state;
   if (state === undefined || !COMES_BY_ITSELF.has(state)) return undefined;
-  if (isFailing(inForce, facts) && !hasBegunContract(facts.desired)) return undefined;
+  if (isFailing(active, facts) && !hasBegunContract(facts.desired)) return undefined;
   const reason = contractStatus(facts)?.reason ?? 'it is not known yet whether there is one';
   return `wait for the contract of the active release, which ${reason}`;
 }

@@ -7,7 +7,7 @@ import type { ResolvedApp } from '../platform/platform.ts';
 
 export interface Desired {
   readonly wanted: ResolvedApp;
-  readonly inForce?: ResolvedApp;
+  readonly active?: ResolvedApp;
   /** The last known good version. Only platforms with automatic rollback keep it. */
   readonly accepted?: ResolvedApp;
   /** Why the desired version was rolled back. It is not activated again until it changes. */

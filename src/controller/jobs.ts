@@ -16,22 +16,22 @@ type JobFacts = Pick<PhaseInput, 'desired' | 'observed'>;
 export function holdOf(job: ScheduledJob, facts: JobFacts): string | undefined {
   const { desired, observed } = facts;
   if (hasPendingMigrations(facts)) return 'migrations are pending';
-  if (desired.inForce === undefined) return 'no version is active yet';
+  if (desired.active === undefined) return 'no version is active yet';
   if (!['ready', 'none'].includes(observed.database.state)) return 'the database is not ready';
-  const service = desired.inForce.app.services.find(({ name }) => name === job.service);
+  const service = desired.active.app.services.find(({ name }) => name === job.service);
   const awaited = service && awaitedService(service, observed);
   return awaited && `${awaited} is not ready`;
 }
 
 /** A restore holds the migrations, and so the jobs. Applied migrations count until the version that they belong to is active. */
 function hasPendingMigrations({
-  desired: { wanted, inForce, refused },
+  desired: { wanted, active, refused },
   observed: { migrations },
 }: JobFacts): boolean {
   const set = wanted.migrationSet;
   if (set === undefined) return false;
   const isApplied = migrations.state === 'applied' && migrations.set === set;
-  return !isApplied || (refused === undefined && inForce?.migrationSet !== set);
+  return !isApplied || (refused === undefined && active?.migrationSet !== set);
 }
 
 export function observedJob(name: string, { observed }: JobFacts): JobObservation {
@@ -39,16 +39,16 @@ export function observedJob(name: string, { observed }: JobFacts): JobObservatio
 }
 
 /** Returns the ids of the jobs whose run was started with another revision than the active one. */
-export function olderRuns({ desired: { inForce }, observed }: JobFacts): string[] {
+export function olderRuns({ desired: { active }, observed }: JobFacts): string[] {
   return (observed.jobs ?? []).flatMap(({ name, running }) => {
-    const service = inForce?.app.jobs?.find((job) => job.name === name)?.service ?? '';
-    return running === undefined || running.template === inForce?.templates[service] ? [] : [jobId(name)];
+    const service = active?.app.jobs?.find((job) => job.name === name)?.service ?? '';
+    return running === undefined || running.template === active?.templates[service] ? [] : [jobId(name)];
   });
 }
 
 export function jobStatuses(facts: JobFacts): JobStatus[] | undefined {
-  const { wanted, inForce = wanted } = facts.desired;
-  return inForce.app.jobs?.map((job) => {
+  const { wanted, active = wanted } = facts.desired;
+  return active.app.jobs?.map((job) => {
     const { name, schedule, timeZone } = job;
     const { handledUntil, running, last, requested } = observedJob(name, facts);
     const held = holdOf(job, facts);

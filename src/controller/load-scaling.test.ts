@@ -10,7 +10,7 @@ const app = parseApp(
   'name: shop\nservices: { web: { run: x, instances: { min: 1, max: 3, requests: 10 } } }',
   'holdfast.yaml',
 );
-const inForce = { app, templates: { web: 'new' }, structure: 's' };
+const active = { app, templates: { web: 'new' }, structure: 's' };
 
 function instance(template: string, ordinal: number): InstanceObservation {
   const id = `web-${ordinal}`;
@@ -36,22 +36,19 @@ function numberAfterCalm(
       migrations: { state: 'none', applied: 0, pending: 0 },
       router: { state: 'ready', since: 0, backends: {} },
     };
-    const change = scaling.follow({ wanted, inForce, scale: { web: 3 }, ...more }, observed)['web'];
+    const change = scaling.follow({ wanted, active, scale: { web: 3 }, ...more }, observed)['web'];
     if (change !== undefined) return change.count;
   }
   return undefined;
 }
 
 test('no instance is removed while a release waits for its migrations, or while an outdated instance is left', () => {
-  assert.equal(numberAfterCalm(inForce, ['new', 'new', 'new']), 1);
-  assert.equal(
-    numberAfterCalm({ ...inForce, templates: { web: 'newer' } }, ['new', 'new', 'new']),
-    undefined,
-  );
-  assert.equal(numberAfterCalm(inForce, ['new', 'new', 'old']), undefined);
+  assert.equal(numberAfterCalm(active, ['new', 'new', 'new']), 1);
+  assert.equal(numberAfterCalm({ ...active, templates: { web: 'newer' } }, ['new', 'new', 'new']), undefined);
+  assert.equal(numberAfterCalm(active, ['new', 'new', 'old']), undefined);
 });
 
 test('a release that was rolled back is over, although it is still desired', () => {
-  const refused = { ...inForce, templates: { web: 'newer' } };
+  const refused = { ...active, templates: { web: 'newer' } };
   assert.equal(numberAfterCalm(refused, ['new', 'new', 'new'], { refused: 'it did not get ready' }), 1);
 });

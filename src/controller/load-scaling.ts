@@ -10,16 +10,16 @@ export class LoadScaling {
 
   /** Returns the counts that should change, by service. */
   follow(desired: Desired, { load, instances }: Observation): Readonly<Record<string, ScaleRecommendation>> {
-    const { inForce } = desired;
-    if (load === undefined || inForce === undefined) return {};
-    const isAwaited = desired.wanted !== inForce && desired.refused === undefined;
-    const services = inForce.app.services.map((service): ScaledService => {
+    const { active } = desired;
+    if (load === undefined || active === undefined) return {};
+    const isAwaited = desired.wanted !== active && desired.refused === undefined;
+    const services = active.app.services.map((service): ScaledService => {
       const own = instances.filter((instance) => instance.service === service.name);
       return {
         service,
         count: instanceCount(service, desired.scale),
         ids: own.map(({ incarnation }) => incarnation),
-        isReleased: isAwaited || own.some(({ template }) => template !== inForce.templates[service.name]),
+        isReleased: isAwaited || own.some(({ template }) => template !== active.templates[service.name]),
       };
     });
     const { memory, changes } = scaleByLoad(this.#memory, load, services);

@@ -57,7 +57,7 @@ function input(
   over: Partial<Desired> = {},
   tables: PhaseInput['tables'] = {},
 ): PhaseInput {
-  return { desired: { wanted, inForce: wanted, scale: {}, ...over }, observed, tables };
+  return { desired: { wanted, active: wanted, scale: {}, ...over }, observed, tables };
 }
 
 function kinds(from: PhaseInput): string[] {
@@ -179,7 +179,7 @@ test('a new instance of a service that warms up is given its users by steps, as 
       router: routerWith({ login: servers }, table.epoch),
     });
     const prepared: ResolvedApp = { app: slow, templates: { login: 'l1' }, structure: 's1' };
-    const desired = { wanted: prepared, inForce: prepared, scale: { login: 3 } };
+    const desired = { wanted: prepared, active: prepared, scale: { login: 3 } };
     const phases = plan(MACHINE_PHASES, input(observed, desired, { login: table }));
     return phases.flatMap(({ steps }) => steps).find((step) => step.kind === 'publish-table');
   };

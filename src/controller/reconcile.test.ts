@@ -357,21 +357,21 @@ test('a controller that hangs before a contract does not apply it after a rollba
 
 const actsUnconfirmed: Variant = (platform) => ({
   prepare: (app) => platform.prepare(app),
-  observe: (wanted, inForce) => platform.observe(wanted, inForce),
+  observe: (wanted, active) => platform.observe(wanted, active),
   confirm: () => Promise.resolve(),
-  apply: (step, wanted, inForce) => platform.apply(step, wanted, inForce),
+  apply: (step, wanted, active) => platform.apply(step, wanted, active),
   tables: () => platform.tables(),
   history: (service) => platform.history(service),
 });
 
 const admitsEarly: Variant = (platform) => ({
   prepare: (app) => platform.prepare(app),
-  observe: async (wanted, inForce) => ({
-    ...(await platform.observe(wanted, inForce)),
+  observe: async (wanted, active) => ({
+    ...(await platform.observe(wanted, active)),
     migrations: { state: 'applied', set: wanted.migrationSet ?? '', applied: 1, pending: 0 },
   }),
   confirm: () => platform.confirm(),
-  apply: (step, wanted, inForce) => platform.apply(step, wanted, inForce),
+  apply: (step, wanted, active) => platform.apply(step, wanted, active),
   tables: () => platform.tables(),
   history: (service) => platform.history(service),
 });
@@ -388,20 +388,20 @@ function forgetsSecrets(): Variant {
   let writes = 0;
   return (platform) => ({
     prepare: (app) => platform.prepare(app),
-    observe: async (wanted, inForce) => {
-      const seen = await platform.observe(wanted, inForce);
+    observe: async (wanted, active) => {
+      const seen = await platform.observe(wanted, active);
       const objects = (seen.objects ?? []).map((one) =>
         one.kind === 'Secret' ? { ...one, kind: 'Hidden' } : one,
       );
       return { ...seen, objects };
     },
     confirm: () => platform.confirm(),
-    apply: async (step, wanted, inForce) => {
+    apply: async (step, wanted, active) => {
       if (step.kind === 'apply-object' && step.object === 'Hidden') {
-        if (writes >= 2) await platform.apply({ ...step, object: 'Secret' }, wanted, inForce);
+        if (writes >= 2) await platform.apply({ ...step, object: 'Secret' }, wanted, active);
         return;
       }
-      await platform.apply(step, wanted, inForce);
+      await platform.apply(step, wanted, active);
       if (step.kind === 'apply-object' && step.object === 'Deployment' && step.name === 'shop-login')
         writes += 1;
     },

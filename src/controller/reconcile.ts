@@ -100,7 +100,7 @@ export async function reconcile<P extends ResolvedApp>(input: ReconcileInput<P>)
   return {
     status: isWrong ? { ...status, state: 'failing' } : status,
     leaving: observed.instances.some(({ state }) => state === 'leaving'),
-    ...(desired.inForce?.app.services.some(scalesByTraffic) === true ? { followsLoad: true } : {}),
+    ...(desired.active?.app.services.some(scalesByTraffic) === true ? { followsLoad: true } : {}),
     awaitsRouters: steps.length === 0 && (observed.router.lacks ?? []).length > 0,
     ...known,
     ...defined({
@@ -144,7 +144,7 @@ type PlannedStep = ReleaseStep | ClusterStep;
 
 interface Work<P extends ResolvedApp> extends ReconcileInput<P> {
   readonly settings: ControllerState;
-  readonly desired: Desired & { readonly wanted: P; readonly inForce?: P };
+  readonly desired: Desired & { readonly wanted: P; readonly active?: P };
 }
 
 /**
@@ -169,7 +169,7 @@ async function carryOut<P extends ResolvedApp>(
       break;
     }
     await noteContract(step, settings, store);
-    const refusal = await refusalOf(platform.apply(step, desired.wanted, desired.inForce));
+    const refusal = await refusalOf(platform.apply(step, desired.wanted, desired.active));
     if (refusal === undefined) done(step);
     else denied.set(componentOfStep(step), refusal);
   }
@@ -194,10 +194,10 @@ async function noteContract(
  * count.
  */
 function stuckServices(
-  { inForce }: Desired,
+  { active }: Desired,
   { rollouts = {}, instances, now }: Observation,
 ): string | undefined {
-  const services = inForce?.app.services ?? [];
+  const services = active?.app.services ?? [];
   const words = services.flatMap(({ name, health }) => {
     const { state, problem = 'it does not become ready' } = rollouts[name] ?? {};
     const hasJustBegun = instances.some(
@@ -220,7 +220,7 @@ async function refusalOf(applied: Promise<void>): Promise<string | undefined> {
 }
 
 interface PreparedVersions<P extends ResolvedApp> {
-  readonly desired?: Desired & { readonly wanted: P; readonly inForce?: P };
+  readonly desired?: Desired & { readonly wanted: P; readonly active?: P };
   readonly problem?: string;
   readonly lacksSecret?: boolean;
 }
@@ -240,7 +240,7 @@ function prepared<P extends ResolvedApp>(
   if (desired === undefined) return problem;
   const { scale, refused, contracting } = settings;
   const known = defined({
-    inForce: active,
+    active,
     accepted: usable(platform, settings.accepted),
     refused,
     contracting,
@@ -272,19 +272,19 @@ function isRelease(step: ReleaseStep | ClusterStep): step is ReleaseStep {
 
 function settingsAfter(step: ReleaseStep, settings: ControllerState, desired: Desired): ControllerState {
   const { refused: _, ...kept } = settings;
-  const { wanted, inForce, accepted } = desired;
+  const { wanted, active, accepted } = desired;
   switch (step.kind) {
     case 'admit': {
       const { contracting, ...others } = kept;
       return { ...(contracting === wanted.migrationSet ? kept : others), inForce: wanted.app };
     }
     case 'accept':
-      return { ...kept, ...defined({ accepted: inForce?.app }) };
+      return { ...kept, ...defined({ accepted: active?.app }) };
     case 'roll-back':
       // Only the active version is refused. A newer desired version has not been tried yet.
       return {
         ...kept,
-        ...defined({ inForce: accepted?.app, refused: inForce === wanted ? step.reason : undefined }),
+        ...defined({ inForce: accepted?.app, refused: active === wanted ? step.reason : undefined }),
       };
   }
 }

@@ -49,7 +49,7 @@ function login(
     router: { state: 'ready', since: 0, backends: { login: { epoch: 1, servers } } },
   };
   const wanted = { app: of.app, templates: { login: 't' }, structure: 's' };
-  const desired = { wanted, inForce: wanted, scale: {} };
+  const desired = { wanted, active: wanted, scale: {} };
   const tables = { login: of.table };
   const input = { desired, observed, phases: [], tables, history: () => of.history ?? [], atWork: false };
   return withStickySessions(statusOf(input), { login: of.pins ?? {} }).services[0];

@@ -43,8 +43,8 @@ export function statusOf(input: StatusInput): Status {
   const waiting = phases
     .flatMap((phase) => phase.waiting)
     .map((wait) => ({ ...wait, reason: withRestoreAdvice(wait.reason, observed) }));
-  const { inForce } = desired;
-  const names = new Set([...(inForce?.app.services ?? []), ...app.services].map((s) => s.name));
+  const { active } = desired;
+  const names = new Set([...(active?.app.services ?? []), ...app.services].map((s) => s.name));
   return {
     name: app.name,
     url: observed.router.url ?? null,
@@ -95,7 +95,7 @@ function redundancyWarnings({ redundancy }: Observation): Pick<Status, 'redundan
 function hasFailed(input: StatusInput): boolean {
   const { desired, observed } = input;
   return (
-    desired.inForce?.app.services.some((service) => lacksHandoffProtocol(service, input)) === true ||
+    desired.active?.app.services.some((service) => lacksHandoffProtocol(service, input)) === true ||
     // The application serves and can be released without its backups.
     COMPONENT_NAMES.some((name) => name !== 'backup' && isFailedState(observed[name]?.state)) ||
     observed.instances.some(
@@ -124,7 +124,7 @@ function recentLoss(history: readonly TableChange[], now: number): LostSessions 
 
 function serviceStatus(name: string, input: StatusInput): ServiceStatus {
   const { desired, observed, tables, history } = input;
-  const service = findService(desired.inForce?.app, name) ?? findService(desired.wanted.app, name);
+  const service = findService(desired.active?.app, name) ?? findService(desired.wanted.app, name);
   const instances = observed.instances.filter((instance) => instance.service === name);
   const table = service?.stateful === undefined ? undefined : tables[name];
   return {

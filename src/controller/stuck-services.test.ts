@@ -29,7 +29,7 @@ function instance(initializedAt: number): InstanceObservation {
 }
 
 /** What is said to be stuck of rollouts that are. */
-async function stuckOf(inForce: boolean, over: Partial<Observation> = {}): Promise<string | undefined> {
+async function stuckOf(isActive: boolean, over: Partial<Observation> = {}): Promise<string | undefined> {
   const prepared: ResolvedApp = { app: APP, templates: {}, structure: 's' };
   const observed: Observation = {
     now: NOW,
@@ -51,7 +51,7 @@ async function stuckOf(inForce: boolean, over: Partial<Observation> = {}): Promi
       confirm: () => Promise.resolve(),
     },
     store: {
-      load: () => Promise.resolve({ ...(inForce ? { inForce: APP } : {}), scale: {}, restarts: {} }),
+      load: () => Promise.resolve({ ...(isActive ? { inForce: APP } : {}), scale: {}, restarts: {} }),
       save: () => Promise.resolve(),
     },
     wanted: APP,

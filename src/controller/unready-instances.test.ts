@@ -25,7 +25,7 @@ function named(
 ): string | undefined {
   const seen = { now: NOW, database: { state: 'none' }, instances: [{ ...HANGS, ...instance }], ...observed };
   return unreadyInstances(
-    { wanted: ACTIVE, inForce: ACTIVE, accepted: ACTIVE, scale: {}, ...desired },
+    { wanted: ACTIVE, active: ACTIVE, accepted: ACTIVE, scale: {}, ...desired },
     seen as Observation,
   );
 }

@@ -8,17 +8,17 @@ const LEAST_ALLOWANCE = 60_000;
 
 /** Names the instances that are unlikely to recover, each with its cause. Returns undefined when there are none. */
 export function unreadyInstances(
-  { wanted, inForce, accepted }: Desired,
+  { wanted, active, accepted }: Desired,
   observed: Observation,
 ): string | undefined {
   // The release in progress may be the fix.
-  if (inForce !== wanted) return undefined;
+  if (active !== wanted) return undefined;
   const { instances, now } = observed;
-  const lastStart = accepted === inForce ? 0 : Math.max(...instances.map(({ startedAt }) => startedAt));
-  const words = inForce.app.services.flatMap(({ name, health }) => {
+  const lastStart = accepted === active ? 0 : Math.max(...instances.map(({ startedAt }) => startedAt));
+  const words = active.app.services.flatMap(({ name, health }) => {
     const allowance = Math.max(health.start, LEAST_ALLOWANCE);
     return instances
-      .filter((one) => one.service === name && one.template === inForce.templates[name] && isFailing(one))
+      .filter((one) => one.service === name && one.template === active.templates[name] && isFailing(one))
       .filter(({ since, initializedAt = 0 }) => now - Math.max(since, initializedAt, lastStart) >= allowance)
       .filter((one) => hadTimeWithDatabase(one, allowance, observed))
       .map(

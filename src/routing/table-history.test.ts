@@ -110,7 +110,7 @@ function copied(before: ReplicatedTable | undefined, members: readonly Member[])
   );
   const stepSizes = { atLeast: 1, atMost: 1 };
   const idle = { isBusy: false, isFrozen: false, postponed: new Set<number>(), stepSizes, after: 0 };
-  const change = nextChange({ service: 'login', inForce: before, participants, ...idle });
+  const change = nextChange({ service: 'login', active: before, participants, ...idle });
   return change?.kind === 'publish' ? change.table : assert.fail('a table follows');
 }
 

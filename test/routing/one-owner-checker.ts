@@ -21,7 +21,7 @@ export interface Published {
   readonly table: OwnerTable;
   /** When its publication started, and when it was active on all routers. */
   readonly began: number;
-  readonly inForce: number;
+  readonly active: number;
 }
 
 /**
@@ -40,7 +40,7 @@ export function ownerConflicts(runs: readonly Run[], tables: readonly Published[
 
 function ownedThen({ instance, user, began, ended }: Run, tables: readonly Published[]): boolean {
   return tables.some(({ table, began: from }, n) => {
-    const until = tables[n + 1]?.inForce ?? Infinity;
+    const until = tables[n + 1]?.active ?? Infinity;
     return from <= ended && began <= until && ownerOf(table, user) === instance;
   });
 }

@@ -95,7 +95,7 @@ async function underLoad(): Promise<Scene> {
     await eventually(`${count} more requests`, () => runs.length >= wanted);
   };
   await more(300);
-  return { routers, runs, tables: [{ table, began: -Infinity, inForce: -Infinity }], onTheirWay, more, end };
+  return { routers, runs, tables: [{ table, began: -Infinity, active: -Infinity }], onTheirWay, more, end };
 }
 
 /** Publishes a table for this many instances to these routers, and records it as active everywhere. */
@@ -110,7 +110,7 @@ async function publish(
   await Promise.all(routers.map(({ router }) => router.publishTable(table)));
   // A request that was routed earlier may still be on its way to its instance.
   await Promise.all(onTheirWay.values());
-  tables.push({ table, began, inForce: performance.now() });
+  tables.push({ table, began, active: performance.now() });
 }
 
 test('while the table changes, every request is run by an instance that owns its user', async () => {
@@ -138,7 +138,7 @@ test('a router that misses a table is caught by what the instances have run', as
 });
 
 const owned = steadyTable(undefined, 'login', equallyWeighted(['login-1']));
-const since = [{ table: owned, began: 0, inForce: 0 }];
+const since = [{ table: owned, began: 0, active: 0 }];
 const run: Run = { instance: 'login-1', user: 'ann', request: '1', began: 10, ended: 20 };
 
 test('the checker detects a request that runs twice, two concurrent owners, and a non-owner', () => {
@@ -147,7 +147,7 @@ test('the checker detects a request that runs twice, two concurrent owners, and 
     '1 of ann was run by login-1, a second time',
   ]);
   const moved = steadyTable(owned, 'login', equallyWeighted(['login-2']));
-  const tables = [...since, { table: moved, began: 15, inForce: 18 }];
+  const tables = [...since, { table: moved, began: 15, active: 18 }];
   const other = { ...run, instance: 'login-2', request: '2' };
   assert.deepEqual(ownerConflicts([run, { ...other, began: 16 }], tables), [
     '2 of ann was run by login-2 while login-1 ran 1',

@@ -69,7 +69,7 @@ function entriesOf(line: string): [number, string][] {
   return Array.from({ length: 2 ** (32 - Number(bits)) }, (_, n) => [first + n, owner]);
 }
 
-async function assertInForce(router: TestRouter, table: OwnerTable): Promise<void> {
+async function assertActive(router: TestRouter, table: OwnerTable): Promise<void> {
   const found = await ownersIn(router);
   for (let slot = 0; slot < SLOTS; slot += 1)
     assert.equal(found.get(slot) ?? '-', ownerOfSlot(table, slot) ?? '-', `slot ${slot}`);
@@ -100,7 +100,7 @@ test('after any history of changes HAProxy has exactly the last table', async ()
         const publisher = isForgotten ? new HaproxyRouter(router.runtime) : router.router;
         await publisher.publishTable(table);
       }
-      await assertInForce(router, table);
+      await assertActive(router, table);
     }),
     { numRuns: 6 },
   );
@@ -116,15 +116,15 @@ test('a small change is sent as a delta, also the second time and after a restar
   await router.router.publishTable(second);
   await router.router.publishTable(third);
   assert.equal(await changesSent(router), 1 + movedSlots(base, third));
-  await assertInForce(router, third);
+  await assertActive(router, third);
   await router.writeFiles(layout, 'first', [third]);
   await router.kill();
   await router.start('first');
-  await assertInForce(router, third);
+  await assertActive(router, third);
   const fourth = withMoved(third, [77], 1);
   await router.router.publishTable(fourth);
   assert.equal(await changesSent(router), 1 + movedSlots(third, fourth));
-  await assertInForce(router, fourth);
+  await assertActive(router, fourth);
 });
 
 test('a HAProxy that was restarted from an older table gets the new one', async () => {
@@ -137,7 +137,7 @@ test('a HAProxy that was restarted from an older table gets the new one', async 
   assert.equal(await router.router.epoch('login'), 1);
   const fourth = withMoved(withMoved(second, [5], 3), [1], 6);
   await router.router.publishTable(fourth);
-  await assertInForce(router, fourth);
+  await assertActive(router, fourth);
 });
 
 test('a delta for a base map that is gone does not count as active, and is repaired', async () => {
@@ -154,5 +154,5 @@ test('a delta for a base map that is gone does not count as active, and is repai
   await router.runtime.tell(`commit map @${prepared} login.map`);
   assert.equal(await router.router.epoch('login'), 1);
   await router.router.publishTable({ ...third, epoch: 4 });
-  await assertInForce(router, { ...third, epoch: 4 });
+  await assertActive(router, { ...third, epoch: 4 });
 });

@@ -61,7 +61,7 @@ export function surroundings(over: Partial<RenderContext> = {}): RenderContext {
     restarts: {},
     count: (service) => instanceCount(service, {}),
     secret: () => undefined,
-    isInForce: true,
+    isActive: true,
     configMap: () => undefined,
     deployed: () => undefined,
     random: (bytes) => {

@@ -205,12 +205,12 @@ export class TestRouter {
     this.#log = '';
     await eventually(`HAProxy runs ${generation}`, async () => {
       if (child.exitCode !== null) throw new Error(`HAProxy ended: ${this.#log}`);
-      return this.isInForce(generation);
+      return this.isActive(generation);
     });
   }
 
   /** Whether a worker answers with this generation. */
-  async isInForce(generation: string): Promise<boolean> {
+  async isActive(generation: string): Promise<boolean> {
     const observed = await this.router.observe().catch(() => undefined);
     return observed?.generation === generation;
   }
@@ -219,7 +219,7 @@ export class TestRouter {
   async reload(generation: string): Promise<void> {
     let signalled = Number.NEGATIVE_INFINITY;
     await eventually(`${generation} is in force`, async () => {
-      if (await this.isInForce(generation)) return true;
+      if (await this.isActive(generation)) return true;
       if (performance.now() - signalled > SIGNAL_AGAIN_MS) {
         signalled = performance.now();
         process.kill(this.pid, 'SIGUSR2');

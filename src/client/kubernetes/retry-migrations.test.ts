@@ -69,7 +69,7 @@ async function heldUpBy(kind: 'migrate' | 'contract'): Promise<Simulation> {
   return simulation;
 }
 
-const inForce = ({ memory }: Simulation): Release => releaseOf(memory.inForce, RELEASES);
+const active = ({ memory }: Simulation): Release => releaseOf(memory.inForce, RELEASES);
 
 test("a release that waits for a contract that can't start reports it; `migrate run` replaces the Job and skips nothing", async () => {
   const simulation = await heldUpBy('contract');
@@ -77,20 +77,20 @@ test("a release that waits for a contract that can't start reports it; `migrate 
   assert.equal(await migrateRun(simulation), 1);
   await untilStuck(simulation, 'contract');
   await simulation.settle();
-  assert.equal(inForce(simulation), SECOND, "the new Job can't start either");
+  assert.equal(active(simulation), SECOND, "the new Job can't start either");
   assert.ok(!simulation.kubernetes.migrated.has('files:3'));
   assert.equal(await migrateRun(simulation), 1);
   await simulation.settle();
-  assert.equal(inForce(simulation), THIRD);
+  assert.equal(active(simulation), THIRD);
 });
 
 test("`migrate run` permanently removes an abandoned release's Job that can't start", async () => {
   const simulation = await heldUpBy('migrate');
   assert.match(simulation.condition('Ready')?.message ?? '', new RegExp(`the previous run, ${WAY_OUT}`));
-  assert.equal(inForce(simulation), FIRST);
+  assert.equal(active(simulation), FIRST);
   assert.equal(await migrateRun(simulation), 1);
   await simulation.settle();
-  assert.equal(inForce(simulation), THIRD);
+  assert.equal(active(simulation), THIRD);
   assert.ok(!simulation.kubernetes.migrated.has('files:2'));
   assert.equal(await migrateRun(simulation), 0, 'Jobs that are complete stay');
 });

@@ -118,7 +118,7 @@ export class Controller<P extends ResolvedApp> {
   async preview(app: App): Promise<readonly NamedPhasePlan[]> {
     const desired = this.store.desiredWith(await this.store.prepare(app));
     // Observing for another version would disturb a running controller, so its last observation is used.
-    const observed = this.#observed ?? (await this.#platform.observe(desired.wanted, desired.inForce));
+    const observed = this.#observed ?? (await this.#platform.observe(desired.wanted, desired.active));
     return firstSteps({ desired, observed, tables: this.#platform.tables() });
   }
 
@@ -165,10 +165,8 @@ export class Controller<P extends ResolvedApp> {
 
   async #planAndBegin(desired: MachineDesired<P>): Promise<void> {
     const platform: Pick<Platform<P>, 'observe' | 'tables'> = {
-      observe: async (wanted, inForce) =>
-        withUsers(await this.#platform.observe(wanted, inForce), desired, (service) =>
-          this.#usersOf(service),
-        ),
+      observe: async (wanted, active) =>
+        withUsers(await this.#platform.observe(wanted, active), desired, (service) => this.#usersOf(service)),
       tables: () => this.#platform.tables(),
     };
     const round = await observeAndPlan(desired, { platform, phases: MACHINE_PHASES, scaling: this.#scaling });
@@ -188,12 +186,12 @@ export class Controller<P extends ResolvedApp> {
   }
 
   /** Starts a step, unless the same component has one in progress or has just failed one. */
-  #begin(step: AdmitStep | MachineStep, { wanted, inForce }: MachineDesired<P>): void {
+  #begin(step: AdmitStep | MachineStep, { wanted, active }: MachineDesired<P>): void {
     const part = componentOfStep(step);
     if (!this.#atWork.mayBegin(part)) return;
     this.#emit(part, 'step', describeStep(step));
     this.#atWork.begin(part, () =>
-      step.kind === 'admit' ? this.store.admit(wanted) : this.#platform.apply(step, wanted, inForce),
+      step.kind === 'admit' ? this.store.admit(wanted) : this.#platform.apply(step, wanted, active),
     );
   }
 

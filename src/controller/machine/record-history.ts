@@ -25,7 +25,7 @@ export function recordHistory<P extends ResolvedApp>(
   const observe = (): void => {
     due = undefined;
     const status = signal.aborted ? undefined : controller.status();
-    const revisions = controller.store.desired?.inForce?.templates ?? {};
+    const revisions = controller.store.desired?.active?.templates ?? {};
     if (status !== undefined) timeline.observe(Date.now(), { status, revisions });
   };
   // The status reflects an event only once the reconciliation has stored its observation.

@@ -13,7 +13,7 @@ routes: { /: login, /notes: notes }
 `,
   'holdfast.yaml',
 );
-const inForce = { app, templates: {}, structure: 's' };
+const active = { app, templates: {}, structure: 's' };
 
 function instance(service: string, ordinal: number, sessions?: number): InstanceObservation {
   const times = { since: 0, startedAt: 0, failures: 0, hung: false, signalled: false, failed: false };
@@ -37,7 +37,7 @@ function observed(...instances: InstanceObservation[]): Observation {
 }
 
 async function users(instances: readonly InstanceObservation[]): Promise<Record<string, number | undefined>> {
-  const desired = { wanted: inForce, inForce, scale: {} };
+  const desired = { wanted: active, active, scale: {} };
   const pins = async (): Promise<Record<string, number>> => ({ 'login-1': 4, 'login-2': 9, 'login-3': 1 });
   const known = await withUsers(observed(...instances), desired, pins);
   return Object.fromEntries(known.instances.map(({ id, users: count }) => [id, count]));

@@ -12,10 +12,10 @@ export type CountUsers = (service: string) => Promise<Readonly<Record<string, nu
 /** Counting sticky sessions is slow, so the router is queried only when the result decides something. */
 export async function withUsers(
   observed: Observation,
-  { inForce, scale }: Desired,
+  { active, scale }: Desired,
   countUsers: CountUsers,
 ): Promise<Observation> {
-  const shrinking = (inForce?.app.services ?? []).filter(
+  const shrinking = (active?.app.services ?? []).filter(
     (service) =>
       service.stateful !== undefined && stayingOf(service, observed).length > instanceCount(service, scale),
   );

@@ -17,7 +17,7 @@ const SUSPENSION_DELAY = 2_000;
 type JobsStep = ClusterJobStep | ObjectStep;
 
 export function planClusterJobs(input: PhaseInput): PhasePlan<JobsStep> {
-  const jobs = input.desired.inForce?.app.jobs ?? [];
+  const jobs = input.desired.active?.app.jobs ?? [];
   const steps = jobs.flatMap((job) => stepOf(job, input) ?? []);
   const objects = planObjects('jobs', input, ({ part, state }) => {
     const job = jobs.find(({ name }) => jobId(name) === part);

@@ -10,9 +10,9 @@ import { planOwners } from './owners.ts';
 import { HANDOFF_PACES, planSessions, unsettledSessions } from './sessions.ts';
 
 export function planClusterRoutes(input: PhaseInput): PhasePlan<ClusterStep> {
-  const { wanted, inForce = wanted } = input.desired;
+  const { wanted, active = wanted } = input.desired;
   const { steps, waiting } = planObjects('routes', input);
-  const stateful = inForce.app.services.filter((service) => service.stateful !== undefined);
+  const stateful = active.app.services.filter((service) => service.stateful !== undefined);
   const owners = stateful.flatMap((service) => ownersOf(service, input));
   const { state, problem, lacks = [] } = input.observed.router;
   const reasons = state === 'ready' ? lacks : [problem ?? 'starting'];

@@ -18,12 +18,12 @@ import { lacksSecrets, planObjects } from './objects.ts';
 import { recreateHint } from './recreate-hint.ts';
 
 export function planClusterServices(input: PhaseInput): PhasePlan<ObjectStep> {
-  const { wanted, inForce = wanted } = input.desired;
-  if (input.desired.inForce === undefined && wanted.startsAfterMigrations) return { steps: [], waiting: [] };
-  const ranks = inForce.app.services.flatMap((service) => rankInstances(service, input));
+  const { wanted, active = wanted } = input.desired;
+  if (input.desired.active === undefined && wanted.startsAfterMigrations) return { steps: [], waiting: [] };
+  const ranks = active.app.services.flatMap((service) => rankInstances(service, input));
   const toBeRanked = new Set(ranks.flatMap((step) => ('service' in step ? [step.service] : [])));
   const held = new Set(
-    inForce.app.services.filter((service) => heldFor(service, input) !== undefined).map(({ name }) => name),
+    active.app.services.filter((service) => heldFor(service, input) !== undefined).map(({ name }) => name),
   );
   const objects = planObjects(
     'services',
@@ -33,7 +33,7 @@ export function planClusterServices(input: PhaseInput): PhasePlan<ObjectStep> {
       held.has(part) ||
       (state === 'orphaned' ? isStillOfUse(kind, input) : lacksSecrets(input)),
   );
-  const services = inForce.app.services.flatMap((service) => waitingFor(service, input));
+  const services = active.app.services.flatMap((service) => waitingFor(service, input));
   return { steps: [...ranks, ...objects.steps], waiting: [...objects.waiting, ...services] };
 }
 
@@ -42,8 +42,8 @@ export function planClusterServices(input: PhaseInput): PhasePlan<ObjectStep> {
  * rollback should find their sessions. An autoscaler is deleted at once, because it would compete for the replica
  * count.
  */
-function isStillOfUse(kind: string, { desired: { inForce, accepted } }: PhaseInput): boolean {
-  return inForce !== accepted && kind !== 'HorizontalPodAutoscaler' && kind !== 'CronJob';
+function isStillOfUse(kind: string, { desired: { active, accepted } }: PhaseInput): boolean {
+  return active !== accepted && kind !== 'HorizontalPodAutoscaler' && kind !== 'CronJob';
 }
 
 /**

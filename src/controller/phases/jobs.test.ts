@@ -38,7 +38,7 @@ function input(
     jobs: [{ name: 'report', ...job }],
     ...over,
   };
-  return { desired: { wanted: active, inForce: active, scale: {}, ...desired }, observed, tables: {} };
+  return { desired: { wanted: active, active, scale: {}, ...desired }, observed, tables: {} };
 }
 
 function onMachine(...facts: Parameters<typeof input>): string {

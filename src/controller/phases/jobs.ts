@@ -14,8 +14,8 @@ const LONGEST_CLOCK_JUMP = 86_400_000;
 
 export function planJobs(input: PhaseInput): PhasePlan<MachineJobStep> {
   const { desired, observed } = input;
-  if (desired.inForce === undefined) return { steps: [], waiting: [] };
-  const { jobs = [] } = desired.inForce.app;
+  if (desired.active === undefined) return { steps: [], waiting: [] };
+  const { jobs = [] } = desired.active.app;
   const removed = (observed.jobs ?? []).filter(({ name }) => !jobs.some((job) => job.name === name));
   const steps = [
     ...removed.map(({ name }): MachineJobStep => ({ kind: 'remove-job', job: name })),

@@ -14,7 +14,7 @@ function preparedWith(more: object): ResolvedApp {
 const withLedger = preparedWith({ ledger: { store: 'database' } });
 
 /** The steps for the ledger and the service, and whether everything is as wanted. */
-function planned(ledger: LedgerObservation | undefined, inForce = withLedger): [string[], boolean] {
+function planned(ledger: LedgerObservation | undefined, active = withLedger): [string[], boolean] {
   const observed: Observation = {
     now: 1,
     database: { state: 'ready' },
@@ -24,7 +24,7 @@ function planned(ledger: LedgerObservation | undefined, inForce = withLedger): [
     ...(ledger === undefined ? {} : { ledger }),
   };
   const phases = plan(MACHINE_PHASES, {
-    desired: { wanted: inForce, inForce, scale: {} },
+    desired: { wanted: active, active, scale: {} },
     observed,
     tables: {},
   });

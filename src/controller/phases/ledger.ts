@@ -8,8 +8,8 @@ import type { PhaseInput, PhasePlan } from '../phase.ts';
  */
 export function planLedger({ desired, observed }: PhaseInput): PhasePlan<ProcessStep> {
   const { ledger } = observed;
-  if (desired.inForce === undefined) return { steps: [], waiting: [] };
-  if (desired.inForce.app.ledger === undefined)
+  if (desired.active === undefined) return { steps: [], waiting: [] };
+  if (desired.active.app.ledger === undefined)
     return { steps: ledger === undefined ? [] : [{ kind: 'stop-ledger' }], waiting: [] };
   return observed.database.state === 'ready'
     ? keepRunning(ledger)

@@ -16,7 +16,7 @@ export function planMigrations(input: PhaseInput): PhasePlan<AdmitStep | SharedS
     return applySet(set, input);
   const contract = hasBegunContract(desired) ? waitsForContract(input) : undefined;
   if (contract !== undefined) return wait(contract);
-  const isDue = desired.inForce !== desired.wanted && !isDatabaseHeld(input);
+  const isDue = desired.active !== desired.wanted && !isDatabaseHeld(input);
   return { steps: isDue ? [{ kind: 'admit' }] : [], waiting: [] };
 }
 
@@ -69,7 +69,7 @@ function blockerOf(set: string, input: PhaseInput): string | undefined {
 /** On the first installation no older version exists, so the contract runs together with the rest. */
 function extentOf({ desired, observed }: PhaseInput): 'expand' | 'everything' {
   const isFirst =
-    desired.inForce === undefined && !observed.instances.some(({ state }) => HAS_BEEN_READY.has(state));
+    desired.active === undefined && !observed.instances.some(({ state }) => HAS_BEEN_READY.has(state));
   return isFirst ? 'everything' : 'expand';
 }
 

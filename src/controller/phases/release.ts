@@ -6,10 +6,9 @@ import type { ReleaseStep } from '../../platform/step.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 
 export function planRelease({ desired, observed }: PhaseInput): PhasePlan<ReleaseStep> {
-  const { inForce, accepted, refused } = desired;
-  if (inForce === undefined || refused !== undefined || inForce === accepted)
-    return { steps: [], waiting: [] };
-  const rollouts = inForce.app.services.map(({ name }) => ({ name, ...observed.rollouts?.[name] }));
+  const { active, accepted, refused } = desired;
+  if (active === undefined || refused !== undefined || active === accepted) return { steps: [], waiting: [] };
+  const rollouts = active.app.services.map(({ name }) => ({ name, ...observed.rollouts?.[name] }));
   const stuck = rollouts.filter(({ state, name }) => state === 'stuck' && isUpToDate(name, observed));
   if (stuck.length > 0 && accepted !== undefined) {
     const reasons = stuck.map(

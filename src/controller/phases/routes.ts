@@ -14,7 +14,7 @@ import { HANDOFF_PACES, planSessions, unsettledSessions } from './sessions.ts';
 
 export function planRoutes(input: PhaseInput): PhasePlan<MachineStep> {
   const routes = planRouter(input);
-  const services = input.desired.inForce?.app.services ?? [];
+  const services = input.desired.active?.app.services ?? [];
   const usesHandoff = services.filter(({ stateful }) => stateful?.handoff === true);
   const sessions = usesHandoff.flatMap((service) => planSessions(service, input, HANDOFF_PACES.machine));
   const unsettled = usesHandoff.flatMap((service) => unsettledSessions(service, input));
@@ -23,7 +23,7 @@ export function planRoutes(input: PhaseInput): PhasePlan<MachineStep> {
 
 function planRouter(input: PhaseInput): PhasePlan<MachineStep> {
   const { desired, observed } = input;
-  const structure = desired.inForce?.structure;
+  const structure = desired.active?.structure;
   const wait = (reason: string): Waiting => ({ part: 'router', reason });
   if (structure === undefined) return { steps: [], waiting: [wait('waits for the services')] };
   const { state, problem } = observed.router;
@@ -42,7 +42,7 @@ function planRouter(input: PhaseInput): PhasePlan<MachineStep> {
 
 function planBackends(input: PhaseInput): PhasePlan<MachineStep> {
   const { steps, waiting } = planCertificates(input.observed.router);
-  const services = listeningServices(input.desired.inForce?.app ?? { services: [] });
+  const services = listeningServices(input.desired.active?.app ?? { services: [] });
   return { steps: [...steps, ...services.flatMap((service) => planBackend(service, input))], waiting };
 }
 

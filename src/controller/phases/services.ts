@@ -23,12 +23,12 @@ import { recreateHint } from './recreate-hint.ts';
  */
 export function planServices(input: PhaseInput): PhasePlan<ProcessStep> {
   const { desired, observed } = input;
-  const { inForce } = desired;
-  if (inForce === undefined)
+  const { active } = desired;
+  if (active === undefined)
     return { steps: [], waiting: [{ part: 'services', reason: 'wait for the migrations' }] };
-  const plans = inForce.app.services.map((service) => planService(service, input));
+  const plans = active.app.services.map((service) => planService(service, input));
   const proxy = planServiceProxy(observed);
-  const known = new Set(inForce.app.services.map((service) => service.name));
+  const known = new Set(active.app.services.map((service) => service.name));
   const orphans = observed.instances.filter((instance) => !known.has(instance.service));
   return {
     steps: [
@@ -74,7 +74,7 @@ function planService(service: Service, input: PhaseInput): PhasePlan<InstanceSte
     isHeld: lacking !== undefined,
     service: service.name,
     count,
-    template: desired.inForce?.templates[service.name] ?? '',
+    template: desired.active?.templates[service.name] ?? '',
     startsAtOnce: startsAtOnce(observed),
     startWithin: service.health.start,
     leaveWithin: service.stateful?.drain ?? service.stop,
@@ -131,7 +131,7 @@ function lackingPart(service: Service, input: PhaseInput): string | undefined {
 
 /** A failing ledger does not keep instances from using the database. */
 function lacksLedger({ desired, observed }: PhaseInput): boolean {
-  if (desired.inForce?.app.ledger === undefined || observed.ledger?.hasTables === true) return false;
+  if (desired.active?.app.ledger === undefined || observed.ledger?.hasTables === true) return false;
   return ['absent', 'starting'].includes(observed.ledger?.state ?? 'absent');
 }
 

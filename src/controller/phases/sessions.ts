@@ -34,7 +34,7 @@ export function planSessions(service: Service, input: PhaseInput, pace: HandoffP
   if (awaitsOthers(view, input.observed.now, gatherFor)) return sendTableToAll(view);
   const change = nextChange({ ...situationOf(service, view), stepSizes });
   if (change?.kind === 'publish')
-    return [{ ...change, kind: 'publish-table', moved: movedSlots(view.inForce, change.table) }];
+    return [{ ...change, kind: 'publish-table', moved: movedSlots(view.active, change.table) }];
   const sends = sendTableToAll(view);
   return change === undefined ? [...sends, ...followAgain(view)] : [...sends, change];
 }
@@ -51,7 +51,7 @@ export function unsettledSessions(service: Service, input: PhaseInput): Waiting[
   if (ready.length === 0) return [];
   if (ready.every(isMute)) return [{ part: service.name, reason: MUTE }];
   // Users may still be routed by a table from before handoff was enabled.
-  const isPinned = view.stored !== undefined && view.inForce === undefined;
+  const isPinned = view.stored !== undefined && view.active === undefined;
   return isPinned ? [] : [{ part: service.name, reason: 'no instance has users yet' }];
 }
 
@@ -80,7 +80,7 @@ function readyWithoutOwners(view: ServiceView): InstanceObservation[] {
 /** Whether the table names at least one live instance. */
 function hasOwners(view: ServiceView): boolean {
   const participants = participantsOf(view);
-  return view.inForce?.members.some(({ incarnation }) => participants.has(incarnation)) === true;
+  return view.active?.members.some(({ incarnation }) => participants.has(incarnation)) === true;
 }
 
 /**
@@ -96,18 +96,18 @@ function awaitsOthers(view: ServiceView, now: number, gatherFor: number): boolea
 }
 
 /** Publishes the table again to a router that has restarted, or that missed it when a controller died. */
-function followAgain({ inForce, backendEpoch, isTelling }: ServiceView): SessionStep[] {
-  const isBehind = backendEpoch !== undefined && backendEpoch !== inForce?.epoch;
-  return inForce === undefined || isTelling || !isBehind
+function followAgain({ active, backendEpoch, isTelling }: ServiceView): SessionStep[] {
+  const isBehind = backendEpoch !== undefined && backendEpoch !== active?.epoch;
+  return active === undefined || isTelling || !isBehind
     ? []
-    : [{ kind: 'publish-table', table: inForce, moved: 0, reason: 'the router is behind' }];
+    : [{ kind: 'publish-table', table: active, moved: 0, reason: 'the router is behind' }];
 }
 
 /** Everything that is known about one service. */
 interface ServiceView {
   readonly stored: OwnerTable | undefined;
   /** The stored table, unless it was made before handoff was enabled. */
-  readonly inForce: ReplicatedTable | undefined;
+  readonly active: ReplicatedTable | undefined;
   readonly instances: readonly InstanceObservation[];
   /** The ids of the instances that the router knows. */
   readonly routed: ReadonlySet<string>;
@@ -126,7 +126,7 @@ function viewOf({ name }: Service, { observed, tables }: Seen): ServiceView {
   const activity = observed.handOvers?.[name] ?? { isBusy: false, isPublishing: false, postponed: [] };
   return {
     stored,
-    inForce: isReplicated(stored) ? stored : undefined,
+    active: isReplicated(stored) ? stored : undefined,
     instances: observed.instances.filter((instance) => instance.service === name),
     routed: new Set(backend?.servers.map((server) => server.name)),
     backendEpoch: backend?.epoch,
@@ -136,27 +136,27 @@ function viewOf({ name }: Service, { observed, tables }: Seen): ServiceView {
 }
 
 function situationOf({ name }: Service, view: ServiceView): Omit<HandoffState, 'stepSizes'> {
-  const { stored, inForce, instances, backendEpoch = 0, activity } = view;
+  const { stored, active, instances, backendEpoch = 0, activity } = view;
   const answers = instances.flatMap(({ session }) => session?.answer ?? []);
   return {
     service: name,
-    inForce,
+    active,
     participants: participantsOf(view),
     isBusy: activity.isBusy,
-    isFrozen: answers.some(({ frozenFor }) => frozenFor > (inForce?.epoch ?? Infinity)),
+    isFrozen: answers.some(({ frozenFor }) => frozenFor > (active?.epoch ?? Infinity)),
     postponed: new Set(activity.postponed),
     after: Math.max(stored?.epoch ?? 0, backendEpoch, ...answers.map(({ epoch }) => epoch)),
   };
 }
 
 /** Sends the current table to every instance that has an older one. */
-function sendTableToAll({ inForce, instances, isTelling }: ServiceView): SessionStep[] {
-  if (inForce === undefined || isTelling) return [];
+function sendTableToAll({ active, instances, isTelling }: ServiceView): SessionStep[] {
+  if (active === undefined || isTelling) return [];
   return instances
     .filter(
-      ({ session }) => session?.isSilent === false && (session.answer?.epoch ?? Infinity) < inForce.epoch,
+      ({ session }) => session?.isSilent === false && (session.answer?.epoch ?? Infinity) < active.epoch,
     )
-    .map(({ id, service }) => ({ kind: 'tell-table', id, service, epoch: inForce.epoch }));
+    .map(({ id, service }) => ({ kind: 'tell-table', id, service, epoch: active.epoch }));
 }
 
 function participantsOf(view: ServiceView): Map<string, Participant> {
@@ -171,12 +171,11 @@ function silentMember(member: Member): Participant {
 
 /** Returns undefined for a dead instance, and for one that may not own slots yet. */
 function participant(instance: InstanceObservation, view: ServiceView): Participant | undefined {
-  const member = memberOf(instance, view.inForce);
+  const member = memberOf(instance, view.active);
   if (member === undefined) return undefined;
   const { node, zone, session } = instance;
   const { epoch = 0, lacking = [], sessions } = session?.answer ?? {};
-  const isNamed =
-    view.inForce?.members.some(({ incarnation }) => incarnation === member.incarnation) === true;
+  const isNamed = view.active?.members.some(({ incarnation }) => incarnation === member.incarnation) === true;
   const state = isNamed ? namedState(instance) : newState(instance, view);
   return state && { member, state, epoch, lacking: new Set(lacking), ...defined({ node, zone, sessions }) };
 }
@@ -192,8 +191,8 @@ function memberOf(
 
 /** An instance gets its first slot only when users can reach it and it knows the table. */
 function newState(instance: InstanceObservation, view: ServiceView): 'member' | undefined {
-  const { inForce, routed } = view;
-  const knowsTable = inForce === undefined || (instance.session?.answer?.epoch ?? 0) > 0;
+  const { active, routed } = view;
+  const knowsTable = active === undefined || (instance.session?.answer?.epoch ?? 0) > 0;
   return isThere(instance) && routed.has(instance.id) && knowsTable ? 'member' : undefined;
 }
 

@@ -165,7 +165,7 @@ function controlOf(
     async runJob(name) {
       await controller.nextRound();
       requireRunnable(name, controller.status());
-      const id = await platform.jobs.runNow(name, controller.store.desired?.inForce);
+      const id = await platform.jobs.runNow(name, controller.store.desired?.active);
       await controller.nextRound();
       return id;
     },

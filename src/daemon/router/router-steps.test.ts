@@ -67,7 +67,7 @@ function view({ endpoints = {} }: Place, about: Partial<TrackedView> = {}): Trac
     freed: new Map(),
     released: new Set<number>(),
     overdue: new Set<string>(),
-    inForce: new Map(),
+    active: new Map(),
     isUnsettled: false,
   };
   const seen = { structure, tables: new Map(), endpoints: new Map(Object.entries(endpoints)), peers: [] };
@@ -184,7 +184,7 @@ test('a newer table waits a limited time until all its owners are up, and an old
 test('a newer table waits for its owners only while the active one works', () => {
   const first = steadyTable(undefined, 'login', equallyWeighted(['a']));
   const tables = new Map([['login', steadyTable(first, 'login', equallyWeighted(['a', 'b']))]]);
-  const about = { tables, overdue: new Set(['login']), inForce: new Map([['login', first]]) };
+  const about = { tables, overdue: new Set(['login']), active: new Map([['login', first]]) };
   const place = { endpoints: { login: [endpoint('a')] } };
   const after = (a: Partial<ObservedServer>): [string[], boolean] => {
     const login = { epoch: first.epoch, servers: [{ ...server(endpoint('a')), ...a }] };

@@ -209,7 +209,7 @@ export function awaitsOwners(view: TrackedView, running: RunningRouter): boolean
  */
 function mayBePublished(table: OwnerTable, view: TrackedView, running: RunningRouter): boolean {
   if (hasItsOwners(table, running)) return true;
-  const active = view.inForce.get(table.service);
+  const active = view.active.get(table.service);
   return view.overdue.has(table.service) && (active === undefined || !hasItsOwners(active, running));
 }
 

@@ -26,7 +26,7 @@ export interface TrackedView extends RouterView {
   /** The services whose newest table has been waiting for its owners for a while. */
   readonly overdue: ReadonlySet<string>;
   /** The table that HAProxy routes by, for each service where that is known. */
-  readonly inForce: ReadonlyMap<string, OwnerTable>;
+  readonly active: ReadonlyMap<string, OwnerTable>;
   /** Whether some endpoints have disappeared and may come back. */
   readonly isUnsettled: boolean;
 }

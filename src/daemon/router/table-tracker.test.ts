@@ -27,12 +27,12 @@ test('a table is overdue after waiting for its owners, and each newer one waits 
 test('the active table is remembered until another becomes active, however many were skipped', () => {
   const memory = new TableTracker();
   const [first = NONE, second = NONE, third = NONE] = tables('a', 'b', 'c');
-  const inForce = (seen: Map<string, OwnerTable>, epoch: number): number | undefined =>
-    memory.recall(seen, at(epoch), 0).inForce.get('login')?.epoch;
-  assert.equal(inForce(first, 0), undefined, 'of one before it nothing is known');
-  assert.deepEqual([inForce(first, 1), inForce(second, 1), inForce(third, 1)], [1, 1, 1]);
-  assert.equal(inForce(third, 3), 3);
-  assert.equal(inForce(third, 2), undefined, 'it was passed over');
-  assert.equal(inForce(NONE, 3), undefined);
-  assert.equal(inForce(third, 3), 3, 'a service that comes back is new');
+  const active = (seen: Map<string, OwnerTable>, epoch: number): number | undefined =>
+    memory.recall(seen, at(epoch), 0).active.get('login')?.epoch;
+  assert.equal(active(first, 0), undefined, 'of one before it nothing is known');
+  assert.deepEqual([active(first, 1), active(second, 1), active(third, 1)], [1, 1, 1]);
+  assert.equal(active(third, 3), 3);
+  assert.equal(active(third, 2), undefined, 'it was passed over');
+  assert.equal(active(NONE, 3), undefined);
+  assert.equal(active(third, 3), 3, 'a service that comes back is new');
 });

@@ -26,7 +26,7 @@ export class TableTracker {
     tables: ReadonlyMap<string, OwnerTable>,
     backends: ObservedRouter['backends'],
     now: number,
-  ): Pick<TrackedView, 'overdue' | 'inForce'> {
+  ): Pick<TrackedView, 'overdue' | 'active'> {
     const epoch = (service: string): number => backends[service]?.epoch ?? 0;
     const seen = [...tables].map(([service, table]) => {
       const known = this.#seen.get(service) ?? [];
@@ -37,7 +37,7 @@ export class TableTracker {
     const active = seen.flatMap(([service, [first]]) =>
       first?.table.epoch === epoch(service) ? [[service, first.table] as const] : [],
     );
-    return { overdue: new Set(waited.map(([service]) => service)), inForce: new Map(active) };
+    return { overdue: new Set(waited.map(([service]) => service)), active: new Map(active) };
   }
 }
 

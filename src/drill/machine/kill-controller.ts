@@ -65,6 +65,7 @@ async function changeBy(
   const { app } = await loadApp(file, folder);
   const { inForce } = await fileStateStore(state).load();
   return (
-    changeByStart({ app, inForce, shell }) ?? changeByPlan(await control.preview(shellValues({ app, shell })))
+    changeByStart({ app, active: inForce, shell }) ??
+    changeByPlan(await control.preview(shellValues({ app, shell })))
   );
 }

@@ -11,13 +11,13 @@ export interface ControllerStart {
   /** The application as the file defines it now. */
   readonly app: App;
   /** The active version, as it is stored. */
-  readonly inForce: App | undefined;
+  readonly active: App | undefined;
   /** The environment that the running controller was started with. */
   readonly shell: Readonly<Record<string, string>>;
 }
 
-export function changeByStart({ app, inForce, shell }: ControllerStart): string | undefined {
-  if (!isDeepStrictEqual(JSON.parse(JSON.stringify(app)), inForce))
+export function changeByStart({ app, active, shell }: ControllerStart): string | undefined {
+  if (!isDeepStrictEqual(JSON.parse(JSON.stringify(app)), active))
     return 'the file has changes that another controller would apply; do that first: holdfast up';
   const missing = shellVariables(app).filter((name) => shell[name] === undefined);
   if (missing.length === 0) return undefined;

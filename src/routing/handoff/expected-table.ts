@@ -35,7 +35,7 @@ export function expectedTable(active: ReplicatedTable, ids: readonly string[]): 
   for (let changes = 0; changes < MOST_CHANGES; changes += 1) {
     const change = nextChange({
       service: table.service,
-      inForce: table,
+      active: table,
       participants,
       isBusy: false,
       isFrozen: false,

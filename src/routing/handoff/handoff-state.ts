@@ -32,7 +32,7 @@ export interface Participant extends InstancePlacement {
 
 export interface HandoffState {
   readonly service: string;
-  readonly inForce: ReplicatedTable | undefined;
+  readonly active: ReplicatedTable | undefined;
   /** The instances by run id. A member of the table that is missing here has exited. */
   readonly participants: ReadonlyMap<string, Participant>;
   /** Whether a handoff is in progress. */
@@ -58,9 +58,9 @@ export interface HandoffView {
 }
 
 export function viewOf(situation: HandoffState): HandoffView {
-  const { inForce, participants: all } = situation;
+  const { active, participants: all } = situation;
   const draft = draftOf(
-    inForce,
+    active,
     [...all.values()].map(({ member }) => member),
   );
   const participants = draft.members.map(({ incarnation }) => all.get(incarnation));

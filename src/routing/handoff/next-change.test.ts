@@ -26,13 +26,13 @@ function states(...all: readonly Participant[]): Map<string, Participant> {
 const members = (...ids: string[]): Map<string, Participant> => states(...ids.map((id) => participant(id)));
 
 function situation(
-  inForce: ReplicatedTable | undefined,
+  active: ReplicatedTable | undefined,
   participants: States,
   more: Partial<HandoffState> = {},
 ): HandoffState {
   return {
     service: 'login',
-    inForce,
+    active,
     participants,
     isBusy: false,
     isFrozen: false,
@@ -44,20 +44,20 @@ function situation(
 }
 
 /** A handoff may stop after its first batch. */
-function applied(change: HandoffChange, inForce: ReplicatedTable | undefined): ReplicatedTable {
+function applied(change: HandoffChange, active: ReplicatedTable | undefined): ReplicatedTable {
   if (change.kind === 'publish') return change.table;
-  assert.ok(inForce !== undefined);
-  assert.equal(change.epoch, inForce.epoch + 1);
-  return tableAfterHandoff(inForce, change, change.slots.slice(0, change.atATime));
+  assert.ok(active !== undefined);
+  assert.equal(change.epoch, active.epoch + 1);
+  return tableAfterHandoff(active, change, change.slots.slice(0, change.atATime));
 }
 
 /** Applies and checks every change that is due. */
 function settle(
-  inForce: ReplicatedTable | undefined,
+  active: ReplicatedTable | undefined,
   participants: States,
 ): { table: ReplicatedTable; changes: HandoffChange[] } {
   const changes: HandoffChange[] = [];
-  let table = inForce;
+  let table = active;
   for (;;) {
     const change = nextChange(situation(table, participants));
     if (change === undefined) break;

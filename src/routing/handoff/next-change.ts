@@ -43,12 +43,12 @@ const settledFor = new WeakMap<ReplicatedTable, string>();
 
 /** Returns the next change, or undefined if the table is settled or nothing can be done now. */
 export function nextChange(situation: HandoffState): HandoffChange | undefined {
-  const { inForce } = situation;
+  const { active } = situation;
   const input = decisiveInput(situation);
-  if (inForce === undefined || input === undefined) return plannedChange(situation);
-  if (settledFor.get(inForce) === input) return undefined;
+  if (active === undefined || input === undefined) return plannedChange(situation);
+  if (settledFor.get(active) === input) return undefined;
   const change = plannedChange(situation);
-  if (change === undefined) settledFor.set(inForce, input);
+  if (change === undefined) settledFor.set(active, input);
   return change;
 }
 
@@ -90,9 +90,9 @@ type From = 'leaving' | 'anybody';
  * frozen.
  */
 function cancelUnfinished({ situation, draft }: HandoffView): PublishChange | undefined {
-  const { inForce, isFrozen, service, after } = situation;
-  if (inForce === undefined || !(isFrozen || after > inForce.epoch)) return undefined;
-  const table = tableFromDraft(inForce, draft, { service, after });
+  const { active, isFrozen, service, after } = situation;
+  if (active === undefined || !(isFrozen || after > active.epoch)) return undefined;
+  const table = tableFromDraft(active, draft, { service, after });
   return { kind: 'publish', table, reason: 'a hand-over was left half done' };
 }
 
@@ -118,7 +118,7 @@ function isLeaving({ participants }: HandoffView, place: number): boolean {
 /** Moves session replicas from one backup owner to another. */
 function moveReplicas(view: HandoffView, best: Uint16Array, whose: From): HandoffChange | undefined {
   const { draft, situation } = view;
-  const { inForce, service } = situation;
+  const { active, service } = situation;
   const { owners, seconds } = draft;
   const moves = new Map<number, number[]>();
   const dropped: number[] = [];
@@ -137,7 +137,7 @@ function moveReplicas(view: HandoffView, best: Uint16Array, whose: From): Handof
   for (const slot of dropped) seconds[slot] = NOBODY;
   return {
     kind: 'publish',
-    table: tableFromDraft(inForce, draft, { service }),
+    table: tableFromDraft(active, draft, { service }),
     reason: 'nobody is left to have a copy',
   };
 }
@@ -169,9 +169,9 @@ function requestOf(
   move: Pick<HandoffStep, 'as' | 'slots' | 'reason'> & { readonly from: number; readonly to: number },
 ): HandoffStep | undefined {
   const [from, to] = [draft.members[move.from], draft.members[move.to]];
-  const { service, inForce, stepSizes } = situation;
-  if (from === undefined || to === undefined || inForce === undefined) return undefined;
+  const { service, active, stepSizes } = situation;
+  if (from === undefined || to === undefined || active === undefined) return undefined;
   const owned = countsOf(draft.owners, draft.members.length)[move.from] ?? 0;
   const atATime = batchSize({ owned, sessions: participants[move.from]?.sessions }, stepSizes);
-  return { kind: 'hand-over', service, epoch: inForce.epoch + 1, ...move, from, to, atATime };
+  return { kind: 'hand-over', service, epoch: active.epoch + 1, ...move, from, to, atATime };
 }

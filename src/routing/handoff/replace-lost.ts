@@ -25,18 +25,17 @@ export interface PublishChange {
  */
 export function replaceLost(view: HandoffView): PublishChange | undefined {
   const { draft, able, participants, situation } = view;
-  const { inForce, service, after } = situation;
+  const { active, service, after } = situation;
   const empty = dropLost(view);
   if (empty === undefined) return undefined;
   if (empty.length > 0) fill(draft.owners, able, empty);
   // A sole survivor has no possible backup owner, so the search is skipped while users wait.
   if (able.length > 1) addBackupOwners(draft, bestBackupOwners(draft, able, placementsOf(view)));
   const gone = draft.members.filter((_, place) => participants[place] === undefined);
-  const withoutCopy =
-    inForce === undefined ? 0 : empty.filter((slot) => inForce.slots[slot] !== NOBODY).length;
+  const withoutCopy = active === undefined ? 0 : empty.filter((slot) => active.slots[slot] !== NOBODY).length;
   return {
     kind: 'publish',
-    table: tableFromDraft(inForce, draft, {
+    table: tableFromDraft(active, draft, {
       service,
       gone: gone.map(({ incarnation }) => incarnation),
       after,
@@ -110,7 +109,7 @@ function replacement(view: HandoffView, slot: number): number | 'nobody' {
 /** An unresponsive owner may be alive, and may hold the only complete copy of the slot's sessions. */
 function isLeftToOwner({ draft, participants, situation }: HandoffView, slot: number): boolean {
   const { owner, second } = ownersAt(draft, slot);
-  const since = situation.inForce?.secondSince[slot] ?? 0;
+  const since = situation.active?.secondSince[slot] ?? 0;
   return participants[owner] !== undefined && !hasEverything(participants[second], slot, since);
 }
 
@@ -127,7 +126,7 @@ function lostReason(
   gone: readonly Member[],
   lost: number,
 ): string {
-  if ((situation.inForce?.members.length ?? 0) === 0) return 'the first owners';
+  if ((situation.active?.members.length ?? 0) === 0) return 'the first owners';
   const silent = draft.members.filter((_, place) => participants[place]?.state === 'silent');
   const words =
     gone.length === 0

@@ -45,7 +45,7 @@ export interface RenderContext extends PolicyContext {
   /**
    * Whether a spec has ever become active, which means that the migrations that the pods wait for have been applied.
    */
-  readonly isInForce: boolean;
+  readonly isActive: boolean;
   /** Whether this spec is replacing a known good one and is not yet known good itself. */
   readonly isBeingReleased?: boolean;
   /** Returns the annotations of a service's live Deployment or StatefulSet. */
@@ -134,10 +134,10 @@ function inputOf(app: App, service: Service, context: RenderContext): ServiceInp
  */
 function deployedPodTemplate(
   input: ServiceInput,
-  { deployed, isInForce }: RenderContext,
+  { deployed, isActive }: RenderContext,
 ): PodTemplateSpec | undefined {
   // If the first migrations failed, the deployed pods are waiting for files that will never be applied.
-  if (!isInForce) return undefined;
+  if (!isActive) return undefined;
   const annotations = deployed(input.service.name);
   if (annotations?.[ANNOTATIONS.template] !== revisionHashOf(input)) return undefined;
   return parsePodTemplate(annotations[ANNOTATIONS.pod]);

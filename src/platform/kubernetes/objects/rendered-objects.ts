@@ -64,7 +64,7 @@ function offlineContext(app: App, { namespace, images }: OfflineRenderOptions): 
     count: (service) => instanceCount(service, {}),
     secret: (name) => (name === accountsSecret(app) ? accounts(app, name) : undefined),
     configMap: () => undefined,
-    isInForce: false,
+    isActive: false,
     deployed: () => undefined,
     random: () => '',
     certificate: () => '',

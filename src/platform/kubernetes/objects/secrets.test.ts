@@ -166,8 +166,8 @@ test('a machine-only source is rejected with the alternative', () => {
 
 test('until a release is active, the running one keeps its passwords, URL and database', () => {
   const { login } = FULL.services;
-  const inForce = prepared(appFromData(FULL));
-  const manifests = inForce.objects.map(({ manifest }) => manifest);
+  const active = prepared(appFromData(FULL));
+  const manifests = active.objects.map(({ manifest }) => manifest);
   const next = {
     ...FULL,
     services: { pages: { image: 'pages:2' }, chat: { image: 'chat:1', env: { KEY: login.env.TOKEN } } },
@@ -175,7 +175,7 @@ test('until a release is active, the running one keeps its passwords, URL and da
     database: { topology: 'external', url: { value: 'mysql://u:secret@elsewhere/db' } },
   };
   const wanted = prepared(appFromData(next), { secret: stored(manifests) });
-  const both = desiredObjects(wanted, inForce).map(({ manifest }) => manifest);
+  const both = desiredObjects(wanted, active).map(({ manifest }) => manifest);
   const [before, now] = [secretsIn(manifests), secretsIn(both)];
   assert.ok(both.some(({ kind }) => kind === 'StatefulSet'));
   assert.deepEqual(now.get('shop-database'), before.get('shop-database'));

@@ -144,8 +144,8 @@ test('a rotated secret replaces the instances that use it, without revealing its
 
 test('before any release is active, instances wait for the desired set, not for one that failed', () => {
   const migrations = { image: 'migrations:2' };
-  const filesOf = (isInForce: boolean): unknown => {
-    const after = changed(deployed(), { spec: { migrations }, context: { isInForce } });
+  const filesOf = (active: boolean): unknown => {
+    const after = changed(deployed(), { spec: { migrations }, context: { isActive: active } });
     return (template(after)?.spec['initContainers'] as readonly { image: string }[] | undefined)?.[0]?.image;
   };
   assert.deepEqual([filesOf(false), filesOf(true)], ['migrations:2', 'migrations:1']);

@@ -70,7 +70,7 @@ export interface ApplicationInput extends AppRef {
   /** The App's UID. */
   readonly uid: string;
   readonly wanted: ClusterResolvedApp;
-  readonly inForce: ClusterResolvedApp;
+  readonly active: ClusterResolvedApp;
   readonly scale: Readonly<Record<string, number>>;
   readonly tables: Readonly<Record<string, OwnerTable>>;
   /** The last reported epoch of each owner table. The replacement of a deleted table continues from there. */
@@ -92,29 +92,29 @@ export interface ApplicationInput extends AppRef {
 }
 
 export async function observeApplication(input: ApplicationInput): Promise<Observation> {
-  const { view, namespace, name, inForce, scale, now } = input;
+  const { view, namespace, name, active, scale, now } = input;
   const nodes = view.all<Node>('Node');
   const [silent, zones] = [unreachableNodes(nodes), zonesOf(nodes)];
   const pods = view.of<Pod>('Pod', input);
   const token = view.get<Secret>('Secret', { namespace, name: tokenSecret(name) });
   const seen = observeInstances({
-    app: inForce.app,
+    app: active.app,
     pods,
     silent,
     users: {},
     probed: input.probes?.of(pods),
   });
   const states = input.routers(pods, token);
-  const users = await observeUsers(seen, inForce.app, scale, states);
+  const users = await observeUsers(seen, active.app, scale, states);
   const withUsers = seen.map((instance) => {
     const zone = zones.get(instance.node ?? '');
     return { ...instance, ...defined({ users: users[instance.id], zone }) };
   });
-  const tokens = sessionTokens(inForce.app, view.get('Secret', { namespace, name: namesOf(name).sessions }));
+  const tokens = sessionTokens(active.app, view.get('Secret', { namespace, name: namesOf(name).sessions }));
   const { instances, handOvers } = await input.sessions.observe({ instances: withUsers, pods, tokens });
   const deployment = (of: string): Deployment | undefined => view.get('Deployment', { namespace, name: of });
   const database = databaseObservation(input, pods, silent);
-  const rollouts = inForce.app.services.map(
+  const rollouts = active.app.services.map(
     (service) => [service.name, rolloutOf(input, service, instances, database)] as const,
   );
   const deployments = { router: deployment(namesOf(name).router), ledger: deployment(namesOf(name).ledger) };
@@ -126,7 +126,7 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
   });
   const serving = servingRouters(pods, silent);
   const load = await observeLoad({
-    app: inForce.app,
+    app: active.app,
     instances,
     routers: serving,
     states,
@@ -143,7 +143,7 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
       ledger: ledgerObservation(input, pods),
       load,
       volumeProblem: changeProblems(input.wanted.app, storageIn(view, input))[0],
-      jobs: observeJobs(inForce.app, view, input, { pods, silent, now }),
+      jobs: observeJobs(active.app, view, input, { pods, silent, now }),
       backup: observeBackup(input.wanted.app, view, { namespace, name }, now),
     }),
     migrations: migrationsOf(input, pods),
@@ -154,7 +154,7 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
     },
     objects: observeObjects(input),
     rollouts: Object.fromEntries(rollouts),
-    scaling: observeScaling(inForce.app, (service) =>
+    scaling: observeScaling(active.app, (service) =>
       view.get('HorizontalPodAutoscaler', { namespace, name: namesOf(name).service(service) }),
     ),
   };
@@ -182,11 +182,11 @@ function rolloutOf(
 }
 
 function ledgerObservation(
-  { view, namespace, name, inForce }: ApplicationInput,
+  { view, namespace, name, active }: ApplicationInput,
   pods: readonly Pod[],
 ): Observation['ledger'] {
   const ref = { namespace, name: namesOf(name).ledger };
-  return observeLedger(inForce.app, view.get('Deployment', ref), pods, view.get('ConfigMap', ref));
+  return observeLedger(active.app, view.get('Deployment', ref), pods, view.get('ConfigMap', ref));
 }
 
 /** Returns the token of each service with handoff. */
@@ -209,14 +209,14 @@ interface RoutingInput {
 }
 
 async function routerLag(
-  { namespace, name, inForce, tables, confirmed }: ApplicationInput,
+  { namespace, name, active, tables, confirmed }: ApplicationInput,
   { instances, serving, states }: RoutingInput,
 ): Promise<readonly string[]> {
   if (serving.length === 0) return ['no router is ready'];
   return confirmed.lacks({
     app: `${namespace}/${name}`,
     routers: serving,
-    expected: expectedRouting(inForce, tables, instances),
+    expected: expectedRouting(active, tables, instances),
     ask: (router) => states.state(router),
   });
 }
@@ -286,7 +286,7 @@ function hasDefaultClass(view: ClusterView): boolean {
 }
 
 function migrationsOf(input: ApplicationInput, pods: readonly Pod[]): MigrationsObservation {
-  const { view, namespace, wanted, inForce } = input;
+  const { view, namespace, wanted, active } = input;
   const files = migrationSource(wanted.app);
   const map =
     files !== undefined && 'configMap' in files
@@ -294,15 +294,15 @@ function migrationsOf(input: ApplicationInput, pods: readonly Pod[]): Migrations
       : undefined;
   const observed = observeMigrations({
     set: wanted.migrationSet,
-    inForce: inForce.migrationSet,
+    active: active.migrationSet,
     files: Object.keys(map?.data ?? {}).filter((file) => file.endsWith('.sql')).length,
     jobs: view.of<Job>('Job', input).filter(({ metadata }) => metadata.annotations?.[ANNOTATIONS.template]),
     pods,
     now: input.now,
   });
   // A migration command has no contract phase.
-  const isCommand = inForce.migrationSet !== undefined && migrationCommand(inForce.app) !== undefined;
+  const isCommand = active.migrationSet !== undefined && migrationCommand(active.app) !== undefined;
   return isCommand
-    ? { ...observed, contract: { set: inForce.migrationSet, state: 'none', files: [] } }
+    ? { ...observed, contract: { set: active.migrationSet, state: 'none', files: [] } }
     : observed;
 }

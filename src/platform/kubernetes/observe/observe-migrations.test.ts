@@ -36,12 +36,12 @@ function pod(message: string | undefined, creationTimestamp: string): Pod {
 }
 
 function seen(jobs: readonly Job[], pods: readonly Pod[] = []): ReturnType<typeof observeMigrations> {
-  return observeMigrations({ set: SET, inForce: undefined, files: 3, jobs, pods, now: 0 });
+  return observeMigrations({ set: SET, active: undefined, files: 3, jobs, pods, now: 0 });
 }
 
 test('a set is unknown without its Job, runs with it, and is applied when that is complete', () => {
   assert.deepEqual(
-    observeMigrations({ set: undefined, inForce: undefined, files: 0, jobs: [], pods: [], now: 0 }),
+    observeMigrations({ set: undefined, active: undefined, files: 0, jobs: [], pods: [], now: 0 }),
     {
       state: 'none',
       applied: 0,
@@ -96,7 +96,7 @@ function told(report: object, of = `shop-migrate-${SET}`): Pod {
 }
 
 function contractOf(jobs: readonly Job[], pods: readonly Pod[] = []): unknown {
-  return observeMigrations({ set: 'set2', inForce: SET, files: 3, jobs, pods, now: 0 }).contract;
+  return observeMigrations({ set: 'set2', active: SET, files: 3, jobs, pods, now: 0 }).contract;
 }
 
 test('the set’s Job reports the pending contract, which is unknown if its pod is gone', () => {
@@ -147,7 +147,7 @@ test('a set from an image is counted by its Job, and contract files are pending 
     const { applied, pending } = observeMigrations({
       now: 0,
       set: SET,
-      inForce: SET,
+      active: SET,
       files: 0,
       jobs: set,
       pods: [told(report)],
@@ -204,7 +204,7 @@ test('a running command is reported with the way to stop it, also while a correc
   for (const set of [SET, 'corrected']) {
     const found = observeMigrations({
       set,
-      inForce: undefined,
+      active: undefined,
       files: 0,
       jobs: [job(SET)],
       pods: [running],

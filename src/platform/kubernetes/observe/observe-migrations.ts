@@ -11,7 +11,7 @@ export interface MigrationsInput {
   /** The hash of the desired set, or undefined without migrations. */
   readonly set: string | undefined;
   /** The hash of the active set, whose contract phase is observed. It is undefined without migrations. */
-  readonly inForce: string | undefined;
+  readonly active: string | undefined;
   /** The number of files in the desired set, if it is known. */
   readonly files: number;
   readonly jobs: readonly Job[];
@@ -124,7 +124,7 @@ function hasStarted({ status }: Pod): boolean {
  * run anyway, and does nothing if nothing is pending.
  */
 function observeContract(input: MigrationsInput): ContractObservation | undefined {
-  const { inForce: set, jobs, pods } = input;
+  const { active: set, jobs, pods } = input;
   if (set === undefined) return undefined;
   const own = jobs.filter((job) => setOf(job) === set);
   const job = own.find(isContract);

@@ -20,9 +20,9 @@ function view(objects: readonly Manifest[]): ClusterView {
   );
 }
 
-function seen(objects: readonly Manifest[], inForce = WANTED): ObjectObservation[] {
+function seen(objects: readonly Manifest[], active = WANTED): ObjectObservation[] {
   const about = { view: view(objects), namespace: NAMESPACE, name: 'shop', uid: APP_UID };
-  return observeObjects({ ...about, wanted: WANTED, inForce, computed: new ReconcileCache() }).filter(
+  return observeObjects({ ...about, wanted: WANTED, active, computed: new ReconcileCache() }).filter(
     ({ state }) => state !== 'as-wanted',
   );
 }

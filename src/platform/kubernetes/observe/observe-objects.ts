@@ -19,13 +19,13 @@ export interface ObjectsInput extends AppRef {
   /** The App's UID. */
   readonly uid: string;
   readonly wanted: ClusterResolvedApp;
-  readonly inForce: ClusterResolvedApp;
+  readonly active: ClusterResolvedApp;
   readonly computed: ReconcileCache;
 }
 
 export function observeObjects(input: ObjectsInput): ObjectObservation[] {
-  const { view, namespace, wanted, inForce, computed } = input;
-  const objects = effectiveObjects(wanted, inForce);
+  const { view, namespace, wanted, active, computed } = input;
+  const objects = effectiveObjects(wanted, active);
   const compared = objects.map((object): ObjectObservation => {
     const { manifest, phase, part } = object;
     const { kind, metadata } = manifest;
@@ -131,15 +131,13 @@ function lostMigrators({ view, namespace, name }: ObjectsInput): ObjectObservati
 
 /** Finds the objects that this App owns but no longer needs. A running Job is allowed to finish. */
 function orphans(input: ObjectsInput, known: ReadonlySet<string>): ObjectObservation[] {
-  const { view, namespace, name, uid, wanted, inForce } = input;
+  const { view, namespace, name, uid, wanted, active } = input;
   const trials = neededPreflightJobs(input).map(({ metadata }) => metadata.name);
   const names = namesOf(name);
-  const jobs = [wanted, inForce].flatMap(({ migrationSet }) =>
+  const jobs = [wanted, active].flatMap(({ migrationSet }) =>
     migrationSet === undefined ? [] : [names.migration(migrationSet), names.contract(migrationSet)],
   );
-  const tables = inForce.app.services
-    .filter((s) => s.stateful !== undefined)
-    .map((s) => names.owners(s.name));
+  const tables = active.app.services.filter((s) => s.stateful !== undefined).map((s) => names.owners(s.name));
   const kept = new Set(
     [names.memory, names.database, names.record, ...tables].map((map) => `ConfigMap ${map}`),
   );

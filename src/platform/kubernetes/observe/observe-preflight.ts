@@ -17,7 +17,7 @@ import { podProblem } from './pod-problem.ts';
 export interface PreflightInput extends AppRef {
   readonly view: ClusterView;
   readonly wanted: ClusterResolvedApp;
-  readonly inForce: ClusterResolvedApp;
+  readonly active: ClusterResolvedApp;
 }
 
 interface NeededJobs {
@@ -30,9 +30,9 @@ interface NeededJobs {
 }
 
 function neededJobs(input: PreflightInput, owner?: ManifestMeta['owner']): NeededJobs {
-  const { view, namespace, name, wanted, inForce } = input;
+  const { view, namespace, name, wanted, active } = input;
   const { database } = wanted.app;
-  const set = effectiveObject(wanted, inForce, { kind: 'StatefulSet', name: namesOf(name).database });
+  const set = effectiveObject(wanted, active, { kind: 'StatefulSet', name: namesOf(name).database });
   if (set === undefined || database === undefined || database.topology === 'external') return {};
   const live = view.get('StatefulSet', { namespace, name: namesOf(name).database });
   const ready = databaseServers(wanted.app).flatMap(({ pod }) => {

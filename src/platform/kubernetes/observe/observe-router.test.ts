@@ -7,13 +7,13 @@ import { steadyTable } from '../../../routing/tables/steady.ts';
 import type { InstanceObservation } from '../../observation.ts';
 import { observeRouter, type RouterObservationInput } from './observe-router.ts';
 
-const IN_FORCE = prepared(appFromData(FULL));
+const ACTIVE = prepared(appFromData(FULL));
 const TABLE = steadyTable(undefined, 'login', equallyWeighted(['a']));
 
 function seen(over: Partial<RouterObservationInput> = {}): ReturnType<typeof observeRouter> {
   const usual = {
     namespace: NAMESPACE,
-    inForce: IN_FORCE,
+    active: ACTIVE,
     tables: { login: TABLE },
     lastEpochs: { login: 1 },
   };
@@ -29,7 +29,7 @@ test('the routers are ready as soon as one of them is', () => {
   assert.equal(seen().state, 'absent');
   assert.equal(seen({ deployment: deployment(0) }).state, 'starting');
   const { state, structure, url } = seen({ deployment: deployment(1) });
-  assert.deepEqual([state, structure, url], ['ready', IN_FORCE.structure, 'https://shop.example']);
+  assert.deepEqual([state, structure, url], ['ready', ACTIVE.structure, 'https://shop.example']);
 });
 
 test('they report the published table’s epoch, and stateless services have none', () => {

@@ -14,7 +14,7 @@ import { podProblem } from './pod-problem.ts';
 
 export interface RouterObservationInput {
   readonly namespace: string;
-  readonly inForce: ClusterResolvedApp;
+  readonly active: ClusterResolvedApp;
   readonly tables: Readonly<Record<string, OwnerTable>>;
   /** The last reported epoch of each owner table. The replacement of a deleted table continues from there. */
   readonly lastEpochs: Readonly<Record<string, number>>;
@@ -25,18 +25,18 @@ export interface RouterObservationInput {
 }
 
 export function observeRouter(input: RouterObservationInput): RouterObservation {
-  const { namespace, inForce, deployment, pods } = input;
-  const backends = listeningServices(inForce.app).map(({ name, stateful }) => {
+  const { namespace, active, deployment, pods } = input;
+  const backends = listeningServices(active.app).map(({ name, stateful }) => {
     const epoch = stateful === undefined ? undefined : epochOf(name, input);
     return [name, { servers: serversOf(name, input), ...defined({ epoch }) }] as const;
   });
   const about = {
-    url: publicUrl(inForce.app, namespace),
+    url: publicUrl(active.app, namespace),
     since: time(deployment?.metadata.creationTimestamp) ?? 0,
     backends: Object.fromEntries(backends),
   };
   if ((deployment?.status?.availableReplicas ?? 0) > 0)
-    return { ...about, state: 'ready', structure: inForce.structure };
+    return { ...about, state: 'ready', structure: active.structure };
   const own = pods.filter((pod) => pod.metadata.labels?.['app.kubernetes.io/name'] === 'router');
   const problem = own.map((pod) => podProblem(pod, new Set())?.text).find((text) => text !== undefined);
   return { ...about, state: deployment === undefined ? 'absent' : 'starting', ...defined({ problem }) };

@@ -9,7 +9,7 @@ import type { InstanceObservation } from '../../observation.ts';
 import type { Pod } from '../observe/kinds.ts';
 import { expectedRouting, routingLag, servingRouters } from './routing-lag.ts';
 
-const IN_FORCE = prepared(appFromData(FULL));
+const ACTIVE = prepared(appFromData(FULL));
 const EXPECTED = {
   structure: 'two',
   services: { login: { epoch: 7, instances: ['a'] }, pages: { instances: ['p'] } },
@@ -71,27 +71,27 @@ test('routers are expected to have the published epoch and the ready instances',
     instance('p', 'pages', 'leaving'),
   ];
   assert.deepEqual(
-    expectedRouting(IN_FORCE, { login: steadyTable(undefined, 'login', equallyWeighted(['a'])) }, instances),
+    expectedRouting(ACTIVE, { login: steadyTable(undefined, 'login', equallyWeighted(['a'])) }, instances),
     {
-      structure: IN_FORCE.structure,
+      structure: ACTIVE.structure,
       services: { login: { epoch: 1, instances: ['a', 'b'] }, pages: { instances: [] } },
     },
   );
-  assert.deepEqual(expectedRouting(IN_FORCE, {}, []).services, {
+  assert.deepEqual(expectedRouting(ACTIVE, {}, []).services, {
     login: { instances: [] },
     pages: { instances: [] },
   });
 });
 
 test('with handoff any epoch will do, but there must be a table', () => {
-  const { app } = IN_FORCE;
+  const { app } = ACTIVE;
   const expectedEpoch = (handoff: boolean): number | undefined => {
     const services = app.services.map((service) =>
       service.stateful === undefined ? service : { ...service, stateful: { ...service.stateful, handoff } },
     );
     const first = steadyTable(undefined, 'login', equallyWeighted(['a']));
     const tables = { login: steadyTable(first, 'login', equallyWeighted(['a', 'b'])) };
-    return expectedRouting({ ...IN_FORCE, app: { ...app, services } }, tables, []).services['login']?.epoch;
+    return expectedRouting({ ...ACTIVE, app: { ...app, services } }, tables, []).services['login']?.epoch;
   };
   assert.deepEqual([expectedEpoch(true), expectedEpoch(false)], [1, 2]);
 });

@@ -74,7 +74,7 @@ export class MachineMigrations {
   }
 
   /**
-   * Starts applying the set or its expand phase, unless a run is in progress. `inForce` is the active application,
+   * Starts applying the set or its expand phase, unless a run is in progress. `active` is the active application,
    * whose applied contract may rule out this set.
    */
   run(

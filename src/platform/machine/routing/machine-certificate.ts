@@ -64,7 +64,7 @@ export class MachineCertificates {
   /** Compares the certificates with those that HAProxy has. An unusable certificate is never reported as new. */
   async observe(
     app: App,
-    { inForce, now }: { readonly inForce: readonly (string | undefined)[]; readonly now: number },
+    { active, now }: { readonly active: readonly (string | undefined)[]; readonly now: number },
   ): Promise<CertificateObservation> {
     const { tls } = app.router;
     if (tls === undefined) return {};
@@ -79,7 +79,7 @@ export class MachineCertificates {
       return ('expires' in found ? expiryWarning(found, now, name) : undefined) ?? [];
     });
     const problems = [...warnings, ...failures];
-    const isNew = all.some((found, index) => !(found instanceof UserError) && found.pem !== inForce[index]);
+    const isNew = all.some((found, index) => !(found instanceof UserError) && found.pem !== active[index]);
     return {
       ...orders,
       ...(isNew ? { hasNewCertificate: true } : {}),

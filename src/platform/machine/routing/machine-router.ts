@@ -77,7 +77,7 @@ export class MachineRouter {
     const about = { url, backends: {}, since: record.startedAt };
     if (this.#deps.table.isRunning(ROUTER)) {
       const active = this.#changes.certificates;
-      const certificate = await this.#certificates.observe(prepared.app, { inForce: active, now });
+      const certificate = await this.#certificates.observe(prepared.app, { active, now });
       const asked = await this.#query(instances, now);
       const problems = [certificate.problem, asked.problem].filter((problem) => problem !== undefined);
       return {

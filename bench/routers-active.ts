@@ -20,14 +20,14 @@ const SERVICE = 'login';
 const COUNTS = [3, 2, 3, 2];
 const POLL = 5;
 /** The benchmark fails if a table is not active within this many ms. */
-const IN_FORCE_WITHIN = 30_000;
+const ACTIVE_WITHIN = 30_000;
 
 interface ConfigMap extends KubeObject {
   readonly data?: Readonly<Record<string, string>>;
 }
 
 /** Returns the ms until each table, or a later one, was active on every router. */
-export async function timesInForce(app: Community): Promise<number[]> {
+export async function timesUntilActive(app: Community): Promise<number[]> {
   const end = new AbortController();
   const problems: unknown[] = [];
   const { client, namespace } = app;
@@ -47,7 +47,7 @@ export async function timesInForce(app: Community): Promise<number[]> {
     const text = map?.data?.['table'];
     const epoch = text === undefined ? 0 : decodeTableText(text).epoch;
     if (owners.hasSynced && epoch > known) {
-      const wait = untilInForce(states, routers, epoch);
+      const wait = untilActive(states, routers, epoch);
       // The error is reported by `Promise.all` below.
       wait.catch(() => undefined);
       waits.push(wait);
@@ -69,13 +69,13 @@ export async function timesInForce(app: Community): Promise<number[]> {
 }
 
 /** @throws if a router does not report the epoch in time */
-async function untilInForce(states: RouterStates, routers: readonly Pod[], epoch: number): Promise<number> {
+async function untilActive(states: RouterStates, routers: readonly Pod[], epoch: number): Promise<number> {
   const begun = performance.now();
   for (;;) {
     const asked = await Promise.all(routers.map((router) => states.state(router)));
     const waited = performance.now() - begun;
     if (asked.every((state) => (state?.services[SERVICE]?.epoch ?? 0) >= epoch)) return waited;
-    if (waited > IN_FORCE_WITHIN) throw new Error(`epoch ${epoch} is not active on every router`);
+    if (waited > ACTIVE_WITHIN) throw new Error(`epoch ${epoch} is not active on every router`);
     await sleep(POLL);
   }
 }
