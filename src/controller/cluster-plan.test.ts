@@ -91,7 +91,7 @@ function planned(
   over: Partial<Desired> = {},
   tables: PhaseInput['tables'] = { login: TABLE },
 ): NamedPhasePlan[] {
-  const desired = { wanted: ONE, active: ONE, accepted: ONE, scale: {}, ...over };
+  const desired = { latest: ONE, active: ONE, accepted: ONE, scale: {}, ...over };
   return plan(CLUSTER_PHASES, { desired, observed: observed(seen), tables });
 }
 
@@ -149,7 +149,7 @@ test('instances are not created from outdated Secrets, and nothing else waits fo
 });
 
 test('a set of migrations is applied when the database is ready, and only then does the file become active', () => {
-  const release = { wanted: TWO };
+  const release = { latest: TWO };
   const database = { state: 'starting' } as const;
   assert.deepEqual(steps(planned({ database }, release)), []);
   assert.deepEqual(steps(planned({}, release)), ['migrate migrations']);
@@ -167,19 +167,19 @@ test('a failed set is held: nothing is restarted, and the active version keeps r
     pending: 1,
     problem: 'statement 1 failed',
   } as const;
-  const phases = planned({ migrations }, { wanted: TWO });
+  const phases = planned({ migrations }, { latest: TWO });
   assert.deepEqual([steps(phases), waiting(phases)], [[], ['migrations: statement 1 failed']]);
 });
 
 test('another set that still runs is waited for', () => {
   const migrations = { state: 'running', set: 'set0', applied: 0, pending: 1 } as const;
-  assert.deepEqual(waiting(planned({ migrations }, { wanted: TWO })), [
+  assert.deepEqual(waiting(planned({ migrations }, { latest: TWO })), [
     'migrations: wait for the previous run',
   ]);
 });
 
 const APPLIED = { state: 'applied', set: 'set2', applied: 1, pending: 0 } as const;
-const NEW: Partial<Desired> = { wanted: TWO, active: TWO };
+const NEW: Partial<Desired> = { latest: TWO, active: TWO };
 
 test('a release is accepted when every rollout is complete, no object is outdated, and the routers are ready', () => {
   assert.deepEqual(steps(planned({ migrations: APPLIED }, NEW)), ['accept release']);
@@ -204,7 +204,7 @@ test('a release that does not become ready in time is rolled back to the last kn
   const seen = { migrations: APPLIED, rollouts: { login: COMPLETE, pages: STUCK } };
   const phases = planned(seen, NEW);
   assert.deepEqual(releaseOf(phases), [{ kind: 'roll-back', reason: 'pages: pages-9: ImagePullBackOff' }]);
-  const { accepted: _, ...first } = { wanted: TWO, active: TWO, accepted: ONE, scale: {} };
+  const { accepted: _, ...first } = { latest: TWO, active: TWO, accepted: ONE, scale: {} };
   const alone = plan(CLUSTER_PHASES, { desired: first, observed: observed(seen), tables: { login: TABLE } });
   assert.deepEqual(steps(alone), [], 'there is nothing to go back to');
   assert.deepEqual(
@@ -241,7 +241,7 @@ test('the plan waits during a handoff, even when no step is due', () => {
       : { ...service, stateful: { ...service.stateful, handoff: true } },
   );
   const prepared = { ...ONE, app: { ...ONE.app, services } };
-  const desired = { wanted: prepared, active: prepared, accepted: prepared };
+  const desired = { latest: prepared, active: prepared, accepted: prepared };
   const about = (isBusy: boolean, tables: PhaseInput['tables']): string[] =>
     waiting(
       planned({ handOvers: { login: { isBusy, isPublishing: false, postponed: [] } } }, desired, tables),
@@ -266,7 +266,7 @@ test('a rollout that got stuck before the release was applied does not count aga
 });
 
 test('a rejected spec is neither migrated nor activated again', () => {
-  const refused = { wanted: TWO, active: ONE, accepted: ONE, refused: 'too slow' };
+  const refused = { latest: TWO, active: ONE, accepted: ONE, refused: 'too slow' };
   assert.deepEqual(steps(planned({}, refused)), []);
   assert.deepEqual(steps(planned({ migrations: APPLIED }, refused)), []);
 });

@@ -70,7 +70,7 @@ function input({
   desired,
 }: Seen = {}): PhaseInput {
   return {
-    desired: { wanted: TWO, active: TWO, scale: {}, ...desired },
+    desired: { latest: TWO, active: TWO, scale: {}, ...desired },
     observed: {
       now: 1_000,
       database: { state: 'ready' },
@@ -114,7 +114,7 @@ test('an unfinished release blocks it', () => {
   const seen = input({ instances: [first, instance('pages-4', 'p2', { state: 'starting' })] });
   assert.equal(contractBlocker(seen), 'waits until the release is finished: pages 1 of 2 ready');
   assert.ok(!isDue({ observed: { database: { state: 'unready' } } }));
-  assert.ok(!isDue({ desired: { wanted: ONE, active: ONE } }), 'another version is in force');
+  assert.ok(!isDue({ desired: { latest: ONE, active: ONE } }), 'another version is in force');
 });
 
 test('on a cluster it runs after the rollout, and after the release was accepted', () => {
@@ -150,7 +150,7 @@ test('a status says what it waits for, what failed and what to do, and that roll
 });
 
 test('the next set waits for a contract that runs automatically, and not for one that needs the next set', () => {
-  const next = { wanted: THREE };
+  const next = { latest: THREE };
   const old = instance('pages-1', 'p1', { state: 'leaving' });
   const waits = waitsForContract(input({ desired: next, instances: [...NEW, old] }));
   assert.match(waits ?? '', /^wait for the contract of the active release, which waits for .*: pages-1$/);
@@ -165,15 +165,15 @@ test('the next set waits for a contract that runs automatically, and not for one
     const contract = { ...PENDING, state };
     assert.equal(steps({ observed: { migrations: { applied: 0, ...migrations, contract } } }), 1, state);
   }
-  assert.equal(waitsForContract(input({ desired: { wanted: { ...TWO } } })), undefined, 'the same files');
+  assert.equal(waitsForContract(input({ desired: { latest: { ...TWO } } })), undefined, 'the same files');
 });
 
 test('a started contract is completed before other files become active', () => {
   const instances = [instance('pages-3', 'p2', { state: 'starting', failed: true })];
-  const back = { instances, migrations: { set: 'set1' }, desired: { wanted: ONE } };
+  const back = { instances, migrations: { set: 'set1' }, desired: { latest: ONE } };
   assert.deepEqual(planMigrations(input(back)).steps, [{ kind: 'admit' }]);
   assert.deepEqual(planContract(input(back)).steps, []);
-  const begun = { ...back, desired: { wanted: ONE, contracting: 'set2' } };
+  const begun = { ...back, desired: { latest: ONE, contracting: 'set2' } };
   assert.deepEqual(planMigrations(input(begun)).steps, []);
   assert.equal(planContract(input(begun)).steps.length, 1);
   const failed = input({ ...begun, contract: { ...PENDING, state: 'held' } });

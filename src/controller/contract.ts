@@ -131,8 +131,8 @@ export function announcedContract(desired: ResolvedApp, active: ResolvedApp | un
  * fix.
  */
 export function waitsForContract(facts: ContractFacts): string | undefined {
-  const { wanted, active } = facts.desired;
-  if (active === undefined || wanted.migrationSet === active.migrationSet) return undefined;
+  const { latest, active } = facts.desired;
+  if (active === undefined || latest.migrationSet === active.migrationSet) return undefined;
   const state = activeContract(facts)?.state;
   if (state === undefined || !COMES_BY_ITSELF.has(state)) return undefined;
   if (isFailing(active, facts) && !hasBegunContract(facts.desired)) return undefined;

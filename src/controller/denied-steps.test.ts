@@ -71,7 +71,7 @@ function round(
       load: () => Promise.resolve({ inForce: APP, scale: {}, restarts: {} }),
       save: () => Promise.resolve(),
     },
-    wanted: APP,
+    latest: APP,
     mayAct: () => true,
     tell: () => undefined,
     done: (step) => done.push(nameOf(step)),

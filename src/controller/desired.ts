@@ -6,7 +6,8 @@
 import type { ResolvedApp } from '../platform/platform.ts';
 
 export interface Desired {
-  readonly wanted: ResolvedApp;
+  /** The desired version. */
+  readonly latest: ResolvedApp;
   readonly active?: ResolvedApp;
   /** The last known good version. Only platforms with automatic rollback keep it. */
   readonly accepted?: ResolvedApp;

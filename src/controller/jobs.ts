@@ -25,10 +25,10 @@ export function holdOf(job: ScheduledJob, facts: JobFacts): string | undefined {
 
 /** A restore holds the migrations, and so the jobs. Applied migrations count until the version that they belong to is active. */
 function hasPendingMigrations({
-  desired: { wanted, active, refused },
+  desired: { latest, active, refused },
   observed: { migrations },
 }: JobFacts): boolean {
-  const set = wanted.migrationSet;
+  const set = latest.migrationSet;
   if (set === undefined) return false;
   const isApplied = migrations.state === 'applied' && migrations.set === set;
   return !isApplied || (refused === undefined && active?.migrationSet !== set);
@@ -47,7 +47,7 @@ export function olderRuns({ desired: { active }, observed }: JobFacts): string[]
 }
 
 export function jobStatuses(facts: JobFacts): JobStatus[] | undefined {
-  const { wanted, active = wanted } = facts.desired;
+  const { latest, active = latest } = facts.desired;
   return active.app.jobs?.map((job) => {
     const { name, schedule, timeZone } = job;
     const { handledUntil, running, last, requested } = observedJob(name, facts);

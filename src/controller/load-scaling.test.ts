@@ -21,7 +21,7 @@ function instance(template: string, ordinal: number): InstanceObservation {
 
 /** The first other number that three instances without any request are to have, within twice the calm time. */
 function numberAfterCalm(
-  wanted: Desired['wanted'],
+  latest: Desired['latest'],
   templates: readonly string[],
   more: Pick<Desired, 'refused'> = {},
 ): number | undefined {
@@ -36,7 +36,7 @@ function numberAfterCalm(
       migrations: { state: 'none', applied: 0, pending: 0 },
       router: { state: 'ready', since: 0, backends: {} },
     };
-    const change = scaling.follow({ wanted, active, scale: { web: 3 }, ...more }, observed)['web'];
+    const change = scaling.follow({ latest, active, scale: { web: 3 }, ...more }, observed)['web'];
     if (change !== undefined) return change.count;
   }
   return undefined;

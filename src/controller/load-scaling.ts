@@ -12,7 +12,7 @@ export class LoadScaling {
   follow(desired: Desired, { load, instances }: Observation): Readonly<Record<string, ScaleRecommendation>> {
     const { active } = desired;
     if (load === undefined || active === undefined) return {};
-    const isAwaited = desired.wanted !== active && desired.refused === undefined;
+    const isAwaited = desired.latest !== active && desired.refused === undefined;
     const services = active.app.services.map((service): ScaledService => {
       const own = instances.filter((instance) => instance.service === service.name);
       return {

@@ -23,10 +23,10 @@ export interface ReconcilePlan<S extends Step> extends PhaseInput {
 }
 
 export async function observeAndPlan<P extends ResolvedApp, S extends Step>(
-  desired: Desired & { readonly wanted: P; readonly active?: P },
+  desired: Desired & { readonly latest: P; readonly active?: P },
   { platform, phases: all, scaling }: PlanDependencies<P, S>,
 ): Promise<ReconcilePlan<S>> {
-  const observed = await platform.observe(desired.wanted, desired.active);
+  const observed = await platform.observe(desired.latest, desired.active);
   const input = { desired, observed, tables: platform.tables() };
   const phases = plan(all, input);
   const scaled = Object.entries(scaling.follow(desired, observed)).map(([service, advice]): ScaleStep => ({

@@ -31,7 +31,7 @@ migrations: {}
   'holdfast.yaml',
 );
 
-const wanted: ResolvedApp = {
+const latest: ResolvedApp = {
   app,
   templates: { login: 'l1', pages: 'p1' },
   migrationSet: 'set1',
@@ -57,7 +57,7 @@ function input(
   over: Partial<Desired> = {},
   tables: PhaseInput['tables'] = {},
 ): PhaseInput {
-  return { desired: { wanted, active: wanted, scale: {}, ...over }, observed, tables };
+  return { desired: { latest, active: latest, scale: {}, ...over }, observed, tables };
 }
 
 function kinds(from: PhaseInput): string[] {
@@ -71,11 +71,11 @@ test('at first only the database is started', () => {
     database: { state: 'absent', members: [{ id: 'database', role: 'primary', state: 'absent' }] },
     migrations: { state: 'unknown', applied: 0, pending: 1 },
   });
-  assert.deepEqual(kinds({ ...input(nothing), desired: { wanted, scale: {} } }), ['start-database database']);
+  assert.deepEqual(kinds({ ...input(nothing), desired: { latest, scale: {} } }), ['start-database database']);
 });
 
 test('migrations wait for the database, and services for the migrations', () => {
-  const before = { desired: { wanted, scale: {} }, tables: {} };
+  const before = { desired: { latest, scale: {} }, tables: {} };
   const pending = { state: 'unknown', applied: 0, pending: 1 } as const;
   const starting = observation({ database: { state: 'starting' }, migrations: pending });
   assert.deepEqual(kinds({ ...before, observed: starting }), []);
@@ -98,7 +98,7 @@ test('once the spec is active, services and the router start together', () => {
 });
 
 test('while migrations are held, the active version keeps running, and is restarted if it dies', () => {
-  const next: ResolvedApp = { ...wanted, templates: { login: 'l2', pages: 'p2' }, migrationSet: 'set2' };
+  const next: ResolvedApp = { ...latest, templates: { login: 'l2', pages: 'p2' }, migrationSet: 'set2' };
   const held = observation({
     migrations: { state: 'held', set: 'set2', applied: 1, pending: 1, problem: 'V2 failed' },
     instances: [
@@ -107,9 +107,9 @@ test('while migrations are held, the active version keeps running, and is restar
       ...[1, 2].map((n) => instance('pages', n, 'ready', { template: 'p1' })),
     ],
   });
-  const steps = kinds(input(held, { wanted: next }));
+  const steps = kinds(input(held, { latest: next }));
   assert.deepEqual(steps, ['start-instance login-2', 'start-router router']);
-  assert.ok(!isSettled(plan(MACHINE_PHASES, input(held, { wanted: next }))));
+  assert.ok(!isSettled(plan(MACHINE_PHASES, input(held, { latest: next }))));
 });
 
 test('while the database is down no instance is started or stopped', () => {
@@ -179,7 +179,7 @@ test('a new instance of a service that warms up is given its users by steps, as 
       router: routerWith({ login: servers }, table.epoch),
     });
     const prepared: ResolvedApp = { app: slow, templates: { login: 'l1' }, structure: 's1' };
-    const desired = { wanted: prepared, active: prepared, scale: { login: 3 } };
+    const desired = { latest: prepared, active: prepared, scale: { login: 3 } };
     const phases = plan(MACHINE_PHASES, input(observed, desired, { login: table }));
     return phases.flatMap(({ steps }) => steps).find((step) => step.kind === 'publish-table');
   };
@@ -245,7 +245,7 @@ function instance(
     service,
     ordinal,
     incarnation: 'first',
-    template: wanted.templates[service] ?? '',
+    template: latest.templates[service] ?? '',
     state,
     since: NOW - 1_000,
     startedAt: NOW - 1_000,
@@ -300,7 +300,7 @@ class SimulatedMachine {
       case 'start-instance': {
         const id = `${step.service}-${step.ordinal}`;
         const port = 20_000 + ++this.#lives;
-        const { templates } = wanted;
+        const { templates } = latest;
         const life = {
           port,
           startedAt: this.now,

@@ -357,21 +357,21 @@ test('a controller that hangs before a contract does not apply it after a rollba
 
 const actsUnconfirmed: Variant = (platform) => ({
   prepare: (app) => platform.prepare(app),
-  observe: (wanted, active) => platform.observe(wanted, active),
+  observe: (desired, active) => platform.observe(desired, active),
   confirm: () => Promise.resolve(),
-  apply: (step, wanted, active) => platform.apply(step, wanted, active),
+  apply: (step, desired, active) => platform.apply(step, desired, active),
   tables: () => platform.tables(),
   history: (service) => platform.history(service),
 });
 
 const admitsEarly: Variant = (platform) => ({
   prepare: (app) => platform.prepare(app),
-  observe: async (wanted, active) => ({
-    ...(await platform.observe(wanted, active)),
-    migrations: { state: 'applied', set: wanted.migrationSet ?? '', applied: 1, pending: 0 },
+  observe: async (desired, active) => ({
+    ...(await platform.observe(desired, active)),
+    migrations: { state: 'applied', set: desired.migrationSet ?? '', applied: 1, pending: 0 },
   }),
   confirm: () => platform.confirm(),
-  apply: (step, wanted, active) => platform.apply(step, wanted, active),
+  apply: (step, desired, active) => platform.apply(step, desired, active),
   tables: () => platform.tables(),
   history: (service) => platform.history(service),
 });
@@ -388,20 +388,20 @@ function forgetsSecrets(): Variant {
   let writes = 0;
   return (platform) => ({
     prepare: (app) => platform.prepare(app),
-    observe: async (wanted, active) => {
-      const seen = await platform.observe(wanted, active);
+    observe: async (desired, active) => {
+      const seen = await platform.observe(desired, active);
       const objects = (seen.objects ?? []).map((one) =>
         one.kind === 'Secret' ? { ...one, kind: 'Hidden' } : one,
       );
       return { ...seen, objects };
     },
     confirm: () => platform.confirm(),
-    apply: async (step, wanted, active) => {
+    apply: async (step, desired, active) => {
       if (step.kind === 'apply-object' && step.object === 'Hidden') {
-        if (writes >= 2) await platform.apply({ ...step, object: 'Secret' }, wanted, active);
+        if (writes >= 2) await platform.apply({ ...step, object: 'Secret' }, desired, active);
         return;
       }
-      await platform.apply(step, wanted, active);
+      await platform.apply(step, desired, active);
       if (step.kind === 'apply-object' && step.object === 'Deployment' && step.name === 'shop-login')
         writes += 1;
     },

@@ -46,7 +46,7 @@ export interface ReconcileInput<P extends ResolvedApp> {
   readonly platform: ReconcilePlatform<P>;
   readonly store: ControllerStateStore;
   /** The desired version, or the reason why the spec is invalid. */
-  readonly wanted: App | UserError;
+  readonly latest: App | UserError;
   readonly upkeep?: Upkeep;
   /** Called for a denied upkeep step. */
   readonly warn?: (text: string) => void;
@@ -144,7 +144,7 @@ type PlannedStep = ReleaseStep | ClusterStep;
 
 interface Work<P extends ResolvedApp> extends ReconcileInput<P> {
   readonly settings: ControllerState;
-  readonly desired: Desired & { readonly wanted: P; readonly active?: P };
+  readonly desired: Desired & { readonly latest: P; readonly active?: P };
 }
 
 /**
@@ -169,7 +169,7 @@ async function carryOut<P extends ResolvedApp>(
       break;
     }
     await noteContract(step, settings, store);
-    const refusal = await refusalOf(platform.apply(step, desired.wanted, desired.active));
+    const refusal = await refusalOf(platform.apply(step, desired.latest, desired.active));
     if (refusal === undefined) done(step);
     else denied.set(componentOfStep(step), refusal);
   }
@@ -220,14 +220,14 @@ async function refusalOf(applied: Promise<void>): Promise<string | undefined> {
 }
 
 interface PreparedVersions<P extends ResolvedApp> {
-  readonly desired?: Desired & { readonly wanted: P; readonly active?: P };
+  readonly desired?: Desired & { readonly latest: P; readonly active?: P };
   readonly problem?: string;
   readonly lacksSecret?: boolean;
 }
 
 /** If the spec is unusable, the active version also serves as the desired one. */
 function prepared<P extends ResolvedApp>(
-  { platform, wanted: app }: ReconcileInput<P>,
+  { platform, latest: app }: ReconcileInput<P>,
   settings: ControllerState,
 ): PreparedVersions<P> {
   const attempted = app instanceof UserError ? app : attempt(platform, app);
@@ -245,7 +245,7 @@ function prepared<P extends ResolvedApp>(
     refused,
     contracting,
   });
-  return { desired: { wanted: desired, scale, ...known }, ...problem };
+  return { desired: { latest: desired, scale, ...known }, ...problem };
 }
 
 /**
@@ -272,11 +272,11 @@ function isRelease(step: ReleaseStep | ClusterStep): step is ReleaseStep {
 
 function settingsAfter(step: ReleaseStep, settings: ControllerState, desired: Desired): ControllerState {
   const { refused: _, ...kept } = settings;
-  const { wanted, active, accepted } = desired;
+  const { latest, active, accepted } = desired;
   switch (step.kind) {
     case 'admit': {
       const { contracting, ...others } = kept;
-      return { ...(contracting === wanted.migrationSet ? kept : others), inForce: wanted.app };
+      return { ...(contracting === latest.migrationSet ? kept : others), inForce: latest.app };
     }
     case 'accept':
       return { ...kept, ...defined({ accepted: active?.app }) };
@@ -284,7 +284,7 @@ function settingsAfter(step: ReleaseStep, settings: ControllerState, desired: De
       // Only the active version is refused. A newer desired version has not been tried yet.
       return {
         ...kept,
-        ...defined({ inForce: accepted?.app, refused: active === wanted ? step.reason : undefined }),
+        ...defined({ inForce: accepted?.app, refused: active === latest ? step.reason : undefined }),
       };
   }
 }

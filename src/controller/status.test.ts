@@ -48,8 +48,8 @@ function login(
     instances,
     router: { state: 'ready', since: 0, backends: { login: { epoch: 1, servers } } },
   };
-  const wanted = { app: of.app, templates: { login: 't' }, structure: 's' };
-  const desired = { wanted, active: wanted, scale: {} };
+  const latest = { app: of.app, templates: { login: 't' }, structure: 's' };
+  const desired = { latest, active: latest, scale: {} };
   const tables = { login: of.table };
   const input = { desired, observed, phases: [], tables, history: () => of.history ?? [], atWork: false };
   return withStickySessions(statusOf(input), { login: of.pins ?? {} }).services[0];

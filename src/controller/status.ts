@@ -38,7 +38,7 @@ export interface StatusInput {
 
 export function statusOf(input: StatusInput): Status {
   const { desired, observed, phases, atWork } = input;
-  const { app } = desired.wanted;
+  const { app } = desired.latest;
 
   const waiting = phases
     .flatMap((phase) => phase.waiting)
@@ -66,7 +66,7 @@ function componentStatuses(input: StatusInput): Pick<Status, ComponentName> {
     database: {
       ...observed.database,
       ...defined({ problem: problem && withRestoreAdvice(problem, observed) }),
-      topology: desired.wanted.app.database?.topology ?? 'none',
+      topology: desired.latest.app.database?.topology ?? 'none',
     },
     migrations: {
       ...given(observed.migrations, ['state', 'applied', 'pending', 'problem']),
@@ -109,9 +109,9 @@ function hasFailed(input: StatusInput): boolean {
  */
 function failsAtDesiredRevision(
   { failed, service, template }: InstanceObservation,
-  { wanted }: Desired,
+  { latest }: Desired,
 ): boolean {
-  return failed && wanted.templates[service] === template;
+  return failed && latest.templates[service] === template;
 }
 
 /** How long a session loss stays in the status, in ms. */
@@ -124,7 +124,7 @@ function recentLoss(history: readonly TableChange[], now: number): LostSessions 
 
 function serviceStatus(name: string, input: StatusInput): ServiceStatus {
   const { desired, observed, tables, history } = input;
-  const service = findService(desired.active?.app, name) ?? findService(desired.wanted.app, name);
+  const service = findService(desired.active?.app, name) ?? findService(desired.latest.app, name);
   const instances = observed.instances.filter((instance) => instance.service === name);
   const table = service?.stateful === undefined ? undefined : tables[name];
   return {

@@ -54,7 +54,7 @@ async function stuckOf(isActive: boolean, over: Partial<Observation> = {}): Prom
       load: () => Promise.resolve({ ...(isActive ? { inForce: APP } : {}), scale: {}, restarts: {} }),
       save: () => Promise.resolve(),
     },
-    wanted: APP,
+    latest: APP,
     mayAct: () => false,
     tell: () => undefined,
     done: () => undefined,

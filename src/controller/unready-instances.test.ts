@@ -25,7 +25,7 @@ function named(
 ): string | undefined {
   const seen = { now: NOW, database: { state: 'none' }, instances: [{ ...HANGS, ...instance }], ...observed };
   return unreadyInstances(
-    { wanted: ACTIVE, active: ACTIVE, accepted: ACTIVE, scale: {}, ...desired },
+    { latest: ACTIVE, active: ACTIVE, accepted: ACTIVE, scale: {}, ...desired },
     seen as Observation,
   );
 }
@@ -44,7 +44,7 @@ test('it is not blamed for time without a database', () => {
 });
 
 test('it does not fail the release or restart that may fix it', () => {
-  assert.equal(named({}, {}, { wanted: { ...ACTIVE } }), undefined);
+  assert.equal(named({}, {}, { latest: { ...ACTIVE } }), undefined);
   assert.equal(named({ template: 't0' }), undefined);
   const instances = [HANGS, { ...HANGS, service: 'api', startedAt: NOW - 1 }];
   assert.equal(named({}, { instances }, { accepted: { ...ACTIVE } }), undefined);

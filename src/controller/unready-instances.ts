@@ -8,11 +8,11 @@ const LEAST_ALLOWANCE = 60_000;
 
 /** Names the instances that are unlikely to recover, each with its cause. Returns undefined when there are none. */
 export function unreadyInstances(
-  { wanted, active, accepted }: Desired,
+  { latest, active, accepted }: Desired,
   observed: Observation,
 ): string | undefined {
   // The release in progress may be the fix.
-  if (active !== wanted) return undefined;
+  if (active !== latest) return undefined;
   const { instances, now } = observed;
   const lastStart = accepted === active ? 0 : Math.max(...instances.map(({ startedAt }) => startedAt));
   const words = active.app.services.flatMap(({ name, health }) => {

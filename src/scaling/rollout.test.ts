@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { planRollout, type InstanceStep, type RolloutInstance, type DesiredRollout } from './rollout.ts';
 
-const wanted: DesiredRollout = {
+const desired: DesiredRollout = {
   service: 'login',
   count: 2,
   template: 'new',
@@ -39,7 +39,7 @@ const nobody = (): { drained: boolean; users: number } => ({ drained: true, user
 const busy = (): { drained: boolean; users: number } => ({ drained: false, users: 7 });
 
 function steps(instances: RolloutInstance[], over: Partial<DesiredRollout> = {}, traffic = busy): string[] {
-  return planRollout({ ...wanted, ...over }, instances, traffic, NOW).map(short);
+  return planRollout({ ...desired, ...over }, instances, traffic, NOW).map(short);
 }
 
 function short(step: InstanceStep): string {
@@ -86,7 +86,7 @@ test('a free ordinal is reused', () => {
 
 test('scaling down drains the highest ordinals and gives them the whole drain time', () => {
   const plan = planRollout(
-    wanted,
+    desired,
     [1, 2, 3, 4].map((n) => instance(n, 'ready')),
     busy,
     NOW,
@@ -140,7 +140,7 @@ test('a dead instance is restarted immediately, and with backoff after further f
 
 test('an instance that does not become ready in time is stopped, which counts as a failure', () => {
   const slow = instance(2, 'starting', { startedAt: NOW - 30_001 });
-  const [step] = planRollout(wanted, [instance(1, 'ready'), slow], busy, NOW);
+  const [step] = planRollout(desired, [instance(1, 'ready'), slow], busy, NOW);
   assert.ok(step?.kind === 'stop-instance' && step.failure && step.id === 'login-2');
 });
 
@@ -200,7 +200,7 @@ test('from any state it converges on the desired number of ready instances of th
     fc.property(anyInstances, fc.integer({ min: 1, max: 5 }), (start, count) => {
       let seen: RolloutInstance[] = start;
       for (let now = NOW; now < NOW + 60 * 15_000; now += 15_000)
-        seen = play(seen, planRollout({ ...wanted, count }, seen, nobody, now), now).map((i) =>
+        seen = play(seen, planRollout({ ...desired, count }, seen, nobody, now), now).map((i) =>
           i.state === 'unready' ? { ...i, state: 'ready' } : i,
         );
       assert.equal(seen.length, count);
@@ -222,7 +222,7 @@ function endangers(before: RolloutInstance[], plan: readonly InstanceStep[], cou
 test('no plan removes a ready instance that is needed', () => {
   fc.assert(
     fc.property(anyInstances, fc.integer({ min: 1, max: 5 }), (start, count) => {
-      assert.ok(!endangers(start, planRollout({ ...wanted, count }, start, busy, NOW), count));
+      assert.ok(!endangers(start, planRollout({ ...desired, count }, start, busy, NOW), count));
     }),
   );
 });
@@ -251,7 +251,7 @@ function rollOut(
   const move = (id: string, state: RolloutInstance['state']): unknown =>
     all.set(id, { ...(all.get(id) ?? assert.fail()), state, signalled: true });
   for (let round = 0; round < 300; round += 1) {
-    for (const step of planRollout({ ...wanted, ...over }, [...all.values()], nobody, NOW)) {
+    for (const step of planRollout({ ...desired, ...over }, [...all.values()], nobody, NOW)) {
       check(step, [...all.values()]);
       if (step.kind === 'start-instance')
         all.set(`login-${step.ordinal}`, instance(step.ordinal, 'starting'));

@@ -77,7 +77,7 @@ export type InstanceStep =
   | { readonly kind: 'forget-instance'; readonly id: string };
 
 interface RolloutState {
-  readonly wanted: DesiredRollout;
+  readonly desired: DesiredRollout;
   readonly now: number;
   readonly traffic: (id: string) => Traffic;
   readonly instances: readonly RolloutInstance[];
@@ -92,7 +92,7 @@ export function planRollout(
   traffic: (id: string) => Traffic,
   now: number,
 ): InstanceStep[] {
-  const situation = { wanted: desired, instances, traffic, now };
+  const situation = { desired, instances, traffic, now };
   return [
     ...shutdowns(situation),
     ...limitConcurrentStarts(situation, CHANGES[desired.replacement ?? 'beside'](situation)),
@@ -107,19 +107,19 @@ const BUSY_START_MS = 2_000;
 
 /** Limits concurrent starts, because they take CPU from the instances that are serving users. */
 function limitConcurrentStarts(
-  { wanted, instances, now }: RolloutState,
+  { desired, instances, now }: RolloutState,
   steps: readonly InstanceStep[],
 ): InstanceStep[] {
   if (!instances.some(isReady)) return [...steps];
   const starting = instances.filter(
     ({ state, startedAt }) => state === 'starting' && now - startedAt < BUSY_START_MS,
   );
-  let room = wanted.startsAtOnce - starting.length;
+  let room = desired.startsAtOnce - starting.length;
   return steps.filter(({ kind }) => kind !== 'start-instance' || room-- > 0);
 }
 
 /** Returns the steps for draining and stopping instances, and for those that hang or never became ready. */
-function shutdowns({ wanted, instances, traffic, now }: RolloutState): InstanceStep[] {
+function shutdowns({ desired, instances, traffic, now }: RolloutState): InstanceStep[] {
   return instances.flatMap((instance): InstanceStep[] => {
     const { id } = instance;
     const stop = (reason: string, failure: boolean): InstanceStep[] => [
@@ -127,15 +127,15 @@ function shutdowns({ wanted, instances, traffic, now }: RolloutState): InstanceS
     ];
     switch (instance.state) {
       case 'stopping':
-        return finishStopping(instance, wanted.stopWithin, now);
+        return finishStopping(instance, desired.stopWithin, now);
       case 'leaving':
         if (traffic(id).drained) return stop('its users are gone', false);
         return now >= (instance.leaveBy ?? now)
           ? stop(`drain time is over, ${traffic(id).users} users left`, false)
           : [];
       case 'starting':
-        return now - instance.startedAt > wanted.startWithin
-          ? stop(`not ready within ${wanted.startWithin / 1000} s`, true)
+        return now - instance.startedAt > desired.startWithin
+          ? stop(`not ready within ${desired.startWithin / 1000} s`, true)
           : [];
       case 'ready':
       case 'unready':
@@ -167,10 +167,10 @@ export function finishStopping(instance: RolloutInstance, within: number, now: n
 
 /** Returns the steps that add, remove or replace instances. */
 function changes(situation: RolloutState): InstanceStep[] {
-  const { wanted, instances } = situation;
+  const { desired, instances } = situation;
   const staying = instances.filter(isStaying);
-  const current = staying.filter((i) => i.template === wanted.template);
-  const outdated = staying.filter((i) => i.template !== wanted.template);
+  const current = staying.filter((i) => i.template === desired.template);
+  const outdated = staying.filter((i) => i.template !== desired.template);
   return [
     ...restarts(situation, current),
     ...additions(situation, current, outdated),
@@ -179,10 +179,10 @@ function changes(situation: RolloutState): InstanceStep[] {
 }
 
 function recreation(situation: RolloutState): InstanceStep[] {
-  const { wanted, instances } = situation;
-  const outdated = instances.filter((i) => i.template !== wanted.template);
+  const { desired, instances } = situation;
+  const outdated = instances.filter((i) => i.template !== desired.template);
   if (outdated.length > 0)
-    return wanted.isHeld === true
+    return desired.isHeld === true
       ? []
       : outdated.filter(isStaying).map((i) => removal(situation, i, 'outdated'));
   // An instance that hangs still holds its locks.
@@ -192,58 +192,58 @@ function recreation(situation: RolloutState): InstanceStep[] {
 
 /** The instances have the ordinals 1 to `count`. A ready one is replaced only while all of them are ready. */
 function changesInPlace(situation: RolloutState): InstanceStep[] {
-  const { wanted, instances } = situation;
-  const places = Array.from({ length: wanted.count }, (_, index) =>
+  const { desired, instances } = situation;
+  const places = Array.from({ length: desired.count }, (_, index) =>
     instances.find(({ ordinal }) => ordinal === index + 1),
   );
   const isComplete = places.every((i) => i !== undefined && isReady(i));
   const outdated = places
     .filter((i) => i !== undefined)
-    .filter((i) => i.template !== wanted.template && isStaying(i) && i.state !== 'dead');
+    .filter((i) => i.template !== desired.template && isStaying(i) && i.state !== 'dead');
   const replaced = isComplete ? outdated.slice(-1) : outdated.filter((i) => !isReady(i));
   const canSpare = (i: RolloutInstance): boolean => !isReady(i) || isComplete;
-  const surplus = instances.filter((i) => i.ordinal > wanted.count && isStaying(i) && canSpare(i));
+  const surplus = instances.filter((i) => i.ordinal > desired.count && isStaying(i) && canSpare(i));
   return [
     ...places.flatMap((instance, index) => fillPlace(situation, instance, index + 1)),
     ...surplus.map((i) => removal(situation, i, 'scaled down')),
-    ...(wanted.isHeld === true ? [] : replaced.map((i) => removal(situation, i, 'outdated'))),
+    ...(desired.isHeld === true ? [] : replaced.map((i) => removal(situation, i, 'outdated'))),
   ];
 }
 
 function fillPlace(
-  { wanted, now }: RolloutState,
+  { desired, now }: RolloutState,
   instance: RolloutInstance | undefined,
   ordinal: number,
 ): InstanceStep[] {
   const start = (reason: string): InstanceStep[] => [
-    { kind: 'start-instance', service: wanted.service, ordinal, reason },
+    { kind: 'start-instance', service: desired.service, ordinal, reason },
   ];
   if (instance === undefined) return start('wanted');
   if (instance.state !== 'dead') return [];
-  if (instance.template !== wanted.template) return [{ kind: 'forget-instance', id: instance.id }];
+  if (instance.template !== desired.template) return [{ kind: 'forget-instance', id: instance.id }];
   return restartsIn(instance, now) === 0 ? start('it died') : [];
 }
 
 /** Restarts dead instances of the desired revision under their old id, with backoff. */
-function restarts({ wanted, now }: RolloutState, current: readonly RolloutInstance[]): InstanceStep[] {
-  const keep = byValue(current).slice(0, wanted.count);
+function restarts({ desired, now }: RolloutState, current: readonly RolloutInstance[]): InstanceStep[] {
+  const keep = byValue(current).slice(0, desired.count);
   return keep
     .filter((i) => i.state === 'dead' && restartsIn(i, now) === 0)
-    .map(({ ordinal }) => ({ kind: 'start-instance', service: wanted.service, ordinal, reason: 'it died' }));
+    .map(({ ordinal }) => ({ kind: 'start-instance', service: desired.service, ordinal, reason: 'it died' }));
 }
 
 function additions(
-  { wanted, instances }: RolloutState,
+  { desired, instances }: RolloutState,
   current: readonly RolloutInstance[],
   outdated: readonly RolloutInstance[],
 ): InstanceStep[] {
   const alive = outdated.filter((i) => i.state !== 'dead').length;
-  const surge = alive === 0 ? 0 : Math.max(1, Math.floor(wanted.count / 4));
-  const there = current.length + instances.filter((i) => willRestart(i, wanted)).length;
-  const room = Math.min(wanted.count - there, wanted.count + surge - there - alive);
+  const surge = alive === 0 ? 0 : Math.max(1, Math.floor(desired.count / 4));
+  const there = current.length + instances.filter((i) => willRestart(i, desired)).length;
+  const room = Math.min(desired.count - there, desired.count + surge - there - alive);
   if (room <= 0) return [];
   const returning = instances
-    .filter((i) => i.state === 'leaving' && i.template === wanted.template && !i.hung)
+    .filter((i) => i.state === 'leaving' && i.template === desired.template && !i.hung)
     .slice(0, room);
   const taken = new Set(instances.map((i) => i.ordinal));
   const reason = alive > 0 ? 'replaces an outdated one' : 'wanted';
@@ -251,7 +251,7 @@ function additions(
     ...returning.map(({ id }): InstanceStep => ({ kind: 'rejoin-instance', id })),
     ...freeOrdinals(taken, room - returning.length).map((ordinal): InstanceStep => ({
       kind: 'start-instance',
-      service: wanted.service,
+      service: desired.service,
       ordinal,
       reason,
     })),
@@ -268,11 +268,11 @@ function removals(
   current: readonly RolloutInstance[],
   outdated: readonly RolloutInstance[],
 ): InstanceStep[] {
-  const { wanted } = situation;
-  const surplus = byValue(current).slice(wanted.count);
+  const { desired } = situation;
+  const surplus = byValue(current).slice(desired.count);
   const ready =
     [...current, ...outdated].filter((i) => i.state === 'ready').length - surplus.filter(isReady).length;
-  let spare = Math.max(0, ready - wanted.count);
+  let spare = Math.max(0, ready - desired.count);
   const replaced = byValue(outdated)
     .reverse()
     .filter((i) => !isReady(i) || spare-- > 0);
@@ -283,14 +283,14 @@ function removals(
 }
 
 function removal(
-  { wanted, now }: RolloutState,
+  { desired, now }: RolloutState,
   { id, state }: RolloutInstance,
   reason: string,
 ): InstanceStep {
   if (state === 'dead') return { kind: 'forget-instance', id };
   // An instance that was never ready has no users to drain.
   if (state === 'starting') return { kind: 'stop-instance', id, reason, failure: false };
-  return { kind: 'retire-instance', id, leaveBy: now + wanted.leaveWithin, reason };
+  return { kind: 'retire-instance', id, leaveBy: now + desired.leaveWithin, reason };
 }
 
 /**

@@ -55,7 +55,7 @@ export class Promises {
   #memory: Memory = {};
   #spec: unknown;
   /** Whether the refused release has been the desired one ever since. */
-  #isStillWanted = false;
+  #isStillDesired = false;
 
   constructor(api: SimulatedApi, kubernetes: SimulatedKubernetes, names: ReleaseNames) {
     this.#api = api;
@@ -88,7 +88,7 @@ export class Promises {
   /** A secret value that the new spec does not need may be deleted. */
   #checkApp({ spec }: Manifest): void {
     this.#spec = spec;
-    this.#isStillWanted &&= digest(spec) === this.#memory.refused?.spec;
+    this.#isStillDesired &&= digest(spec) === this.#memory.refused?.spec;
     if (this.#memory.inForce === undefined) this.#first.add(this.#names.releaseIn(spec));
     for (const values of this.#secrets.values())
       for (const key of values.keys()) if (!this.#names.needs(spec, key)) values.delete(key);
@@ -176,12 +176,12 @@ export class Promises {
   }
 
   #checkRefusal({ refused, inForce }: Memory): void {
-    const [before, wanted] = [this.#memory.refused, digest(this.#spec)];
-    if (before?.spec === wanted)
-      assert.notEqual(digest(inForce), wanted, 'what was refused is in force again');
+    const [before, desired] = [this.#memory.refused, digest(this.#spec)];
+    if (before?.spec === desired)
+      assert.notEqual(digest(inForce), desired, 'what was refused is in force again');
     // Another spec in between ends the refusal, also when its write arrives after the user has gone back.
-    if (this.#isStillWanted) assert.deepEqual(refused, before, 'what was refused is not refused any more');
-    if (refused?.spec !== before?.spec) this.#isStillWanted = refused?.spec === wanted;
+    if (this.#isStillDesired) assert.deepEqual(refused, before, 'what was refused is not refused any more');
+    if (refused?.spec !== before?.spec) this.#isStillDesired = refused?.spec === desired;
   }
 
   /** A controller may see the moment between two changes of one tick. */

@@ -145,9 +145,9 @@ export class SimulatedKubernetes {
     };
     const target = this.#api.get('Deployment', scaleTargetRef) as Templated | undefined;
     const { replicas = 1 } = target?.spec ?? {};
-    const wanted = Math.min(maxReplicas, Math.max(minReplicas, replicas));
-    if (target !== undefined && wanted !== replicas)
-      this.#api.change(target, { spec: { ...target.spec, replicas: wanted } }, 'replicas');
+    const desired = Math.min(maxReplicas, Math.max(minReplicas, replicas));
+    if (target !== undefined && desired !== replicas)
+      this.#api.change(target, { spec: { ...target.spec, replicas: desired } }, 'replicas');
   }
 
   #roll(deployment: Templated): void {

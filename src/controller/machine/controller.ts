@@ -70,9 +70,9 @@ export class Controller<P extends ResolvedApp> {
    * @throws UserError when it is not acceptable, in which case nothing changes
    */
   async want(app: App): Promise<void> {
-    await this.store.want(app, (wanted) => {
+    await this.store.want(app, (latest) => {
       const [desired, observed] = [this.store.desired, this.#observed];
-      const closed = desired && observed && downgradeBlocker(wanted, { desired, observed });
+      const closed = desired && observed && downgradeBlocker(latest, { desired, observed });
       if (closed !== undefined) throw new UserError(closed);
     });
   }
@@ -118,7 +118,7 @@ export class Controller<P extends ResolvedApp> {
   async preview(app: App): Promise<readonly NamedPhasePlan[]> {
     const desired = this.store.desiredWith(await this.store.prepare(app));
     // Observing for another version would disturb a running controller, so its last observation is used.
-    const observed = this.#observed ?? (await this.#platform.observe(desired.wanted, desired.active));
+    const observed = this.#observed ?? (await this.#platform.observe(desired.latest, desired.active));
     return firstSteps({ desired, observed, tables: this.#platform.tables() });
   }
 
@@ -165,8 +165,8 @@ export class Controller<P extends ResolvedApp> {
 
   async #planAndBegin(desired: MachineDesired<P>): Promise<void> {
     const platform: Pick<Platform<P>, 'observe' | 'tables'> = {
-      observe: async (wanted, active) =>
-        withUsers(await this.#platform.observe(wanted, active), desired, (service) => this.#usersOf(service)),
+      observe: async (latest, active) =>
+        withUsers(await this.#platform.observe(latest, active), desired, (service) => this.#usersOf(service)),
       tables: () => this.#platform.tables(),
     };
     const round = await observeAndPlan(desired, { platform, phases: MACHINE_PHASES, scaling: this.#scaling });
@@ -186,12 +186,12 @@ export class Controller<P extends ResolvedApp> {
   }
 
   /** Starts a step, unless the same component has one in progress or has just failed one. */
-  #begin(step: AdmitStep | MachineStep, { wanted, active }: MachineDesired<P>): void {
+  #begin(step: AdmitStep | MachineStep, { latest, active }: MachineDesired<P>): void {
     const part = componentOfStep(step);
     if (!this.#atWork.mayBegin(part)) return;
     this.#emit(part, 'step', describeStep(step));
     this.#atWork.begin(part, () =>
-      step.kind === 'admit' ? this.store.admit(wanted) : this.#platform.apply(step, wanted, active),
+      step.kind === 'admit' ? this.store.admit(latest) : this.#platform.apply(step, latest, active),
     );
   }
 

@@ -15,7 +15,7 @@ import { requireService, requireWithinBounds } from '../../scaling/override-chec
 import type { Desired } from '../desired.ts';
 import { keptScale } from './kept-scale.ts';
 
-export type MachineDesired<P> = Desired & { readonly wanted: P; readonly active?: P };
+export type MachineDesired<P> = Desired & { readonly latest: P; readonly active?: P };
 
 export class DesiredStore<P extends ResolvedApp> {
   readonly #platform: Platform<P>;
@@ -39,7 +39,7 @@ export class DesiredStore<P extends ResolvedApp> {
 
   desiredWith(desired: P): MachineDesired<P> {
     const [scale, active] = [this.#settings.scale, this.#active];
-    return active === undefined ? { wanted: desired, scale } : { wanted: desired, scale, active };
+    return active === undefined ? { latest: desired, scale } : { latest: desired, scale, active };
   }
 
   /**

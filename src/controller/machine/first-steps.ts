@@ -4,13 +4,13 @@ import type { PhaseInput } from '../phase.ts';
 import { MACHINE_PHASES, plan, type NamedPhasePlan } from '../plan.ts';
 
 export function firstSteps(input: PhaseInput): readonly NamedPhasePlan[] {
-  const { wanted, scale, active } = input.desired;
+  const { latest, scale, active } = input.desired;
   const now = plan(MACHINE_PHASES, input);
   // If the desired version could be activated at once, the plan shows what would follow from that.
   const isAdmitted = now.some((phase) => phase.steps.some((step) => step.kind === 'admit'));
   const phases = isAdmitted
-    ? plan(MACHINE_PHASES, { ...input, desired: { wanted, scale, active: wanted } })
+    ? plan(MACHINE_PHASES, { ...input, desired: { latest, scale, active: latest } })
     : now;
-  const announced = announcedContract(wanted, active);
+  const announced = announcedContract(latest, active);
   return phases.map((phase) => (phase.name === 'contract' ? { ...phase, waiting: announced } : phase));
 }

@@ -37,7 +37,7 @@ function observed(...instances: InstanceObservation[]): Observation {
 }
 
 async function users(instances: readonly InstanceObservation[]): Promise<Record<string, number | undefined>> {
-  const desired = { wanted: active, active, scale: {} };
+  const desired = { latest: active, active, scale: {} };
   const pins = async (): Promise<Record<string, number>> => ({ 'login-1': 4, 'login-2': 9, 'login-3': 1 });
   const known = await withUsers(observed(...instances), desired, pins);
   return Object.fromEntries(known.instances.map(({ id, users: count }) => [id, count]));

@@ -10,7 +10,7 @@ import { planOwners } from './owners.ts';
 import { HANDOFF_PACES, planSessions, unsettledSessions } from './sessions.ts';
 
 export function planClusterRoutes(input: PhaseInput): PhasePlan<ClusterStep> {
-  const { wanted, active = wanted } = input.desired;
+  const { latest, active = latest } = input.desired;
   const { steps, waiting } = planObjects('routes', input);
   const stateful = active.app.services.filter((service) => service.stateful !== undefined);
   const owners = stateful.flatMap((service) => ownersOf(service, input));

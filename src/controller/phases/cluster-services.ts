@@ -18,8 +18,8 @@ import { lacksSecrets, planObjects } from './objects.ts';
 import { recreateHint } from './recreate-hint.ts';
 
 export function planClusterServices(input: PhaseInput): PhasePlan<ObjectStep> {
-  const { wanted, active = wanted } = input.desired;
-  if (input.desired.active === undefined && wanted.startsAfterMigrations) return { steps: [], waiting: [] };
+  const { latest, active = latest } = input.desired;
+  if (input.desired.active === undefined && latest.startsAfterMigrations) return { steps: [], waiting: [] };
   const ranks = active.app.services.flatMap((service) => rankInstances(service, input));
   const toBeRanked = new Set(ranks.flatMap((step) => ('service' in step ? [step.service] : [])));
   const held = new Set(

@@ -23,7 +23,7 @@ export function planDatabase(input: PhaseInput): PhasePlan<ProcessStep> {
 
 /** A dry run plans another file against the controller's last observation, so the settings are compared too. */
 function hasNewSettings({ desired, observed }: PhaseInput): boolean {
-  const { database } = desired.wanted.app;
+  const { database } = desired.latest.app;
   const settings = database?.topology === 'external' ? undefined : database?.settings;
   return (
     observed.database.hasNewSettings === true || !isDeepStrictEqual(settings, observed.database.settings)

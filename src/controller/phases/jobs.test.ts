@@ -38,7 +38,7 @@ function input(
     jobs: [{ name: 'report', ...job }],
     ...over,
   };
-  return { desired: { wanted: active, active, scale: {}, ...desired }, observed, tables: {} };
+  return { desired: { latest: active, active, scale: {}, ...desired }, observed, tables: {} };
 }
 
 function onMachine(...facts: Parameters<typeof input>): string {
@@ -73,9 +73,9 @@ test('a due run waits for the previous one, the database, the migrations and the
   assert.equal(onMachine({ ...due, running: { ...RUN, manual: true } }), '');
   assert.equal(onMachine(due, { database: { state: 'unready' } }), '');
   assert.equal(onMachine(due, HELD), '');
-  assert.equal(onMachine(due, {}, { wanted: next }), '');
-  assert.equal(onMachine(due, applied, { wanted: next }), '');
-  assert.equal(onMachine(due, applied, { wanted: next, refused: 'it did not become ready' }), 'start-job');
+  assert.equal(onMachine(due, {}, { latest: next }), '');
+  assert.equal(onMachine(due, applied, { latest: next }), '');
+  assert.equal(onMachine(due, applied, { latest: next, refused: 'it did not become ready' }), 'start-job');
   assert.ok(isSettled([planJobs(input(due))]), 'an application stays ready while it starts a run');
 });
 

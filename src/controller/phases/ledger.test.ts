@@ -24,7 +24,7 @@ function planned(ledger: LedgerObservation | undefined, active = withLedger): [s
     ...(ledger === undefined ? {} : { ledger }),
   };
   const phases = plan(MACHINE_PHASES, {
-    desired: { wanted: active, active, scale: {} },
+    desired: { latest: active, active, scale: {} },
     observed,
     tables: {},
   });

@@ -11,7 +11,7 @@ function prepared(topology: string): ResolvedApp {
 }
 
 function stepsFor(topology: string, database: DatabaseObservation): string[] {
-  const desired = { wanted: prepared(topology), active: prepared('single'), scale: {} };
+  const desired = { latest: prepared(topology), active: prepared('single'), scale: {} };
   const observed = { database, migrations: { state: 'none' }, instances: [] } as unknown as Observation;
   return planMigrations({ desired, observed, tables: {} }).steps.map(({ kind }) => kind);
 }

@@ -11,12 +11,12 @@ import type { PhaseInput, PhasePlan } from '../phase.ts';
 export function planMigrations(input: PhaseInput): PhasePlan<AdmitStep | SharedStep> {
   const { desired, observed } = input;
   if (desired.refused !== undefined) return { steps: [], waiting: [] };
-  const set = desired.wanted.migrationSet;
+  const set = desired.latest.migrationSet;
   if (set !== undefined && !(observed.migrations.state === 'applied' && observed.migrations.set === set))
     return applySet(set, input);
   const contract = hasBegunContract(desired) ? waitsForContract(input) : undefined;
   if (contract !== undefined) return wait(contract);
-  const isDue = desired.active !== desired.wanted && !isDatabaseHeld(input);
+  const isDue = desired.active !== desired.latest && !isDatabaseHeld(input);
   return { steps: isDue ? [{ kind: 'admit' }] : [], waiting: [] };
 }
 
@@ -26,7 +26,7 @@ export function planMigrations(input: PhaseInput): PhasePlan<AdmitStep | SharedS
  */
 function isDatabaseHeld({ desired, observed }: PhaseInput): boolean {
   const { trial, hasNewSettings = false } = observed.database;
-  return hasNewSettings || (trial !== undefined && hasSeveralServers(desired.wanted.app.database));
+  return hasNewSettings || (trial !== undefined && hasSeveralServers(desired.latest.app.database));
 }
 
 function applySet(set: string, input: PhaseInput): PhasePlan<AdmitStep | SharedStep> {

@@ -55,7 +55,7 @@ function planBackend(service: Service, input: PhaseInput): MachineStep[] {
   const unwanted = new Map(instances.map((i) => [i.id, whyUnwanted(i, input.tables[name])]));
   const hasServer = (id: string): boolean => present.some((server) => server.name === id);
   const { changes, removals } = planServers({
-    wanted: instances
+    latest: instances
       .filter(({ id }) => unwanted.get(id) === undefined)
       .map((i) => desiredServer(i, hasServer(i.id))),
     present,

@@ -77,7 +77,7 @@ class Place {
       },
     };
     const prepared = { app, templates: { login: 't' }, structure: 's' };
-    const desired = { wanted: prepared, active: prepared, scale: { login: 2 } };
+    const desired = { latest: prepared, active: prepared, scale: { login: 2 } };
     return { desired, observed, tables: this.table === undefined ? {} : { login: this.table } };
   }
 

@@ -282,13 +282,13 @@ test('server ids are the same on every router and within HAProxy’s range', () 
 
 test('of two instances with the same id, the one that has a server keeps it', () => {
   const [first, second] = [endpoint('a', { uid: 'same' }), endpoint('b', { uid: 'same' })];
-  const wanted = desiredServers(
+  const desired = desiredServers(
     view({ endpoints: { web: [first, second] } }),
     { service: 'web', readyPath: '/' },
     [server(second)],
   );
   assert.deepEqual(
-    [wanted.servers.map(({ name }) => name), wanted.refused.map(({ name }) => name)],
+    [desired.servers.map(({ name }) => name), desired.refused.map(({ name }) => name)],
     [['b'], ['a']],
   );
 });

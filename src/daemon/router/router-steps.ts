@@ -168,7 +168,7 @@ function serverSteps(
   const stays = ({ name }: { readonly name: string }): boolean =>
     !running.leaving.has(serverKey(service, name));
   const { changes, removals } = planServers({
-    wanted: desiredServers(view, backend, present).servers.filter(stays),
+    latest: desiredServers(view, backend, present).servers.filter(stays),
     present: present.filter(stays).map((at) => ({ ...at, host: at.address, draining: at.admin !== 'ready' })),
     isStateful: backend.stateful !== undefined,
     isSame: (server, place) => server.id === place.id,

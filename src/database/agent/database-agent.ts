@@ -167,7 +167,7 @@ export class DatabaseAgent {
         searchPath,
         ...listening(settings),
       },
-      wanted: () => this.#desiredServer(),
+      desired: () => this.#desiredServer(),
       beforeStart: async () => this.#guard?.beforeStart(),
       clock,
       onChange: () => this.#logState(),

@@ -12,7 +12,7 @@ const by = (primary: string | null): DatabaseLease => ({ ...NO_LEASE, epoch: 3, 
 /** Returns the decision for a database that currently has three servers. */
 function decide(count: number, facts: Partial<ResizeFacts>): ResizeDecision {
   const there = { running: 'members', present: pods(3), replicas: 3, lease: undefined } as const;
-  return checkResize({ wanted: pods(count), ...there, ...facts });
+  return checkResize({ desired: pods(count), ...there, ...facts });
 }
 
 test('servers without a lease may change to any topology', () => {

@@ -6,7 +6,7 @@ import type { DatabaseLease } from './lease.ts';
 
 export interface ResizeFacts {
   /** The desired servers, in order. A single server has one entry. */
-  readonly wanted: readonly string[];
+  readonly desired: readonly string[];
   /** What is running now: members of a multi-server database, a single server, or nothing. */
   readonly running: 'members' | 'alone' | 'none';
   /** The servers that exist, including terminating ones, and the current replica count of the workload. */
@@ -27,7 +27,7 @@ export interface ResizeDecision {
 const FINE: ResizeDecision = { isOutdated: false };
 
 export function checkResize(facts: ResizeFacts): ResizeDecision {
-  const { wanted: desired, running, lease } = facts;
+  const { desired, running, lease } = facts;
   if (lease === undefined || lease.epoch === 0) return FINE;
   if (running === 'alone') return { isOutdated: true };
   const { primary } = lease;

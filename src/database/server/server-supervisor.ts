@@ -38,7 +38,7 @@ import { ServerWatch } from './server-watch.ts';
 export interface ServerSupervisorDependencies {
   readonly process: ServerProcess;
   readonly place: ServerLocation;
-  readonly wanted: () => Promise<DesiredServer>;
+  readonly desired: () => Promise<DesiredServer>;
   /** Called when the data directory exists, just before the process is started. */
   readonly beforeStart?: () => Promise<void>;
   /** A clock in ms whose origin does not change while the server runs. */
@@ -135,14 +135,14 @@ export class ServerSupervisor {
    * @throws if the server does not respond
    */
   async query(sql: string): Promise<unknown> {
-    const { accounts, port } = this.#given ?? (await this.#deps.wanted());
+    const { accounts, port } = this.#given ?? (await this.#deps.desired());
     return execute(connectionUrl({ ...accounts.admin, host: '127.0.0.1', port }), [sql]);
   }
 
   async #start(): Promise<void> {
     const { process, place, signal } = this.#deps;
     // If the desired settings cannot be read, a server that has run before restarts with its previous ones.
-    const desired = await this.#deps.wanted().catch((error: unknown) => {
+    const desired = await this.#deps.desired().catch((error: unknown) => {
       if (this.#given === undefined) throw error;
       return this.#given;
     });
@@ -164,15 +164,15 @@ export class ServerSupervisor {
   }
 
   async #probe(signal: AbortSignal): Promise<ServerState | undefined> {
-    const { process, clock, wanted } = this.#deps;
+    const { process, clock, desired: readDesired } = this.#deps;
     if (!isRunning(process.life)) return undefined;
-    const { accounts, port } = this.#given ?? (await wanted());
+    const { accounts, port } = this.#given ?? (await readDesired());
     const url = connectionUrl({ ...accounts.admin, host: '127.0.0.1', port });
     const answer = await this.#connect(url, signal);
     const isFirst = process.life?.readyAt === undefined;
     if (!answer.answers) return stateOfFailedProbe(answer, isFirst);
     if (isFirst) await process.noteReady(clock());
-    const desired = wanted();
+    const desired = readDesired();
     // The settings go first, because a change of the accounts may replace the password in the URL.
     const problem = await this.#followSettings(url, desired);
     return { state: 'ready', ...defined({ problem }), ...(await this.#followAccounts(url, desired)) };

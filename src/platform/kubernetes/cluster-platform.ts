@@ -145,7 +145,7 @@ export class ClusterPlatform {
       namespace: this.#namespace,
       name: this.#name,
       uid: object.metadata.uid ?? '',
-      wanted: desired,
+      desired,
       active: active ?? desired,
       scale,
       tables: this.tables(),

@@ -33,7 +33,7 @@ import type { Upkeep } from '../step.ts';
 export interface ReconcileInputs {
   readonly platform: ClusterPlatform;
   readonly store: ConfigMapStateStore;
-  readonly wanted: App | UserError;
+  readonly latest: App | UserError;
   /** The steps for the database's data record, the owners of claims, volume agents, and the backup's notes. */
   readonly upkeep: Upkeep<ClusterUpkeepStep>;
 }
@@ -78,7 +78,7 @@ export async function reconcileInputs(
   const store = new ConfigMapStateStore({
     client,
     object,
-    wanted: app,
+    desired: app,
     memory,
     owner: ownerOf(object),
     now: shared.now,
@@ -124,7 +124,7 @@ export async function reconcileInputs(
   return {
     platform,
     store,
-    wanted: desired,
+    latest: desired,
     upkeep: { steps: upkeep, apply: (step) => asStep(applyUpkeep(client, step)) },
   };
 }

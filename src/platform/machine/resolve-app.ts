@@ -179,7 +179,7 @@ async function resolveRouterPorts(
   const running = table.isRunning(ROUTER) ? table.get(ROUTER) : undefined;
   const { port, tls } = app.router;
   const choose = (name: string, preferred: number, key: string, held: number | undefined): Promise<number> =>
-    routerPort(preparation, { name, wanted: preferred, key, held });
+    routerPort(preparation, { name, desired: preferred, key, held });
   const chosen = await choose(ROUTER, port, 'router.port', running?.port);
   if (tls === undefined) return { routerPort: chosen };
   const forTls = await choose(`${ROUTER} tls`, tls.port, 'router.tls.port', running?.tlsPort);
@@ -190,7 +190,7 @@ async function resolveRouterPorts(
 interface PortChoice {
   readonly name: string;
   /** 0 means any free port. */
-  readonly wanted: number;
+  readonly desired: number;
   /** The port's key in the file. */
   readonly key: string;
   /** The port of the running router. */
@@ -199,12 +199,12 @@ interface PortChoice {
 
 async function routerPort(
   { app, ports }: ResolveAppInput,
-  { name, wanted, key, held }: PortChoice,
+  { name, desired, key, held }: PortChoice,
 ): Promise<number> {
   const { host } = app.router;
-  if (wanted === 0) return held ?? ports.port(name, host);
-  const taken = held === wanted ? undefined : await takenPort(host, [wanted]);
-  if (taken === undefined) return wanted;
+  if (desired === 0) return held ?? ports.port(name, host);
+  const taken = held === desired ? undefined : await takenPort(host, [desired]);
+  if (taken === undefined) return desired;
   throw new UserError(
     `${taken}. Stop that program, or choose another port for the router (${key} in the file; 0 takes any free one).`,
   );

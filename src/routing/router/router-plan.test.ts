@@ -14,8 +14,13 @@ const PLACES = {
 /** Returns the plan for each of `PLACES`, in order. */
 function plans(state: DesiredBackendServer['state'] | undefined, isStateful: boolean): string[] {
   return Object.values(PLACES).map((present) => {
-    const wanted = state === undefined ? [] : [{ ...SERVER, state }];
-    const plan = planServers({ wanted, present, isStateful, isSame: (a, b) => a.process === b.process });
+    const desired = state === undefined ? [] : [{ ...SERVER, state }];
+    const plan = planServers({
+      latest: desired,
+      present,
+      isStateful,
+      isSame: (a, b) => a.process === b.process,
+    });
     return [...plan.changes.map(({ kind }) => kind), ...plan.removals.map(() => 'remove')].join();
   });
 }

@@ -15,7 +15,7 @@ export interface PresentServer extends Pick<ServerSpec, 'name' | 'host' | 'port'
 }
 
 export interface ComparedBackend<Desired, Present> {
-  readonly wanted: readonly Desired[];
+  readonly latest: readonly Desired[];
   readonly present: readonly Present[];
   /**
    * A stateful service's servers are never put into drain, because the owner table and the sticky sessions decide who
@@ -34,19 +34,19 @@ export interface ServerPlan<Desired, Present> {
 
 /** If a different process now has a server's name, the server is removed. A later plan adds the new one. */
 export function planServers<Desired extends DesiredBackendServer, Present extends PresentServer>({
-  wanted,
+  latest,
   present,
   isStateful,
   isSame,
 }: ComparedBackend<Desired, Present>): ServerPlan<Desired, Present> {
-  const changes = wanted.flatMap((server) => {
+  const changes = latest.flatMap((server) => {
     const existing = present.find(({ name }) => name === server.name);
     if (existing !== undefined && !isSame(server, existing)) return [];
     const kind = changeOf(server, existing, isStateful);
     return kind === undefined ? [] : [{ kind, server }];
   });
   const isDesired = (existing: Present): boolean =>
-    wanted.some((server) => server.name === existing.name && isSame(server, existing));
+    latest.some((server) => server.name === existing.name && isSame(server, existing));
   return { changes, removals: present.filter((existing) => !isDesired(existing)) };
 }
 

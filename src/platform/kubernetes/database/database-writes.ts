@@ -73,7 +73,7 @@ export class DatabaseWrites {
     active: ClusterResolvedApp,
   ): Promise<void> {
     const { view, object, client } = this.#input;
-    const jobs = neededPreflightJobs({ view, ...this.#ref, wanted: desired, active }, ownerOf(object));
+    const jobs = neededPreflightJobs({ view, ...this.#ref, desired, active }, ownerOf(object));
     const job = jobs.find(({ metadata }) => metadata.name === name);
     if (job !== undefined && view.get('Job', job.metadata) === undefined) await client.create(job);
   }

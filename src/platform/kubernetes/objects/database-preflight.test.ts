@@ -25,9 +25,9 @@ function set(image: string, cpu: string, memory: string): KubeObject {
 
 const live = set('holdfast-database:1', '100m', '384Mi');
 
-function trialOf(wanted: KubeObject, keys = {}, over: Partial<DatabaseChange> = {}): object | undefined {
+function trialOf(desired: KubeObject, keys = {}, over: Partial<DatabaseChange> = {}): object | undefined {
   const app = appFromData({ ...FULL, database: { ...FULL.database, ...keys } });
-  const change = { wanted, live, ready: ['shop-database-0'], hasNewSettings: false, ...over };
+  const change = { desired, live, ready: ['shop-database-0'], hasNewSettings: false, ...over };
   return databasePreflightJob({ ...app, database: app.database as ManagedDatabase }, change, {
     namespace: 'shop',
   });

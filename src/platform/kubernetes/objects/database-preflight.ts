@@ -23,7 +23,7 @@ const TTL_SECONDS = 3_600;
 
 export interface DatabaseChange {
   /** The desired and the live StatefulSet. A new database has no live one. */
-  readonly wanted: KubeObject;
+  readonly desired: KubeObject;
   readonly live: KubeObject | undefined;
   /** The names of the database's ready pods. */
   readonly ready: readonly string[];
@@ -42,15 +42,15 @@ interface Requests {
  * servers, the first replica shows whether those can be scheduled.
  */
 export function replacementOf(database: ManagedDatabase, change: DatabaseChange): Requests | undefined {
-  const { wanted, live, ready } = change;
+  const { desired, live, ready } = change;
   if (database.topology !== 'single' || live === undefined || ready.length === 0) return undefined;
-  const [next, now] = [requestsOf(wanted), requestsOf(live)];
+  const [next, now] = [requestsOf(desired), requestsOf(live)];
   const more = { cpu: Math.max(0, next.cpu - now.cpu), memory: Math.max(0, next.memory - now.memory) };
   return hasNewImage(change) || more.cpu > 0 || more.memory > 0 ? more : undefined;
 }
 
-function hasNewImage({ wanted, live }: DatabaseChange): boolean {
-  return containerOf(wanted)?.image !== (live && containerOf(live)?.image);
+function hasNewImage({ desired, live }: DatabaseChange): boolean {
+  return containerOf(desired)?.image !== (live && containerOf(live)?.image);
 }
 
 /** A database that is down gets another image at once, unless there are settings to check. */
@@ -67,7 +67,7 @@ export function databasePreflightJob(
 ): Manifest | undefined {
   if (!needsPreflight(app.database, change)) return undefined;
   const more = replacementOf(app.database, change);
-  const { image, imagePullPolicy } = containerOf(change.wanted) ?? {};
+  const { image, imagePullPolicy } = containerOf(change.desired) ?? {};
   const container: Container = {
     name: 'trial',
     ...defined({ image, imagePullPolicy }),

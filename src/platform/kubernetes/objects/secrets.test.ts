@@ -174,8 +174,8 @@ test('until a release is active, the running one keeps its passwords, URL and da
     routes: { '/': 'pages' },
     database: { topology: 'external', url: { value: 'mysql://u:secret@elsewhere/db' } },
   };
-  const wanted = prepared(appFromData(next), { secret: stored(manifests) });
-  const both = desiredObjects(wanted, active).map(({ manifest }) => manifest);
+  const desired = prepared(appFromData(next), { secret: stored(manifests) });
+  const both = desiredObjects(desired, active).map(({ manifest }) => manifest);
   const [before, now] = [secretsIn(manifests), secretsIn(both)];
   assert.ok(both.some(({ kind }) => kind === 'StatefulSet'));
   assert.deepEqual(now.get('shop-database'), before.get('shop-database'));
@@ -186,7 +186,7 @@ test('until a release is active, the running one keeps its passwords, URL and da
     migrator: 'mysql://u:secret@elsewhere/db',
   });
   assert.deepEqual(Object.keys(now.get('shop-generated') ?? {}).toSorted(), ['chat.KEY', 'login.TOKEN']);
-  const after = desiredObjects(wanted, wanted).map(({ manifest }) => manifest);
+  const after = desiredObjects(desired, desired).map(({ manifest }) => manifest);
   assert.ok(!after.some(({ kind }) => kind === 'StatefulSet'));
   assert.deepEqual(Object.keys(secretsIn(after).get('shop-urls') ?? {}).toSorted(), [
     'chat',

@@ -30,8 +30,8 @@ function claim(phase: string, storageClassName?: string): PersistentVolumeClaim 
   };
 }
 
-const changeOf = (wanted: Database, live: PersistentVolumeClaim): object | undefined =>
-  claimChange(wanted, live, CLASSES)?.patch;
+const changeOf = (desired: Database, live: PersistentVolumeClaim): object | undefined =>
+  claimChange(desired, live, CLASSES)?.patch;
 
 test('a claim without a class gets the one that was named', () => {
   const patch = { spec: { storageClassName: 'fast' } };
@@ -52,8 +52,8 @@ test('a volume grows where its class allows that, and never shrinks', () => {
   assert.equal(changeOf(database(GIBIBYTE), claim('Bound', 'fast')), undefined);
 });
 
-const problemOf = (wanted: Database, live: PersistentVolumeClaim): string =>
-  claimProblem(wanted, live, CLASSES) ?? 'none';
+const problemOf = (desired: Database, live: PersistentVolumeClaim): string =>
+  claimProblem(desired, live, CLASSES) ?? 'none';
 
 test('an impossible volume change is reported with what to write instead', () => {
   assert.match(

@@ -85,7 +85,7 @@ test('whatever one value is changed to, the difference is found and named', () =
 });
 
 test('other managers may add their own keys and named items', () => {
-  const wanted = { metadata: { labels: { a: '1' } }, spec: { ports: [{ name: 'http', port: 80 }] } };
+  const desired = { metadata: { labels: { a: '1' } }, spec: { ports: [{ name: 'http', port: 80 }] } };
   const live = {
     metadata: { labels: { a: '1', b: '2' } },
     spec: {
@@ -96,7 +96,7 @@ test('other managers may add their own keys and named items', () => {
       replicas: 3,
     },
   };
-  assert.equal(differenceOf(wanted, live), undefined);
+  assert.equal(differenceOf(desired, live), undefined);
 });
 
 test('unnamed list items are compared by order and length', () => {

@@ -14,7 +14,7 @@ const CONTAINER = {
   ports: [{ name: 'http', containerPort: 8080, protocol: 'TCP' }],
   resources: { requests: { cpu: '100m' } },
 };
-const WANTED = {
+const DESIRED = {
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name: 'web', labels: { part: 'web' }, annotations: { 'holdfast.dev/applied': 'mark1' } },
@@ -62,8 +62,8 @@ interface Live {
 function live({ container = {}, others = [], replicas = 2, labels, fields = FIELDS }: Live): Manifest {
   const managedFields = [{ manager: 'holdfast', operation: 'Apply', fieldsV1: fields }];
   return {
-    ...WANTED,
-    metadata: { ...WANTED.metadata, ...(labels === undefined ? {} : { labels }), managedFields },
+    ...DESIRED,
+    metadata: { ...DESIRED.metadata, ...(labels === undefined ? {} : { labels }), managedFields },
     spec: { replicas, template: { spec: { containers: [...others, { ...CONTAINER, ...container }] } } },
   } as Manifest;
 }
@@ -89,54 +89,54 @@ test('changes by admission controllers are not drift', () => {
     { labels: {} },
   ];
   for (const change of changes)
-    assert.equal(driftOf(WANTED, live(change)), undefined, JSON.stringify(change));
+    assert.equal(driftOf(DESIRED, live(change)), undefined, JSON.stringify(change));
 });
 
 test('a list item is found by its key, even if part of the key is defaulted', () => {
   const { protocol: _, ...port } = CONTAINER.ports[0] ?? assert.fail();
   const containers = [{ ...CONTAINER, ports: [port] }];
-  const wanted = { ...WANTED, spec: { replicas: 2, template: { spec: { containers } } } };
-  assert.equal(driftOf(wanted, live({})), undefined);
+  const desired = { ...DESIRED, spec: { replicas: 2, template: { spec: { containers } } } };
+  assert.equal(driftOf(desired, live({})), undefined);
 });
 
 test('a manual change is drift, even next to changes by admission', () => {
   const cpu = [...OF_CONTAINER, 'f:resources', 'f:requests', 'f:cpu'];
   const raised = { container: { image: 'mirror.example/web', resources: { requests: { cpu: '250m' } } } };
   assert.equal(
-    driftOf(WANTED, live({ ...raised, fields: without(FIELDS, cpu) })),
+    driftOf(DESIRED, live({ ...raised, fields: without(FIELDS, cpu) })),
     'spec.template.spec.containers.web.resources.requests.cpu',
   );
   const scaled = live({ ...raised, replicas: 5, fields: without(FIELDS, ['f:spec', 'f:replicas']) });
-  assert.equal(driftOf(WANTED, scaled), 'spec.replicas');
+  assert.equal(driftOf(DESIRED, scaled), 'spec.replicas');
   const gone = [...OF_CONTAINER, 'f:env', 'k:{"name":"MODE"}'];
   assert.equal(
-    driftOf(WANTED, live({ container: { env: [] }, fields: without(FIELDS, gone) })),
+    driftOf(DESIRED, live({ container: { env: [] }, fields: without(FIELDS, gone) })),
     'spec.template.spec.containers.web.env.MODE',
   );
 });
 
 test('an object that was rendered from other inputs is applied again, whatever admission does', () => {
-  const metadata = { ...WANTED.metadata, annotations: { 'holdfast.dev/applied': 'mark2' } };
-  const next = { ...WANTED, metadata, spec: { ...WANTED.spec, replicas: 3 } };
+  const metadata = { ...DESIRED.metadata, annotations: { 'holdfast.dev/applied': 'mark2' } };
+  const next = { ...DESIRED, metadata, spec: { ...DESIRED.spec, replicas: 3 } };
   assert.equal(driftOf(next, live({})), 'metadata.annotations.holdfast.dev/applied');
 });
 
 test('a changed Secret value is noticed, although its hash annotation stays the same', () => {
-  const about = { apiVersion: 'v1', kind: 'Secret', metadata: WANTED.metadata };
+  const about = { apiVersion: 'v1', kind: 'Secret', metadata: DESIRED.metadata };
   const managedFields = [{ fieldsV1: { 'f:data': { 'f:a': SET } } }];
   const stored = { ...about, metadata: { ...about.metadata, managedFields }, data: { a: 'b25l' } };
   assert.equal(driftOf({ ...about, data: { a: 'dHdv' } }, stored as Manifest), 'data.a');
 });
 
 test('a Secret loses an owner that the controller no longer wants, and keeps one that others have added', () => {
-  const wanted = { apiVersion: 'v1', kind: 'Secret', metadata: WANTED.metadata };
+  const desired = { apiVersion: 'v1', kind: 'Secret', metadata: DESIRED.metadata };
   const stored = (applied: FieldTree): Manifest => {
     const ownerReferences = [{ apiVersion: 'holdfast.dev/v1alpha1', kind: 'App', name: 'shop', uid: '1' }];
     const managedFields = [{ fieldsV1: { 'f:metadata': applied } }];
-    const metadata = { ...wanted.metadata, ownerReferences, managedFields };
-    return { ...wanted, metadata };
+    const metadata = { ...desired.metadata, ownerReferences, managedFields };
+    return { ...desired, metadata };
   };
   const owner = { 'f:ownerReferences': { 'k:{"uid":"1"}': SET } };
-  assert.equal(driftOf(wanted, stored(owner)), 'metadata.ownerReferences');
-  assert.equal(driftOf(wanted, stored({})), undefined);
+  assert.equal(driftOf(desired, stored(owner)), 'metadata.ownerReferences');
+  assert.equal(driftOf(desired, stored({})), undefined);
 });

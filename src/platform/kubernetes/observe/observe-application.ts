@@ -69,7 +69,7 @@ export interface ApplicationInput extends AppRef {
   readonly view: ClusterView;
   /** The App's UID. */
   readonly uid: string;
-  readonly wanted: ClusterResolvedApp;
+  readonly desired: ClusterResolvedApp;
   readonly active: ClusterResolvedApp;
   readonly scale: Readonly<Record<string, number>>;
   readonly tables: Readonly<Record<string, OwnerTable>>;
@@ -142,9 +142,9 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
     ...defined({
       ledger: ledgerObservation(input, pods),
       load,
-      volumeProblem: changeProblems(input.wanted.app, storageIn(view, input))[0],
+      volumeProblem: changeProblems(input.desired.app, storageIn(view, input))[0],
       jobs: observeJobs(active.app, view, input, { pods, silent, now }),
-      backup: observeBackup(input.wanted.app, view, { namespace, name }, now),
+      backup: observeBackup(input.desired.app, view, { namespace, name }, now),
     }),
     migrations: migrationsOf(input, pods),
     router: {
@@ -226,8 +226,8 @@ function databaseObservation(
   pods: readonly Pod[],
   silent: ReadonlySet<string>,
 ): DatabaseObservation {
-  const { view, namespace, name, wanted } = input;
-  const { database } = wanted.app;
+  const { view, namespace, name, desired } = input;
+  const { database } = desired.app;
   if (database === undefined) return { state: 'none' };
   // The controller never connects to an external database, so it is assumed to be ready.
   if (database.topology === 'external') return { state: 'ready', ...externalAddress(database) };
@@ -236,7 +236,7 @@ function databaseObservation(
   const isPrimary = (id: string): boolean =>
     database.topology === 'single' || (lease?.primary === id && lease.state === 'active');
   const hasDefaultStorage = database.storageClass !== undefined || hasDefaultClass(view);
-  const servers = databaseServers(wanted.app).map(({ pod: id, claim }) => ({
+  const servers = databaseServers(desired.app).map(({ pod: id, claim }) => ({
     id,
     role: isPrimary(id) ? ('primary' as const) : ('replica' as const),
     pod: pods.find(({ metadata }) => metadata.name === id),
@@ -257,13 +257,13 @@ function databaseObservation(
       : { readySince: readySince(primary.pod, input.databaseReady, input.now) }),
     ...blockedDatabase(lease?.blocked),
     address,
-    ...membersChange(wanted.app, view, input),
-    ...(hasNewSettings(wanted.app, view, input) ? { hasNewSettings: true } : {}),
+    ...membersChange(desired.app, view, input),
+    ...(hasNewSettings(desired.app, view, input) ? { hasNewSettings: true } : {}),
     ...defined({
       volumeProblem: problems.find(Boolean),
       trial,
-      comparison: hasSeveralServers(wanted.app.database) ? comparisonStatus(lease) : undefined,
-      outlook: failoverReadinessOf(wanted.app, view, input),
+      comparison: hasSeveralServers(desired.app.database) ? comparisonStatus(lease) : undefined,
+      outlook: failoverReadinessOf(desired.app, view, input),
     }),
   };
 }
@@ -286,14 +286,14 @@ function hasDefaultClass(view: ClusterView): boolean {
 }
 
 function migrationsOf(input: ApplicationInput, pods: readonly Pod[]): MigrationsObservation {
-  const { view, namespace, wanted, active } = input;
-  const files = migrationSource(wanted.app);
+  const { view, namespace, desired, active } = input;
+  const files = migrationSource(desired.app);
   const map =
     files !== undefined && 'configMap' in files
       ? view.get<ConfigMap>('ConfigMap', { namespace, name: files.configMap })
       : undefined;
   const observed = observeMigrations({
-    set: wanted.migrationSet,
+    set: desired.migrationSet,
     active: active.migrationSet,
     files: Object.keys(map?.data ?? {}).filter((file) => file.endsWith('.sql')).length,
     jobs: view.of<Job>('Job', input).filter(({ metadata }) => metadata.annotations?.[ANNOTATIONS.template]),

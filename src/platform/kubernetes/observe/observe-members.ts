@@ -39,7 +39,7 @@ export function failoverReadinessOf(app: App, view: ClusterView, ref: AppRef): F
 export function verdictOf(app: App, view: ClusterView, ref: AppRef): ResizeDecision {
   const set = setOf(view, ref);
   return checkResize({
-    wanted: databaseServers(app).map(({ pod }) => pod),
+    desired: databaseServers(app).map(({ pod }) => pod),
     running: set === undefined ? 'none' : areMembers(set) ? 'members' : 'alone',
     present: presentMembers(view, ref),
     replicas: set?.spec.replicas ?? 0,

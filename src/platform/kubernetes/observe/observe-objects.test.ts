@@ -10,8 +10,8 @@ import { desiredObjects } from '../objects/resolved-app.ts';
 import { ReconcileCache } from '../reconcile-cache.ts';
 import { observeObjects } from './observe-objects.ts';
 
-const WANTED = prepared(appFromData(FULL));
-const THERE = desiredObjects(WANTED, WANTED).map(({ manifest: object }) => object);
+const DESIRED = prepared(appFromData(FULL));
+const THERE = desiredObjects(DESIRED, DESIRED).map(({ manifest: object }) => object);
 
 function view(objects: readonly Manifest[]): ClusterView {
   const kinds: readonly ResourceKind[] = [...OWNED_KINDS, 'Pod'];
@@ -20,9 +20,9 @@ function view(objects: readonly Manifest[]): ClusterView {
   );
 }
 
-function seen(objects: readonly Manifest[], active = WANTED): ObjectObservation[] {
+function seen(objects: readonly Manifest[], active = DESIRED): ObjectObservation[] {
   const about = { view: view(objects), namespace: NAMESPACE, name: 'shop', uid: APP_UID };
-  return observeObjects({ ...about, wanted: WANTED, active, computed: new ReconcileCache() }).filter(
+  return observeObjects({ ...about, desired: DESIRED, active, computed: new ReconcileCache() }).filter(
     ({ state }) => state !== 'as-wanted',
   );
 }
@@ -186,7 +186,7 @@ test('foreign objects, state ConfigMaps and terminating objects are left alone',
 test('a running Job is left to finish, and finished Jobs stay while they are in use', () => {
   const ended = { status: { conditions: [{ type: 'Complete', status: 'True' }] } };
   const failed = { status: { conditions: [{ type: 'Failed', status: 'True' }] } };
-  const { migrationSet = '' } = WANTED;
+  const { migrationSet = '' } = DESIRED;
   const jobs = [
     owned('batch/v1 Job', 'shop-migrate-runs'),
     owned('batch/v1 Job', `shop-migrate-${migrationSet.slice(0, 12)}`, ended),

@@ -18,14 +18,14 @@ export interface ObjectsInput extends AppRef {
   readonly view: ClusterView;
   /** The App's UID. */
   readonly uid: string;
-  readonly wanted: ClusterResolvedApp;
+  readonly desired: ClusterResolvedApp;
   readonly active: ClusterResolvedApp;
   readonly computed: ReconcileCache;
 }
 
 export function observeObjects(input: ObjectsInput): ObjectObservation[] {
-  const { view, namespace, wanted, active, computed } = input;
-  const objects = effectiveObjects(wanted, active);
+  const { view, namespace, desired, active, computed } = input;
+  const objects = effectiveObjects(desired, active);
   const compared = objects.map((object): ObjectObservation => {
     const { manifest, phase, part } = object;
     const { kind, metadata } = manifest;
@@ -51,8 +51,8 @@ export function observeObjects(input: ObjectsInput): ObjectObservation[] {
   ];
 }
 
-function claimsOf({ view, wanted, ...ref }: ObjectsInput): ObjectObservation[] {
-  return claimChanges(wanted.app, storageIn(view, ref)).map(({ name, part, difference }) => ({
+function claimsOf({ view, desired, ...ref }: ObjectsInput): ObjectObservation[] {
+  return claimChanges(desired.app, storageIn(view, ref)).map(({ name, part, difference }) => ({
     kind: 'PersistentVolumeClaim',
     name,
     phase: 'database',
@@ -64,7 +64,7 @@ function claimsOf({ view, wanted, ...ref }: ObjectsInput): ObjectObservation[] {
 
 /** Dynamic settings are published only once they have passed their check. */
 function settingsOf(input: ObjectsInput): ObjectObservation[] {
-  if (settingsChange(input.wanted.app, input.view, input) === undefined) return [];
+  if (settingsChange(input.desired.app, input.view, input) === undefined) return [];
   if ((observePreflight(input, new Set())?.state ?? 'passed') !== 'passed') return [];
   const about = {
     kind: 'ConfigMap',
@@ -77,8 +77,8 @@ function settingsOf(input: ObjectsInput): ObjectObservation[] {
 
 /** Finds the database pods that may have mounted an older version of their accounts or settings. */
 function mountsOf(input: ObjectsInput): ObjectObservation[] {
-  const { view, namespace, wanted } = input;
-  return databaseServers(wanted.app).flatMap(({ pod: name }) => {
+  const { view, namespace, desired } = input;
+  return databaseServers(desired.app).flatMap(({ pod: name }) => {
     const pod = view.get<Pod>('Pod', { namespace, name });
     if (pod === undefined || conditionOf(pod, 'Ready')?.status !== 'True') return [];
     const stale = Object.keys(refreshAnnotations(pod, view, input));
@@ -94,16 +94,16 @@ function mountsOf(input: ObjectsInput): ObjectObservation[] {
  * Finds a stale lease, a lease that needs a switchover or another list of members, or an outdated pod. With the `OnDelete` strategy, Kubernetes
  * leaves replacing pods to the controller.
  */
-function outdatedMembers({ view, wanted, ...ref }: ObjectsInput): ObjectObservation[] {
+function outdatedMembers({ view, desired, ...ref }: ObjectsInput): ObjectObservation[] {
   const about = { phase: 'database', part: 'database', state: 'orphaned' } as const;
   const lease = { ...about, kind: 'ConfigMap', name: namesOf(ref.name).database };
-  const { isOutdated, successor } = verdictOf(wanted.app, view, ref);
+  const { isOutdated, successor } = verdictOf(desired.app, view, ref);
   if (isOutdated) return [lease];
   if (successor !== undefined)
     return [{ ...lease, state: 'different', difference: `${successor} is to become the primary` }];
-  if (leaseUpdate(wanted.app, view, ref) !== undefined)
+  if (leaseUpdate(desired.app, view, ref) !== undefined)
     return [{ ...lease, state: 'different', difference: 'the list of members has changed' }];
-  const next = memberToRestart(wanted.app, view, ref);
+  const next = memberToRestart(desired.app, view, ref);
   return next === undefined ? [] : [{ ...about, kind: 'Pod', name: next }];
 }
 
@@ -131,10 +131,10 @@ function lostMigrators({ view, namespace, name }: ObjectsInput): ObjectObservati
 
 /** Finds the objects that this App owns but no longer needs. A running Job is allowed to finish. */
 function orphans(input: ObjectsInput, known: ReadonlySet<string>): ObjectObservation[] {
-  const { view, namespace, name, uid, wanted, active } = input;
+  const { view, namespace, name, uid, desired, active } = input;
   const trials = neededPreflightJobs(input).map(({ metadata }) => metadata.name);
   const names = namesOf(name);
-  const jobs = [wanted, active].flatMap(({ migrationSet }) =>
+  const jobs = [desired, active].flatMap(({ migrationSet }) =>
     migrationSet === undefined ? [] : [names.migration(migrationSet), names.contract(migrationSet)],
   );
   const tables = active.app.services.filter((s) => s.stateful !== undefined).map((s) => names.owners(s.name));

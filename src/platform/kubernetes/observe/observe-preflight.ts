@@ -16,7 +16,7 @@ import { podProblem } from './pod-problem.ts';
 
 export interface PreflightInput extends AppRef {
   readonly view: ClusterView;
-  readonly wanted: ClusterResolvedApp;
+  readonly desired: ClusterResolvedApp;
   readonly active: ClusterResolvedApp;
 }
 
@@ -30,30 +30,30 @@ interface NeededJobs {
 }
 
 function neededJobs(input: PreflightInput, owner?: ManifestMeta['owner']): NeededJobs {
-  const { view, namespace, name, wanted, active } = input;
-  const { database } = wanted.app;
-  const set = effectiveObject(wanted, active, { kind: 'StatefulSet', name: namesOf(name).database });
+  const { view, namespace, name, desired, active } = input;
+  const { database } = desired.app;
+  const set = effectiveObject(desired, active, { kind: 'StatefulSet', name: namesOf(name).database });
   if (set === undefined || database === undefined || database.topology === 'external') return {};
   const live = view.get('StatefulSet', { namespace, name: namesOf(name).database });
-  const ready = databaseServers(wanted.app).flatMap(({ pod }) => {
+  const ready = databaseServers(desired.app).flatMap(({ pod }) => {
     const found = view.get<Pod>('Pod', { namespace, name: pod });
     return found !== undefined && isConditionTrue(found, 'Ready') ? [pod] : [];
   });
   const change = {
-    wanted: set.manifest,
+    desired: set.manifest,
     live,
     ready,
-    hasNewSettings: hasNewSettings(wanted.app, view, input),
+    hasNewSettings: hasNewSettings(desired.app, view, input),
   };
   const about = { namespace, ...defined({ owner }) };
-  const server = databasePreflightJob({ ...wanted.app, database }, change, about);
+  const server = databasePreflightJob({ ...desired.app, database }, change, about);
   if (live === undefined) return { server };
   // Drift is checked last, because it is the slowest check. Admission may have changed the live image or requests.
   const isAsApplied = (): boolean => driftOf(withHashAnnotation(set, live).manifest, live) === undefined;
-  const sets = { wanted: set.manifest, live, lease: leaseOf(view, input) };
+  const sets = { desired: set.manifest, live, lease: leaseOf(view, input) };
   return {
     server: server && (change.hasNewSettings || !isAsApplied()) ? server : undefined,
-    tables: ready.length === 0 ? undefined : neededTableCheck(wanted.app, sets, about),
+    tables: ready.length === 0 ? undefined : neededTableCheck(desired.app, sets, about),
     isReplacement: replacementOf(database, change) !== undefined,
   };
 }

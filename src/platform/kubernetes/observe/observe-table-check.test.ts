@@ -25,7 +25,7 @@ function checkedFor(from: string, to: string, inLease?: SeveralServers): unknown
   const lease = inLease && { ...NO_LEASE, topology: inLease };
   const job = neededTableCheck(
     appWith(to),
-    { wanted: setOf(to), live: setOf(from), lease },
+    { desired: setOf(to), live: setOf(from), lease },
     { namespace: 'shop' },
   );
   return valueAt(job, 'spec', 'template', 'spec', 'containers', '0', 'args', '3');

@@ -13,7 +13,7 @@ import { podProblem } from './pod-problem.ts';
 
 interface Servers {
   /** The desired and the live StatefulSet. */
-  readonly wanted: KubeObject;
+  readonly desired: KubeObject;
   readonly live: KubeObject;
   readonly lease: DatabaseLease | undefined;
 }
@@ -24,10 +24,10 @@ interface Servers {
  */
 export function neededTableCheck(
   app: App,
-  { wanted, live, lease }: Servers,
+  { desired, live, lease }: Servers,
   about: Omit<ManifestMeta, 'labels'>,
 ): Manifest | undefined {
-  const next = containerOf(wanted);
+  const next = containerOf(desired);
   if (!hasSeveralServers(app.database) || next?.image === undefined) return undefined;
   const { topology } = app.database;
   const { env = [] } = containerOf(live) ?? {};

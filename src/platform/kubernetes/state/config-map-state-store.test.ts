@@ -34,24 +34,24 @@ class Desk {
   memory: ConfigMap | undefined;
   readonly sent: string[] = [];
 
-  store(object: AppObject): { readonly store: ConfigMapStateStore; readonly wanted: App } {
+  store(object: AppObject): { readonly store: ConfigMapStateStore; readonly desired: App } {
     const keep = (how: string) => (map: ConfigMap) => {
       this.sent.push(`${how} ${map.metadata.resourceVersion ?? 'new'}`);
       this.memory = { ...map, metadata: { ...map.metadata, resourceVersion: String(this.sent.length) } };
       return Promise.resolve(map);
     };
     const client = { create: keep('create'), replace: keep('replace') } as unknown as KubeClient;
-    const wanted = appFromData(object.spec);
+    const desired = appFromData(object.spec);
     const store = new ConfigMapStateStore({
       parse: appFromData,
       client,
       object,
-      wanted,
+      desired,
       memory: this.memory,
       owner: OWNER,
       now: () => NOW,
     });
-    return { store, wanted };
+    return { store, desired };
   }
 
   load(object: AppObject): Promise<ControllerState> {
@@ -60,8 +60,8 @@ class Desk {
 
   /** Saves the desired application under a key, and returns what the next reconciliation loads. */
   async save(object: AppObject, key: 'inForce' | 'accepted'): Promise<ControllerState> {
-    const { store, wanted } = this.store(object);
-    await store.save({ ...(await store.load()), [key]: wanted });
+    const { store, desired } = this.store(object);
+    await store.save({ ...(await store.load()), [key]: desired });
     return this.load(object);
   }
 }
@@ -75,8 +75,8 @@ test('saved state is loaded by the next reconciliation as the same application',
   const after = await desk.load(app(2));
   assert.deepEqual([after.inForce, after.accepted], [one, one]);
   assert.equal(after.inForce, after.accepted, 'one spec is one value');
-  const { store, wanted } = desk.store(app(1));
-  assert.equal((await store.load()).inForce, wanted, 'also when it is what is wanted');
+  const { store, desired } = desk.store(app(1));
+  assert.equal((await store.load()).inForce, desired, 'also when it is what is wanted');
   const next = await desk.save(app(2), 'inForce');
   assert.deepEqual([next.inForce, next.accepted], [two, one]);
 });

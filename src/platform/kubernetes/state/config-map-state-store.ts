@@ -27,7 +27,7 @@ export interface ConfigMapStateInput {
   readonly client: KubeClient;
   readonly object: AppObject;
   /** The parsed `object.spec`, or undefined if it is invalid. */
-  readonly wanted: App | undefined;
+  readonly desired: App | undefined;
   readonly memory: ConfigMap | undefined;
   readonly owner: OwnerReference;
   readonly now: () => number;
@@ -46,7 +46,7 @@ export class ConfigMapStateStore implements ControllerStateStore {
 
   constructor(input: ConfigMapStateInput) {
     this.#input = input;
-    if (input.wanted !== undefined) this.#specs.set(input.wanted, input.object.spec);
+    if (input.desired !== undefined) this.#specs.set(input.desired, input.object.spec);
   }
 
   load(): Promise<ControllerState> {
@@ -62,7 +62,7 @@ export class ConfigMapStateStore implements ControllerStateStore {
       ...(accepted === undefined ? {} : { accepted }),
       ...(isRefused ? { refused: refused.reason } : {}),
       ...this.#contracting(),
-      scale: scaleOf(object, [this.#input.wanted, active]),
+      scale: scaleOf(object, [this.#input.desired, active]),
       restarts: restartsOf(object),
     });
   }

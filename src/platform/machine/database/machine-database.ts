@@ -246,7 +246,7 @@ export class MachineDatabase {
     return new ServerSupervisor({
       process,
       place: { folder: state.database, socketPath: join(state.sockets, `${DATABASE}.sock`), searchPath },
-      wanted: () => this.#desired(),
+      desired: () => this.#desired(),
       beforeStart: async () => {
         if ((await this.#record.read())?.isAccepted === true) onAccepted();
         await this.#guard.beforeStart();

@@ -126,7 +126,7 @@ async function singleServer(
  * the latest writes.
  */
 async function refuseOlderData(state: StateFolder, own: ManagedDatabase): Promise<void> {
-  const facts = { wanted: serverIds(own), running: 'none', present: [], replicas: 0 } as const;
+  const facts = { desired: serverIds(own), running: 'none', present: [], replicas: 0 } as const;
   const { problem } = checkResize({ ...facts, lease: await leaseIn(state) });
   if (problem !== undefined) throw new UserError(`${problem}. Then change the file while the servers run.`);
 }
