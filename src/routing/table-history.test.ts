@@ -97,8 +97,8 @@ test('a change without moves is not recorded, and one that never became active i
 });
 
 /** Returns two instances with handoff, in the given run. */
-function pair(life: number): Member[] {
-  return ['login-1', 'login-2'].map((id) => ({ id, incarnation: `${id}/${life}`, url: 'u', http: 'h' }));
+function pair(run: number): Member[] {
+  return ['login-1', 'login-2'].map((id) => ({ id, incarnation: `${id}/${run}`, url: 'u', http: 'h' }));
 }
 
 function copied(before: ReplicatedTable | undefined, members: readonly Member[]): ReplicatedTable {

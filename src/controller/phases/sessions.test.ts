@@ -31,9 +31,9 @@ class Place {
   isRouterThere = true;
   missing: Member[] = [];
 
-  set(ordinal: number, state: InstanceState, life = 1, answers = true): void {
+  set(ordinal: number, state: InstanceState, run = 1, answers = true): void {
     const id = `login-${ordinal}`;
-    const incarnation = `${id}/${life}`;
+    const incarnation = `${id}/${run}`;
     const [url, http] = [`http://${id}:1`, `http://${id}:2`];
     const answer = {
       instance: id,

@@ -162,7 +162,7 @@ export class AgentMember {
     const { membership, settings, log } = this.#deps;
     return new OwnRepair({
       self: membership.self,
-      life: () => (this.#server.isRunning ? this.#server.lastStart?.life : undefined),
+      runId: () => (this.#server.isRunning ? this.#server.lastStart?.runId : undefined),
       untilExit: (signal) => this.untilExit(signal),
       stage: async (donor, signal) => {
         await requireCloneRoom(serverPaths(settings.dataFolder).data, await volumeOf(settings.dataFolder));

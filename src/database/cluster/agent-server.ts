@@ -38,7 +38,7 @@ const FAILED_STARTS = 2;
 /** The settings of one start, from which the server's options are generated. */
 export interface ServerStart {
   readonly as: 'primary' | 'replica';
-  readonly life: string;
+  readonly runId: string;
   /** The members have a shared certificate, so replication uses TLS. */
   readonly isEncrypted: boolean;
 }
@@ -185,7 +185,7 @@ export class AgentServer implements MemberServer {
     const wasReplica = (await relayLogs(folder)).length > 0;
     const start = {
       as: wasReplica ? 'primary' : as,
-      life: runId,
+      runId,
       isEncrypted: await this.#writeCertificate(),
     } as const;
     // A clean shutdown removes the pid file and flushes the relay log to disk.

@@ -151,5 +151,5 @@ export interface MemberServer {
 /** A running server: its admin session and its run id. */
 export interface RunningServer {
   readonly session: ServerSession;
-  readonly life: string;
+  readonly runId: string;
 }

@@ -81,7 +81,7 @@ export class GaleraMember implements ClusterMember {
     const stored = await this.#deps.server.process.describe();
     const galera = this.#galeraState();
     return {
-      life: this.#running?.life,
+      life: this.#running?.runId,
       role: !galera.isPart ? 'down' : this.#writer.state === 'closed' ? 'replica' : 'primary',
       applies: galera.isSynced,
       gtid: galera.position ?? undefined,
@@ -154,7 +154,7 @@ export class GaleraMember implements ClusterMember {
     if (started === undefined) return;
     void server.process.ended.then(() => this.#pace.alert());
     const session = await server.process.connect(admin, keeper.stretch(TIMING.response));
-    this.#running = { session, life: started.life };
+    this.#running = { session, runId: started.runId };
     this.#joiner.onJoined();
     log(started.begins ? 'its server has bootstrapped the cluster' : 'its server has joined the cluster');
   }
@@ -171,14 +171,14 @@ export class GaleraMember implements ClusterMember {
   }
 
   /** Galera evicts a slow server by timeouts of its own, which have to grow under overload as the agents' do. */
-  async #followTimeout({ state }: DatabaseLease, { session, life }: RunningServer): Promise<void> {
+  async #followTimeout({ state }: DatabaseLease, { session, runId }: RunningServer): Promise<void> {
     const { keeper, others, hasExited } = this.#deps;
     // The next writer waits until the previous one is evicted, so eviction must be quick when that server has certainly
     // stopped.
     const isDead = state !== 'active' && (await Promise.all(others.map(hasExited))).includes(true);
     const timeout = isDead ? DEFAULT_TIMEOUT : keeper.timeout;
-    if (this.#timeout === `${timeout} ${life}`) return;
-    this.#timeout = `${timeout} ${life}`;
+    if (this.#timeout === `${timeout} ${runId}`) return;
+    this.#timeout = `${timeout} ${runId}`;
     await session.run(`SET GLOBAL wsrep_provider_options = '${evsTimeouts(timeout)}'`);
   }
 
@@ -200,7 +200,7 @@ export class GaleraMember implements ClusterMember {
   }
 
   async #stamp({ history, epoch }: DatabaseLease): Promise<void> {
-    const stamp = `${history} ${epoch} ${this.#running?.life}`;
+    const stamp = `${history} ${epoch} ${this.#running?.runId}`;
     if (history === null || stamp === this.#stamped) return;
     this.#stamped = stamp;
     // A full disk must not block the rest of the reconciliation, and the next epoch is stamped again.

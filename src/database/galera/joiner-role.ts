@@ -33,7 +33,7 @@ const CLONE_BACKOFF = { first: 60_000, most: 3_600_000 };
 
 /** A server that has started and responds. */
 interface Started {
-  readonly life: string;
+  readonly runId: string;
   /** Whether it bootstrapped the cluster instead of joining it. */
   readonly begins: boolean;
 }
@@ -231,7 +231,7 @@ export class JoinerRole {
       this.#nextReadAt = 0;
     }
     this.#backoff = NO_BACKOFF;
-    return isThere ? { life: runId, begins } : undefined;
+    return isThere ? { runId, begins } : undefined;
   }
 
   /** Publishes that the members are blocked, which lets the operator choose a server. */

@@ -290,7 +290,7 @@ export class ReplicaRole {
    * @returns whether it is no longer the standby
    */
   async resign(why: string, lease: DatabaseLease, running: RunningServer): Promise<boolean> {
-    if (!isStandby(lease, running.life)) return true;
+    if (!isStandby(lease, running.runId)) return true;
     if (!(await this.#deps.keeper.change({ standby: null }, lease))) return false;
     this.#deps.log(`can't be the standby: ${why}`, 'warn');
     return true;

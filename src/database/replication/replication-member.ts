@@ -98,7 +98,7 @@ export class ReplicationMember implements ClusterMember {
 
   get mayDonate(): boolean {
     const { lease } = this.#deps.keeper;
-    const runId = this.#state.running?.life;
+    const runId = this.#state.running?.runId;
     return this.#isPrimary || (lease !== undefined && runId !== undefined && isStandby(lease, runId));
   }
 
@@ -112,9 +112,9 @@ export class ReplicationMember implements ClusterMember {
     const stored = await server.describe();
     const problem = this.#currentProblem ?? stored.damage;
     if (running === undefined) return { role: 'down', problem, node, data: this.#withoutServer(stored) };
-    const { session, life } = running;
+    const { session, runId } = running;
     const gtid = await appliedPosition(session).catch(() => undefined);
-    const about = { life, problem, gtid, node };
+    const about = { life: runId, problem, gtid, node };
     // A fenced primary may have been replaced or may go on, so it has neither a role nor a final position.
     if (this.#isOpen && !this.#mayServe) return { ...about, role: 'down', data: stored };
     if (this.#isOpen) return { ...about, role: 'primary', data: { ...stored, position: gtid } };
@@ -162,7 +162,7 @@ export class ReplicationMember implements ClusterMember {
     );
     if (this.#isOpen)
       return this.#primary.isSteady ? { ms: TIMING.primaryRest, watching: standby } : undefined;
-    return this.#replicaRest(isStandby(lease, running.life), primary);
+    return this.#replicaRest(isStandby(lease, running.runId), primary);
   }
 
   #replicaRest(isTheStandby: boolean, primary: MemberAddress | undefined): Rest | undefined {
@@ -308,7 +308,7 @@ export class ReplicationMember implements ClusterMember {
     this.#backoff = afterAttempt(this.#backoff, clock());
     await server.start(as, runId);
     void server.ended.then(() => this.#pace.alert());
-    const running = { session: await server.connect(admin, TIMING.response), life: runId };
+    const running = { session: await server.connect(admin, TIMING.response), runId };
     this.#backoff = NO_BACKOFF;
     await this.#replica.recover(running);
     log(`its server has started ${as === 'replica' ? 'as a replica' : 'read-only'}`);

@@ -44,7 +44,7 @@ export class StandbyRole {
   /** @returns whether this member is the standby and has to take over */
   async watch(lease: DatabaseLease, running: RunningServer, damage: string | undefined): Promise<boolean> {
     if (damage !== undefined) await this.#replica.resign(damage, lease, running);
-    if (damage !== undefined || !isStandby(lease, running.life)) {
+    if (damage !== undefined || !isStandby(lease, running.runId)) {
       this.#hasStopped = false;
       return false;
     }

@@ -65,7 +65,7 @@ export interface ReplicationOptions {
   /** A server that starts as a replica truncates the transactions that were unacknowledged when it exited. */
   readonly as: 'primary' | 'replica';
   /** The run id by which the other members know this start. */
-  readonly life: string;
+  readonly runId: string;
   /** The members' shared certificate is stored beside the data directory. */
   readonly isEncrypted: boolean;
 }
@@ -197,13 +197,13 @@ ${replication === undefined ? archiveLines(options) : replicationLines(replicati
  *   replay.
  */
 function replicationLines(
-  { serverId, as, life, isEncrypted }: ReplicationOptions,
+  { serverId, as, runId, isEncrypted }: ReplicationOptions,
   volumeSize: number,
 ): string {
   return `${isEncrypted ? certificateLines : ''}
 read-only = ON
 server-id = ${serverId}
-report-host = ${life}
+report-host = ${runId}
 log-bin = binlog
 relay-log = relay
 log-slave-updates = ON

@@ -35,7 +35,7 @@ const TIMING = {
   migrations: 60_000,
 } as const;
 
-export interface ComparerDependencies extends SurveyDependencies, Omit<ComparisonDependencies, 'lifeOf'> {
+export interface ComparerDependencies extends SurveyDependencies, Omit<ComparisonDependencies, 'runIdOf'> {
   /** A session that no comparison keeps busy. */
   readonly probe: Queryable;
   readonly self: string;
@@ -67,7 +67,7 @@ export class Comparer {
     const isMigrating = (): Promise<boolean> => this.#isMigrating();
     this.#deps = deps;
     this.#state = { record, lease, survey, failures: new Map(), others, isMigrating, log, clock };
-    this.#work = new ComparisonWork(this.#state, { ...deps, lifeOf: (id) => survey.peer(id).life });
+    this.#work = new ComparisonWork(this.#state, { ...deps, runIdOf: (id) => survey.peer(id).runId });
     this.#repairs = new RepairOrders(this.#state);
   }
 

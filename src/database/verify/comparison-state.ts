@@ -21,5 +21,5 @@ export interface ComparisonState {
 
 /** See `FoundDifference`. */
 export function basisOf({ lease, survey }: ComparisonState, server: string): string {
-  return `${lease.primary ?? ''} ${survey.peer(server).life ?? ''}`;
+  return `${lease.primary ?? ''} ${survey.peer(server).runId ?? ''}`;
 }

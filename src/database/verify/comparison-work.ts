@@ -302,10 +302,10 @@ export class ComparisonWork {
     if (mark === undefined) return [];
     const name = nameOf(table);
     state.record = withSkipped(state.record, name, skipped);
-    return [...servers].flatMap(([id, { mark: theirs, differences, failure, life }]) => {
+    return [...servers].flatMap(([id, { mark: theirs, differences, failure, runId }]) => {
       if (failure !== undefined) this.#fail([id], `${name}: ${failure}`);
       // A server that has restarted meanwhile may have other data by now.
-      if (failure !== undefined || life !== survey.peer(id).life) return [];
+      if (failure !== undefined || runId !== survey.peer(id).runId) return [];
       const about = { basis: basisOf(state, id), isToRepair: survey.isNewChange(mark, theirs) };
       if (differences.length === 0) survey.note(id, table.file, theirs ?? mark, mark);
       const found = differences.map((one) => ({ ...one, ...about }));

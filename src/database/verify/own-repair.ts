@@ -11,7 +11,7 @@ import type { RepairOutcome } from './questions.ts';
 export interface OwnRepairDependencies {
   readonly self: string;
   /** Returns the run id of this member's server, while it is running. */
-  readonly life: () => string | undefined;
+  readonly runId: () => string | undefined;
   readonly untilExit: (signal: AbortSignal) => Promise<void>;
   /** Fetches a clone, and returns its folder. */
   readonly stage: (donor: string, signal: AbortSignal) => Promise<string>;
@@ -48,15 +48,15 @@ export class OwnRepair {
     const repair = this.#repair;
     if (repair === undefined && lease !== undefined) this.#begin(lease);
     if (repair === undefined) return false;
-    if (this.#deps.life() !== repair.life) this.abandon('its server has restarted');
+    if (this.#deps.runId() !== repair.life) this.abandon('its server has restarted');
     else if (!isOrdered(repair, lease)) this.abandon('the primary has changed, or no longer asks for it');
     return this.#repair?.staged !== undefined;
   }
 
   #begin(lease: DatabaseLease): void {
-    const { self, life, stage, untilExit, log } = this.#deps;
+    const { self, runId, stage, untilExit, log } = this.#deps;
     const [order, donor] = [lease.comparison?.repair, lease.primary];
-    if (order?.server !== self || order.life !== life() || order.id === this.outcome?.id) return;
+    if (order?.server !== self || order.life !== runId() || order.id === this.outcome?.id) return;
     if (donor === null || donor === self || lease.state !== 'active') return;
     const repair: Repair = { ...order, donor, epoch: lease.epoch, over: new AbortController() };
     const fail = (problem: string): void => void (this.#repair === repair && this.abandon(problem));

@@ -27,7 +27,7 @@ export class RepairOrders {
     if (this.#due().length === 0) return void (this.#waitsSince = undefined);
     if (state.clock() < this.#nextAt || (await state.isMigrating())) return;
     const server = this.#next();
-    const runId = server === undefined ? undefined : state.survey.peer(server).life;
+    const runId = server === undefined ? undefined : state.survey.peer(server).runId;
     if (server === undefined || runId === undefined) return;
     this.#waitsSince = undefined;
     state.record = { ...state.record, repair: { id: randomUUID(), server, life: runId } };
@@ -64,7 +64,7 @@ export class RepairOrders {
     const state = this.#state;
     const peer = state.survey.peer(server);
     const { kept, problem } = peer.repair?.id === id ? peer.repair : {};
-    const isBack = peer.state === 'ready' && peer.life !== life;
+    const isBack = peer.state === 'ready' && peer.runId !== life;
     if (problem !== undefined) this.#failed(server, problem);
     else if (isBack && kept !== undefined) {
       this.#failures.delete(server);

@@ -33,7 +33,7 @@ export interface Peer {
   readonly state: 'ready' | 'starting' | 'absent' | 'older';
   readonly seenAt: number;
   /** The run id of its server when the marks were read. Both are kept while it is down. */
-  readonly life?: string | undefined;
+  readonly runId?: string | undefined;
   readonly marks?: Marks | undefined;
   readonly repair?: RepairOutcome | undefined;
 }
@@ -91,14 +91,14 @@ export class Survey {
   async #read(id: string, isRepairing: boolean): Promise<Omit<Peer, 'seenAt'>> {
     const reported = await this.#deps.stateOf(id);
     if (reported === undefined) return { state: 'absent' };
-    if (reported.compares !== true) return { state: 'older', life: undefined, marks: undefined };
+    if (reported.compares !== true) return { state: 'older', runId: undefined, marks: undefined };
     const { life, role, applies } = reported;
     const state = life !== undefined && role === 'replica' && applies === true ? 'ready' : 'starting';
-    if (life === undefined || (life === this.peer(id).life && !isRepairing)) return { state };
+    if (life === undefined || (life === this.peer(id).runId && !isRepairing)) return { state };
     const { marks, lineage, repair } = await this.#deps.ask(id)({ ask: 'survey' });
     this.#lineage = merged(this.#lineage, lineage);
     this.#stored.delete(id);
-    return { state, life, marks, repair };
+    return { state, runId: life, marks, repair };
   }
 
   /** Returns the files of the tables that have yet to be compared with a server, or undefined if nothing is known of it. */

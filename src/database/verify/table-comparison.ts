@@ -38,14 +38,14 @@ export interface ComparisonDependencies {
   readonly topology: SeveralServers;
   readonly ask: (server: string) => Ask;
   /** Returns the run id of another member's server. */
-  readonly lifeOf: (server: string) => string | undefined;
+  readonly runIdOf: (server: string) => string | undefined;
   readonly clock: () => number;
 }
 
 /** How one server's table compares. It is equal if there is neither a difference nor a failure. */
 export interface ServerResult {
   /** The run id of the server when the comparison began. */
-  readonly life: string | undefined;
+  readonly runId: string | undefined;
   mark?: string | undefined;
   readonly differences: Difference[];
   /** Why the server could not be compared this time. */
@@ -88,7 +88,7 @@ export class TableComparison {
   ) {
     this.table = table;
     this.#deps = deps;
-    this.#results = new Map(servers.map((id) => [id, { life: deps.lifeOf(id), differences: [] }]));
+    this.#results = new Map(servers.map((id) => [id, { runId: deps.runIdOf(id), differences: [] }]));
     this.#active = new Set(servers);
     this.#steps = this.#run(isSettled);
   }

@@ -24,7 +24,7 @@ async function instance(answer: RequestListener): Promise<AsyncDisposable & { li
   return {
     listened: {
       id: 'login-1',
-      life: '1',
+      runId: '1',
       url: `http://127.0.0.1:${port}`,
       token: 'secret of the tests',
       newest: () => 3,
@@ -103,10 +103,10 @@ test('CPU starvation is not held against an instance, up to a limit', async () =
   const time = clock();
   const watch = new SessionWatch(time.now);
   const silentFrom = async (starved: (at: number) => number): Promise<number> => {
-    const life = `${time.at}`;
+    const runId = `${time.at}`;
     const began = time.at;
     for (; ; time.at += 500) {
-      const heard = await hear(watch, { ...one.listened, life, starved: 7_000 + starved(time.at - began) });
+      const heard = await hear(watch, { ...one.listened, runId, starved: 7_000 + starved(time.at - began) });
       if (heard?.isSilent === true) return time.at - began;
     }
   };
@@ -128,7 +128,7 @@ test('a new run of an instance starts without a response', async () => {
   const watch = new SessionWatch();
   assert.equal((await hear(watch, one.listened))?.answer?.epoch, 3);
   isAnswering = false;
-  assert.deepEqual(await hear(watch, { ...one.listened, life: '2' }), { isSilent: false });
+  assert.deepEqual(await hear(watch, { ...one.listened, runId: '2' }), { isSilent: false });
 });
 
 test('an invalid response counts as none', async () => {
@@ -144,7 +144,7 @@ test('a refused connection is reported immediately', async () => {
   await once(server, 'close');
   const watch = new SessionWatch();
   const heard = await watch.listen([
-    { id: 'a', life: '1', url: `http://127.0.0.1:${port}`, token: 't', newest: () => 0 },
+    { id: 'a', runId: '1', url: `http://127.0.0.1:${port}`, token: 't', newest: () => 0 },
   ]);
   assert.deepEqual(heard.get('a'), { isSilent: false, isRefused: true });
 });

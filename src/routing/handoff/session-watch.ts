@@ -18,7 +18,7 @@ export interface PollTarget {
   /** The instance id. */
   readonly id: string;
   /** The run id. */
-  readonly life: string;
+  readonly runId: string;
   readonly url: string;
   readonly token: string;
   /**
@@ -56,7 +56,7 @@ const EXCUSED_MS = 12_000;
 const STUCK_AFTER_MS = 20_000;
 
 interface PollState {
-  readonly life: string;
+  readonly runId: string;
   answer: ParticipantState | undefined;
   /** When it last responded or was first polled. Times here are in ms of this watch's active polling. */
   respondedAt: number;
@@ -133,9 +133,9 @@ export class SessionWatch {
     return passed;
   }
 
-  #stateOf({ id, life, starved = 0 }: PollTarget): PollState {
+  #stateOf({ id, runId, starved = 0 }: PollTarget): PollState {
     const known = this.#states.get(id);
-    const state = known?.life === life ? known : newPollState(life, { now: this.#polledMs, starved });
+    const state = known?.runId === runId ? known : newPollState(runId, { now: this.#polledMs, starved });
     this.#states.set(id, state);
     return state;
   }
@@ -175,7 +175,7 @@ function newPollState(
   { now, starved }: { readonly now: number; readonly starved: number },
 ): PollState {
   return {
-    life: runId,
+    runId,
     answer: undefined,
     respondedAt: now,
     starved,

@@ -217,12 +217,12 @@ export class SimulatedAgent {
         return over();
       },
       kill: () => own()?.kill(),
-      start: async (as, life) => {
+      start: async (as, runId) => {
         // The restart is often faster than a proxy notices the outage.
         await pause(time, 5 + 550 * random.next() ** 3);
         if (dataNow().isFull) throw new Error('ENOSPC: no space left on device');
         if (dataNow().isCorrupt) throw new Error((damage = 'the data is damaged'));
-        this.#startServer(as, life);
+        this.#startServer(as, runId);
       },
       connect: async ({ user }, timeout) => {
         const server = own();
@@ -253,14 +253,14 @@ export class SimulatedAgent {
     };
   }
 
-  #startServer(as: 'primary' | 'replica', life: string): void {
+  #startServer(as: 'primary' | 'replica', runId: string): void {
     const { data } = this;
     data.isThere = true;
     data.locked = new Set(this.#about.agents.map(({ address }) => `holdfast-replica-${address.id}`));
     // Unacknowledged transactions are rolled back on a replica, and committed on a primary.
     if (as === 'replica') data.log.length = data.committed;
     else data.committed = data.log.length;
-    this.server = new SimulatedMariadb(this.number, life, data, this.#about);
+    this.server = new SimulatedMariadb(this.number, runId, data, this.#about);
   }
 
   /**

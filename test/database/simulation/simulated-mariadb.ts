@@ -53,7 +53,7 @@ let connections = 0;
 export class SimulatedMariadb {
   readonly process = new SimulatedProcess();
   readonly number: number;
-  readonly life: string;
+  readonly runId: string;
   readonly data: SimulatedData;
   readonly #about: Surroundings;
   isReadOnly = true;
@@ -80,9 +80,9 @@ export class SimulatedMariadb {
 
   readonly onExit = new Set<() => void>();
 
-  constructor(number: number, life: string, data: SimulatedData, about: Surroundings) {
+  constructor(number: number, runId: string, data: SimulatedData, about: Surroundings) {
     this.number = number;
-    this.life = life;
+    this.runId = runId;
     this.data = data;
     this.#about = about;
   }

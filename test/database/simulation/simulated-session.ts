@@ -154,7 +154,7 @@ const STATEMENTS: readonly (readonly [RegExp, Statement])[] = [
   ],
   [
     /^SHOW SLAVE HOSTS$/,
-    (server, _, answer) => answer(server.readers.map(({ replica }) => ({ Host: replica.life }))),
+    (server, _, answer) => answer(server.readers.map(({ replica }) => ({ Host: replica.runId }))),
   ],
   [
     /PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%'$/,

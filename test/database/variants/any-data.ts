@@ -16,8 +16,8 @@ GaleraServer.prototype.position = async function () {
   return found !== undefined && hasRun ? turned(found) : found;
 };
 
-GaleraServer.prototype.run = function (start, life) {
+GaleraServer.prototype.run = function (start, runId) {
   const { position } = start;
   const isTurned = position !== undefined && position.seqno > MOST / 2;
-  return run.call(this, isTurned ? { ...start, position: turned(position) } : start, life);
+  return run.call(this, isTurned ? { ...start, position: turned(position) } : start, runId);
 };

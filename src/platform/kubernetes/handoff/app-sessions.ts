@@ -248,7 +248,7 @@ export class AppSessions {
   }
 
   #watchConnections(): void {
-    const places = this.#polled.map(({ life, host }) => [life, { host, port: PORTS.sessions }] as const);
+    const places = this.#polled.map(({ runId, host }) => [runId, { host, port: PORTS.sessions }] as const);
     this.#connections.follow(new Map(places));
   }
 

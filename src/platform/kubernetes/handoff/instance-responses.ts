@@ -25,7 +25,7 @@ export function pollTargetOf(
 ): PolledPod[] {
   const isOver = state === 'dead' && mayRun !== true;
   if (token === undefined || host === '' || isOver) return [];
-  return [{ id, service, host, life: incarnation, url: `http://${inUrl(host)}:${PORTS.sessions}`, token }];
+  return [{ id, service, host, runId: incarnation, url: `http://${inUrl(host)}:${PORTS.sessions}`, token }];
 }
 
 /**

@@ -39,8 +39,8 @@ export class ConfirmedRouters {
     const found = await Promise.all(
       routers.map(async (router) => {
         const runId = runIdOf(router);
-        if (before?.confirmed.get(runId) === expectedText) return { life: runId };
-        return { life: runId, router, lack: routingLag(await ask(router), expected) };
+        if (before?.confirmed.get(runId) === expectedText) return { runId };
+        return { runId, router, lack: routingLag(await ask(router), expected) };
       }),
     );
     const lacks = found.flatMap(({ router, lack }) =>
@@ -48,7 +48,7 @@ export class ConfirmedRouters {
     );
     const confirmed = found
       .filter(({ lack }) => lack === undefined)
-      .map(({ life }) => [life, expectedText] as const);
+      .map(({ runId }) => [runId, expectedText] as const);
     this.#known.set(app, {
       confirmed: new Map(confirmed),
       asked: lacks.length === 0 ? 0 : (before?.asked ?? 0) + 1,

@@ -133,7 +133,7 @@ export class MachineSessions {
     const { mark: runId, service = '', identity } = record;
     const newest = (): number => this.#deps.tables.get(service)?.epoch ?? 0;
     const starved = identity === undefined ? 0 : runQueueWaitMs(identity.pid);
-    return { id, life: runId, url, token: await this.#token(service), newest, starved };
+    return { id, runId, url, token: await this.#token(service), newest, starved };
   }
 
   async #token(service: string): Promise<string> {
