@@ -98,7 +98,7 @@ async function pausesOf(
  */
 export async function untilAllJoined(servers: ReplicatedDatabase): Promise<void> {
   await until(
-    () => `one server takes writes, and all others apply them: ${servers.told()}`,
+    () => `one server takes writes, and all others apply them: ${servers.logs()}`,
     async () => {
       const states = await Promise.all(servers.members.map(({ id }) => servers.stateOf(id)));
       const replicas = states.filter((state) => state?.role === 'replica' && state.applies === true);

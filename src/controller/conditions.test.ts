@@ -29,7 +29,7 @@ const HELD: Status = {
   migrations: { state: 'held', applied: 0, pending: 1, problem: 'V2__x.sql: statement 3 failed' },
 };
 
-function told(result: Partial<ReconcileResult>, paused = false): Record<string, StatusCondition> {
+function byType(result: Partial<ReconcileResult>, paused = false): Record<string, StatusCondition> {
   const conditions = conditionsOf({ leaving: false, awaitsRouters: false, ...result }, paused);
   return Object.fromEntries(conditions.map((condition) => [condition.type, condition]));
 }
@@ -101,7 +101,7 @@ const SITUATIONS: readonly [string, Partial<ReconcileResult>, string, string, Re
 
 for (const [what, result, expected, reason, words] of SITUATIONS) {
   test(`${what}: ${expected} for Ready, Reconciling, Stalled`, () => {
-    const conditions = told(result);
+    const conditions = byType(result);
     assert.equal(letters(conditions), expected);
     assert.equal(conditions['Ready']?.reason, reason);
     assert.match(conditions['Ready']?.message ?? '', new RegExp(words.source, 's'));
@@ -109,26 +109,26 @@ for (const [what, result, expected, reason, words] of SITUATIONS) {
 }
 
 test('a rollback has its own condition, which is present only then', () => {
-  assert.equal(told({ status: READY, refused: 'web: too slow' })['RolledBack']?.status, 'True');
-  assert.equal(told({ status: READY })['RolledBack'], undefined);
+  assert.equal(byType({ status: READY, refused: 'web: too slow' })['RolledBack']?.status, 'True');
+  assert.equal(byType({ status: READY })['RolledBack'], undefined);
 });
 
 test('problems that do not affect readiness are reported in separate conditions', () => {
-  const conditions = told({ status: READY, volumeProblem: 'it never shrinks' });
+  const conditions = byType({ status: READY, volumeProblem: 'it never shrinks' });
   assert.equal(letters(conditions), 'TFF');
   assert.equal(conditions['VolumeAsWanted']?.status, 'False');
 });
 
 test('a paused application is not reconciling, and stays ready if it was', () => {
-  assert.equal(letters(told({ status: READY }, true)), 'TFF');
-  const conditions = told({ status: WAITING }, true);
+  assert.equal(letters(byType({ status: READY }, true)), 'TFF');
+  const conditions = byType({ status: WAITING }, true);
   assert.equal(letters(conditions), 'FFF');
   assert.match(conditions['Ready']?.message ?? '', /^paused: nothing is changed\. web: 1 of 2 ready/);
   assert.match(conditions['Reconciling']?.message ?? '', /paused/);
 });
 
 test("a message stays within the API server's size limit", () => {
-  const { Ready } = told({ problem: 'x'.repeat(50_000) });
+  const { Ready } = byType({ problem: 'x'.repeat(50_000) });
   assert.ok((Ready?.message.length ?? 0) <= 32_768);
 });
 
@@ -154,7 +154,7 @@ test('in every situation each condition has a reason and a sentence, and they ne
         assert.match(reason, /^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$/);
         assert.notEqual(message.trim(), '', type);
       }
-      const all = letters(told(result, paused));
+      const all = letters(byType(result, paused));
       assert.ok(['TFF', 'FTF', 'FFT', ...(paused ? ['FFF'] : [])].includes(all), all);
       assert.ok(all !== 'TFF' || result.status?.state === 'ready');
     }),
@@ -164,7 +164,7 @@ test('in every situation each condition has a reason and a sentence, and they ne
 test('an application that serves with less redundancy is Ready, and says what it lacks', () => {
   const redundancy = { degraded: ['database: 2 of 3 servers are ready'], sharedNodes: ['web: on one node'] };
   const status = { ...READY, redundancy: [...redundancy.degraded, ...redundancy.sharedNodes] };
-  const conditions = told({ status, redundancy });
+  const conditions = byType({ status, redundancy });
   assert.equal(letters(conditions), 'TFF');
   assert.match(conditions['Ready']?.message ?? '', /2 of 3 servers are ready; web: on one node$/);
   const sides = (all: Record<string, StatusCondition>): unknown => [
@@ -172,21 +172,21 @@ test('an application that serves with less redundancy is Ready, and says what it
     all['SpreadOverNodes']?.status,
   ];
   assert.deepEqual(sides(conditions), ['False', 'False']);
-  assert.deepEqual(sides(told({ status: READY, redundancy: { degraded: [], sharedNodes: [] } })), [
+  assert.deepEqual(sides(byType({ status: READY, redundancy: { degraded: [], sharedNodes: [] } })), [
     'True',
     'True',
   ]);
-  assert.deepEqual(sides(told({ status: READY, redundancy: { degraded: [] } })), ['True', undefined]);
+  assert.deepEqual(sides(byType({ status: READY, redundancy: { degraded: [] } })), ['True', undefined]);
 });
 
 test('an instance that stays unready stalls the application with its cause', () => {
-  const conditions = told({ status: WAITING, unready: 'web-1: /ready hangs' });
+  const conditions = byType({ status: WAITING, unready: 'web-1: /ready hangs' });
   assert.equal(letters(conditions), 'FFT');
   assert.match(conditions['Stalled']?.message ?? '', /^web-1: .ready hangs/);
 });
 
 test('a database that is down has a condition with the cause', () => {
   const database = { topology: 'single', state: 'unready', problem: 'its volume is full' };
-  const { status, message } = told({ status: WAITING, database })['DatabaseReady'] ?? {};
+  const { status, message } = byType({ status: WAITING, database })['DatabaseReady'] ?? {};
   assert.deepEqual([status, message], ['False', 'its volume is full']);
 });

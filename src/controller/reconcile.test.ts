@@ -70,7 +70,7 @@ const story: fc.Arbitrary<Story> = fc.record({
   ),
 });
 
-async function told({ isInstalled, before, last, after }: Story): Promise<Simulation> {
+async function simulate({ isInstalled, before, last, after }: Story): Promise<Simulation> {
   const simulation = new Simulation();
   simulation.release(FIRST);
   if (isInstalled) await simulation.settle();
@@ -86,7 +86,7 @@ test('whatever happens to controllers, a release ends as if nothing had happened
   await fc.assert(
     fc.asyncProperty(story, async (all) => {
       const last: Release = { ...all.last, kind: 'good' };
-      const simulation = await told({ ...all, last });
+      const simulation = await simulate({ ...all, last });
       assert.deepEqual(simulation.state(), await undisturbed(last, known));
       assert.deepEqual(simulation.memory, { inForce: specOf(last), accepted: specOf(last) });
       assert.equal(simulation.condition('Ready')?.status, 'True');
@@ -100,7 +100,7 @@ test('whatever happens to controllers, a bad release leaves the last known good 
   await fc.assert(
     fc.asyncProperty(story, fc.constantFrom('fails', 'never-ready'), async (all, kind) => {
       const last: Release = { ...all.last, number: 9, files: 9, kind };
-      const simulation = await told({ ...all, last, isInstalled: true });
+      const simulation = await simulate({ ...all, last, isInstalled: true });
       const { inForce, accepted, refused } = simulation.memory;
       assert.deepEqual(inForce, accepted);
       assert.equal(refused?.spec, kind === 'fails' ? undefined : digestOf(last));

@@ -109,9 +109,9 @@ test('the last loss of sessions is reported for a day', () => {
     { epoch: 4, at: 2_000, reason: 'x', moved: 1, flows: [] },
     { ...loss, moved: 0, flows: [] },
   ];
-  const told = (now: number): unknown => login([], 0, { app, table, history, now })?.lost;
-  assert.deepEqual(told(5_000), { epoch: 3, at: 1_000, reason: 'login-1 has ended', slots: 9 });
-  assert.equal(told(25 * 3_600_000), undefined);
+  const lostAt = (now: number): unknown => login([], 0, { app, table, history, now })?.lost;
+  assert.deepEqual(lostAt(5_000), { epoch: 3, at: 1_000, reason: 'login-1 has ended', slots: 9 });
+  assert.equal(lostAt(25 * 3_600_000), undefined);
 });
 
 test("an instance's sticky users count as its sessions", () => {

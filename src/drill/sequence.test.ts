@@ -5,14 +5,14 @@ import type { DrillReport } from './report.ts';
 import { runInSequence, type DrillsResult } from './sequence.ts';
 
 test('drills after one that the application has not recovered from are reported as skipped', async () => {
-  const told: string[] = [];
+  const printed: string[] = [];
   const { shown, skipped } = await runInSequence(
     drillsOn('machine').slice(0, 3),
     (drill) => Promise.resolve({ drill, outcome: { notBack: 'not ready again' } } as DrillReport),
-    (text) => told.push(text),
+    (text) => printed.push(text),
   );
   assert.deepEqual([shown.length, skipped.map(({ name }) => name)], [1, ['freeze-instance', 'restart']]);
-  assert.equal(told[1], '  restart is left out: the application may not be healthy after kill-instance');
+  assert.equal(printed[1], '  restart is left out: the application may not be healthy after kill-instance');
 });
 
 test('a destructive drill runs only when it is the one that was named', async () => {

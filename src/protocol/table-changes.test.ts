@@ -35,7 +35,7 @@ function following(before: TestTable, { order, seats }: Step): TestTable {
   });
 }
 
-const told = (table: TestTable): HandoffTable => decodeHandoffTable(encoded(table));
+const wire = (table: TestTable): HandoffTable => decodeHandoffTable(encoded(table));
 
 const name = fc.nat(NAMES.length - 1);
 const step = fc.record({
@@ -56,7 +56,7 @@ test('a delta turns any table since its base into the full table', () => {
     fc.property(fc.array(step, { minLength: 2, maxLength: 6 }), fc.nat(5), (steps, first) => {
       const made: TestTable[] = [];
       for (const each of steps) made.push(following(made.at(-1) ?? NO_TABLE, each));
-      const tables = made.map(told);
+      const tables = made.map(wire);
       const last = tables.pop() ?? assert.fail();
       const after = Math.min(first, last.epoch - 1);
       const changes: unknown = JSON.parse(JSON.stringify(encodeChanges(last, after, MOST)));
@@ -64,9 +64,9 @@ test('a delta turns any table since its base into the full table', () => {
         const found = applyChanges(known, changes);
         if (known.epoch < after) assert.equal(found, undefined);
         else assert.deepEqual(found, last);
-        assert.deepEqual(applyChanges(known, changes, told(made[0] ?? NO_TABLE)), found, 'in reused memory');
+        assert.deepEqual(applyChanges(known, changes, wire(made[0] ?? NO_TABLE)), found, 'in reused memory');
       }
-      assert.deepEqual(tables, made.slice(0, -1).map(told), 'the known tables are unchanged');
+      assert.deepEqual(tables, made.slice(0, -1).map(wire), 'the known tables are unchanged');
       assert.equal(applyChanges(undefined, changes), undefined);
       assert.equal(applyChanges(last, changes), undefined);
     }),
@@ -76,7 +76,7 @@ test('a delta turns any table since its base into the full table', () => {
 
 test('a table with too many changes is not sent as a delta', () => {
   const seats = Array.from({ length: 4 }, (_, at) => ({ slot: 2 * at, count: 1, owner: 0, second: 1 }));
-  const table = told(following(NO_TABLE, { order: [0, 1], seats }));
+  const table = wire(following(NO_TABLE, { order: [0, 1], seats }));
   assert.equal(encodeChanges(table, 0, 4)?.changes.length, 4);
   assert.equal(encodeChanges(table, 0, 3), undefined);
 });
@@ -85,7 +85,7 @@ test('invalid deltas are rejected', () => {
   const seats = [{ slot: 0, count: SLOTS, owner: 0, second: 1 }];
   const first = following(NO_TABLE, { order: [0, 1], seats });
   const next = following(first, { order: [0, 1], seats: [{ slot: 3, count: 2, owner: 1, second: 0 }] });
-  const changes = encodeChanges(told(next), 1, MOST) ?? assert.fail();
+  const changes = encodeChanges(wire(next), 1, MOST) ?? assert.fail();
   assert.deepEqual(changes.changes, [[3, 2, 1, 0, 2, 1, 1]]);
   const { b: _, ...others } = changes.instances;
   for (const wrong of [
@@ -97,5 +97,5 @@ test('invalid deltas are rejected', () => {
     { changes: [[3, -1, 1, 0, 2, 2, 2]] },
     { instances: others },
   ])
-    assert.throws(() => applyChanges(told(first), { ...changes, ...wrong }), /This is not a table/);
+    assert.throws(() => applyChanges(wire(first), { ...changes, ...wrong }), /This is not a table/);
 });

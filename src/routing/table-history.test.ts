@@ -52,8 +52,8 @@ test('a slot’s moves match the tables, as far back as is known', () => {
             .map(({ epoch }, n) => ({ epoch, from: owners[n], to: owners[n + 1] }))
             .filter(({ from, to }) => from !== to)
             .toReversed();
-          const told: readonly SlotMove[] = movesOf(history, last, slot);
-          const shown = told.map(({ epoch, from, to }) => ({ epoch, from, to }));
+          const slotMoves: readonly SlotMove[] = movesOf(history, last, slot);
+          const shown = slotMoves.map(({ epoch, from, to }) => ({ epoch, from, to }));
           assert.deepEqual(shown, expected);
         }
       },

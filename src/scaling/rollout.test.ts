@@ -158,8 +158,8 @@ test('an instance that ignores SIGTERM is killed when its time is over', () => {
 });
 
 test('a stopping instance is signalled if the controller died before doing so', () => {
-  const untold = instance(3, 'stopping', { signalled: false, since: NOW - 60_000 });
-  assert.deepEqual(steps([instance(1, 'ready'), instance(2, 'ready'), untold]), ['stop login-3']);
+  const unsignalled = instance(3, 'stopping', { signalled: false, since: NOW - 60_000 });
+  assert.deepEqual(steps([instance(1, 'ready'), instance(2, 'ready'), unsignalled]), ['stop login-3']);
 });
 
 /** Executes a plan as a machine would, and advances time. */

@@ -54,9 +54,9 @@ test('invalid settings are reported, without the token', (t) => {
     { HOLDFAST_SESSION_KEY: 'user' },
     { INSTANCE: '' },
   ]) {
-    const isTold = (error: unknown): boolean =>
+    const isExplained = (error: unknown): boolean =>
       error instanceof UserError && !error.message.includes('short-secret');
-    assert.throws(() => settingsFrom({ ...good, ...wrong }), isTold, JSON.stringify(wrong));
+    assert.throws(() => settingsFrom({ ...good, ...wrong }), isExplained, JSON.stringify(wrong));
   }
 });
 

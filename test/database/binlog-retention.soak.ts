@@ -34,13 +34,13 @@ async function onSmallVolumes(stack: AsyncDisposableStack) {
   const writer = await sessionAt(primary);
   await writer.run('CREATE TABLE app.blobs (id INT PRIMARY KEY, content LONGBLOB)');
   const logsOf = (id: string) => binlogsIn(join(database.folder, id, 'data'));
-  const clones = (): number => database.told().match(/clones/g)?.length ?? 0;
+  const clones = (): number => database.logs().match(/clones/g)?.length ?? 0;
   const allHave = async (count: number): Promise<void> => {
     await database.complete();
     for (const { id } of database.members) {
       const session = await sessionAt(id);
       await until(
-        () => `${id} has ${count} rows: ${database.told()}`,
+        () => `${id} has ${count} rows: ${database.logs()}`,
         async () => Number(await session.text('(SELECT COUNT(*) FROM app.blobs)')) === count,
       );
     }
@@ -54,7 +54,7 @@ test('every member purges its binary logs, purges more on a volume that fills up
   const clonesBefore = clones();
   const fitInto = (id: string, most: number): Promise<void> =>
     until(
-      () => `the logs of ${id} take at most ${most} bytes: ${database.told()}`,
+      () => `the logs of ${id} take at most ${most} bytes: ${database.logs()}`,
       async () =>
         (await logsOf(id).catch(() => [{ size: Infinity }])).reduce((sum, { size }) => sum + size, 0) <= most,
     );
@@ -80,7 +80,7 @@ test('every member purges its binary logs, purges more on a volume that fills up
     () => 'it warns',
     async () => /its volume is \d+ % full/.test(String((await database.stateOf('db-3'))?.warnings)),
   );
-  assert.equal(clones(), clonesBefore, database.told());
+  assert.equal(clones(), clonesBefore, database.logs());
 });
 
 test('a commit that rotates the log still waits for its acknowledgement, and a purge does not wait with it', async () => {

@@ -25,7 +25,7 @@ export async function asMigrator(
 ): Promise<void> {
   let refusal: unknown;
   await until(
-    () => `the tables are made: ${String(refusal)}\n${database.told()}`,
+    () => `the tables are made: ${String(refusal)}\n${database.logs()}`,
     () =>
       atPrimary(database, work).then(
         () => true,
@@ -66,7 +66,7 @@ export async function endAgent(
 /** Resolves when all servers run this topology and the primary has a standby. */
 export async function changed(database: ReplicatedDatabase, topology: SeveralServers): Promise<void> {
   await until(
-    () => `the servers copy each other by ${topology}: ${database.told()}`,
+    () => `the servers copy each other by ${topology}: ${database.logs()}`,
     async () => {
       const states = await Promise.all(database.members.map(({ id }) => database.stateOf(id)));
       return (

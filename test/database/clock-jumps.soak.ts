@@ -95,7 +95,7 @@ for (const [topology, differences] of [
           );
           await writers.goOn();
         }
-        assert.equal((await database.healthy()).epoch, epoch, database.told());
+        assert.equal((await database.healthy()).epoch, epoch, database.logs());
         // A frozen member can be detected only by a timeout.
         const frozen = [database.serverOf(first), database.agents.get(first)?.pid ?? assert.fail()];
         for (const pid of frozen) process.kill(pid, 'SIGSTOP');

@@ -45,7 +45,7 @@ async function accountsWith(database: ReplicatedDatabase, certificate: string | 
 
 async function write(database: ReplicatedDatabase, id: string, text: string): Promise<void> {
   await until(
-    () => `${id} takes writes\n${database.told()}`,
+    () => `${id} takes writes\n${database.logs()}`,
     () =>
       ask(database, id, 'CREATE TABLE IF NOT EXISTS noted (text VARCHAR(99) PRIMARY KEY)').then(
         () => true,
@@ -57,7 +57,7 @@ async function write(database: ReplicatedDatabase, id: string, text: string): Pr
 
 async function gets(database: ReplicatedDatabase, id: string, text: string): Promise<void> {
   await until(
-    () => `${id} has what ${text}\n${database.told()}`,
+    () => `${id} has what ${text}\n${database.logs()}`,
     () =>
       ask(database, id, `SELECT 1 FROM noted WHERE text = '${text}'`).then(
         (rows) => rows.length === 1,
@@ -89,7 +89,7 @@ test('no data or password is sent in clear once all servers have the certificate
   await restart(database, 'db-1', { isNew: true });
   await gets(database, 'db-1', 'was read');
   await until(
-    () => `the network hears what is no secret\n${database.told()}`,
+    () => `the network hears what is no secret\n${database.logs()}`,
     async () => network.hasHeard('mysql_native_password'),
   );
   await database.complete();
@@ -107,13 +107,13 @@ test('no data or password is sent in clear once all servers have the certificate
   const accounts = await accountsWith(database, makeGroupCertificate());
   await restart(database, 'db-1', { accounts });
   await until(
-    () => `a replica says that it can't read\n${database.told()}`,
+    () => `a replica says that it can't read\n${database.logs()}`,
     async () => /its certificate differs/.test((await database.stateOf('db-1'))?.problem ?? ''),
   );
   await restart(database, 'db-1', { accounts, isNew: true });
   await until(
-    () => `a new one gets no copy\n${database.told()}`,
-    () => /can't reach db-2: its certificate differs/.test(database.told()),
+    () => `a new one gets no copy\n${database.logs()}`,
+    () => /can't reach db-2: its certificate differs/.test(database.logs()),
   );
   assert.equal((await database.stateOf('db-1'))?.data?.hasData, false);
 });

@@ -17,7 +17,7 @@ import { until } from './command.ts';
 async function reported(database: ReplicatedDatabase, id: string): Promise<string> {
   let file: string | undefined;
   await until(
-    () => `${id} tells what only it had: ${database.told()}`,
+    () => `${id} tells what only it had: ${database.logs()}`,
     async () => {
       const { problem = '', applies } = (await database.stateOf(id)) ?? {};
       file = /errant transactions.* see (\S+\.sql)/.exec(problem)?.[1];
@@ -84,7 +84,7 @@ test('a waiting commit that KILL QUERY releases frees no other write, and is sav
   const waiting =
     "SELECT ID FROM information_schema.PROCESSLIST WHERE STATE LIKE 'Waiting for semi-sync ACK%'";
   await until(
-    () => `MariaDB tells its client that the write is made: ${database.told()}`,
+    () => `MariaDB tells its client that the write is made: ${database.logs()}`,
     async () => {
       for (const [thread] of (await rowsOf(admin, waiting)) as number[][])
         await admin.query('KILL QUERY ?', [thread]).catch(() => undefined);

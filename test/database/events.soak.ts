@@ -27,15 +27,15 @@ for (const [topology, differences] of [
     await createEvents(database);
     await assertEventsRunOnPrimary(database);
     const definitions = await rowsAt(database, 'db-1', DEFINITIONS);
-    const clones = database.told().split('clones').length;
+    const clones = database.logs().split('clones').length;
 
     await switchOver(database);
     await assertEventsRunOnPrimary(database);
     await database.complete();
     assert.equal(
-      database.told().split('clones').length,
+      database.logs().split('clones').length,
       clones,
-      `no member has diverged: ${database.told()}`,
+      `no member has diverged: ${database.logs()}`,
     );
     const { epoch, primary } = await database.healthy();
     database.killServer(primary ?? '');
@@ -74,13 +74,13 @@ test('an event whose status no server knows does not run, and the primary says s
   });
   const warnings = async (): Promise<string> => String((await database.stateOf('db-1'))?.warnings ?? '');
   await until(
-    () => `it warns: ${database.told()}`,
+    () => `it warns: ${database.logs()}`,
     async () => /ALTER EVENT `lost` ENABLE/.test(await warnings()),
   );
   assert.deepEqual(await rowsAt(database, 'db-1', 'SELECT COUNT(*) AS n FROM written'), [{ n: 0 }]);
   await asMigrator(database, async (migrator) => void (await migrator.query('ALTER EVENT lost ENABLE')));
   await until(
-    () => `it runs: ${database.told()}`,
+    () => `it runs: ${database.logs()}`,
     async () =>
       (await warnings()) === '' && (await rowsAt(database, 'db-2', 'SELECT id FROM written')).length === 1,
   );

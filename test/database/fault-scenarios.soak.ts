@@ -30,7 +30,7 @@ function others(database: ReplicatedDatabase, { primary }: DatabaseLease): strin
 /** Waits until a member's server replicates and has applied everything that it received. */
 async function follows(database: ReplicatedDatabase, id: string): Promise<void> {
   await until(
-    () => `${id} follows: ${database.told()}`,
+    () => `${id} follows: ${database.logs()}`,
     async () => {
       const { role, applies } = (await database.stateOf(id)) ?? {};
       return role === 'replica' && applies === true;
@@ -71,7 +71,7 @@ async function fillDiskOf(
     await database.healthy();
     await database.want(id);
     await until(
-      () => `${id} is the primary again: ${database.told()}`,
+      () => `${id} is the primary again: ${database.logs()}`,
       async () => {
         const { primary, state } = await database.lease();
         return primary === id && state === 'active';
@@ -82,7 +82,7 @@ async function fillDiskOf(
   const before = await database.healthy();
   await disk.fill();
   await until(
-    () => `${id} has given way: ${database.told()}`,
+    () => `${id} has given way: ${database.logs()}`,
     async () => {
       const { primary, standby } = await database.lease();
       if (who === 'primary') return primary !== id;
@@ -104,14 +104,14 @@ test('the primary dies while the standby has a large backlog', () =>
     const standby = await connected(database, lease.standby?.id ?? '');
     await standby.query('LOCK TABLES written READ');
     await until(
-      () => `the standby is far behind: ${database.told()}`,
+      () => `the standby is far behind: ${database.logs()}`,
       () => isBehind(database, lease.standby?.id ?? '', lease.primary ?? ''),
     );
     database.killServer(lease.primary ?? '');
     // The line is logged once a second. By the fifth, the former primary could have resumed by itself.
     await until(
-      () => `the standby waits for what it has received: ${database.told()}`,
-      () => database.told().split('applies its relay log').length > 5,
+      () => `the standby waits for what it has received: ${database.logs()}`,
+      () => database.logs().split('applies its relay log').length > 5,
     );
     standby.destroy();
     await writers.goOn();
@@ -126,7 +126,7 @@ test('a clone is interrupted at either end', () =>
       existsSync(folder) ? readdirSync(folder).filter((name) => name.includes('unfinished')) : [];
     const begun = (): Promise<void> =>
       until(
-        () => `a copy begins: ${database.told()}`,
+        () => `a copy begins: ${database.logs()}`,
         () => copies().some((name) => readdirSync(join(folder, name)).length > 0),
       );
     await end(database, id);
@@ -152,7 +152,7 @@ test('a clone taken while no replica is connected causes no write to be acknowle
     const replicas = others(database, lease);
     await Promise.all(replicas.map((id) => end(database, id)));
     await until(
-      () => `nobody is named: ${database.told()}`,
+      () => `nobody is named: ${database.logs()}`,
       async () => (await database.lease()).standby === null,
     );
     const [id = '', last = ''] = replicas;
@@ -167,7 +167,7 @@ test('a clone taken while no replica is connected causes no write to be acknowle
       );
     database.start(id);
     await until(
-      () => `${id} has its copy: ${database.told()}`,
+      () => `${id} has its copy: ${database.logs()}`,
       () => existsSync(join(database.folder, id, 'data')),
     );
     assert.deepEqual([answered, writers.acknowledged], [0, acknowledged]);
@@ -186,7 +186,7 @@ test('the standby dies while the only other server is cloning, and the primary s
     database.start(third);
     await end(database, standby);
     await follows(database, third);
-    assert.equal((await database.healthy()).epoch, lease.epoch, database.told());
+    assert.equal((await database.healthy()).epoch, lease.epoch, database.logs());
     database.start(standby);
   }));
 
@@ -222,7 +222,7 @@ test('the primary dies with an unacknowledged schema change, and comes back', as
   await database.changed(lease.epoch);
   database.start(primary);
   await follows(database, primary);
-  assert.match(database.told(), /can't roll back/);
+  assert.match(database.logs(), /can't roll back/);
 });
 
 for (const who of ['the primary', 'everybody'] as const)

@@ -97,7 +97,7 @@ async function withLedger(
   await ledgers.until('one', 'leading');
   const drill = { application: () => address.url, ledgers, names: ['one'], faults, seed: SEED };
   const { violations, entries } = await runDrill(drill).catch((cause: unknown) => {
-    throw new Error(database.told(), { cause });
+    throw new Error(database.logs(), { cause });
   });
   assert.deepEqual(violations, []);
   return entries;

@@ -41,7 +41,7 @@ async function afterCloneUnderWrites(volumeSize: string): Promise<'joins' | 'clo
   assert.ok(blocks * 512 < 70_000_000, 'a new cache takes no more space than the smallest one');
 
   await until(
-    () => `the clone is taken: ${database.told()}`,
+    () => `the clone is taken: ${database.logs()}`,
     () => existsSync(marker),
   );
   await asMigrator(database, async (migrator) => {
@@ -51,7 +51,7 @@ async function afterCloneUnderWrites(volumeSize: string): Promise<'joins' | 'clo
   });
   await rm(marker);
   await until(
-    () => `it joins or clones again: ${database.told()}`,
+    () => `it joins or clones again: ${database.logs()}`,
     async () => existsSync(marker) || (await database.stateOf('db-3'))?.applies === true,
   );
   const next = existsSync(marker) ? 'clones again' : 'joins';

@@ -17,7 +17,7 @@ async function isTold(database: ReplicatedDatabase, id: string, what: RegExp): P
 
 function told(database: ReplicatedDatabase, id: string, what: RegExp): Promise<void> {
   return until(
-    () => `${id} tells of ${what.source}: ${database.told()}`,
+    () => `${id} tells of ${what.source}: ${database.logs()}`,
     () => isTold(database, id, what),
   );
 }
@@ -42,7 +42,7 @@ test('one of only two servers hangs: the other reports lost quorum, and both rec
     await told(database, writer, /lost quorum/).finally(() => process.kill(frozen, 'SIGCONT'));
     await writers.goOn();
     await until(
-      () => `${writer} tells of it no more: ${database.told()}`,
+      () => `${writer} tells of it no more: ${database.logs()}`,
       async () => !(await isTold(database, writer, /lost quorum/)),
     );
     database.start(third);

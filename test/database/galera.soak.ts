@@ -38,7 +38,7 @@ test('a cluster that lacks its latest writes waits until the operator chooses a 
     for (const id of [first, second]) await rm(join(database.folder, id), { recursive: true });
     for (const { id } of database.members) database.start(id);
     await until(
-      () => `${behind} says what is missing: ${database.told()}`,
+      () => `${behind} says what is missing: ${database.logs()}`,
       async () => /writes are missing/.test((await database.stateOf(behind))?.problem ?? ''),
     );
     assert.equal((await database.lease()).primary, null);
@@ -115,8 +115,8 @@ test('a replaced writer that does not become read-only is killed, and rejoins', 
     await database.changed(epoch);
     process.kill(agent, 'SIGCONT');
     await until(
-      () => `its server is ended\n${database.told()}`,
-      async () => database.told().includes('it does not become read-only'),
+      () => `its server is ended\n${database.logs()}`,
+      async () => database.logs().includes('it does not become read-only'),
     );
     await database.complete();
   }, CLUSTER));

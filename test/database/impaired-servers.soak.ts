@@ -30,7 +30,7 @@ for (const [how, statements] of Object.entries(STOPS))
       for (const sql of statements) await standby.query(sql);
       standby.destroy();
       await until(
-        () => `${id} resigns: ${database.told()}`,
+        () => `${id} resigns: ${database.logs()}`,
         () => database.agents.get(id)?.output().includes("can't be the standby") === true,
       );
       await writers.goOn();
@@ -83,21 +83,21 @@ test('a primary without free connections stays ready, gets another standby, and 
     await admin.end();
     await using services = takeAll(database, id);
     await until(
-      () => `services are refused: ${database.told()}`,
+      () => `services are refused: ${database.logs()}`,
       () => services.refused > 10,
     );
     await endAgent(database, former, 'SIGKILL');
     await until(
-      () => `another server is the standby: ${database.told()}`,
+      () => `another server is the standby: ${database.logs()}`,
       async () => ![undefined, former].includes((await database.lease()).standby?.id),
     );
     await writers.goOnFor(LONG);
     const lease = await database.healthy();
-    assert.equal(lease.epoch, epoch, database.told());
+    assert.equal(lease.epoch, epoch, database.logs());
     assert.equal((await agentState(database, id)).state, 'ready');
     await database.want(lease.standby?.id ?? '');
     await database.changed(epoch);
-    assert.match(database.told(), /switches over/);
+    assert.match(database.logs(), /switches over/);
     await services[Symbol.asyncDispose]();
     database.start(former);
   }));

@@ -8,9 +8,9 @@ import type { Write } from './writers.ts';
 
 /** Returns a message for each contradiction between a write history and a server's rows. */
 export function contradictions(writes: readonly Write[], rows: ReadonlySet<number>): string[] {
-  const acknowledged = writes.filter(({ told }) => told === 'acknowledged');
+  const acknowledged = writes.filter(({ outcome }) => outcome === 'acknowledged');
   const lost = acknowledged.filter(({ id }) => !rows.has(id));
-  const ghosts = writes.filter(({ id, told }) => told === 'refused' && rows.has(id));
+  const ghosts = writes.filter(({ id, outcome }) => outcome === 'refused' && rows.has(id));
   const latest = new Map<number, Write>();
   for (const write of acknowledged) {
     const before = latest.get(write.epoch);
@@ -43,12 +43,12 @@ export async function contradictionsIn(
 export async function assertKept(database: ReplicatedDatabase, writes: readonly Write[]): Promise<void> {
   const { primary } = await database.healthy();
   const expected = await rowsAt(database, primary ?? '');
-  assert.deepEqual(contradictions(writes, expected), [], database.told());
+  assert.deepEqual(contradictions(writes, expected), [], database.logs());
   for (const { id } of database.members) {
     let different: readonly number[] = [];
     await until(
       () =>
-        `${id} has the rows of ${primary ?? ''}, and not others: ${different.join(' ')}\n${database.told()}`,
+        `${id} has the rows of ${primary ?? ''}, and not others: ${different.join(' ')}\n${database.logs()}`,
       async () => {
         // Writes whose clients gave up may still commit.
         const none = new Set<number>();

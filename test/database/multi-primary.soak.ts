@@ -21,11 +21,11 @@ test('the connections to the other members survive a member that is killed, froz
           process.kill(pid, signal);
           const pause = await writers.longestPause(3_000);
           await until(
-            () => `the connection to ${victim} is cut: ${database.told()}`,
+            () => `the connection to ${victim} is cut: ${database.logs()}`,
             () => isCut,
           );
           await until(
-            () => `there is another primary: ${database.told()}`,
+            () => `there is another primary: ${database.logs()}`,
             async () => (await database.healthy()).primary !== victim,
           );
           if (signal === 'SIGSTOP') database.killServer(victim);
@@ -35,7 +35,7 @@ test('the connections to the other members survive a member that is killed, froz
             assert.equal(
               await valueOf(client, 'SELECT @@wsrep_node_name').catch(String),
               member,
-              `${signal} for the ${who}: ${database.told()}`,
+              `${signal} for the ${who}: ${database.logs()}`,
             );
           t.diagnostic(`${signal} for the ${who}: commits paused for ${Math.round(pause)} ms`);
         }

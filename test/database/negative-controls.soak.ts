@@ -35,17 +35,17 @@ const killWhileBehind: Fault = async (database, lease) => {
   standby.on('error', () => undefined);
   await standby.query('LOCK TABLES written READ');
   await until(
-    () => `the standby is behind: ${database.told()}`,
+    () => `the standby is behind: ${database.logs()}`,
     async () => {
       const { received, gtid } = (await database.stateOf(lease.standby?.id ?? '')) ?? {};
       return sequenceOf(received) - sequenceOf(gtid) > BEHIND;
     },
   );
-  const said = (): number => database.told().split(/applies its relay log|takes over/).length;
+  const said = (): number => database.logs().split(/applies its relay log|takes over/).length;
   const before = said();
   await killServer(database, lease);
   await until(
-    () => `the standby is about to take over: ${database.told()}`,
+    () => `the standby is about to take over: ${database.logs()}`,
     () => said() > before,
   );
   standby.destroy();

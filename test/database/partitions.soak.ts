@@ -23,7 +23,7 @@ function isReadOnly(database: ReplicatedDatabase, id: string): Promise<void> {
     return Number(row?.['refuses']) === 1;
   };
   return until(
-    () => `${id} is read-only: ${database.told()}`,
+    () => `${id} is read-only: ${database.logs()}`,
     () => ask().catch(() => false),
   );
 }
@@ -53,7 +53,7 @@ for (const [topology, differences] of [
         const id = (await database.healthy()).standby?.id ?? '';
         await database.plug(id, false);
         await until(
-          () => `another server is the standby: ${database.told()}`,
+          () => `another server is the standby: ${database.logs()}`,
           async () => ![undefined, id].includes((await database.lease()).standby?.id),
         );
         await writers.goOn();

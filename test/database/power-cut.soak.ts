@@ -45,7 +45,7 @@ for (const [topology, share, differences] of TOPOLOGIES) {
           continue;
         }
         t.diagnostic(`${how}: writes went on after ${Math.round(await recovery(database, writers))} ms`);
-        assert.equal((await database.lease()).history, history, database.told());
+        assert.equal((await database.lease()).history, history, database.logs());
         if (random.next() < 0.3) continue;
         await database.complete();
         await writers.goOnFor(random.next() * STEADY_FOR);
@@ -67,7 +67,7 @@ async function killAll(database: ReplicatedDatabase, random: Random): Promise<st
   if (first !== null) {
     kill(first);
     await until(
-      () => `${first} has a successor: ${database.told()}`,
+      () => `${first} has a successor: ${database.logs()}`,
       async () => (await database.lease()).epoch > epoch,
     );
   }
@@ -85,15 +85,17 @@ async function recovery(database: ReplicatedDatabase, writers: Writers): Promise
   const since = performance.now();
   const before = [...writers.writes];
   await until(
-    () => `writes go on: ${database.told()}`,
+    () => `writes go on: ${database.logs()}`,
     async () => {
       const lease = await database.lease();
-      assert.ok(!needsOperator(lease.blocked), `${JSON.stringify(lease)}\n${database.told()}`);
-      const acknowledged = writers.writes.slice(before.length).filter(({ told }) => told === 'acknowledged');
+      assert.ok(!needsOperator(lease.blocked), `${JSON.stringify(lease)}\n${database.logs()}`);
+      const acknowledged = writers.writes
+        .slice(before.length)
+        .filter(({ outcome }) => outcome === 'acknowledged');
       if (lease.state !== 'active' || acknowledged.length <= IN_FLIGHT) return false;
       // The lease may still name a server that is dead.
       const rows = await rowsAt(database, lease.primary ?? '').catch(() => undefined);
-      if (rows !== undefined) assert.deepEqual(contradictions(before, rows), [], database.told());
+      if (rows !== undefined) assert.deepEqual(contradictions(before, rows), [], database.logs());
       return rows !== undefined;
     },
   );

@@ -142,7 +142,7 @@ export class ReplicatedDatabase {
   async healthy(): Promise<DatabaseLease> {
     let lease = await this.lease();
     await until(
-      () => `there is a primary with a standby; ${JSON.stringify(lease)}\n${this.told()}`,
+      () => `there is a primary with a standby; ${JSON.stringify(lease)}\n${this.logs()}`,
       async () => {
         lease = await this.lease();
         return lease.state === 'active' && lease.standby !== null;
@@ -155,7 +155,7 @@ export class ReplicatedDatabase {
   async complete(): Promise<void> {
     await this.healthy();
     await until(
-      () => `all servers take part: ${this.told()}`,
+      () => `all servers take part: ${this.logs()}`,
       async () => {
         const states = await Promise.all(this.members.map(({ id }) => this.stateOf(id)));
         if (this.isMultiPrimary && !states.every((state) => state?.galera?.isCoWriter === true)) return false;
@@ -168,7 +168,7 @@ export class ReplicatedDatabase {
   async changed(epoch: number): Promise<DatabaseLease> {
     let lease = await this.lease();
     await until(
-      () => `another primary than in epoch ${epoch}; ${JSON.stringify(lease)}\n${this.told()}`,
+      () => `another primary than in epoch ${epoch}; ${JSON.stringify(lease)}\n${this.logs()}`,
       async () => {
         lease = await this.lease();
         return lease.epoch > epoch && lease.state === 'active';
@@ -223,7 +223,7 @@ export class ReplicatedDatabase {
   }
 
   /** Returns the agents' logs. */
-  told(): string {
+  logs(): string {
     return [...this.agents]
       .map(([id, agent]) =>
         agent

@@ -23,7 +23,7 @@ export async function createEvents(database: ReplicatedDatabase): Promise<void> 
     );
   });
   await until(
-    () => `every member knows the events' status, and the one-time event has run: ${database.told()}`,
+    () => `every member knows the events' status, and the one-time event has run: ${database.logs()}`,
     async () => {
       const unknown = database.members.map(({ id }) =>
         rowsAt(
@@ -44,7 +44,7 @@ export async function assertEventsRunOnPrimary(database: ReplicatedDatabase): Pr
   let runs: readonly RowDataPacket[] = [];
   let before: number | undefined;
   await until(
-    () => `the event runs on the primary: ${JSON.stringify(runs.slice(-5))}\n${database.told()}`,
+    () => `the event runs on the primary: ${JSON.stringify(runs.slice(-5))}\n${database.logs()}`,
     async () => {
       const { primary } = await database.lease();
       runs = await rowsAt(database, primary ?? '', 'SELECT event, port FROM runs ORDER BY id');

@@ -23,12 +23,12 @@ test('the primary becomes a single server after a crash, with every acknowledged
   await writers[Symbol.asyncDispose]();
   database.start(primary ?? '', { alone: true });
   await until(
-    () => `the server answers: ${database.told()}`,
+    () => `the server answers: ${database.logs()}`,
     async () =>
       createConnection(connectionOptions(url)).then(
         (connection) => connection.end().then(() => true),
         () => false,
       ),
   );
-  assert.deepEqual(await contradictionsIn(database, writers.writes), [], database.told());
+  assert.deepEqual(await contradictionsIn(database, writers.writes), [], database.logs());
 });

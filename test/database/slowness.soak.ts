@@ -31,14 +31,14 @@ for (const [topology, differences] of [
       );
       await database.want(standby?.id ?? '');
       await until(
-        () => `the lease says why it waits: ${database.told()}`,
+        () => `the lease says why it waits: ${database.logs()}`,
         async () => /a long write is running/.test((await database.lease()).obstacle ?? ''),
       );
       await writers.goOn();
       assert.ok(await isAnybody(admin, 'User sleep'), 'other writes were acknowledged during it');
       await write;
       assert.equal((await database.changed(epoch)).primary, standby?.id);
-      assert.doesNotMatch(database.told(), /(?:ends|kills|stops) its server/);
+      assert.doesNotMatch(database.logs(), /(?:ends|kills|stops) its server/);
     }, differences));
 
 test('a primary that hangs is not killed while no standby could replace it', () =>
@@ -51,7 +51,7 @@ test('a primary that hangs is not killed while no standby could replace it', () 
     await Promise.all(replicas.map((id) => endAgent(database, id, 'SIGKILL')));
     const { renewals } = await database.lease();
     await until(
-      () => `the lease is renewed far beyond the limit for a hang: ${database.told()}`,
+      () => `the lease is renewed far beyond the limit for a hang: ${database.logs()}`,
       async () => (await database.lease()).renewals > renewals + 8,
     );
     process.kill(pid, 'SIGCONT');
@@ -102,7 +102,7 @@ test('a standby that is busy with one transaction is reported as behind, and a f
     const holder = await connected(database, standby?.id ?? '');
     await holder.query('LOCK TABLES written READ');
     await until(
-      () => `a failover would be slow: ${database.told()}`,
+      () => `a failover would be slow: ${database.logs()}`,
       async () => /would be slow/.test(failoverReadiness('replication', await database.lease()).sentence),
     );
     assert.ok(((await database.stateOf(third))?.behind ?? 0) >= 5, 'its replica is behind with it');
@@ -115,7 +115,7 @@ test('a clone continues through a failover', () =>
     const { primary, standby, epoch } = await database.healthy();
     const third = database.members.find(({ id }) => id !== primary && id !== standby?.id)?.id ?? '';
     await until(
-      () => `the standby has been compared, and may be a donor: ${database.told()}`,
+      () => `the standby has been compared, and may be a donor: ${database.logs()}`,
       async () => {
         const lease = await database.lease();
         return lease.comparison?.comparedAt !== undefined && !mayDiffer(lease, standby?.id);
@@ -124,13 +124,13 @@ test('a clone continues through a failover', () =>
     await whileDown(database, [third], () => spoilVolume(database, third, 'empty'));
     const agent = database.agents.get(third) ?? assert.fail();
     await until(
-      () => `the clone has begun: ${database.told()}`,
+      () => `the clone has begun: ${database.logs()}`,
       () => agent.output().includes('clones the data of'),
     );
     database.killServer(primary ?? '');
     await database.changed(epoch);
     await redundant(database);
-    assert.equal(agent.output().match(/clones the data of/g)?.length, 1, database.told());
+    assert.equal(agent.output().match(/clones the data of/g)?.length, 1, database.logs());
   }));
 
 test('a replica whose fresh clone fails in the same way is not cloned again', () =>
@@ -149,9 +149,9 @@ test('a replica whose fresh clone fails in the same way is not cloned again', ()
       await migrator.query('DELETE FROM written WHERE id = ?', [row]);
     }
     await until(
-      () => `it says that it has stopped cloning: ${database.told()}`,
+      () => `it says that it has stopped cloning: ${database.logs()}`,
       async () => /not cloned again/.test((await database.stateOf(third))?.problem ?? ''),
     );
-    assert.equal(database.told().match(/its data needs a re-clone/g)?.length, 1);
+    assert.equal(database.logs().match(/its data needs a re-clone/g)?.length, 1);
     migrator.destroy();
   }));

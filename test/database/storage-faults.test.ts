@@ -41,7 +41,7 @@ async function rolesOf(
 
 async function blocked(database: ReplicatedDatabase, why: RegExp): Promise<DatabaseLease> {
   await until(
-    () => `the members stop and ask: ${database.told()}`,
+    () => `the members stop and ask: ${database.logs()}`,
     async () => why.test((await database.lease()).blocked ?? ''),
   );
   return database.lease();
@@ -141,7 +141,7 @@ for (const [topology, differences] of TOPOLOGIES) {
         const id = (await rolesOf(database))[role];
         await spoilVolume(database, id, 'empty');
         await until(
-          () => `${id} has data again: ${database.told()}`,
+          () => `${id} has data again: ${database.logs()}`,
           () => existsSync(join(database.folder, id, 'data', 'ibdata1')),
         );
         await writers.goOn();
@@ -184,7 +184,7 @@ soak('a replica with acknowledged writes that the primary lacks stops the databa
       await spoilLease(database, 'older');
     });
     await until(
-      () => `the restored members serve: ${database.told()}`,
+      () => `the restored members serve: ${database.logs()}`,
       async () => (await database.stateOf(primary ?? ''))?.role === 'primary',
     );
     // The primary uses all of the replica's GTIDs again.
@@ -245,6 +245,6 @@ soak('a transaction that is split over two relay logs is not replayed in part', 
     const sql = 'SELECT COUNT(*) FROM written WHERE id < 0';
     assert.deepEqual((await again.query({ sql, rowsAsArray: true }))[0], [[20_000]]);
     again.destroy();
-    assert.match(database.told(), /split over two relay logs/);
+    assert.match(database.logs(), /split over two relay logs/);
   }),
 );

@@ -17,7 +17,7 @@ test('a donor whose clone has blocked all writes is killed', async () => {
   database.start('db-1');
   await database.want('db-1');
   await until(
-    () => `it takes writes: ${database.told()}`,
+    () => `it takes writes: ${database.logs()}`,
     async () => (await database.lease()).state === 'active',
   );
   const connect = (): Promise<ServerSession> =>

@@ -33,7 +33,7 @@ async function handOver(database: ReplicatedDatabase): Promise<void> {
   const { epoch, state } = await database.lease();
   await database.want(lease.standby?.id ?? '');
   await until(
-    () => `the server hands over: ${database.told()}`,
+    () => `the server hands over: ${database.logs()}`,
     async () => {
       const now = await database.lease();
       return now.epoch !== epoch || now.state !== state;

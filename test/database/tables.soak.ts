@@ -51,7 +51,7 @@ async function write(database: ReplicatedDatabase, ...statements: readonly strin
 async function everywhere(database: ReplicatedDatabase, sql: string, expected: unknown): Promise<void> {
   let found: unknown[] = [];
   await until(
-    () => `all servers answer ${sql} alike: ${JSON.stringify(found)}\n${database.told()}`,
+    () => `all servers answer ${sql} alike: ${JSON.stringify(found)}\n${database.logs()}`,
     async () => {
       found = await Promise.all(database.members.map(({ id }) => at(database, id, [sql]).catch(String)));
       return found.every((rows) => isDeepStrictEqual(rows, expected));
@@ -61,7 +61,7 @@ async function everywhere(database: ReplicatedDatabase, sql: string, expected: u
 
 async function warned(database: ReplicatedDatabase, pattern: RegExp): Promise<void> {
   await until(
-    () => `the primary's warnings match ${pattern}\n${database.told()}`,
+    () => `the primary's warnings match ${pattern}\n${database.logs()}`,
     async () => pattern.test((await database.stateOf(await primaryOf(database)))?.warnings?.join('\n') ?? ''),
   );
 }
@@ -80,7 +80,7 @@ async function restartServer(database: ReplicatedDatabase, id: string): Promise<
   const before = (await database.stateOf(id))?.life;
   database.killServer(id);
   await until(
-    () => `${id} runs again\n${database.told()}`,
+    () => `${id} runs again\n${database.logs()}`,
     async () => ![undefined, before].includes((await database.stateOf(id))?.life),
   );
   await database.complete();
@@ -88,7 +88,7 @@ async function restartServer(database: ReplicatedDatabase, id: string): Promise<
 
 /** A primary that is killed with an unacknowledged write to a MEMORY table can't roll it back, so that clone is expected. */
 function clones(database: ReplicatedDatabase): string[] {
-  const lines = database.told().match(/^.*its data needs a re-clone.*$/gm) ?? [];
+  const lines = database.logs().match(/^.*its data needs a re-clone.*$/gm) ?? [];
   return lines.filter((line) => !line.includes('Cannot truncate the binary log'));
 }
 
@@ -128,7 +128,7 @@ CREATE TABLE visits (page INT PRIMARY KEY, hits INT) ENGINE=MEMORY;`,
   await migrate(database, setOf({ ...first, 'V2__fix.sql': 'ALTER TABLE visits ENGINE=InnoDB;' }));
   await everywhere(database, 'SELECT * FROM visits', [[1, hits]]);
   await warned(database, /^$/);
-  assert.deepEqual(clones(database), [], database.told());
+  assert.deepEqual(clones(database), [], database.logs());
 });
 
 test('Galera refuses new tables of other engines, runs a history that converts one, and converts an existing one with its rows', async () => {
@@ -181,7 +181,7 @@ test('Galera refuses new tables of other engines, runs a history that converts o
   await migrate(database, setOf({ ...fixed, 'V6__fix.sql': 'ALTER TABLE old ENGINE=InnoDB;' }));
   await write(database, 'UPDATE old SET id = 3 WHERE id = 2');
   await everywhere(database, 'SELECT * FROM old', [[1], [3]]);
-  assert.deepEqual(clones(database), [], database.told());
+  assert.deepEqual(clones(database), [], database.logs());
 });
 
 test('replicas do not become a Galera cluster until their tables are fixed', async () => {

@@ -48,7 +48,7 @@ test(`${CHANGES} changes of the topology under kills lose nothing (seed ${SEED})
     );
     await changed(database, database.topology);
     await writers.goOn();
-    assert.deepEqual(await contradictionsIn(database, writers.writes), [], database.told());
+    assert.deepEqual(await contradictionsIn(database, writers.writes), [], database.logs());
   }
   await writers[Symbol.asyncDispose]();
   await assertKept(database, writers.writes);

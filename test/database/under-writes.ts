@@ -44,6 +44,6 @@ export function keepsWrites(
     await clients.lookAnew();
     await clients[Symbol.asyncDispose]();
     await assertKept(database, writers.writes);
-    assert.deepEqual(contradictionsOf(clients.history, MONEY), [], database.told());
+    assert.deepEqual(contradictionsOf(clients.history, MONEY), [], database.logs());
   }, differences);
 }

@@ -61,20 +61,20 @@ async function verify(
   const options = { repair, ...(onProgress && { onProgress }) };
   return requestComparison(database.store, options, AbortSignal.timeout(VERIFY_TIMEOUT)).catch(
     async (error: unknown) =>
-      assert.fail(`${String(error)}\n${JSON.stringify(await database.lease())}\n${database.told()}`),
+      assert.fail(`${String(error)}\n${JSON.stringify(await database.lease())}\n${database.logs()}`),
   );
 }
 
 async function assertEqual(): Promise<VerifyResult> {
   const result = await verify();
-  assert.equal(result.state, 'equal', `${JSON.stringify(result)}\n${database.told()}`);
+  assert.equal(result.state, 'equal', `${JSON.stringify(result)}\n${database.logs()}`);
   return result;
 }
 
 async function untilStatus(isSo: (status: ComparisonStatus) => boolean): Promise<void> {
   let status: ComparisonStatus | undefined;
   await until(
-    () => `${isSo.toString()}: ${JSON.stringify(status)}\n${database.told()}`,
+    () => `${isSo.toString()}: ${JSON.stringify(status)}\n${database.logs()}`,
     async () => (status = comparisonStatus(await database.lease())) !== undefined && isSo(status),
   );
 }
@@ -90,7 +90,7 @@ async function roles(): Promise<Record<'primary' | 'standby' | 'other', string>>
 async function untilEverywhere(sql: string, expected: unknown): Promise<void> {
   for (const { id } of database.members)
     await until(
-      () => `${id} has the rows of ${sql}\n${database.told()}`,
+      () => `${id} has the rows of ${sql}\n${database.logs()}`,
       async () => JSON.stringify(await run(id, sql).catch(() => null)) === JSON.stringify(expected),
     );
 }
@@ -181,20 +181,20 @@ async function findsAndRepairsSecretChanges(): Promise<void> {
     ],
   );
 
-  await until(database.told.bind(database), async () => (await database.lease()).standby?.id === other);
+  await until(database.logs.bind(database), async () => (await database.lease()).standby?.id === other);
   const { agentPort } = database.members.find(({ id }) => id === standby) ?? assert.fail();
   for (const path of database.isMultiPrimary ? ['replica', 'writer'] : ['replica'])
     assert.equal((await fetch(`http://127.0.0.1:${agentPort}/${path}`)).status, 404, `it is no ${path}`);
   await database.want(standby);
   await until(
-    database.told.bind(database),
+    database.logs.bind(database),
     async () => (await database.lease()).obstacle?.includes('differs') === true,
   );
   assert.equal((await database.lease()).primary, primary);
   while (!(await database.store.change(await database.lease(), { wanted: null })).isDone);
 
   const { state, repaired = [] } = await verify(true);
-  assert.deepEqual([state, repaired.map(({ server }) => server)], ['equal', [standby]], database.told());
+  assert.deepEqual([state, repaired.map(({ server }) => server)], ['equal', [standby]], database.logs());
   assert.ok(existsSync(join(repaired[0]?.kept ?? '', 'app', 'accounts.ibd')));
   const sql =
     'SELECT weight, (SELECT COUNT(*) FROM keyless), (SELECT COUNT(*) FROM rich) FROM accounts WHERE id = 4242';
@@ -243,15 +243,15 @@ async function continuesAfterFailover(): Promise<void> {
   const { epoch } = await database.lease();
   const verifying = verify();
   await until(
-    database.told.bind(database),
+    database.logs.bind(database),
     async () => (await database.lease()).comparison?.full !== undefined,
   );
   database.killServer(primary);
   const { state, differences } = await verifying;
   assert.ok((await database.lease()).epoch > epoch, 'the next primary has finished it');
-  assert.equal(state, 'differs', database.told());
+  assert.equal(state, 'differs', database.logs());
   assert.ok(differences.every(({ table }) => table === 'app.written'));
-  assert.equal((await verify(true)).state, 'equal', database.told());
+  assert.equal((await verify(true)).state, 'equal', database.logs());
 }
 
 async function onlyReportsOlderDifferences(): Promise<void> {
@@ -268,7 +268,7 @@ async function onlyReportsOlderDifferences(): Promise<void> {
   assert.deepEqual(
     [state, differences[0]?.table, repaired],
     ['differs', 'app.members', undefined],
-    database.told(),
+    database.logs(),
   );
 }
 

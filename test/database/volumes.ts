@@ -100,7 +100,7 @@ export async function spoilLease(
 export async function redundant(database: ReplicatedDatabase): Promise<void> {
   let reached: number | undefined;
   await until(
-    () => `every member has caught up: ${database.told()}`,
+    () => `every member has caught up: ${database.logs()}`,
     async () => {
       const { state, standby, epoch } = await database.lease();
       const states = await Promise.all(database.members.map(({ id }) => database.stateOf(id)));

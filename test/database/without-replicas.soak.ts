@@ -44,12 +44,12 @@ test('writes wait for a replica', async () => {
     const waited =
       'SELECT 1 FROM information_schema.PROCESSLIST WHERE ID = ? AND INFO IS NOT NULL AND TIME >= ?';
     await until(
-      () => `the write has waited: ${database.told()}`,
+      () => `the write has waited: ${database.logs()}`,
       async () => ((await admin.query(waited, [connection.threadId, WAITS]))[0] as unknown[]).length > 0,
     );
     admin.destroy();
     await until(
-      () => `status says so: ${database.told()}`,
+      () => `status says so: ${database.logs()}`,
       async () => /each write waits/.test(failoverReadiness('replication', await database.lease()).sentence),
     );
     assert.equal(await Promise.race([write, Promise.resolve('waits')]), 'waits');

@@ -10,13 +10,13 @@ import type { DatabaseLease } from '../../src/database/cluster/lease.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 
 /** `refused` means that the row was certainly not written. */
-type Told = 'acknowledged' | 'refused' | 'unknown';
+type Outcome = 'acknowledged' | 'refused' | 'unknown';
 
 export interface Write {
   readonly id: number;
   readonly server: string;
   readonly epoch: number;
-  readonly told: Told;
+  readonly outcome: Outcome;
   /** When the response arrived, in ms of the monotonic clock. */
   readonly at: number;
 }
@@ -52,15 +52,15 @@ export class Writers implements AsyncDisposable {
   }
 
   get acknowledged(): number {
-    return this.writes.filter(({ told }) => told === 'acknowledged').length;
+    return this.writes.filter(({ outcome }) => outcome === 'acknowledged').length;
   }
 
   /** Resolves with the ms until a write that began after this call was acknowledged. */
   async goOn(): Promise<number> {
     const since = performance.now();
     const before = this.#ids;
-    while (!this.writes.some(({ id, told }) => id > before && told === 'acknowledged')) {
-      if (performance.now() - since > 60_000) throw new Error(`nothing is written: ${this.#database.told()}`);
+    while (!this.writes.some(({ id, outcome }) => id > before && outcome === 'acknowledged')) {
+      if (performance.now() - since > 60_000) throw new Error(`nothing is written: ${this.#database.logs()}`);
       await delay(LOOK);
     }
     return performance.now() - since;
@@ -85,7 +85,7 @@ export class Writers implements AsyncDisposable {
     await delay(during);
     await this.goOn();
     const times = this.writes
-      .filter(({ told, at }) => told === 'acknowledged' && at >= since)
+      .filter(({ outcome, at }) => outcome === 'acknowledged' && at >= since)
       .map(({ at }) => at);
     const sorted = [since, ...times].toSorted((one, other) => one - other);
     return Math.max(...sorted.slice(1).map((at, index) => at - (sorted[index] ?? at)));
@@ -155,8 +155,8 @@ export class Writers implements AsyncDisposable {
     const { promise: cut, reject } = Promise.withResolvers<never>();
     cut.catch(() => undefined);
     this.#connections.set(connection, () => reject(new Error('cut')));
-    const note = (id: number, told: Told): void =>
-      void this.writes.push({ id, told, ...to, at: performance.now() });
+    const note = (id: number, outcome: Outcome): void =>
+      void this.writes.push({ id, outcome, ...to, at: performance.now() });
     try {
       while (!this.#over.signal.aborted && this.#connections.has(connection)) {
         const id = (this.#ids += 1);

@@ -46,7 +46,7 @@ async function withoutPause(
   await change();
   await writers.goOn();
   const pause = writers.longestPause(since);
-  const failed = writers.writes.filter(({ at, told }) => at > since && told !== 'acknowledged');
+  const failed = writers.writes.filter(({ at, outcome }) => at > since && outcome !== 'acknowledged');
   t.diagnostic(
     `it took ${Math.round(performance.now() - since)} ms, writes paused for ${pause} ms, and ${failed.length} failed`,
   );

@@ -10,7 +10,7 @@ export interface GivingInstance extends AsyncDisposable {
   /** How many slots it was asked for, each time. */
   readonly asked: number[];
   /** The tables that it received: the epoch, and `changes` or `whole`. */
-  readonly told: string[];
+  readonly received: string[];
 }
 
 export interface GivingOptions {
@@ -24,14 +24,14 @@ export async function givingInstance(
   id: string,
   { isPlain = false, onAsked }: GivingOptions = {},
 ): Promise<GivingInstance> {
-  const [asked, told]: [number[], string[]] = [[], []];
+  const [asked, received]: [number[], string[]] = [[], []];
   const server = createServer((request, response) => {
     void text(request).then((body) => {
       const { slots, epoch } = JSON.parse(body) as { slots?: unknown; epoch: number };
       if (request.url === '/hand-over') {
         asked.push((slots as number[]).length);
         onAsked?.();
-      } else told.push(`${epoch} ${slots === undefined ? 'changes' : 'whole'}`);
+      } else received.push(`${epoch} ${slots === undefined ? 'changes' : 'whole'}`);
       response.statusCode = isPlain && slots === undefined ? 400 : 200;
       response.end(JSON.stringify({ epoch, slots }));
     });
@@ -41,7 +41,7 @@ export async function givingInstance(
   return {
     member: { id, incarnation: `${id}/1`, url, http: url },
     asked,
-    told,
+    received,
     async [Symbol.asyncDispose]() {
       server.closeAllConnections();
       server.close();

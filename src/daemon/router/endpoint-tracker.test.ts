@@ -32,7 +32,7 @@ function seen(endpoints: readonly Endpoint[], owners: readonly string[] = []): R
 }
 
 /** An HAProxy without servers. */
-const untold: HaproxyFacts = { backends: {}, released: new Set() };
+const held: HaproxyFacts = { backends: {}, released: new Set() };
 
 /** Returns an HAProxy in which these pods' servers are all down. */
 function down(...pods: readonly Endpoint[]): HaproxyFacts {
@@ -52,31 +52,31 @@ const isFreed = ({ freed }: TrackedView, { uid }: Endpoint): boolean =>
 test('an endpoint that disappears keeps its server for a while, unless it was terminating', () => {
   const memory = new EndpointTracker();
   const [a, b] = [pod('a'), pod('b', ending)];
-  memory.recall(seen([a, b]), untold, 0);
-  const kept = memory.recall(seen([]), untold, 10);
+  memory.recall(seen([a, b]), held, 0);
+  const kept = memory.recall(seen([]), held, 10);
   assert.deepEqual([names(kept), isFreed(kept, a), isFreed(kept, b)], [['a'], false, true]);
   assert.equal(kept.isUnsettled, true);
-  assert.deepEqual(names(memory.recall(seen([]), untold, 9 + VANISHED_GRACE_MS)), ['a']);
-  const gone = memory.recall(seen([]), untold, 10 + VANISHED_GRACE_MS);
+  assert.deepEqual(names(memory.recall(seen([]), held, 9 + VANISHED_GRACE_MS)), ['a']);
+  const gone = memory.recall(seen([]), held, 10 + VANISHED_GRACE_MS);
   assert.deepEqual([names(gone), isFreed(gone, a), gone.isUnsettled], [[], true, false]);
-  assert.equal(isFreed(memory.recall(seen([]), untold, FOR_EVER), a), false, 'it is forgotten in the end');
+  assert.equal(isFreed(memory.recall(seen([]), held, FOR_EVER), a), false, 'it is forgotten in the end');
 });
 
 test('an endpoint that comes back starts fresh', () => {
   const memory = new EndpointTracker();
   const a = pod('a');
-  memory.recall(seen([a]), untold, 0);
-  memory.recall(seen([]), untold, 1);
-  assert.equal(memory.recall(seen([a]), untold, 2).isUnsettled, false);
-  memory.recall(seen([]), untold, FOR_EVER);
-  assert.deepEqual(names(memory.recall(seen([]), untold, FOR_EVER + VANISHED_GRACE_MS - 1)), ['a']);
+  memory.recall(seen([a]), held, 0);
+  memory.recall(seen([]), held, 1);
+  assert.equal(memory.recall(seen([a]), held, 2).isUnsettled, false);
+  memory.recall(seen([]), held, FOR_EVER);
+  assert.deepEqual(names(memory.recall(seen([]), held, FOR_EVER + VANISHED_GRACE_MS - 1)), ['a']);
 });
 
 test('another pod with the same name or address proves that a missing one is gone', () => {
   for (const next of [pod('a', { uid: 'another' }), pod('c', { host: 'host-of-a' })]) {
     const memory = new EndpointTracker();
-    memory.recall(seen([pod('a')]), untold, 0);
-    const after = memory.recall(seen([next]), untold, 1);
+    memory.recall(seen([pod('a')]), held, 0);
+    const after = memory.recall(seen([next]), held, 1);
     assert.deepEqual([names(after), isFreed(after, pod('a'))], [[next.name], true]);
   }
 });
@@ -85,7 +85,7 @@ test('an endpoint that has disappeared and is down is given up, unless the table
   const a = pod('a');
   const after = (owners: readonly string[]): string[] => {
     const memory = new EndpointTracker();
-    memory.recall(seen([a], owners), untold, 0);
+    memory.recall(seen([a], owners), held, 0);
     return names(memory.recall(seen([], owners), down(a), 1));
   };
   assert.deepEqual([after(['a']), after(['b'])], [['a'], []]);
@@ -95,21 +95,21 @@ test('an endpoint that is terminating, unready and down is given up for good', (
   const memory = new EndpointTracker();
   const a = pod('a', { ...ending, serving: false });
   assert.deepEqual(names(memory.recall(seen([pod('a', ending)]), down(a), 0)), ['a'], 'it drains');
-  assert.deepEqual(names(memory.recall(seen([a]), untold, 1)), ['a'], 'it may answer');
+  assert.deepEqual(names(memory.recall(seen([a]), held, 1)), ['a'], 'it may answer');
   assert.deepEqual(names(memory.recall(seen([pod('a', { serving: false })]), down(a), 2)), ['a']);
   const after = memory.recall(seen([a]), down(a), 3);
   assert.deepEqual([names(after), isFreed(after, a)], [[], true]);
-  const later = memory.recall(seen([pod('a', ending)]), untold, FOR_EVER);
+  const later = memory.recall(seen([pod('a', ending)]), held, FOR_EVER);
   assert.deepEqual([names(later), isFreed(later, a)], [[], true]);
 });
 
 test('a released instance stays out while it is terminating', () => {
   const memory = new EndpointTracker();
   const a = pod('a', ending);
-  memory.recall(seen([a, pod('b')]), untold, 0);
+  memory.recall(seen([a, pod('b')]), held, 0);
   memory.release('login', 'a', 1);
   for (const now of [2, FOR_EVER]) {
-    const after = memory.recall(seen([a, pod('b')]), untold, now);
+    const after = memory.recall(seen([a, pod('b')]), held, now);
     assert.deepEqual([names(after), isFreed(after, a)], [['b'], true]);
   }
 });
@@ -120,25 +120,25 @@ test('an instance released before it is seen terminating stays out, but comes ba
     [pod('a'), ['a']],
   ] as const) {
     const memory = new EndpointTracker();
-    memory.recall(seen([pod('a')]), untold, 0);
+    memory.recall(seen([pod('a')]), held, 0);
     memory.release('login', 'a', 1);
-    assert.deepEqual(names(memory.recall(seen([later]), untold, 2)), []);
-    assert.deepEqual(names(memory.recall(seen([later]), untold, FOR_EVER)), expected);
+    assert.deepEqual(names(memory.recall(seen([later]), held, 2)), []);
+    assert.deepEqual(names(memory.recall(seen([later]), held, FOR_EVER)), expected);
   }
 });
 
 test('a released instance keeps its users while the table includes it, whichever router released it', () => {
   for (const isEnding of [true, false])
-    for (const told of [untold, letGo(pod('a'))]) {
+    for (const facts of [held, letGo(pod('a'))]) {
       const memory = new EndpointTracker();
       const endpoints = [pod('a', isEnding ? ending : {}), pod('b')];
-      memory.recall(seen(endpoints, ['a', 'b']), untold, 0);
-      if (told === untold) memory.release('login', 'a', 1);
-      const before = memory.recall(seen(endpoints, ['a', 'b']), told, 2);
+      memory.recall(seen(endpoints, ['a', 'b']), held, 0);
+      if (facts === held) memory.release('login', 'a', 1);
+      const before = memory.recall(seen(endpoints, ['a', 'b']), facts, 2);
       assert.deepEqual([names(before), isFreed(before, pod('a'))], [['a', 'b'], false]);
       assert.deepEqual([...before.released], [], 'nobody else is told');
       assert.equal(memory.hasReleased('login', 'a', 2), false);
-      const after = memory.recall(seen(endpoints, ['b']), told, 3);
+      const after = memory.recall(seen(endpoints, ['b']), facts, 3);
       assert.deepEqual([names(after), isFreed(after, pod('a'))], [['b'], true]);
       assert.equal(memory.hasReleased('login', 'a', 3), true);
     }
@@ -147,7 +147,7 @@ test('a released instance keeps its users while the table includes it, whichever
 test('a released instance that is down is given up even if the table includes it', () => {
   const memory = new EndpointTracker();
   const a = pod('a', { ...ending, serving: false });
-  memory.recall(seen([a], ['a']), untold, 0);
+  memory.recall(seen([a], ['a']), held, 0);
   memory.release('login', 'a', 1);
   assert.deepEqual(names(memory.recall(seen([a], ['a']), down(a), 2)), []);
 });
@@ -155,7 +155,7 @@ test('a released instance that is down is given up even if the table includes it
 test('releasing an unknown instance has no effect', () => {
   const memory = new EndpointTracker();
   memory.release('login', 'a', 0);
-  assert.deepEqual(names(memory.recall(seen([pod('a')]), untold, 1)), ['a']);
+  assert.deepEqual(names(memory.recall(seen([pod('a')]), held, 1)), ['a']);
 });
 
 const letGo = (...pods: readonly Endpoint[]): HaproxyFacts => ({
@@ -166,10 +166,10 @@ const letGo = (...pods: readonly Endpoint[]): HaproxyFacts => ({
 test('an instance that a peer has released is given up here too', () => {
   const memory = new EndpointTracker();
   const [a, b] = [pod('a', ending), pod('b', ending)];
-  assert.deepEqual(names(memory.recall(seen([a, b]), untold, 0)), ['a', 'b']);
+  assert.deepEqual(names(memory.recall(seen([a, b]), held, 0)), ['a', 'b']);
   const after = memory.recall(seen([a, b]), letGo(a), 1);
   assert.deepEqual([names(after), isFreed(after, a)], [['b'], true]);
-  assert.deepEqual(names(memory.recall(seen([a, b]), untold, FOR_EVER)), ['b'], 'for good');
+  assert.deepEqual(names(memory.recall(seen([a, b]), held, FOR_EVER)), ['b'], 'for good');
 });
 
 test('an instance that a peer released but that never terminates comes back after a while, even if the release is repeated', () => {
@@ -185,7 +185,7 @@ test('an instance that a peer released but that never terminates comes back afte
 test('only local releases are announced to the peers', () => {
   const memory = new EndpointTracker();
   const [a, b] = [pod('a', ending), pod('b', ending)];
-  memory.recall(seen([a, b]), untold, 0);
+  memory.recall(seen([a, b]), held, 0);
   memory.release('login', 'a', 1);
   assert.deepEqual([...memory.recall(seen([a, b]), letGo(b), 2).released], [serverId(a.uid)]);
 });
@@ -194,7 +194,7 @@ test('a release is confirmed before HAProxy has started, for as long as it lasts
   const memory = new EndpointTracker();
   memory.release('login', 'a', 0);
   assert.equal(memory.hasReleased('login', 'a', 0), false, 'it is not known yet');
-  memory.recall(seen([pod('a'), pod('b')]), untold, 1);
+  memory.recall(seen([pod('a'), pod('b')]), held, 1);
   memory.release('login', 'a', 2);
   assert.equal(memory.hasReleased('login', 'a', 3), true);
   assert.equal(memory.hasReleased('login', 'b', 3), false);

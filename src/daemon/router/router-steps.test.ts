@@ -83,9 +83,9 @@ function running({ servers = {} }: Place, about: Partial<RunningRouter> = {}): R
   return { generation: 'g 0', backends, peers: [], leaving: new Set(), ...unusual, ...about };
 }
 
-const steps = (place: Place): string[] => planRouter(view(place), running(place)).map(told);
+const steps = (place: Place): string[] => planRouter(view(place), running(place)).map(text);
 
-function told(step: RouterStep): string {
+function text(step: RouterStep): string {
   if (step.kind === 'add') return `add ${step.server.name}`;
   if (step.kind === 'drain' || step.kind === 'remove' || step.kind === 'cut')
     return `${step.kind} ${step.name}`;
@@ -122,7 +122,7 @@ test('requests are aborted when a server is down and its host is unreachable', (
   const after = (silent: string, about: Partial<ObservedServer>): string[] => {
     const web = [a, b].map((each) => ({ ...server(each), up: false, currentSessions: 1, ...about }));
     const place = { endpoints: { web: [a, b] }, servers: { web } };
-    return planRouter(view(place), running(place, { silent: new Set([silent]) })).map(told);
+    return planRouter(view(place), running(place, { silent: new Set([silent]) })).map(text);
   };
   assert.deepEqual(after(a.host, {}), ['cut a']);
   assert.deepEqual(after('10.0.0.3', {}), []);
@@ -135,7 +135,7 @@ test('a release is announced to the peers once, before it takes effect', () => {
   const place = { endpoints: { login: [] }, servers: { login: [server(a)] } };
   const ids = new Set([serverId(a.uid)]);
   const after = (released: ReadonlySet<number>): string[] =>
-    planRouter(view(place, { released: ids }), running(place, { released })).map(told);
+    planRouter(view(place, { released: ids }), running(place, { released })).map(text);
   const [id] = ids;
   assert.deepEqual(after(new Set()), [`announce ${id}`, `free ${id}`, 'remove a']);
   assert.deepEqual(after(ids), [`free ${id}`, 'remove a']);
@@ -166,15 +166,15 @@ test('an instance with a new address is added again', () => {
 test('a newer table waits a limited time until all its owners are up, and an older one is never published', () => {
   const place = { endpoints: { login: [endpoint('a')] } };
   const tables = new Map([['login', steadyTable(undefined, 'login', equallyWeighted(['a']))]]);
-  assert.deepEqual(planRouter(view(place, { tables }), running(place)).map(told), ['add a']);
+  assert.deepEqual(planRouter(view(place, { tables }), running(place)).map(text), ['add a']);
   const overdue = new Set(['login']);
-  assert.deepEqual(planRouter(view(place, { tables, overdue }), running(place)).map(told), [
+  assert.deepEqual(planRouter(view(place, { tables, overdue }), running(place)).map(text), [
     'add a',
     'publish',
   ]);
   const at = (about: Partial<ObservedServer>) => ({ login: [{ ...server(endpoint('a')), ...about }] });
   const withServer = (about: Partial<ObservedServer>): string[] =>
-    planRouter(view(place, { tables }), running({ servers: at(about) })).map(told);
+    planRouter(view(place, { tables }), running({ servers: at(about) })).map(text);
   assert.deepEqual(withServer({}), ['publish']);
   assert.deepEqual(withServer({ up: false }), []);
   const newer = { login: { epoch: 2, servers: [server(endpoint('a'))] }, web: { servers: [] } };
@@ -190,7 +190,7 @@ test('a newer table waits for its owners only while the active one works', () =>
     const login = { epoch: first.epoch, servers: [{ ...server(endpoint('a')), ...a }] };
     const present = running(place, { backends: { login, web: { servers: [] } } });
     const known = view(place, about);
-    return [planRouter(known, present).map(told), lacksOwners(known, present)];
+    return [planRouter(known, present).map(text), lacksOwners(known, present)];
   };
   assert.deepEqual(after({}), [[], true]);
   assert.deepEqual(after({ up: false }), [['publish'], true]);
@@ -200,7 +200,7 @@ test('a newer table does not wait for a member that only holds session replicas'
   const table = steadyTable(undefined, 'login', equallyWeighted(['a']));
   const tables = new Map([['login', { ...table, owners: ['a', 'gone'] }]]);
   const place = { servers: { login: [server(endpoint('a'))] }, endpoints: { login: [endpoint('a')] } };
-  assert.deepEqual(planRouter(view(place, { tables }), running(place)).map(told), ['publish']);
+  assert.deepEqual(planRouter(view(place, { tables }), running(place)).map(text), ['publish']);
 });
 
 test('with handoff there are no stick-table steps, and peers do not matter', () => {
@@ -210,14 +210,14 @@ test('with handoff there are no stick-table steps, and peers do not matter', () 
   const peers = [{ name: 'other', host: '10.0.0.9', serving: true }];
   const place = { servers: { login: [server(endpoint('a'))] } };
   const seen = view(place, { structure: { ...structure, backends }, peers });
-  assert.deepEqual(planRouter(seen, running(place)).map(told), ['remove a']);
+  assert.deepEqual(planRouter(seen, running(place)).map(text), ['remove a']);
 });
 
 test('stick-table entries are ignored before their server is removed, and count again when it is added', () => {
   const [a, b] = [endpoint('a'), endpoint('b')];
   const [idA, idB] = [serverId(a.uid), serverId(b.uid)];
   const place = { endpoints: { login: [b] }, servers: { login: [server(a), server(b)] } };
-  assert.deepEqual(planRouter(view(place), running(place)).map(told), [`free ${idA}`, 'remove a']);
+  assert.deepEqual(planRouter(view(place), running(place)).map(text), [`free ${idA}`, 'remove a']);
   const freed = new Map([['login', new Set([idA])]]);
   const leaving = new Set(['login/a']);
   assert.deepEqual(planRouter(view(place), running(place, { freed, leaving })), [], 'while it goes');
@@ -227,10 +227,10 @@ test('stick-table entries are ignored before their server is removed, and count 
     [],
     'as long as it is remembered',
   );
-  assert.deepEqual(planRouter(view(gone), running(gone, { freed })).map(told), [`hold ${idA}`]);
+  assert.deepEqual(planRouter(view(gone), running(gone, { freed })).map(text), [`hold ${idA}`]);
   const back = { endpoints: { login: [a, b] }, servers: { login: [server(b)] } };
   const both = new Map([['login', new Set([idA, idB])]]);
-  const held = planRouter(view(back, { freed }), running(back, { freed: both })).map(told);
+  const held = planRouter(view(back, { freed }), running(back, { freed: both })).map(text);
   assert.deepEqual([held[0]?.startsWith('hold '), held[1]], [true, 'add a']);
 });
 
@@ -253,10 +253,10 @@ test('a pending reload does not hold up the steps that need none', () => {
   const freed = new Map([['login', new Set<number>()]]);
   const released = new Set([id]);
   const peers = [{ name: 'r-2', host: '10.0.0.2', serving: true }];
-  const before = planRouter(view(place, { peers, released }), running(place, { freed })).map(told);
+  const before = planRouter(view(place, { peers, released }), running(place, { freed })).map(text);
   assert.deepEqual(before, ['reload', `announce ${id}`, `free ${id}`, 'remove gone']);
   const other = (about: Partial<RunningRouter>): string[] =>
-    planRouter(view(place, { released }), running(place, { generation: 'h 0', ...about })).map(told);
+    planRouter(view(place, { released }), running(place, { generation: 'h 0', ...about })).map(text);
   assert.deepEqual(other({ freed }), ['reload', `announce ${id}`, `free ${id}`]);
   assert.deepEqual(other({}), ['reload', `announce ${id}`], 'it may have no such service');
 });

@@ -54,10 +54,10 @@ const cases: readonly (readonly [cause: RegExp, words: string, log: string])[] =
 
 test('the cause is reported with the log line that shows it', () => {
   for (const [cause, words, log] of cases) {
-    const told = diagnose({ code: 1, signal: null, log });
-    assert.match(told, cause);
-    assert.ok(told.includes(words), told);
-    assert.ok(!told.includes('\n'));
+    const diagnosis = diagnose({ code: 1, signal: null, log });
+    assert.match(diagnosis, cause);
+    assert.ok(diagnosis.includes(words), diagnosis);
+    assert.ok(!diagnosis.includes('\n'));
   }
 });
 

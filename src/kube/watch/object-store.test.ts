@@ -8,31 +8,31 @@ function object(name: string, resourceVersion: string): KubeObject {
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace: 'shop', name, resourceVersion } };
 }
 
-function recording(): { store: ObjectStore<KubeObject>; told: string[]; errors: unknown[] } {
-  const told: string[] = [];
+function recording(): { store: ObjectStore<KubeObject>; notified: string[]; errors: unknown[] } {
+  const notified: string[] = [];
   const errors: unknown[] = [];
   const store = new ObjectStore<KubeObject>((error) => errors.push(error));
-  store.onChange((key, now) => told.push(`${key}=${now?.metadata.resourceVersion ?? 'gone'}`));
-  return { store, told, errors };
+  store.onChange((key, now) => notified.push(`${key}=${now?.metadata.resourceVersion ?? 'gone'}`));
+  return { store, notified, errors };
 }
 
 test('listeners are notified of a change once, after it is visible', () => {
-  const { store, told } = recording();
+  const { store, notified } = recording();
   store.onChange((key, now) => assert.equal(store.get(key), now));
   store.set(object('a', '1'));
   store.set(object('a', '1'));
   store.set(object('a', '2'));
   store.delete('shop/a');
   store.delete('shop/a');
-  assert.deepEqual(told, ['shop/a=1', 'shop/a=2', 'shop/a=gone']);
+  assert.deepEqual(notified, ['shop/a=1', 'shop/a=2', 'shop/a=gone']);
 });
 
 test('a full list notifies listeners of the differences only', () => {
-  const { store, told } = recording();
+  const { store, notified } = recording();
   store.replaceAll([object('a', '1'), object('b', '1'), object('c', '1')]);
-  told.length = 0;
+  notified.length = 0;
   store.replaceAll([object('b', '1'), object('c', '2'), object('d', '1')]);
-  assert.deepEqual(told, ['shop/a=gone', 'shop/c=2', 'shop/d=1']);
+  assert.deepEqual(notified, ['shop/a=gone', 'shop/c=2', 'shop/d=1']);
 });
 
 test('a listener that replays the notifications ends up with the same objects', () => {
@@ -54,14 +54,14 @@ test('a listener that replays the notifications ends up with the same objects', 
 });
 
 test('a listener that throws is reported, and the others are still notified', () => {
-  const { store, told, errors } = recording();
+  const { store, notified, errors } = recording();
   store.onChange(() => {
     throw new Error('broken listener');
   });
   const later: string[] = [];
   store.onChange((key) => later.push(key));
   store.set(object('a', '1'));
-  assert.deepEqual([told, later], [['shop/a=1'], ['shop/a']]);
+  assert.deepEqual([notified, later], [['shop/a=1'], ['shop/a']]);
   assert.match(String(errors[0]), /broken listener/);
 });
 

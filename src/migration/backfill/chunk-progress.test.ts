@@ -30,11 +30,11 @@ test('the remaining time is estimated at the current pace, and is never negative
 });
 
 test('progress is described in one line', () => {
-  const told = (remainingMs: number): string => describeBackfill({ rows: 1, total: 2, remainingMs });
+  const textFor = (remainingMs: number): string => describeBackfill({ rows: 1, total: 2, remainingMs });
   assert.equal(describeBackfill({ rows: 0, total: 2 }), '0 of about 2 rows');
-  assert.equal(told(1_500), '1 of about 2 rows, about 2 s left');
-  assert.equal(told(600_000), '1 of about 2 rows, about 10 min left');
-  assert.equal(told(36_000_000), '1 of about 2 rows, about 10 h left');
+  assert.equal(textFor(1_500), '1 of about 2 rows, about 2 s left');
+  assert.equal(textFor(600_000), '1 of about 2 rows, about 10 min left');
+  assert.equal(textFor(36_000_000), '1 of about 2 rows, about 10 h left');
 });
 
 test('progress applies only to the same statement, table and key', () => {

@@ -7,15 +7,15 @@ const table = (...lines: readonly string[]): string =>
 const id = '`id` int(11) NOT NULL';
 const points = "`points` int(11) NOT NULL DEFAULT '0' COMMENT 'x'";
 
-function told(found: string, expected: string): unknown {
+function keyTraits(found: string, expected: string): unknown {
   const { hasNewKey, hasNewDefault } = changeTraitsOf([{ object: 'table t', found, expected }], []);
   return { hasNewKey, hasNewDefault };
 }
 
 test('a new unique key is distinguished from an existing one', () => {
   const key = 'UNIQUE KEY `by_id` (`id`)';
-  assert.deepEqual(told(table(id), table(id, key)), { hasNewKey: true, hasNewDefault: false });
-  assert.deepEqual(told(table(id, key), table('`id` bigint(20) NOT NULL', key)), {
+  assert.deepEqual(keyTraits(table(id), table(id, key)), { hasNewKey: true, hasNewDefault: false });
+  assert.deepEqual(keyTraits(table(id, key), table('`id` bigint(20) NOT NULL', key)), {
     hasNewKey: false,
     hasNewDefault: false,
   });

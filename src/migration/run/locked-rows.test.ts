@@ -4,14 +4,14 @@ import { explainable, mostLocked, type PlanLine } from './locked-rows.ts';
 
 const members = { table: 'members', rows: 1_000_000, bytes: 100_000_000 };
 const reading = { named: [members], isLive: true, limit: Infinity, large: { fromBytes: 20_000_000 } };
-const line = (told: Partial<PlanLine>): PlanLine => ({
+const line = (overrides: Partial<PlanLine>): PlanLine => ({
   select_type: 'SIMPLE',
   table: 'members',
   type: 'ALL',
   possible_keys: null,
   rows: 1,
   Extra: '',
-  ...told,
+  ...overrides,
 });
 
 test("the number of locked rows comes from the live server's plan", () => {

@@ -7,15 +7,15 @@ import { draftOf, tableFromDraft } from '../../routing/handoff/table-draft.ts';
 import { HandoffCoordinator, broadcastTable, type PreEncodedTable } from './coordinator.ts';
 
 test('a table is sent to all instances at once, and only the involved ones are awaited for long', async () => {
-  const told: string[] = [];
+  const notified: string[] = [];
   const taken = new Map<string, () => void>();
   const tell = (url: string): Promise<void> => {
-    told.push(url);
+    notified.push(url);
     return new Promise((resolve) => taken.set(url, resolve));
   };
   let isOver = false;
   const over = broadcastTable(['new', 'old'], ['deaf', 'slow'], tell).then(() => (isOver = true));
-  assert.deepEqual(told, ['new', 'old', 'deaf', 'slow']);
+  assert.deepEqual(notified, ['new', 'old', 'deaf', 'slow']);
   for (const url of ['new', 'slow']) taken.get(url)?.();
   await Promise.race([over, Promise.resolve()]);
   assert.equal(isOver, false);
@@ -49,8 +49,8 @@ test('slots are handed off in batches, and an instance that rejects a delta gets
     stored.map(({ epoch, slots }) => [epoch, slots.filter((owner) => owner === 1).length]),
     [2, 3, 4].map((epoch, step) => [epoch, [2, 4, 5][step]]),
   );
-  assert.deepEqual(giver.told, ['2 changes', '3 changes', '4 changes']);
-  assert.deepEqual(taker.told, ['2 changes', '2 whole', '3 changes', '3 whole', '4 changes', '4 whole']);
+  assert.deepEqual(giver.received, ['2 changes', '3 changes', '4 changes']);
+  assert.deepEqual(taker.received, ['2 changes', '2 whole', '3 changes', '3 whole', '4 changes', '4 whole']);
   assert.equal(work.activity('login').isBusy, false);
 });
 

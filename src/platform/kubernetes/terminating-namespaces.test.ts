@@ -13,31 +13,31 @@ function refused(cause: string): KubeApiError {
 /** Records repeated reconciliations of an application whose namespace is terminating. */
 function watched(): {
   readonly time: { now: number };
-  readonly told: string[];
+  readonly notified: string[];
   readonly looks: string[];
   readonly ask: (app: { key: string; uid: string | undefined }, error?: Error) => Promise<number | undefined>;
 } {
   const time = { now: 0 };
-  const told: string[] = [];
+  const notified: string[] = [];
   const looks: string[] = [];
-  const ending = new TerminatingNamespaces({ now: () => time.now, tell: (app) => told.push(app) });
+  const ending = new TerminatingNamespaces({ now: () => time.now, tell: (app) => notified.push(app) });
   const ask = (app: { key: string; uid: string | undefined }, error?: Error): Promise<number | undefined> =>
     ending.look(app, () => {
       looks.push(app.key);
       return error === undefined ? Promise.resolve(300) : Promise.reject(error);
     });
-  return { time, told, looks, ask };
+  return { time, notified, looks, ask };
 }
 
 test('an application in a terminating namespace is paused and reported once', async () => {
-  const { time, told, looks, ask } = watched();
+  const { time, notified, looks, ask } = watched();
   assert.equal(await ask(APP, refused('NamespaceTerminating')), 10_000);
   time.now = 4_000;
   assert.equal(await ask(APP), 6_000);
   assert.equal(looks.length, 1);
   time.now = 10_000;
   assert.equal(await ask(APP, refused('NamespaceTerminating')), 10_000);
-  assert.deepEqual([looks.length, told], [2, ['team/shop']]);
+  assert.deepEqual([looks.length, notified], [2, ['team/shop']]);
 });
 
 test('an application with the same name in a new namespace is reconciled immediately', async () => {

@@ -157,9 +157,9 @@ test('the first table has an owner and a backup owner for every slot', () => {
 test('a table survives the storage and wire encodings', () => {
   const { table } = settle(undefined, members('a', 'b', 'c'));
   assert.deepEqual(decodeStored(JSON.parse(JSON.stringify(encodeStored(table)))), table);
-  const told = decodeHandoffTable(encodeHandoffTable(toWireTable(table)));
-  assert.deepEqual(told.owners, table.slots);
-  assert.deepEqual(told.members, table.members);
+  const decoded = decodeHandoffTable(encodeHandoffTable(toWireTable(table)));
+  assert.deepEqual(decoded.owners, table.slots);
+  assert.deepEqual(decoded.members, table.members);
 });
 
 test('a dead instance is replaced by its backup owners, evenly and in one table', () => {

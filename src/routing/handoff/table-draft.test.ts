@@ -24,7 +24,7 @@ function given(table: ReplicatedTable, slots: readonly number[]): ReplicatedTabl
 }
 
 /** Returns the table that an instance derives from `known` and the delta of `table`. */
-function told(known: ReplicatedTable, table: ReplicatedTable): ReplicatedTable {
+function derived(known: ReplicatedTable, table: ReplicatedTable): ReplicatedTable {
   const next = applyChanges(toWireTable(known), encodeChanges(toWireTable(table), known.epoch - 1, SLOTS));
   return fromWireTable(next ?? assert.fail());
 }
@@ -33,9 +33,9 @@ test('applying a delta yields the table, even when members join or drop out', ()
   const first = firstTable();
   const second = given(first, [3, 4, 9]);
   const third = given(second, [5]);
-  assert.deepEqual(told(first, third), third);
+  assert.deepEqual(derived(first, third), third);
   const without = tableFromDraft(third, draftOf(first, []), SERVICE);
-  assert.deepEqual(told(second, without), without);
+  assert.deepEqual(derived(second, without), without);
 });
 
 test('the same holds after tables that instances know but that are no longer stored', () => {
@@ -43,5 +43,5 @@ test('the same holds after tables that instances know but that are no longer sto
   const lost = given(given(first, [3, 4, 9]), [5]);
   const next = tableFromDraft(first, draftOf(first, []), { ...SERVICE, after: lost.epoch });
   assert.equal(next.epoch, lost.epoch + 1);
-  assert.deepEqual(told(lost, next), next);
+  assert.deepEqual(derived(lost, next), next);
 });

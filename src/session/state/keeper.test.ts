@@ -13,7 +13,7 @@ const MEMBERS = ['a', 'b', 'c'].map((id) => ({
 }));
 const IDLE_MS = 80_000;
 
-interface Told {
+interface TableSpec {
   readonly epoch: number;
   /** The members' ids: `ab` means that `a` is the owner and `b` the backup owner, and `-` means none. */
   readonly seat: string;
@@ -23,7 +23,7 @@ interface Told {
 }
 
 /** Returns a table with one slot. */
-function table({ epoch, seat, term = epoch, since = [1, 1], gone = [] }: Told): HandoffTable {
+function table({ epoch, seat, term = epoch, since = [1, 1], gone = [] }: TableSpec): HandoffTable {
   const index = (id: string | undefined): number => {
     const at = MEMBERS.findIndex((member) => member.id === id);
     return at === -1 ? NOBODY : at;

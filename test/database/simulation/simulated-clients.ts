@@ -21,7 +21,7 @@ const QUIET_PAUSE = 900;
 
 export class SimulatedClients {
   /** The outcome that the clients saw for each write. */
-  readonly told = new Map<Transaction, Outcome>();
+  readonly outcomes = new Map<Transaction, Outcome>();
   readonly wrong: string[] = [];
   acknowledged = 0;
   readonly #time: VirtualTime;
@@ -91,7 +91,7 @@ export class SimulatedClients {
       const end = (outcome: Outcome): void => {
         if (isOver) return;
         isOver = true;
-        if (made !== undefined) this.told.set(made, outcome);
+        if (made !== undefined) this.outcomes.set(made, outcome);
         if (outcome === 'acknowledged' && made !== undefined) this.note(made);
         this.#time.after(pause, next, this.#time.world);
       };

@@ -198,7 +198,7 @@ class Simulation {
     if (isLate) return [`it does not recover: ${JSON.stringify(this.#lease.lease)}`];
     const primary = this.#agents.find(({ address }) => address.id === this.#lease.lease.primary);
     const data = primary?.data;
-    return [...this.#clients.told].flatMap(([transaction, outcome]) => {
+    return [...this.#clients.outcomes].flatMap(([transaction, outcome]) => {
       const isThere = data?.log[transaction.sequence - 1] === transaction;
       const { sequence, server } = transaction;
       return outcome === 'acknowledged' && !isThere

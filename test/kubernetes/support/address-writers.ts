@@ -12,11 +12,11 @@ import type { KubeClient } from '../../../src/kube/kube-client.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
 
 /** `refused`: it was certainly not written. */
-type Told = 'acknowledged' | 'refused' | 'unknown';
+type Outcome = 'acknowledged' | 'refused' | 'unknown';
 
 interface Write {
   readonly id: number;
-  readonly told: Told;
+  readonly outcome: Outcome;
   /** When the response arrived, in ms of the monotonic clock. */
   readonly at: number;
 }
@@ -76,7 +76,7 @@ export class AddressWriters implements AsyncDisposable {
   }
 
   get acknowledged(): readonly Write[] {
-    return this.writes.filter(({ told }) => told === 'acknowledged');
+    return this.writes.filter(({ outcome }) => outcome === 'acknowledged');
   }
 
   /** Resolves when a write that began after this call was acknowledged. */
@@ -101,9 +101,9 @@ export class AddressWriters implements AsyncDisposable {
     // Clients may go on meanwhile.
     const writes = [...this.writes];
     const rows = new Set((await this.sql('SELECT id FROM written')).map((row) => Number(row['id'])));
-    return writes.flatMap(({ id, told }) => {
-      if (told === 'acknowledged' && !rows.has(id)) return [`${id} was acknowledged and is lost`];
-      return told === 'refused' && rows.has(id) ? [`${id} was refused and is there`] : [];
+    return writes.flatMap(({ id, outcome }) => {
+      if (outcome === 'acknowledged' && !rows.has(id)) return [`${id} was acknowledged and is lost`];
+      return outcome === 'refused' && rows.has(id) ? [`${id} was refused and is there`] : [];
     });
   }
 
@@ -157,7 +157,7 @@ export class AddressWriters implements AsyncDisposable {
   async #writeTo(connection: Connection): Promise<void> {
     while (!this.#over.signal.aborted) {
       const id = (this.#ids += 1);
-      const note = (told: Told): void => void this.writes.push({ id, told, at: performance.now() });
+      const note = (outcome: Outcome): void => void this.writes.push({ id, outcome, at: performance.now() });
       try {
         await connection.query({
           sql: 'INSERT INTO written (id) VALUES (?)',

@@ -96,13 +96,13 @@ test('another member publishing its address does not change the lease', async ()
   const member = server.lease();
   const before = await member.read(signal);
   const end = new AbortController();
-  const told = server.lease().announce({ id: 'db-1', address: '10.0.0.2', hasCertificate: true }, end.signal);
+  const sent = server.lease().announce({ id: 'db-1', address: '10.0.0.2', hasCertificate: true }, end.signal);
   const { isDone } = await member.change(before, { primary: 'db-0' }, signal);
   assert.ok(isDone);
   assert.equal(member.addressOf('db-1'), '10.0.0.2');
   assert.equal(member.lacksCertificate('db-1'), false);
   end.abort();
-  await told;
+  await sent;
 });
 
 test('a lease that was removed or is corrupt reads as blank, and can be restored with its version', async () => {

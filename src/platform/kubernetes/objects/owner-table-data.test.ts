@@ -13,8 +13,8 @@ test('a table is published together with its history', () => {
   const before = ownersData(undefined, { table: first, at: 1, reason: '1 owners' });
   const after = ownersData(before, { table: second, at: 2, reason: '2 owners' });
   assert.deepEqual(decodeTableText(after[TABLE_KEY] ?? '').owners, second.owners);
-  const told = parseHistoryText(after[HISTORY_KEY]).map(({ epoch, at, reason }) => [epoch, at, reason]);
-  assert.deepEqual(told, [
+  const entries = parseHistoryText(after[HISTORY_KEY]).map(({ epoch, at, reason }) => [epoch, at, reason]);
+  assert.deepEqual(entries, [
     [2, 2, '2 owners'],
     [1, 1, '1 owners'],
   ]);

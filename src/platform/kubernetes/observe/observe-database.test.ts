@@ -99,7 +99,7 @@ test('a new controller knows since when the database is ready, from its pod and 
     ({ type: 'Ready', status, lastTransitionTime: new Date(minute * 60_000).toISOString() }) as const;
   const primary = pod({ conditions: [at(5)] });
   const minutes = [undefined, at(2), at(7), at(7, 'False')].map(
-    (told) => readySince(primary, told, 9 * 60_000) / 60_000,
+    (condition) => readySince(primary, condition, 9 * 60_000) / 60_000,
   );
   assert.deepEqual(minutes, [5, 5, 7, 9]);
 });

@@ -90,7 +90,7 @@ function contractJob(type?: 'Complete' | 'Failed', files?: readonly string[]): J
   return { ...rest, metadata: { ...metadata, name: CONTRACT, annotations } };
 }
 
-function told(report: object, of = `shop-migrate-${SET}`): Pod {
+function podOf(report: object, of = `shop-migrate-${SET}`): Pod {
   const { metadata, ...rest } = pod(JSON.stringify(report), '2026-01-01T00:00:03Z');
   return { ...rest, metadata: { ...metadata, labels: { 'batch.kubernetes.io/job-name': of } } };
 }
@@ -102,16 +102,16 @@ function contractOf(jobs: readonly Job[], pods: readonly Pod[] = []): unknown {
 test('the set’s Job reports the pending contract, which is unknown if its pod is gone', () => {
   const done = job(SET, 'Complete');
   const files = ['V3__less.sql'];
-  const left = told({ later: files });
+  const left = podOf({ later: files });
   assert.deepEqual(contractOf([done], [left]), { set: SET, state: 'pending', files });
-  assert.deepEqual(contractOf([done], [told({ later: [] })]), { set: SET, state: 'none', files: [] });
+  assert.deepEqual(contractOf([done], [podOf({ later: [] })]), { set: SET, state: 'none', files: [] });
   assert.deepEqual(contractOf([done]), { set: SET, state: 'unknown', files: [] });
-  assert.deepEqual(contractOf([done], [told({ later: 7 })]), { set: SET, state: 'unknown', files: [] });
+  assert.deepEqual(contractOf([done], [podOf({ later: 7 })]), { set: SET, state: 'unknown', files: [] });
 });
 
 test('a contract Job reports the contract’s state, not the set’s', () => {
   const done = job(SET, 'Complete');
-  const left = told({ later: ['V3__less.sql'] });
+  const left = podOf({ later: ['V3__less.sql'] });
   const files = ['V3__less.sql'];
   assert.deepEqual(contractOf([done, contractJob()], [left]), { set: SET, state: 'running', files });
   assert.deepEqual(contractOf([done, contractJob('Complete')], [left]), {
@@ -150,7 +150,7 @@ test('a set from an image is counted by its Job, and contract files are pending 
       active: SET,
       files: 0,
       jobs: set,
-      pods: [told(report)],
+      pods: [podOf(report)],
     });
     return [applied, pending];
   };
@@ -163,7 +163,7 @@ test('a set from an image is counted by its Job, and contract files are pending 
 });
 
 test('a Job’s report to the controller is not shown as its message', () => {
-  const { progress } = seen([job(SET)], [told({ later: ['V3__less.sql'] })]);
+  const { progress } = seen([job(SET)], [podOf({ later: ['V3__less.sql'] })]);
   assert.equal(progress, undefined);
 });
 

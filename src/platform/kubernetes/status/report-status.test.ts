@@ -125,7 +125,7 @@ test('an owner table’s epoch stays in the status while the table is lost', asy
 });
 
 test('counters that change with every session write are only written along with another change', async () => {
-  const told = (pending: number, alone: number): NewStatus => ({
+  const lag = (pending: number, alone: number): NewStatus => ({
     ...STATUS,
     detail: { state: 'ready', services: [{ name: 'login', epoch: 7, copies: { pending, alone } }] },
   });
@@ -134,23 +134,23 @@ test('counters that change with every session write are only written along with 
     const services = (app.status?.['services'] ?? []) as readonly { copies: object }[];
     return { writes, copies: services[0]?.copies };
   };
-  assert.deepEqual(await copies(told(1, 0), told(9, 0)), { writes: 1, copies: { pending: 1, alone: 0 } });
-  assert.deepEqual(await copies(told(1, 0), told(9, 5)), { writes: 2, copies: { pending: 9, alone: 5 } });
+  assert.deepEqual(await copies(lag(1, 0), lag(9, 0)), { writes: 1, copies: { pending: 1, alone: 0 } });
+  assert.deepEqual(await copies(lag(1, 0), lag(9, 5)), { writes: 2, copies: { pending: 9, alone: 5 } });
 });
 
 test('session counts are written when they change by more than a fifth, or along with another change', async () => {
-  const told = (sessions: number, state = 'ready'): NewStatus => ({
+  const users = (sessions: number, state = 'ready'): NewStatus => ({
     ...STATUS,
     detail: { state, services: [{ name: 'login', epoch: 7, instances: [{ id: 'login-1', sessions }] }] },
   });
   const written = async (...all: NewStatus[]): Promise<number> =>
     (await reported(all.map((status) => [status, NOW]))).writes;
-  assert.equal(await written(told(100), told(110), told(90), told(120)), 1);
-  assert.equal(await written(told(100), told(121), told(110), told(96)), 3);
-  assert.equal(await written(told(0), told(1)), 2);
+  assert.equal(await written(users(100), users(110), users(90), users(120)), 1);
+  assert.equal(await written(users(100), users(121), users(110), users(96)), 3);
+  assert.equal(await written(users(0), users(1)), 2);
   const { app } = await reported([
-    [told(100), NOW],
-    [told(110, 'changing'), NOW],
+    [users(100), NOW],
+    [users(110, 'changing'), NOW],
   ]);
   assert.match(JSON.stringify(app.status), /"sessions":110/);
 });
@@ -160,11 +160,11 @@ test('the migration counts stay after the Job’s pod is gone, and are omitted i
     ...STATUS,
     detail: { ...STATUS.detail, migrations: { state, applied, pending: 0 } },
   });
-  const told = async (...states: readonly NewStatus[]): Promise<unknown> =>
+  const shown = async (...states: readonly NewStatus[]): Promise<unknown> =>
     (await reported(states.map((state, index) => [state, NOW + index]))).app.status?.['migrations'];
-  assert.deepEqual(await told(counted(0)), { state: 'applied' });
-  assert.deepEqual(await told(counted(6), counted(0)), { state: 'applied', applied: 6, pending: 0 });
-  assert.deepEqual(await told(counted(6), counted(0, 'running')), {
+  assert.deepEqual(await shown(counted(0)), { state: 'applied' });
+  assert.deepEqual(await shown(counted(6), counted(0)), { state: 'applied', applied: 6, pending: 0 });
+  assert.deepEqual(await shown(counted(6), counted(0, 'running')), {
     state: 'running',
     applied: 0,
     pending: 0,
