@@ -6,8 +6,9 @@
 import type { ResolvedApp } from '../platform/platform.ts';
 
 export interface Desired {
-  readonly wanted: ResolvedApp;
-  readonly inForce?: ResolvedApp;
+  /** The desired version. */
+  readonly latest: ResolvedApp;
+  readonly active?: ResolvedApp;
   /** The last known good version. Only platforms with automatic rollback keep it. */
   readonly accepted?: ResolvedApp;
   /** Why the desired version was rolled back. It is not activated again until it changes. */

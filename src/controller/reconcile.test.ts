@@ -70,7 +70,7 @@ const story: fc.Arbitrary<Story> = fc.record({
   ),
 });
 
-async function told({ isInstalled, before, last, after }: Story): Promise<Simulation> {
+async function simulate({ isInstalled, before, last, after }: Story): Promise<Simulation> {
   const simulation = new Simulation();
   simulation.release(FIRST);
   if (isInstalled) await simulation.settle();
@@ -86,7 +86,7 @@ test('whatever happens to controllers, a release ends as if nothing had happened
   await fc.assert(
     fc.asyncProperty(story, async (all) => {
       const last: Release = { ...all.last, kind: 'good' };
-      const simulation = await told({ ...all, last });
+      const simulation = await simulate({ ...all, last });
       assert.deepEqual(simulation.state(), await undisturbed(last, known));
       assert.deepEqual(simulation.memory, { inForce: specOf(last), accepted: specOf(last) });
       assert.equal(simulation.condition('Ready')?.status, 'True');
@@ -100,7 +100,7 @@ test('whatever happens to controllers, a bad release leaves the last known good 
   await fc.assert(
     fc.asyncProperty(story, fc.constantFrom('fails', 'never-ready'), async (all, kind) => {
       const last: Release = { ...all.last, number: 9, files: 9, kind };
-      const simulation = await told({ ...all, last, isInstalled: true });
+      const simulation = await simulate({ ...all, last, isInstalled: true });
       const { inForce, accepted, refused } = simulation.memory;
       assert.deepEqual(inForce, accepted);
       assert.equal(refused?.spec, kind === 'fails' ? undefined : digestOf(last));
@@ -357,21 +357,21 @@ test('a controller that hangs before a contract does not apply it after a rollba
 
 const actsUnconfirmed: Variant = (platform) => ({
   prepare: (app) => platform.prepare(app),
-  observe: (wanted, inForce) => platform.observe(wanted, inForce),
+  observe: (desired, active) => platform.observe(desired, active),
   confirm: () => Promise.resolve(),
-  apply: (step, wanted, inForce) => platform.apply(step, wanted, inForce),
+  apply: (step, desired, active) => platform.apply(step, desired, active),
   tables: () => platform.tables(),
   history: (service) => platform.history(service),
 });
 
 const admitsEarly: Variant = (platform) => ({
   prepare: (app) => platform.prepare(app),
-  observe: async (wanted, inForce) => ({
-    ...(await platform.observe(wanted, inForce)),
-    migrations: { state: 'applied', set: wanted.migrationSet ?? '', applied: 1, pending: 0 },
+  observe: async (desired, active) => ({
+    ...(await platform.observe(desired, active)),
+    migrations: { state: 'applied', set: desired.migrationSet ?? '', applied: 1, pending: 0 },
   }),
   confirm: () => platform.confirm(),
-  apply: (step, wanted, inForce) => platform.apply(step, wanted, inForce),
+  apply: (step, desired, active) => platform.apply(step, desired, active),
   tables: () => platform.tables(),
   history: (service) => platform.history(service),
 });
@@ -388,20 +388,20 @@ function forgetsSecrets(): Variant {
   let writes = 0;
   return (platform) => ({
     prepare: (app) => platform.prepare(app),
-    observe: async (wanted, inForce) => {
-      const seen = await platform.observe(wanted, inForce);
+    observe: async (desired, active) => {
+      const seen = await platform.observe(desired, active);
       const objects = (seen.objects ?? []).map((one) =>
         one.kind === 'Secret' ? { ...one, kind: 'Hidden' } : one,
       );
       return { ...seen, objects };
     },
     confirm: () => platform.confirm(),
-    apply: async (step, wanted, inForce) => {
+    apply: async (step, desired, active) => {
       if (step.kind === 'apply-object' && step.object === 'Hidden') {
-        if (writes >= 2) await platform.apply({ ...step, object: 'Secret' }, wanted, inForce);
+        if (writes >= 2) await platform.apply({ ...step, object: 'Secret' }, desired, active);
         return;
       }
-      await platform.apply(step, wanted, inForce);
+      await platform.apply(step, desired, active);
       if (step.kind === 'apply-object' && step.object === 'Deployment' && step.name === 'shop-login')
         writes += 1;
     },

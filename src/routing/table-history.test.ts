@@ -52,8 +52,8 @@ test('a slot’s moves match the tables, as far back as is known', () => {
             .map(({ epoch }, n) => ({ epoch, from: owners[n], to: owners[n + 1] }))
             .filter(({ from, to }) => from !== to)
             .toReversed();
-          const told: readonly SlotMove[] = movesOf(history, last, slot);
-          const shown = told.map(({ epoch, from, to }) => ({ epoch, from, to }));
+          const slotMoves: readonly SlotMove[] = movesOf(history, last, slot);
+          const shown = slotMoves.map(({ epoch, from, to }) => ({ epoch, from, to }));
           assert.deepEqual(shown, expected);
         }
       },
@@ -97,8 +97,8 @@ test('a change without moves is not recorded, and one that never became active i
 });
 
 /** Returns two instances with handoff, in the given run. */
-function pair(life: number): Member[] {
-  return ['login-1', 'login-2'].map((id) => ({ id, incarnation: `${id}/${life}`, url: 'u', http: 'h' }));
+function pair(run: number): Member[] {
+  return ['login-1', 'login-2'].map((id) => ({ id, incarnation: `${id}/${run}`, url: 'u', http: 'h' }));
 }
 
 function copied(before: ReplicatedTable | undefined, members: readonly Member[]): ReplicatedTable {
@@ -110,7 +110,7 @@ function copied(before: ReplicatedTable | undefined, members: readonly Member[])
   );
   const stepSizes = { atLeast: 1, atMost: 1 };
   const idle = { isBusy: false, isFrozen: false, postponed: new Set<number>(), stepSizes, after: 0 };
-  const change = nextChange({ service: 'login', inForce: before, participants, ...idle });
+  const change = nextChange({ service: 'login', active: before, participants, ...idle });
   return change?.kind === 'publish' ? change.table : assert.fail('a table follows');
 }
 

@@ -31,9 +31,9 @@ class Place {
   isRouterThere = true;
   missing: Member[] = [];
 
-  set(ordinal: number, state: InstanceState, life = 1, answers = true): void {
+  set(ordinal: number, state: InstanceState, run = 1, answers = true): void {
     const id = `login-${ordinal}`;
-    const incarnation = `${id}/${life}`;
+    const incarnation = `${id}/${run}`;
     const [url, http] = [`http://${id}:1`, `http://${id}:2`];
     const answer = {
       instance: id,
@@ -77,7 +77,7 @@ class Place {
       },
     };
     const prepared = { app, templates: { login: 't' }, structure: 's' };
-    const desired = { wanted: prepared, inForce: prepared, scale: { login: 2 } };
+    const desired = { latest: prepared, active: prepared, scale: { login: 2 } };
     return { desired, observed, tables: this.table === undefined ? {} : { login: this.table } };
   }
 

@@ -168,7 +168,7 @@ function serverSteps(
   const stays = ({ name }: { readonly name: string }): boolean =>
     !running.leaving.has(serverKey(service, name));
   const { changes, removals } = planServers({
-    wanted: desiredServers(view, backend, present).servers.filter(stays),
+    latest: desiredServers(view, backend, present).servers.filter(stays),
     present: present.filter(stays).map((at) => ({ ...at, host: at.address, draining: at.admin !== 'ready' })),
     isStateful: backend.stateful !== undefined,
     isSame: (server, place) => server.id === place.id,
@@ -209,7 +209,7 @@ export function awaitsOwners(view: TrackedView, running: RunningRouter): boolean
  */
 function mayBePublished(table: OwnerTable, view: TrackedView, running: RunningRouter): boolean {
   if (hasItsOwners(table, running)) return true;
-  const active = view.inForce.get(table.service);
+  const active = view.active.get(table.service);
   return view.overdue.has(table.service) && (active === undefined || !hasItsOwners(active, running));
 }
 

@@ -166,16 +166,16 @@ test('a machine-only source is rejected with the alternative', () => {
 
 test('until a release is active, the running one keeps its passwords, URL and database', () => {
   const { login } = FULL.services;
-  const inForce = prepared(appFromData(FULL));
-  const manifests = inForce.objects.map(({ manifest }) => manifest);
+  const active = prepared(appFromData(FULL));
+  const manifests = active.objects.map(({ manifest }) => manifest);
   const next = {
     ...FULL,
     services: { pages: { image: 'pages:2' }, chat: { image: 'chat:1', env: { KEY: login.env.TOKEN } } },
     routes: { '/': 'pages' },
     database: { topology: 'external', url: { value: 'mysql://u:secret@elsewhere/db' } },
   };
-  const wanted = prepared(appFromData(next), { secret: stored(manifests) });
-  const both = desiredObjects(wanted, inForce).map(({ manifest }) => manifest);
+  const desired = prepared(appFromData(next), { secret: stored(manifests) });
+  const both = desiredObjects(desired, active).map(({ manifest }) => manifest);
   const [before, now] = [secretsIn(manifests), secretsIn(both)];
   assert.ok(both.some(({ kind }) => kind === 'StatefulSet'));
   assert.deepEqual(now.get('shop-database'), before.get('shop-database'));
@@ -186,7 +186,7 @@ test('until a release is active, the running one keeps its passwords, URL and da
     migrator: 'mysql://u:secret@elsewhere/db',
   });
   assert.deepEqual(Object.keys(now.get('shop-generated') ?? {}).toSorted(), ['chat.KEY', 'login.TOKEN']);
-  const after = desiredObjects(wanted, wanted).map(({ manifest }) => manifest);
+  const after = desiredObjects(desired, desired).map(({ manifest }) => manifest);
   assert.ok(!after.some(({ kind }) => kind === 'StatefulSet'));
   assert.deepEqual(Object.keys(secretsIn(after).get('shop-urls') ?? {}).toSorted(), [
     'chat',

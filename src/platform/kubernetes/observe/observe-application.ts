@@ -69,8 +69,8 @@ export interface ApplicationInput extends AppRef {
   readonly view: ClusterView;
   /** The App's UID. */
   readonly uid: string;
-  readonly wanted: ClusterResolvedApp;
-  readonly inForce: ClusterResolvedApp;
+  readonly desired: ClusterResolvedApp;
+  readonly active: ClusterResolvedApp;
   readonly scale: Readonly<Record<string, number>>;
   readonly tables: Readonly<Record<string, OwnerTable>>;
   /** The last reported epoch of each owner table. The replacement of a deleted table continues from there. */
@@ -92,29 +92,29 @@ export interface ApplicationInput extends AppRef {
 }
 
 export async function observeApplication(input: ApplicationInput): Promise<Observation> {
-  const { view, namespace, name, inForce, scale, now } = input;
+  const { view, namespace, name, active, scale, now } = input;
   const nodes = view.all<Node>('Node');
   const [silent, zones] = [unreachableNodes(nodes), zonesOf(nodes)];
   const pods = view.of<Pod>('Pod', input);
   const token = view.get<Secret>('Secret', { namespace, name: tokenSecret(name) });
   const seen = observeInstances({
-    app: inForce.app,
+    app: active.app,
     pods,
     silent,
     users: {},
     probed: input.probes?.of(pods),
   });
   const states = input.routers(pods, token);
-  const users = await observeUsers(seen, inForce.app, scale, states);
+  const users = await observeUsers(seen, active.app, scale, states);
   const withUsers = seen.map((instance) => {
     const zone = zones.get(instance.node ?? '');
     return { ...instance, ...defined({ users: users[instance.id], zone }) };
   });
-  const tokens = sessionTokens(inForce.app, view.get('Secret', { namespace, name: namesOf(name).sessions }));
+  const tokens = sessionTokens(active.app, view.get('Secret', { namespace, name: namesOf(name).sessions }));
   const { instances, handOvers } = await input.sessions.observe({ instances: withUsers, pods, tokens });
   const deployment = (of: string): Deployment | undefined => view.get('Deployment', { namespace, name: of });
   const database = databaseObservation(input, pods, silent);
-  const rollouts = inForce.app.services.map(
+  const rollouts = active.app.services.map(
     (service) => [service.name, rolloutOf(input, service, instances, database)] as const,
   );
   const deployments = { router: deployment(namesOf(name).router), ledger: deployment(namesOf(name).ledger) };
@@ -126,7 +126,7 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
   });
   const serving = servingRouters(pods, silent);
   const load = await observeLoad({
-    app: inForce.app,
+    app: active.app,
     instances,
     routers: serving,
     states,
@@ -142,9 +142,9 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
     ...defined({
       ledger: ledgerObservation(input, pods),
       load,
-      volumeProblem: changeProblems(input.wanted.app, storageIn(view, input))[0],
-      jobs: observeJobs(inForce.app, view, input, { pods, silent, now }),
-      backup: observeBackup(input.wanted.app, view, { namespace, name }, now),
+      volumeProblem: changeProblems(input.desired.app, storageIn(view, input))[0],
+      jobs: observeJobs(active.app, view, input, { pods, silent, now }),
+      backup: observeBackup(input.desired.app, view, { namespace, name }, now),
     }),
     migrations: migrationsOf(input, pods),
     router: {
@@ -154,7 +154,7 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
     },
     objects: observeObjects(input),
     rollouts: Object.fromEntries(rollouts),
-    scaling: observeScaling(inForce.app, (service) =>
+    scaling: observeScaling(active.app, (service) =>
       view.get('HorizontalPodAutoscaler', { namespace, name: namesOf(name).service(service) }),
     ),
   };
@@ -182,11 +182,11 @@ function rolloutOf(
 }
 
 function ledgerObservation(
-  { view, namespace, name, inForce }: ApplicationInput,
+  { view, namespace, name, active }: ApplicationInput,
   pods: readonly Pod[],
 ): Observation['ledger'] {
   const ref = { namespace, name: namesOf(name).ledger };
-  return observeLedger(inForce.app, view.get('Deployment', ref), pods, view.get('ConfigMap', ref));
+  return observeLedger(active.app, view.get('Deployment', ref), pods, view.get('ConfigMap', ref));
 }
 
 /** Returns the token of each service with handoff. */
@@ -209,14 +209,14 @@ interface RoutingInput {
 }
 
 async function routerLag(
-  { namespace, name, inForce, tables, confirmed }: ApplicationInput,
+  { namespace, name, active, tables, confirmed }: ApplicationInput,
   { instances, serving, states }: RoutingInput,
 ): Promise<readonly string[]> {
   if (serving.length === 0) return ['no router is ready'];
   return confirmed.lacks({
     app: `${namespace}/${name}`,
     routers: serving,
-    expected: expectedRouting(inForce, tables, instances),
+    expected: expectedRouting(active, tables, instances),
     ask: (router) => states.state(router),
   });
 }
@@ -226,8 +226,8 @@ function databaseObservation(
   pods: readonly Pod[],
   silent: ReadonlySet<string>,
 ): DatabaseObservation {
-  const { view, namespace, name, wanted } = input;
-  const { database } = wanted.app;
+  const { view, namespace, name, desired } = input;
+  const { database } = desired.app;
   if (database === undefined) return { state: 'none' };
   // The controller never connects to an external database, so it is assumed to be ready.
   if (database.topology === 'external') return { state: 'ready', ...externalAddress(database) };
@@ -236,7 +236,7 @@ function databaseObservation(
   const isPrimary = (id: string): boolean =>
     database.topology === 'single' || (lease?.primary === id && lease.state === 'active');
   const hasDefaultStorage = database.storageClass !== undefined || hasDefaultClass(view);
-  const servers = databaseServers(wanted.app).map(({ pod: id, claim }) => ({
+  const servers = databaseServers(desired.app).map(({ pod: id, claim }) => ({
     id,
     role: isPrimary(id) ? ('primary' as const) : ('replica' as const),
     pod: pods.find(({ metadata }) => metadata.name === id),
@@ -257,13 +257,13 @@ function databaseObservation(
       : { readySince: readySince(primary.pod, input.databaseReady, input.now) }),
     ...blockedDatabase(lease?.blocked),
     address,
-    ...membersChange(wanted.app, view, input),
-    ...(hasNewSettings(wanted.app, view, input) ? { hasNewSettings: true } : {}),
+    ...membersChange(desired.app, view, input),
+    ...(hasNewSettings(desired.app, view, input) ? { hasNewSettings: true } : {}),
     ...defined({
       volumeProblem: problems.find(Boolean),
       trial,
-      comparison: hasSeveralServers(wanted.app.database) ? comparisonStatus(lease) : undefined,
-      outlook: failoverReadinessOf(wanted.app, view, input),
+      comparison: hasSeveralServers(desired.app.database) ? comparisonStatus(lease) : undefined,
+      outlook: failoverReadinessOf(desired.app, view, input),
     }),
   };
 }
@@ -286,23 +286,23 @@ function hasDefaultClass(view: ClusterView): boolean {
 }
 
 function migrationsOf(input: ApplicationInput, pods: readonly Pod[]): MigrationsObservation {
-  const { view, namespace, wanted, inForce } = input;
-  const files = migrationSource(wanted.app);
+  const { view, namespace, desired, active } = input;
+  const files = migrationSource(desired.app);
   const map =
     files !== undefined && 'configMap' in files
       ? view.get<ConfigMap>('ConfigMap', { namespace, name: files.configMap })
       : undefined;
   const observed = observeMigrations({
-    set: wanted.migrationSet,
-    inForce: inForce.migrationSet,
+    set: desired.migrationSet,
+    active: active.migrationSet,
     files: Object.keys(map?.data ?? {}).filter((file) => file.endsWith('.sql')).length,
     jobs: view.of<Job>('Job', input).filter(({ metadata }) => metadata.annotations?.[ANNOTATIONS.template]),
     pods,
     now: input.now,
   });
   // A migration command has no contract phase.
-  const isCommand = inForce.migrationSet !== undefined && migrationCommand(inForce.app) !== undefined;
+  const isCommand = active.migrationSet !== undefined && migrationCommand(active.app) !== undefined;
   return isCommand
-    ? { ...observed, contract: { set: inForce.migrationSet, state: 'none', files: [] } }
+    ? { ...observed, contract: { set: active.migrationSet, state: 'none', files: [] } }
     : observed;
 }

@@ -36,12 +36,12 @@ function pod(message: string | undefined, creationTimestamp: string): Pod {
 }
 
 function seen(jobs: readonly Job[], pods: readonly Pod[] = []): ReturnType<typeof observeMigrations> {
-  return observeMigrations({ set: SET, inForce: undefined, files: 3, jobs, pods, now: 0 });
+  return observeMigrations({ set: SET, active: undefined, files: 3, jobs, pods, now: 0 });
 }
 
 test('a set is unknown without its Job, runs with it, and is applied when that is complete', () => {
   assert.deepEqual(
-    observeMigrations({ set: undefined, inForce: undefined, files: 0, jobs: [], pods: [], now: 0 }),
+    observeMigrations({ set: undefined, active: undefined, files: 0, jobs: [], pods: [], now: 0 }),
     {
       state: 'none',
       applied: 0,
@@ -90,28 +90,28 @@ function contractJob(type?: 'Complete' | 'Failed', files?: readonly string[]): J
   return { ...rest, metadata: { ...metadata, name: CONTRACT, annotations } };
 }
 
-function told(report: object, of = `shop-migrate-${SET}`): Pod {
+function podOf(report: object, of = `shop-migrate-${SET}`): Pod {
   const { metadata, ...rest } = pod(JSON.stringify(report), '2026-01-01T00:00:03Z');
   return { ...rest, metadata: { ...metadata, labels: { 'batch.kubernetes.io/job-name': of } } };
 }
 
 function contractOf(jobs: readonly Job[], pods: readonly Pod[] = []): unknown {
-  return observeMigrations({ set: 'set2', inForce: SET, files: 3, jobs, pods, now: 0 }).contract;
+  return observeMigrations({ set: 'set2', active: SET, files: 3, jobs, pods, now: 0 }).contract;
 }
 
 test('the set’s Job reports the pending contract, which is unknown if its pod is gone', () => {
   const done = job(SET, 'Complete');
   const files = ['V3__less.sql'];
-  const left = told({ later: files });
+  const left = podOf({ later: files });
   assert.deepEqual(contractOf([done], [left]), { set: SET, state: 'pending', files });
-  assert.deepEqual(contractOf([done], [told({ later: [] })]), { set: SET, state: 'none', files: [] });
+  assert.deepEqual(contractOf([done], [podOf({ later: [] })]), { set: SET, state: 'none', files: [] });
   assert.deepEqual(contractOf([done]), { set: SET, state: 'unknown', files: [] });
-  assert.deepEqual(contractOf([done], [told({ later: 7 })]), { set: SET, state: 'unknown', files: [] });
+  assert.deepEqual(contractOf([done], [podOf({ later: 7 })]), { set: SET, state: 'unknown', files: [] });
 });
 
 test('a contract Job reports the contract’s state, not the set’s', () => {
   const done = job(SET, 'Complete');
-  const left = told({ later: ['V3__less.sql'] });
+  const left = podOf({ later: ['V3__less.sql'] });
   const files = ['V3__less.sql'];
   assert.deepEqual(contractOf([done, contractJob()], [left]), { set: SET, state: 'running', files });
   assert.deepEqual(contractOf([done, contractJob('Complete')], [left]), {
@@ -147,10 +147,10 @@ test('a set from an image is counted by its Job, and contract files are pending 
     const { applied, pending } = observeMigrations({
       now: 0,
       set: SET,
-      inForce: SET,
+      active: SET,
       files: 0,
       jobs: set,
-      pods: [told(report)],
+      pods: [podOf(report)],
     });
     return [applied, pending];
   };
@@ -163,7 +163,7 @@ test('a set from an image is counted by its Job, and contract files are pending 
 });
 
 test('a Job’s report to the controller is not shown as its message', () => {
-  const { progress } = seen([job(SET)], [told({ later: ['V3__less.sql'] })]);
+  const { progress } = seen([job(SET)], [podOf({ later: ['V3__less.sql'] })]);
   assert.equal(progress, undefined);
 });
 
@@ -204,7 +204,7 @@ test('a running command is reported with the way to stop it, also while a correc
   for (const set of [SET, 'corrected']) {
     const found = observeMigrations({
       set,
-      inForce: undefined,
+      active: undefined,
       files: 0,
       jobs: [job(SET)],
       pods: [running],
