@@ -52,6 +52,18 @@ test('a member becomes a single server only after all others have stopped, so th
   assert.deepEqual(decide(1, { lease, replicas: 1, present: pods(1) }), OUTDATED);
 });
 
+test('a primary that loses quorum or restarts while the others are removed still becomes a single server', () => {
+  const lease = { ...by('db-0'), state: 'released', blocked: 'db-1 may have later writes' } as const;
+  const left = { replicas: 1, present: pods(1) };
+  assert.deepEqual(decide(1, { ...left, lease }), OUTDATED);
+  assert.match(decide(1, { lease }).problem ?? '', /later writes$/);
+  for (const other of [{ writers: 'all' }, { state: 'promoting' }, { primary: 'db-1' }] as const) {
+    const { isOutdated, problem = '' } = decide(1, { ...left, lease: { ...lease, ...other } });
+    assert.equal(isOutdated, false);
+    assert.match(problem, /To bring the removed servers back, set topology: replication/);
+  }
+});
+
 test('a stopped database restarts only with the server that has the latest data', () => {
   const gone = { running: 'none', present: [], replicas: 0 } as const;
   assert.deepEqual(decide(1, { ...gone, lease: by('db-0') }), OUTDATED);

@@ -49,10 +49,29 @@ function fewerServers(
   facts: ResizeFacts,
   lease: DatabaseLease,
 ): ResizeDecision {
-  if (lease.blocked !== null) return held(lease.blocked);
+  if (primary === first && isLeftAlone(first, facts) && hasEveryWrite(lease)) return { isOutdated: true };
+  if (lease.blocked !== null) return held(lease.blocked + wayBack(first, facts, lease));
   return primary === first
     ? becomesSingle(first, facts, lease)
     : primaryRemoved(first, primary, facts, lease);
+}
+
+/** The others were removed while it accepted writes. If it has lost quorum or restarted since, it waits for them in vain. */
+function isLeftAlone(first: string, { running, present, replicas }: ResizeFacts): boolean {
+  return running === 'members' && replicas <= 1 && present.every((id) => id === first);
+}
+
+/** Returns whether the primary's volume is enough. A single server checks for itself that its volume is not an older one. */
+function hasEveryWrite({ state, writers }: DatabaseLease): boolean {
+  return state !== 'promoting' && writers === 'one';
+}
+
+function wayBack(first: string, facts: ResizeFacts, lease: DatabaseLease): string {
+  return isLeftAlone(first, facts) ? `. To bring the removed servers back, set ${formerServers(lease)}` : '';
+}
+
+function formerServers({ topology }: DatabaseLease): string {
+  return `topology: ${topology ?? 'replication'}, with as many instances as before`;
 }
 
 /** Handles a primary that is being removed. */
@@ -60,15 +79,12 @@ function primaryRemoved(
   first: string,
   primary: string,
   { running }: ResizeFacts,
-  { topology, wanted: target }: DatabaseLease,
+  lease: DatabaseLease,
 ): ResizeDecision {
   if (running === 'none')
-    return held(
-      `${primary} has the latest data of the previous servers. ` +
-        `Set topology: ${topology ?? 'replication'}, with as many instances as before`,
-    );
+    return held(`${primary} has the latest data of the previous servers. Set ${formerServers(lease)}`);
   const decision = held(`switching over to ${first} from ${primary}, which is being removed`);
-  return target === null ? { ...decision, successor: first } : decision;
+  return lease.wanted === null ? { ...decision, successor: first } : decision;
 }
 
 /**
