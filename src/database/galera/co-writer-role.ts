@@ -93,7 +93,7 @@ export class CoWriterRole {
 
   /** The member's own loop reports a server that does not respond. */
   #failed(error: unknown): void {
-    const problem = isFatal(error) ? undefined : `it can't accept writes: ${messageOf(error)}`;
+    const problem = this.#sentAt !== undefined ? undefined : `it can't accept writes: ${messageOf(error)}`;
     if (problem !== undefined && problem !== this.problem) this.#deps.log(problem, 'warn');
     this.problem = problem;
     this.#disconnect();

@@ -190,16 +190,20 @@ export class ReplicatedApp implements AsyncDisposable {
     if (code !== 0) throw new Error(`${stdout}${stderr}`);
   }
 
-  /** Like `until`, but a timeout reports the App's state. */
+  /** Like `until`, but a timeout reports the App's state and what its servers have logged. */
   async until(what: string, isSo: () => Promise<boolean>): Promise<void> {
     try {
       await until(what, WELL_WITHIN, isSo);
     } catch (cause) {
       const app = await this.#holdfast.client.get<AppObject>(RESOURCE_TYPES.App, this.#ref(NAME));
       const lease = await this.lease().catch(String);
-      throw new Error(`${String(cause)}\n${JSON.stringify({ status: app?.status, lease }, undefined, 1)}`, {
-        cause,
-      });
+      const pods = ['--selector=app.kubernetes.io/name=database', '--prefix', '--tail=2000'];
+      const logs = await this.#holdfast.cluster
+        .kubectl(['logs', `--namespace=${this.#namespace.name}`, ...pods])
+        .catch(String);
+      const events = logs.split('\n').filter((line) => / agent: |Shifting|\[ERROR]/.test(line));
+      const state = JSON.stringify({ status: app?.status, lease }, undefined, 1);
+      throw new Error([String(cause), state, ...events].join('\n'), { cause });
     }
   }
 
