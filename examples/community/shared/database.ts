@@ -6,7 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createPool, type Connection, type Pool } from 'mysql2/promise';
 
 const CONNECTIONS = 4;
-const WAITING_REQUESTS = 200;
+/** A new instance is slow for a moment, and at 1,000 requests a second it must not turn its users away for that. */
+const WAITING_REQUESTS = 2_000;
 const CONNECT_TIMEOUT_MS = 2_000;
 const STATEMENT_TIMEOUT_MS = 5_000;
 /** The number of attempts at a transaction, and how much the longest pause between two of them grows each time. */
