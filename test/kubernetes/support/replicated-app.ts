@@ -201,7 +201,7 @@ export class ReplicatedApp implements AsyncDisposable {
       const logs = await this.#holdfast.cluster
         .kubectl(['logs', `--namespace=${this.#namespace.name}`, ...pods])
         .catch(String);
-      const events = logs.split('\n').filter((line) => / agent: |Shifting|\[ERROR]/.test(line));
+      const events = logs.split('\n').filter((line) => /"msg":|Shifting|\[ERROR]/.test(line));
       const state = JSON.stringify({ status: app?.status, lease }, undefined, 1);
       throw new Error([String(cause), state, ...events].join('\n'), { cause });
     }

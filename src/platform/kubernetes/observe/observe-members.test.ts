@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NO_LEASE, type DatabaseLease } from '../../../database/cluster/lease.ts';
 import type { Pod, StatefulSet } from './kinds.ts';
-import { memberToReplace } from './observe-members.ts';
+import { isSingleRestarting, memberToReplace } from './observe-members.ts';
 
 const SET: StatefulSet = {
   apiVersion: 'apps/v1',
@@ -85,4 +85,11 @@ test('a server that the primary does not know yet is not waited for', () => {
 
 test('a broken primary is replaced when no failover is possible', () => {
   assert.equal(memberToReplace(SET, pods({ ready: false }, {}, {}), { ...LEASE, standby: null }), 'db-0');
+});
+
+test('a single server is restarting until its pod has the revision of the latest template', () => {
+  const unseen = { ...SET, metadata: { ...SET.metadata, generation: 3 } };
+  assert.equal(isSingleRestarting(SET, pods({ revision: 'old' })), true);
+  assert.equal(isSingleRestarting(unseen, pods({ revision: 'new' })), true);
+  assert.equal(isSingleRestarting(SET, pods({ revision: 'new' })), false);
 });

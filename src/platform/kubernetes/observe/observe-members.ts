@@ -74,6 +74,8 @@ function areMembers({ spec }: StatefulSet): boolean {
   return spec.updateStrategy?.type === 'OnDelete';
 }
 
+const RESTARTING = 'its server is about to restart';
+
 /** Returns what blocks the servers from reaching the desired state, and the progress towards it. */
 export function membersChange(
   app: App,
@@ -81,8 +83,12 @@ export function membersChange(
   ref: AppRef,
 ): Pick<DatabaseObservation, 'held' | 'changing'> {
   const { problem: held } = verdictOf(app, view, ref);
-  if (!hasSeveralServers(app.database)) return defined({ held });
   const { set, pods } = membersIn(app, view, ref);
+  // Until a former member has run as a single server, its data belongs to a lease that is deleted.
+  const isFormerMember = pods.some(({ spec }) => memberCountIn(spec) > 0);
+  if (isSingleRestarting(set, pods))
+    return isFormerMember ? { held: `database: ${RESTARTING}` } : { changing: RESTARTING };
+  if (!hasSeveralServers(app.database)) return defined({ held });
   const { length } = outdatedMembers(set, pods);
   const lease = leaseOf(view, ref);
   if (length > 0)
@@ -96,6 +102,14 @@ export function membersChange(
     held,
     changing: isChanging ? `its servers are about to change to ${topology}` : undefined,
   });
+}
+
+/** The pod of a single server stays ready until the StatefulSet controller gets round to replacing it. */
+export function isSingleRestarting(set: StatefulSet | undefined, pods: readonly Pod[]): boolean {
+  const { updateRevision, observedGeneration } = set?.status ?? {};
+  if (set === undefined || areMembers(set) || updateRevision === undefined) return false;
+  const isOld = ({ metadata }: Pod): boolean => metadata.labels?.[REVISION] !== updateRevision;
+  return observedGeneration !== set.metadata.generation || pods.some(isOld);
 }
 
 function restartProgress(outdated: number, all: number, lease: DatabaseLease | undefined): string {
