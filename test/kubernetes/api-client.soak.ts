@@ -49,8 +49,8 @@ function versionOf({ metadata }: KubeObject): string {
   return metadata.resourceVersion ?? assert.fail('no version');
 }
 
-test('the API server knows every type except our own as we declare it', async () => {
-  const { App: _, ...types } = RESOURCE_TYPES;
+test('the API server knows every built-in type as we declare it', async () => {
+  const { App: _, HTTPRoute: __, ...types } = RESOURCE_TYPES;
   for (const { apiVersion, kind, plural, namespaced } of Object.values(types)) {
     const path = apiVersion === 'v1' ? '/api/v1' : `/apis/${apiVersion}`;
     const { body } = await client.raw('GET', path);

@@ -65,6 +65,7 @@ test('the controller has permissions in its configured namespace, and none elsew
       ['update', 'apps.holdfast.dev', '--subresource=status'],
       ['update', 'configmaps'],
       ['delete', 'jobs.batch'],
+      ['delete', 'pods'],
       ['create', 'leases.coordination.k8s.io'],
       ['create', 'events.events.k8s.io'],
       ['watch', 'endpointslices.discovery.k8s.io'],
@@ -73,7 +74,7 @@ test('the controller has permissions in its configured namespace, and none elsew
       assert.ok(!(await may('default', ...what)), `${what.join(' ')} elsewhere`);
     }
     assert.ok(await may('default', 'list', 'nodes'));
-    for (const what of ['pods', 'persistentvolumeclaims', 'apps.holdfast.dev'])
+    for (const what of ['persistentvolumeclaims', 'apps.holdfast.dev'])
       assert.ok(!(await may('strict', 'delete', what)), what);
     // The controller grants permissions to the routers, and cannot grant any that it lacks itself.
     const role = (rule: object): object => ({

@@ -102,27 +102,24 @@ describe('an installation with Helm', () => {
   const uninstall = (version: HelmVersion, app: Community): Promise<string> =>
     must(version, ['uninstall', 'shop', `--namespace=${app.namespace}`, '--wait', TIMEOUT]);
 
-  /** What is left of an application once everything that goes is gone. */
-  const remains = async (app: Community): Promise<string[]> => {
+  /** Waits until nothing else is left of an application. */
+  const assertRemains = async (app: Community, expected: readonly string[]): Promise<void> => {
     const kinds = Object.entries(RESOURCE_TYPES).filter(
       ([kind, { namespaced }]) =>
-        namespaced && !['Event', 'NetworkPolicy', 'SelfSubjectAccessReview', 'Lease'].includes(kind),
+        namespaced && !['Event', 'NetworkPolicy', 'HTTPRoute', 'Lease'].includes(kind),
     );
     const present = async (): Promise<KubeObject[]> =>
       (
         await Promise.all(kinds.map(([, type]) => holdfast.client.list(type, { namespace: app.namespace })))
       ).flatMap(({ items }) => items);
-    let left: string[] = [];
-    const isQuiet = async (): Promise<boolean> => {
-      const objects = (await present()).filter(({ metadata }) => !OF_EVERY_NAMESPACE.test(metadata.name));
-      left = objects.map(({ kind, metadata }) => `${kind}/${metadata.name}`).toSorted();
-      return left.every(
-        (name) =>
-          !/^(Pod|ReplicaSet|Deployment|Service|ConfigMap|App|EndpointSlice|StatefulSet)\//.test(name),
-      );
-    };
-    await app.until('what goes is gone', GONE, isQuiet).catch(() => undefined);
-    return left;
+    const left = async (): Promise<string[]> =>
+      (await present())
+        .filter(({ metadata }) => !OF_EVERY_NAMESPACE.test(metadata.name))
+        .map(({ kind, metadata }) => `${kind}/${metadata.name}`)
+        .toSorted();
+    const isQuiet = async (): Promise<boolean> => (await left()).every((name) => expected.includes(name));
+    await app.until('the rest is collected', GONE, isQuiet).catch(() => undefined);
+    assert.deepEqual(await left(), expected);
   };
 
   /** Installs, tests, and upgrades to a missing image. Users notice nothing, and the release is rolled back. */
@@ -174,19 +171,19 @@ describe('an installation with Helm', () => {
       await pay(await app.url(), 'alice@example.org', 'bob@example.org');
       const password = await app.secret('community-database', 'holdfast');
       await uninstall('helm4', app);
-      assert.deepEqual(await remains(app), KEPT);
+      await assertRemains(app, KEPT);
       await must('helm4', installation(app), values(undefined, { deleteData: true }));
       assert.equal(await app.secret('community-database', 'holdfast'), password);
       assert.equal(await balance(await app.url(), 'bob@example.org'), 11_250, 'the data was kept');
       await uninstall('helm4', app);
-      assert.deepEqual(await remains(app), []);
+      await assertRemains(app, []);
     });
 
     soak('Helm 3, which knows nothing of conditions, waits as well', async () => {
       await using app = await Community.in(holdfast, 'install-helm3');
       await assertInstalls('helm3', app);
       await uninstall('helm3', app);
-      assert.deepEqual(await remains(app), KEPT);
+      await assertRemains(app, KEPT);
     });
 
     soak(
