@@ -63,6 +63,8 @@ export class SessionLoad {
   readonly failed: Finding[] = [];
   /** Sessions that are gone, or whose number of calls is not the one that must come next. */
   readonly lost: Finding[] = [];
+  /** The router repeats a GET that a killed instance did not answer, so the first call at the next one may count twice. */
+  expectsRetries = false;
   #answered = 0;
   readonly #sessions = new Map<string, Session>();
   readonly #pool: Pool;
@@ -115,7 +117,8 @@ export class SessionLoad {
     }
     const next = JSON.parse(answer.text) as Session;
     const more = next.calls - session.calls - 1;
-    if (more < 0 || more > (session.unanswered ?? 0))
+    const retries = Number(this.expectsRetries && next.instance !== session.instance);
+    if (more < 0 || more > (session.unanswered ?? 0) + retries)
       return this.#lose(session, `call ${session.calls + 1} came back as ${next.calls} at ${next.instance}`);
     this.#answered++;
     this.#sessions.set(next.email, next);

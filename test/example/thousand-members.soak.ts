@@ -51,6 +51,7 @@ test('1,000 members keep their sessions while login is scaled, restarted and kil
   await t.test('killing an instance loses no session', async () => {
     const [victim] = pidsOf(app, 'login');
     assert.ok(victim !== undefined);
+    members.expectsRetries = true;
     process.kill(victim, 'SIGKILL');
     await everybodyAnswered(members);
     await statusWhen(app, 'everything has its copy again', isWhole);

@@ -291,9 +291,11 @@ describe('an installation with Helm', () => {
 /** What an uninstallation leaves. */
 const KEPT = [
   'ConfigMap/community-database-record',
+  'ConfigMap/community-ledger',
   'PersistentVolumeClaim/data-community-database-0',
   'Secret/community-database',
   'Secret/community-generated',
+  'Secret/community-ledger',
 ];
 const OF_EVERY_NAMESPACE = /^(kube-root-ca\.crt|default|migrations-v1|sh\.helm\.release.*)$/;
 

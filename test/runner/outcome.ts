@@ -86,7 +86,7 @@ function longest(outcomes: readonly Outcome[]): string[] {
 function failure({ name, text, logs }: Outcome): string[] {
   const failures = failuresIn(text);
   const ends = logs
-    .filter(({ test }) => failures.includes(`✖ ${test} (`))
+    .filter(({ test }) => text.includes(`✖ ${test} (`))
     .flatMap(({ test, process, end }) => [`--- the end of what ${process} wrote in: ${test}`, end.trimEnd()]);
   return ['', `✖ ${name}`, failures, ...ends];
 }
