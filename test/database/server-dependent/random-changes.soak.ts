@@ -17,7 +17,9 @@ import { RandomStatements, type Step } from './random-statements.ts';
 
 const SEED = countOf('SEED', 1);
 const ROUNDS = countOf('RANDOM_CHANGE_ROUNDS', 1);
-const CHANGES_EACH_ROUND = 10;
+/** The server refuses many random changes, so a round draws until enough were accepted. */
+const CHANGES_EACH_ROUND = 6;
+const MOST_DRAWS = 200;
 const WRITES_EACH_CHANGE = 3;
 /** Long enough to re-clone two servers, one after the other. */
 const SETTLE_TIMEOUT_MS = 240_000;
@@ -62,9 +64,9 @@ for (const topology of ['replication', 'galera']) {
     await untilRedundant(app);
     const statements = new RandomStatements(randomFrom(SEED));
     for (const { sql } of statements.first()) await write(app, sql);
-    let accepted = 0;
     for (let round = 0; round < ROUNDS; round += 1) {
-      for (let count = 0; count < CHANGES_EACH_ROUND; count += 1) {
+      for (let [drawn, accepted] = [0, 0]; accepted < CHANGES_EACH_ROUND; drawn += 1) {
+        assert.ok(drawn < MOST_DRAWS, `only ${accepted} changes were accepted`);
         const change = statements.change();
         const writes = Array.from({ length: WRITES_EACH_CHANGE }, () => statements.write());
         const [isAccepted] = await Promise.all([change, ...writes].map((step) => run(app, step)));
@@ -79,7 +81,6 @@ for (const topology of ['replication', 'galera']) {
       await must(app, 'restore', '--to', time, '--yes');
       await untilEqual(app, expected, t.signal);
     }
-    assert.ok(accepted > (ROUNDS * CHANGES_EACH_ROUND) / 3, `only ${accepted} changes were accepted`);
 
     // The broken variant: one server's FLOAT differs in a digit that MariaDB does not print.
     await write(
