@@ -52,6 +52,7 @@ export class JoinerRole {
   #clonedAt = 0;
   #waitsSince: number | undefined;
   #isCloning = false;
+  #failedDonor: string | undefined;
   #backoff = NO_BACKOFF;
   #nextReadAt = 0;
 
@@ -175,6 +176,7 @@ export class JoinerRole {
       order,
       lease,
       isInTurn: waitedFor < TIMING.turn,
+      failedDonor: this.#failedDonor,
     };
     this.#reports = reportsOf(situation);
     return nextStart(situation);
@@ -209,9 +211,10 @@ export class JoinerRole {
     log(`clones the data of ${from}`);
     this.#isCloning = true;
     await server.cloneFrom(member, { isRedundant }).catch((error: unknown) => {
-      this.#isCloning = false;
+      [this.#isCloning, this.#failedDonor] = [false, from];
       throw error;
     });
+    this.#failedDonor = undefined;
     this.#position = undefined;
     [this.#clones, this.#clonedAt] = [this.#clones + 1, clock()];
     this.#backoff = NO_BACKOFF;

@@ -24,10 +24,10 @@ const part = (id: string, seqno: number, keptFrom = 1): GaleraPeer =>
 function next(
   [self = standing('a', null), ...others]: readonly GaleraPeer[],
   lease: Partial<DatabaseLease> = {},
-  { isInTurn = true } = {},
+  { isInTurn = true, failedDonor = '' } = {},
 ): NextStart {
   const known = { ...NO_LEASE, primary: 'a', position: `${CLUSTER}:5`, ...lease };
-  return nextStart({ self, others, order: ORDER, lease: known, isInTurn });
+  return nextStart({ self, others, order: ORDER, lease: known, isInTurn, failedDonor });
 }
 
 test('a server joins by IST as long as another one has the write-sets that it lacks', () => {
@@ -64,6 +64,12 @@ test('servers clone one at a time, so that the next one has another donor', () =
   assert.deepEqual(next([fresh, writer, standing('b', null)], {}, { isInTurn: false }), late);
   assert.deepEqual(next([standing('b', null), writer, fresh]), late);
   assert.deepEqual(next([fresh, writer, part('b', 9)]), { kind: 'clone', from: 'b', isRedundant: false });
+});
+
+test('after a clone has failed, another donor is tried if there is one', () => {
+  const [fresh, writer, failed] = [standing('c', null), part('a', 9), { failedDonor: 'b' }];
+  assert.partialDeepStrictEqual(next([fresh, writer, part('b', 9)], {}, failed), { from: 'a' });
+  assert.partialDeepStrictEqual(next([fresh, part('b', 9)], {}, failed), { from: 'b' });
 });
 
 test('a new cluster starts from the data of the previous primary', () => {

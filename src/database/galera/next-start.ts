@@ -44,6 +44,8 @@ export interface GaleraView {
    * stall it for longer.
    */
   readonly isInTurn: boolean;
+  /** The donor whose clone has just failed. It may have damage that its own server has not noticed. */
+  readonly failedDonor?: string | undefined;
 }
 
 export function nextStart(view: GaleraView): NextStart {
@@ -96,7 +98,14 @@ function chooseDonor(view: GaleraView, parts: readonly GaleraPeer[]): NextStart 
   if (busy !== undefined) return { kind: 'wait', for: busy.id };
   const intact = parts.filter(({ data }) => data?.damage === undefined);
   const agreeing = intact.filter(({ id }) => !mayDiffer(lease, id));
-  const from = agreeing.find(({ id }) => id !== lease.primary) ?? agreeing[0] ?? intact[0] ?? parts[0];
+  const untried = agreeing.filter(({ id }) => id !== view.failedDonor);
+  const [from] = [
+    ...untried.filter(({ id }) => id !== lease.primary),
+    ...untried,
+    ...agreeing,
+    ...intact,
+    ...parts,
+  ];
   if (from === undefined) return { kind: 'wait', for: self.id };
   return {
     kind: 'clone',
