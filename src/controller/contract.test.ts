@@ -114,7 +114,7 @@ test('an unfinished release blocks it', () => {
   const seen = input({ instances: [first, instance('pages-4', 'p2', { state: 'starting' })] });
   assert.equal(contractBlocker(seen), 'waits until the release is finished: pages 1 of 2 ready');
   assert.ok(!isDue({ observed: { database: { state: 'unready' } } }));
-  assert.ok(!isDue({ desired: { latest: ONE, active: ONE } }), 'another version is in force');
+  assert.ok(!isDue({ desired: { latest: ONE, active: ONE } }), 'another version is active');
 });
 
 test('on a cluster it runs after the rollout, and after the release was accepted', () => {

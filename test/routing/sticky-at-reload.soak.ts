@@ -131,7 +131,7 @@ class MovedRouter {
     while (this.#workers().length < 2 && performance.now() < limit);
     const stopped = new DisposableStack();
     if (signal(teacher, 'SIGSTOP')) stopped.defer(() => void signal(teacher, 'SIGCONT'));
-    await eventually(`${generation} is in force`, () => this.router.isActive(generation));
+    await eventually(`${generation} is active`, () => this.router.isActive(generation));
     return stopped;
   }
 

@@ -178,7 +178,7 @@ export class Promises {
   #checkRefusal({ refused, inForce }: Memory): void {
     const [before, desired] = [this.#memory.refused, digest(this.#spec)];
     if (before?.spec === desired)
-      assert.notEqual(digest(inForce), desired, 'what was refused is in force again');
+      assert.notEqual(digest(inForce), desired, 'what was refused is active again');
     // Another spec in between ends the refusal, also when its write arrives after the user has gone back.
     if (this.#isStillDesired) assert.deepEqual(refused, before, 'what was refused is not refused any more');
     if (refused?.spec !== before?.spec) this.#isStillDesired = refused?.spec === desired;

@@ -218,7 +218,7 @@ export class TestRouter {
   /** A master that is still busy with its last start or reload loses the signal: it is sent again. */
   async reload(generation: string): Promise<void> {
     let signalled = Number.NEGATIVE_INFINITY;
-    await eventually(`${generation} is in force`, async () => {
+    await eventually(`${generation} is active`, async () => {
       if (await this.isActive(generation)) return true;
       if (performance.now() - signalled > SIGNAL_AGAIN_MS) {
         signalled = performance.now();

@@ -61,7 +61,7 @@ function isLeftAlone(first: string, { running, present, replicas }: ResizeFacts)
   return running === 'members' && replicas <= 1 && present.every((id) => id === first);
 }
 
-/** Returns whether the primary's volume is enough. A single server checks for itself that its volume is not an older one. */
+/** Returns whether the primary's volume is enough. A single server refuses one that is empty, foreign or of an earlier epoch. */
 function hasEveryWrite({ state, writers }: DatabaseLease): boolean {
   return state !== 'promoting' && writers === 'one';
 }

@@ -91,7 +91,7 @@ export class CoWriterRole {
     this.problem = undefined;
   }
 
-  /** The member's own loop reports a server that does not respond. */
+  /** A failed status query is left to the member's own loop, which reports a server that does not respond. */
   #failed(error: unknown): void {
     const problem = this.#sentAt !== undefined ? undefined : `it can't accept writes: ${messageOf(error)}`;
     if (problem !== undefined && problem !== this.problem) this.#deps.log(problem, 'warn');

@@ -7,29 +7,21 @@ const TIMING = {
   compare: 2_000,
   /** How long a problem is reported after it was seen. */
   report: 30_000,
-  /** A donor is desynced for a moment, and a new member soon catches up. */
-  unsynced: 30_000,
 } as const;
-
-const UNSYNCED =
-  'it is desynced or still catching up, so it gets no clients and cannot take over. If that lasts, restart it';
 
 export type TimedStatus = Readonly<{ status: WsrepStatus; at: number }>;
 
 export class RecentProblems {
   #before: TimedStatus | undefined;
   #reported: { readonly text: string; readonly at: number } | undefined;
-  #syncedAt = Infinity;
 
   get text(): string | undefined {
-    const unsyncedFor = (this.#before?.at ?? 0) - this.#syncedAt;
-    return this.#reported?.text ?? (unsyncedFor > TIMING.unsynced ? UNSYNCED : undefined);
+    return this.#reported?.text;
   }
 
   /** @param at a monotonic time, in ms */
   note(status: WsrepStatus, at: number): void {
     this.#before ??= { status, at };
-    if (!status.isDonor) this.#syncedAt = at;
     const since = at - this.#before.at;
     if (since < TIMING.compare && status.isConnected) return;
     const text = wsrepProblem(this.#before.status, status, since);
@@ -42,7 +34,6 @@ export class RecentProblems {
   /** Resets the state when the server has exited. */
   forget(): void {
     this.#before = undefined;
-    this.#syncedAt = Infinity;
     this.#reported = undefined;
   }
 }
