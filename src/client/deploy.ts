@@ -21,6 +21,7 @@ import { differences, mayShowOfSpec, type Difference } from './kubernetes/deploy
 import { migrationsForImage } from './kubernetes/deploy/migration-files.ts';
 import { objectChanges, type ObjectChange } from './kubernetes/deploy/object-changes.ts';
 import type { Preparation } from './kubernetes/deploy/preparation.ts';
+import { sharedAddresses, withoutKeys } from './kubernetes/deploy/staging-copy.ts';
 import { removeOldFiles, tieToApp, uploadFiles } from './kubernetes/deploy/upload-files.ts';
 import { requireVolumes } from './kubernetes/doctor/volume-checks.ts';
 import { checkSecrets } from './kubernetes/deploy/check-secrets.ts';
@@ -126,6 +127,20 @@ async function preparedFile(plan: DeployPlan, target: Target): Promise<ClusterFi
   return (await import('./kubernetes/deploy/preparation.ts')).prepare(plan.preparation, target);
 }
 
+async function asCopy(
+  file: ClusterFile,
+  cluster: Cluster,
+  original: string | undefined,
+  { notify }: Target,
+): Promise<ClusterFile> {
+  if (original === undefined || original === cluster.namespace) return file;
+  const deployed = await deployedSpec({ ...cluster, namespace: original }, file);
+  // An original that is gone will want its addresses back.
+  const keys = sharedAddresses(file.app, deployed === undefined ? file.app : appFromData(deployed));
+  if (keys.length > 0) notify(`The copy is deployed without ${keys.join(', ')}, which the original uses.`);
+  return { ...file, spec: withoutKeys(file.spec, keys) };
+}
+
 /**
  * Prepares the images and the cluster, validates the App with a dry run, uploads its files, and applies it.
  * @throws UserError before the App is applied
@@ -134,7 +149,7 @@ export async function deployApp(target: Target, request: DeployRequest): Promise
   const plan = await planDeploy(target, request);
   const { cluster } = plan;
   const { client, namespace } = cluster;
-  const file = await preparedFile(plan, target);
+  const file = await asCopy(await preparedFile(plan, target), cluster, request.restore?.original, target);
   const { ref, spec, files } = await bundleOf(
     withDeployedPullSecret(file, await deployedSpec(cluster, file)),
     namespace,

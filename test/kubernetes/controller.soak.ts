@@ -4,6 +4,7 @@ import { after, afterEach, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';
+import { OWNED_KINDS } from '../../src/platform/kubernetes/cluster-view.ts';
 import {
   conditionOf,
   type Condition,
@@ -287,7 +288,8 @@ describe('the controller', () => {
     const deleted = owned.filter(({ kind, metadata }) => kind !== 'Secret' || !kept.has(metadata.name));
     // The contract's Job is there only where nothing is left of what the one before it has told.
     const needed = deleted.filter(({ metadata }) => !metadata.name.startsWith('community-contract-'));
-    assert.equal(new Set(deleted.map(({ kind }) => kind)).size, 12);
+    const absent = OWNED_KINDS.filter((kind) => !deleted.some((object) => object.kind === kind));
+    assert.deepEqual(absent, ['CronJob']);
     for (const { kind, metadata } of deleted)
       await holdfast.client.remove(RESOURCE_TYPES[kind as keyof typeof RESOURCE_TYPES], metadata);
     await app.until('all of them are there again', REACTION, async () => {

@@ -154,6 +154,19 @@ export const EVENTS = {
     const sql = 'INSERT INTO payments SELECT * FROM payments_restored; DROP TABLE payments_restored';
     await owner.exits(0, `holdfast database shell -e '${sql}'`);
   },
+  async 'staging copy'(owner) {
+    const { application, place, model } = owner;
+    // On a cluster, another namespace cannot mount the backup's volume.
+    if (application.platform && application.store === 'folder') return;
+    await using staging = await place.staging();
+    const copy = owner.at(staging);
+    if (application.secrets) await copy.exits(0, 'holdfast secret set mail password', model.mail);
+    await owner.advised(`holdfast restore --into ${staging.name} --to ${await owner.untilArchived()}`);
+    if (!application.platform) await copy.up();
+    await copy.until('holdfast status');
+    await copy.check();
+    await copy.exits(0, "holdfast database shell -e 'DELETE FROM payments'");
+  },
   async 'down and up'(owner) {
     await owner.exits(0, owner.place.commands.down);
     assert.notEqual((await owner.run('holdfast status')).code, 0);

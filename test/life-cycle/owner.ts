@@ -10,7 +10,7 @@ import type { Result } from '../support/app-folder.ts';
 import { followAdvice } from './advice.ts';
 import { fileOf, type Application, type Release } from './applications.ts';
 import { Model, type Contents } from './model.ts';
-import type { Place } from './places.ts';
+import type { Place, Staging } from './places.ts';
 
 /** How long a command or a recovery may take on a busy machine, in ms. */
 const WITHIN = 300_000;
@@ -20,16 +20,16 @@ const FIRST_TABLE = 'CREATE TABLE payments (id VARCHAR(40) PRIMARY KEY)';
 export class Owner {
   readonly application: Application;
   readonly place: Place;
-  readonly model = new Model();
+  readonly model: Model;
   /** The commands so far, with their exit codes. */
-  readonly history: string[] = [];
+  readonly history: string[];
   release: Release;
   /** How long `until` waits, in ms. */
   patience = WITHIN;
   #payments = 0;
 
-  private constructor(application: Application, place: Place) {
-    [this.application, this.place] = [application, place];
+  private constructor(application: Application, place: Place, model = new Model(), history: string[] = []) {
+    [this.application, this.place, this.model, this.history] = [application, place, model, history];
     this.release = {
       version: '1',
       topology: application.topology,
@@ -43,6 +43,11 @@ export class Owner {
     const outfile = join(place.folder.path, 'server.cjs');
     await build({ entryPoints, bundle: true, platform: 'node', outfile });
     return new Owner(application, place);
+  }
+
+  /** Returns the same owner at a staging copy, which must hold what the original does. */
+  at({ flags, url }: Staging): Owner {
+    return new Owner(this.application, { ...this.place, flags, url }, this.model, this.history);
   }
 
   /** Edits the files. */

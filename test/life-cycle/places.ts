@@ -1,5 +1,5 @@
 /** Where an application lives: how its owner releases it there, and how the world around it fails. */
-import { rm } from 'node:fs/promises';
+import { cp, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { S3Server } from '../backup/s3-server.ts';
 import { startDistribution } from '../kubernetes/support/distribution.ts';
@@ -26,6 +26,13 @@ export interface Place extends Surroundings {
   killAll(): Promise<void>;
   /** Destroys everything but the application's folder and the backups. */
   lose(): Promise<void>;
+  /** Returns an empty place for a staging copy. */
+  staging(): Promise<Staging>;
+}
+
+export interface Staging extends Pick<Place, 'flags' | 'url'>, AsyncDisposable {
+  /** The value of `restore --into`. */
+  readonly name: string;
 }
 
 export async function onMachine(
@@ -51,6 +58,16 @@ export async function onMachine(
     async lose() {
       await killAll();
       await rm(folder.state.root, { recursive: true });
+    },
+    async staging() {
+      const copy = await AppFolder.create('');
+      await cp(folder.path, copy.path, { recursive: true, filter: (path) => path !== folder.state.root });
+      return {
+        name: copy.path,
+        flags: ` --app ${copy.path}`,
+        url: async () => `http://127.0.0.1:${await copy.routerPort()}`,
+        [Symbol.asyncDispose]: () => copy[Symbol.asyncDispose](),
+      };
     },
   };
 }
@@ -78,6 +95,8 @@ export async function onCluster(application: Application, resources: AsyncDispos
   const where = ['--namespace=holdfast-system', '--create-namespace', '--wait'];
   succeeded(await runProgram([helm, ...install, ...where], { cwd: home, env }));
   const kubectl = (...args: string[]): Promise<string> => cluster.kubectl(['--namespace=bank', ...args]);
+  const urlIn = async (namespace: string): Promise<string> =>
+    `http://${await cluster.kubectl(['get', 'service/bank-router', `--namespace=${namespace}`, '-o=jsonpath={.spec.clusterIP}'])}`;
   const image = `${host}/team/bank:1`;
   const hooks = `--set=global.holdfast.image.repository=${IMAGES.image},global.holdfast.image.tag=test`;
   const byHelm = {
@@ -103,7 +122,7 @@ export async function onCluster(application: Application, resources: AsyncDispos
       prepare,
       ...(application.platform === 'helm' ? byHelm : { up: 'holdfast deploy', down: 'holdfast down' }),
     },
-    url: async () => `http://${await kubectl('get', 'service/bank-router', '-o=jsonpath={.spec.clusterIP}')}`,
+    url: () => urlIn('bank'),
     async servers() {
       const columns = '-o=custom-columns=NAME:.metadata.name,UID:.metadata.uid';
       const pods = await kubectl('get', 'pods', '--no-headers', columns);
@@ -119,5 +138,14 @@ export async function onCluster(application: Application, resources: AsyncDispos
       await cluster.reviveNode(1);
     },
     lose: () => removeNamespace(cluster, 'bank'),
+    async staging() {
+      await cluster.kubectl(['create', 'namespace', 'staging']);
+      return {
+        name: 'staging',
+        flags: ' --environment production --namespace staging',
+        url: () => urlIn('staging'),
+        [Symbol.asyncDispose]: () => removeNamespace(cluster, 'staging'),
+      };
+    },
   };
 }

@@ -2,6 +2,7 @@
 import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
 import { Informer } from '../../../src/kube/watch/informer.ts';
 import { OWNED_KINDS } from '../../../src/platform/kubernetes/cluster-view.ts';
+import { RECORD_KEY } from '../../../src/platform/kubernetes/objects/database-objects.ts';
 import type { Secret } from '../../../src/platform/kubernetes/observe/kinds.ts';
 import type { Community } from './community.ts';
 import type { Holdfast } from './holdfast.ts';
@@ -22,6 +23,8 @@ const LOOSE_KEYS = new Set([
   'history',
   'inForce',
   'accepted',
+  // The data record has the database's own id, and its epoch rises with writes.
+  RECORD_KEY,
 ]);
 
 export type State = Readonly<Record<string, unknown>>;

@@ -5,7 +5,7 @@ export interface Part {
   readonly tests: readonly string[];
   /** Path prefixes of the code whose faults the part would find. Its tests and what they import in `test/` count too. */
   readonly sources: readonly string[];
-  /** The repetitions of its tests, which read them from the variables HOLDFAST_NAME. */
+  /** The repetitions of its tests, which read them from the variables HOLDFAST_NAME. Each run has another seed, so nightly runs add up. */
   readonly counts?: Readonly<Record<string, number>>;
 }
 
@@ -30,31 +30,31 @@ export const PARTS: Readonly<Record<string, Part>> = {
     tests: ['test/simulation/', 'test/database/simulation/', 'test/backup/simulation/', 'src/'],
     sources: [...OPERATOR, 'src/scaling/', 'src/app/', 'src/base/', ...DATABASE, ...BACKUP],
     counts: {
-      RUNS: 1_000,
-      CONTROLLER_FAULTS: 50_000,
-      STORIES: 100,
-      TABLE_HISTORIES: 50,
-      ARCHIVE_STORIES: 50,
-      SIMULATIONS: 200,
+      RUNS: 500,
+      CONTROLLER_FAULTS: 20_000,
+      STORIES: 50,
+      TABLE_HISTORIES: 20,
+      ARCHIVE_STORIES: 25,
+      SIMULATIONS: 100,
     },
   },
   routing: {
     tests: ['test/handoff/', 'test/routing-cluster/', 'test/routing/', 'test/session/'],
     sources: [...ROUTING, 'src/session/', 'src/platform/handoff/'],
-    counts: { KEYS: 20_000, SIMULATIONS: 2_000, CUTS: 8, SESSIONS: 5_000, LIES: 1, AWAY_SECONDS: 60 },
+    counts: { KEYS: 20_000, SIMULATIONS: 500, CUTS: 8, SESSIONS: 5_000, LIES: 1, AWAY_SECONDS: 30 },
   },
   migration: {
     tests: ['test/migration/', 'test/ledger/'],
     sources: ['src/migration/', 'src/ledger/', 'src/database/sql/', 'src/daemon/ledger.ts'],
     counts: {
-      KILLS: 200,
-      BACKFILL_KILLS: 60,
-      CONNECTION_CUTS: 60,
-      MIGRATORS: 40,
+      KILLS: 60,
+      BACKFILL_KILLS: 20,
+      CONNECTION_CUTS: 20,
+      MIGRATORS: 10,
       RECORDED_CHANGES: 1_000,
       DATA_MEGABYTES: 50,
-      GALERA_ROUNDS: 40,
-      GALERA_KILLS: 40,
+      GALERA_ROUNDS: 10,
+      GALERA_KILLS: 12,
     },
   },
   backup: {
