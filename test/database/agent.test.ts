@@ -319,6 +319,21 @@ test('SIGTERM shuts down cleanly, connections or not, and the next start has not
   assert.doesNotMatch(pod.agent?.output() ?? '', /Starting crash recovery/);
 });
 
+test('a server whose index of mysql.proc does not match its rows repairs it, and keeps other routines', async () => {
+  const index = join(pod.folder, 'volume', 'data', 'mysql', 'proc.MAI');
+  await pod.query('CREATE PROCEDURE mine() SELECT 7');
+  await pod.query('FLUSH TABLES');
+  const outdated = readFileSync(index);
+  await pod.query('DROP PROCEDURE mysql.holdfast_table_rights');
+  await pod.stop();
+  await writeFile(index, outdated);
+  pod.start();
+  await pod.ready();
+  assert.equal((await pod.state()).problem, undefined);
+  assert.deepEqual(await pod.query('CHECK TABLE mysql.proc'), [['mysql.proc', 'check', 'status', 'OK']]);
+  assert.deepEqual(((await pod.query('CALL mine()')) as unknown[])[0], [[7]]);
+});
+
 test('data of a newer MariaDB is left alone, and it says what to do', async () => {
   await pod.stop();
   const mark = join(pod.folder, 'volume', 'mariadb-version');

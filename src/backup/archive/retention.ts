@@ -10,7 +10,7 @@ import { holeName } from './hole-names.ts';
 import { isIntact } from './holes.ts';
 
 /** A hold expires, because its process may be killed. All values are in ms. */
-const HOLD = { life: 3_600_000, renewal: 600_000 } as const;
+const HOLD = { expiry: 3_600_000, renewal: 600_000 } as const;
 /** Holds are checked again after this many deletions. */
 const DELETIONS_AT_ONCE = 50;
 
@@ -21,7 +21,7 @@ export async function holdArchive(
 ): Promise<AsyncDisposable> {
   const names: string[] = [];
   const renew = async (): Promise<void> => {
-    const name = `hold/${now() + HOLD.life}-${randomUUID()}`;
+    const name = `hold/${now() + HOLD.expiry}-${randomUUID()}`;
     if (await store.create(name, Buffer.from('\n')).catch(() => false)) names.push(name);
   };
   await renew();
@@ -131,7 +131,7 @@ export async function isHeld({ store, seenHolds }: Archive, now: number): Promis
   for await (const name of store.list('hold')) {
     const seenAt = seenHolds.get(name) ?? now;
     seenHolds.set(name, seenAt);
-    if (now - seenAt < HOLD.life) isAnyValid = true;
+    if (now - seenAt < HOLD.expiry) isAnyValid = true;
     else await store.remove(name);
   }
   return isAnyValid;

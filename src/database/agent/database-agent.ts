@@ -184,7 +184,7 @@ export class DatabaseAgent {
       if (settings.membership === undefined || coordination === undefined)
         await this.#keepRunning(child, server);
       else await this.#runMember(settings.membership, child, server, coordination);
-      const wasRunning = isRunning(child.life);
+      const wasRunning = isRunning(child.run);
       await server.stop(settings.graceMs, hurry);
       if (wasRunning) await this.#guard?.afterStop();
       return !wasRunning || child.hasEndedInOrder;

@@ -87,7 +87,7 @@ export class AgentServer implements MemberServer {
   }
 
   get isRunning(): boolean {
-    return isRunning(this.#deps.child.life);
+    return isRunning(this.#deps.child.run);
   }
 
   get ended(): Promise<void> {
@@ -211,7 +211,7 @@ export class AgentServer implements MemberServer {
     const limit = AbortSignal.any([signal, AbortSignal.timeout(START_TIMEOUT)]);
     for (;;) {
       if (!this.isRunning) {
-        const exit = child.life?.exit ?? 'MariaDB has exited';
+        const exit = child.run?.exit ?? 'MariaDB has exited';
         // A Galera server also stops when it cannot join, which says nothing about its data.
         if (!isGalera || exit.includes('is damaged')) this.noteFailure(exit);
         throw new OperationError(exit);

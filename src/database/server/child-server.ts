@@ -39,7 +39,7 @@ export class ChildServer implements ServerProcess {
     return this.#child?.pid;
   }
 
-  get life(): ServerRun | undefined {
+  get run(): ServerRun | undefined {
     return this.#run;
   }
 

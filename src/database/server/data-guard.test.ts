@@ -18,7 +18,7 @@ async function guarded(t: TestContext, record?: DataStamp) {
   const guard = new DataGuard({
     folder,
     records: { read: async () => world.record, write: async (next) => void (world.record = next) },
-    process: { life: { failures: 0, readyAt: 0 }, signal: () => (world.isKilled = true) },
+    process: { run: { failures: 0, readyAt: 0 }, signal: () => (world.isKilled = true) },
     async query(sql) {
       world.isReadOnly ||= sql.includes('read_only');
       return world.lsn;

@@ -27,7 +27,7 @@ export interface DataGuardDependencies {
   /** The server's own folder. */
   readonly folder: string;
   readonly records: RecordStore;
-  readonly process: Pick<ServerProcess, 'life' | 'signal'>;
+  readonly process: Pick<ServerProcess, 'run' | 'signal'>;
   /** Runs a statement as the administrator. */
   readonly query: (sql: string) => Promise<unknown>;
 }
@@ -98,7 +98,7 @@ export class DataGuard {
     const { process, query } = this.#deps;
     const run = this.#run;
     const isUp = (): boolean =>
-      run === this.#run && isRunning(process.life) && process.life?.readyAt !== undefined;
+      run === this.#run && isRunning(process.run) && process.run?.readyAt !== undefined;
     if (!isUp()) return;
     // The supervisor swaps the restored data in before the next start.
     if ((await pendingRestore(this.#deps.folder)) !== undefined) return process.signal('SIGTERM');

@@ -19,11 +19,11 @@ export interface ServerCommand {
 }
 
 /**
- * On a machine the process outlives its supervisor, and the next supervisor adopts it through `life`. In a pod it dies
- * with its agent, so `life` starts out undefined.
+ * On a machine the process outlives its supervisor, and the next supervisor adopts it through `run`. In a pod it dies
+ * with its agent, so `run` starts out undefined.
  */
 export interface ServerProcess {
-  readonly life: ServerRun | undefined;
+  readonly run: ServerRun | undefined;
   /** @throws if the process could not be started */
   start(command: ServerCommand): Promise<void>;
   signal(signal: 'SIGTERM' | 'SIGKILL'): void;

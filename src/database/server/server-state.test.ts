@@ -13,10 +13,10 @@ test('a running server has the state of its last probe, and is never due for a s
 
 test('a server that never ran is due for a start, and one that has died again is failed', () => {
   assert.deepEqual(serverState(undefined, undefined, 0), { state: 'absent' });
-  const life: ServerRun = { failures: 2, exitedAt: 0, exit: 'the volume is full' };
+  const run: ServerRun = { failures: 2, exitedAt: 0, exit: 'the volume is full' };
   const failed = { state: 'failed', problem: 'the volume is full', startsIn: 900 };
-  assert.deepEqual(serverState(life, { state: 'ready' }, 100), failed);
-  assert.equal(serverState(life, { state: 'ready' }, 1_000).state, 'absent');
+  assert.deepEqual(serverState(run, { state: 'ready' }, 100), failed);
+  assert.equal(serverState(run, { state: 'ready' }, 1_000).state, 'absent');
 });
 
 /** The duration of each run after its first response, if it responds. */
@@ -30,13 +30,13 @@ test('a server is always restarted: at once after a stable run, and otherwise wi
         const readyAt = time === undefined ? undefined : now;
         now += time ?? 1;
         failures = failuresAfter({ readyAt, failures }, now);
-        const life = { readyAt, failures, exitedAt: now, exit: 'died' };
-        const { startsIn = Infinity } = serverState(life, undefined, now);
+        const run = { readyAt, failures, exitedAt: now, exit: 'died' };
+        const { startsIn = Infinity } = serverState(run, undefined, now);
         const isStable = time !== undefined && time >= STABLE_AFTER;
         assert.ok(isStable ? startsIn === 0 : startsIn >= Math.max(before, RESTART_BACKOFF.first));
         assert.ok(startsIn <= RESTART_BACKOFF.most);
         now += startsIn;
-        assert.equal(serverState(life, undefined, now).state, 'absent');
+        assert.equal(serverState(run, undefined, now).state, 'absent');
         before = startsIn;
       }
     }),

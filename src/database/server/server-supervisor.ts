@@ -14,6 +14,7 @@ import { skipCausalReads } from '../causal-reads.ts';
 import { connectionOptions, connectionUrl } from '../connection-url.ts';
 import { probeDatabase, type DatabaseProbeResult } from '../probe.ts';
 import { givenSettingsFile, LiveSettings } from '../settings/live-settings.ts';
+import { errorNumber } from '../server-error.ts';
 import { dynamicSettings } from '../settings/restart-settings.ts';
 import type { Query } from '../settings/set-variables.ts';
 import { SYNC_TABLE_PRIVILEGES } from '../table-privileges.ts';
@@ -52,6 +53,11 @@ export interface ServerSupervisorDependencies {
 const PROBE_TIMEOUT = 2_000;
 const CHANGE_TIMEOUT = 10_000;
 const POLL = 20;
+/**
+ * A routine both "already exists" and "does not exist" if the index of mysql.proc does not match its rows. That is an
+ * Aria table, which mariadb-backup copies while it changes. A clone has been seen with both errors.
+ */
+const BROKEN_ROUTINE_ERRORS = new Set<number | undefined>([1304, 1305]);
 /** A member's reconcile loop queries its server all the time, so a new connection is tried only this often, in ms. */
 const MEMBER_PROBE_INTERVAL = 5_000;
 
@@ -79,15 +85,15 @@ export class ServerSupervisor {
 
   /** The accounts of the running server, once it has responded. */
   get accounts(): DatabaseAccounts | undefined {
-    const { life } = this.#deps.process;
-    return isRunning(life) && life?.readyAt !== undefined ? this.#given?.accounts : undefined;
+    const { run } = this.#deps.process;
+    return isRunning(run) && run?.readyAt !== undefined ? this.#given?.accounts : undefined;
   }
 
   observe(): ServerState {
     if (this.#starting !== undefined) return { state: 'starting' };
     const { process, clock } = this.#deps;
-    if (isRunning(process.life)) this.#watch ??= this.#startProbing();
-    return serverState(this.#failedStart ?? process.life, this.#watch?.state, clock());
+    if (isRunning(process.run)) this.#watch ??= this.#startProbing();
+    return serverState(this.#failedStart ?? process.run, this.#watch?.state, clock());
   }
 
   /** Called when the desired settings change. The server is ready again once it has them. */
@@ -101,7 +107,7 @@ export class ServerSupervisor {
    */
   async start(): Promise<void> {
     const { process, clock } = this.#deps;
-    if (this.#starting !== undefined || isRunning(process.life)) return;
+    if (this.#starting !== undefined || isRunning(process.run)) return;
     this.#starting = this.#start();
     try {
       await this.#starting;
@@ -121,10 +127,10 @@ export class ServerSupervisor {
     await this.#starting?.catch(() => undefined);
     // A member that is still starting may hang on SIGTERM, and has accepted no writes yet.
     const { galera, replication } = this.#given ?? {};
-    const starts = (galera ?? replication) !== undefined && process.life?.readyAt === undefined;
-    if (isRunning(process.life)) process.signal(starts ? 'SIGKILL' : 'SIGTERM');
+    const starts = (galera ?? replication) !== undefined && process.run?.readyAt === undefined;
+    if (isRunning(process.run)) process.signal(starts ? 'SIGKILL' : 'SIGTERM');
     const limit = AbortSignal.any([hurry, AbortSignal.timeout(within)]);
-    while (isRunning(process.life)) {
+    while (isRunning(process.run)) {
       if (limit.aborted) process.signal('SIGKILL');
       await sleep(POLL);
     }
@@ -165,11 +171,11 @@ export class ServerSupervisor {
 
   async #probe(signal: AbortSignal): Promise<ServerState | undefined> {
     const { process, clock, desired: readDesired } = this.#deps;
-    if (!isRunning(process.life)) return undefined;
+    if (!isRunning(process.run)) return undefined;
     const { accounts, port } = this.#given ?? (await readDesired());
     const url = connectionUrl({ ...accounts.admin, host: '127.0.0.1', port });
     const answer = await this.#connect(url, signal);
-    const isFirst = process.life?.readyAt === undefined;
+    const isFirst = process.run?.readyAt === undefined;
     if (!answer.answers) return stateOfFailedProbe(answer, isFirst);
     if (isFirst) await process.noteReady(clock());
     const desired = readDesired();
@@ -214,13 +220,13 @@ export class ServerSupervisor {
           : accountsChangeSql(before.accounts, next.accounts, hosts);
       const tables = await tablesFingerprint(serverPaths(place.folder).data);
       if (changes.length === 0 && tables === this.#tables) return {};
-      const routines = this.#tables === undefined ? routinesSql(next.accounts.database, hosts) : [];
-      await execute(url, [
-        ...(next.galera === undefined ? [] : [WSREP_OFF]),
-        ...changes,
-        ...routines,
-        SYNC_TABLE_PRIVILEGES,
-      ]);
+      const local = next.galera === undefined ? [] : [WSREP_OFF];
+      const routines = routinesSql(next.accounts.database, hosts);
+      const updates = [...changes, ...(this.#tables === undefined ? routines : [])];
+      await execute(url, [...local, ...updates, SYNC_TABLE_PRIVILEGES]).catch((error: unknown) => {
+        if (!BROKEN_ROUTINE_ERRORS.has(errorNumber(error))) throw error;
+        return execute(url, [...local, 'REPAIR LOCAL TABLE mysql.proc', ...routines, SYNC_TABLE_PRIVILEGES]);
+      });
       this.#tables = tables;
       this.#given = { ...(before ?? next), accounts: next.accounts };
       if (changes.length > 0) onChange();

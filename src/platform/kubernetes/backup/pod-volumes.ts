@@ -26,7 +26,7 @@ import {
 } from '../volumes/agent-protocol.ts';
 
 /** All values are in ms. A restore may have to wait for a new disk, and for instances to drain. */
-const TIMING = { poll: 300, check: 10_000, life: 90_000, list: 20_000 } as const;
+const TIMING = { poll: 300, check: 10_000, expiry: 90_000, list: 20_000 } as const;
 /** Each renewal wakes the controller, so most checks only read. */
 const CHECKS_PER_RENEWAL = 3;
 const PATIENCE = { snapshot: 120_000, restore: 600_000, stop: 600_000 } as const;
@@ -89,7 +89,7 @@ export class PodVolumes implements Volumes {
   async #request(request: Request, failure: string, signal: AbortSignal): Promise<Granted> {
     const [key, lost] = [REQUEST_PREFIX + randomUUID(), new AbortController()];
     const renew = (): Promise<ConfigMap> =>
-      this.#write(key, JSON.stringify({ ...request, expires: Date.now() + TIMING.life }));
+      this.#write(key, JSON.stringify({ ...request, expires: Date.now() + TIMING.expiry }));
     let [response, renewal]: [VolumeResponse | undefined, Promise<unknown>] = [undefined, renew()];
     await renewal;
     let checks = 0;

@@ -306,7 +306,7 @@ function absent(port: number): DatabaseMember {
 /** Returns a server process that outlives the controller. The next controller finds it through its record. */
 function recordedServer(id: string, { table, state, searchPath }: SupervisorDependencies): ServerProcess {
   return {
-    get life() {
+    get run() {
       const record = table.get(id);
       return record && { ...record, exit: `mariadbd: ${record.exit ?? 'ended'}` };
     },
