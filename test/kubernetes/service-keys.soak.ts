@@ -187,9 +187,11 @@ describe('the keys for third-party images, on a cluster', () => {
       '      start: 10s\n',
       '      start: 10s\n    files: { /etc/x: { secret: absent, key: x } }\n',
     );
-    const broken = await app.run('deploy');
-    assert.equal(broken.code, 1);
-    assert.match(broken.stdout + broken.stderr, /the Secret "absent" does not exist/);
+    assert.equal((await app.run('deploy')).code, 2, 'a deployment that waits checks the Secrets first');
+    await app.must('deploy', '--no-wait');
+    await until('the status names the Secret', WITHIN, async () =>
+      (await app.run('status')).stdout.includes('the Secret "absent" does not exist'),
+    );
     await until(
       'both instances are back',
       WITHIN,
