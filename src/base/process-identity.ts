@@ -3,6 +3,7 @@
  * 22 of /proc/PID/stat, see proc(5)) and the boot id is unique forever.
  */
 import { readdirSync, readFileSync } from 'node:fs';
+import { errorCode } from './errors.ts';
 import { orUndefined } from './or-undefined.ts';
 
 export interface ProcessIdentity {
@@ -33,6 +34,15 @@ export function identify(pid: number): ProcessIdentity | undefined {
 export function isAlive(identity: ProcessIdentity): boolean {
   const found = identify(identity.pid);
   return found?.startTicks === identity.startTicks && found.bootId === identity.bootId;
+}
+
+/** Does nothing if the process, or with a negative pid the group, is gone. */
+export function signalProcess(pid: number, signal: NodeJS.Signals): void {
+  try {
+    process.kill(pid, signal);
+  } catch (error) {
+    if (errorCode(error) !== 'ESRCH') throw error;
+  }
 }
 
 export interface MarkedProcess extends ProcessIdentity {

@@ -18,8 +18,3 @@ export const ownTables: readonly string[] = [
   holdTable,
   ...ledgerTables,
 ];
-
-/** Quotes an identifier. */
-export function quoted(name: string): string {
-  return `\`${name.replaceAll('`', '``')}\``;
-}

@@ -3,6 +3,7 @@
  * waiting, so frequent changes use the deltas in `table-changes.ts`.
  */
 import { deflateSync, inflateSync } from 'node:zlib';
+import { isMap } from '../base/raw-value.ts';
 import { OperationError } from '../base/errors.ts';
 import { SLOTS } from './slot.ts';
 import { NOBODY, type Member, type HandoffTable } from './handoff-table.ts';
@@ -124,7 +125,7 @@ function inflated(slots: string): DataView {
 }
 
 function toMember(id: string, value: unknown): Member {
-  if (!isRecord(value)) throw invalidTable(`instance ${id} is not an object`);
+  if (!isMap(value)) throw invalidTable(`instance ${id} is not an object`);
   const { incarnation, url, http } = value;
   if (typeof incarnation !== 'string' || typeof url !== 'string' || typeof http !== 'string') {
     throw invalidTable(`instance ${id} needs incarnation, url and http`);
@@ -134,17 +135,13 @@ function toMember(id: string, value: unknown): Member {
 
 function isEncoded(value: unknown): value is EncodedMembers {
   return (
-    isRecord(value) &&
+    isMap(value) &&
     typeof value['service'] === 'string' &&
     Number.isInteger(value['epoch']) &&
     Number(value['epoch']) >= 1 &&
-    isRecord(value['instances']) &&
+    isMap(value['instances']) &&
     Array.isArray(value['gone'])
   );
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 /** Returns the error for an invalid table. */

@@ -2,8 +2,7 @@
  * `holdfast migrate wait`. An init container runs it before every instance, so it is apart from the other commands and
  * loads none of the code that applies migrations.
  */
-import { UserError } from '../../base/errors.ts';
-import { parseDuration } from '../../base/units.ts';
+import { durationOf } from '../duration-option.ts';
 import type { ReportWait } from '../../database/wait.ts';
 import { readMigrations } from '../../migration/files/source.ts';
 import { waitForMigrations } from '../../migration/wait.ts';
@@ -25,7 +24,7 @@ export async function migrateWait(
   context: CommandContext,
 ): Promise<number> {
   const url = databaseUrl(context);
-  const timeoutMs = milliseconds('--timeout', options.timeout);
+  const timeoutMs = durationOf('--timeout', options.timeout);
   const { interrupted: signal } = context;
   const { throughFailures = false } = options;
   const waiting = reportWait(context);
@@ -39,12 +38,6 @@ export async function migrateWait(
       print(context, `${needed === 1 ? '1 migration is' : `all ${needed} migrations are`} applied${aside}`);
     return 0;
   });
-}
-
-export function milliseconds(option: string, text: string): number {
-  const value = parseDuration(text);
-  if (Number.isNaN(value)) throw new UserError(`${option} is a time such as 30s, 10m or 1h, not "${text}"`);
-  return value;
 }
 
 export function reportWait(context: CommandContext): ReportWait {

@@ -3,6 +3,7 @@
  * Job migrates without any Kubernetes permissions. The code for a running application is loaded on demand.
  */
 import { writeFile } from 'node:fs/promises';
+import { durationOf } from '../duration-option.ts';
 import { EXIT_FAILED, UserError } from '../../base/errors.ts';
 import { counted } from '../../base/format.ts';
 import { connect } from '../../client/connect.ts';
@@ -19,7 +20,7 @@ import { targetOf, type CommandContext, type CommonOptions } from '../command.ts
 import { print, printJson } from '../display/output.ts';
 import { painter, paintState } from '../display/render-status.ts';
 import { databaseUrl, endingClearly, readSet, replicaUrls, shadowSettings } from './migrate-database.ts';
-import { milliseconds, reportWait } from './migrate-wait.ts';
+import { reportWait } from './migrate-wait.ts';
 import { MigrationLines } from './migration-lines.ts';
 
 export interface MigrateRunOptions extends CommonOptions {
@@ -105,8 +106,7 @@ async function runFolder(
   const url = databaseUrl(context);
   const replicas = replicaUrls(context);
   const phase = phaseOf(given);
-  const timeoutMs =
-    wait === false ? 0 : milliseconds('--wait', typeof wait === 'string' ? wait : databaseWait);
+  const timeoutMs = wait === false ? 0 : durationOf('--wait', typeof wait === 'string' ? wait : databaseWait);
   const { interrupted: signal } = context;
   return endingClearly(context, async () => {
     const set = await readSet(folder, context);

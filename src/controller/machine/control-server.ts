@@ -3,6 +3,7 @@
  * program of the same user. Responses are JSON. An error is `{error, kind}`, where kind is `user` (400) or `operation`
  * (500).
  */
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { chmod, rm } from 'node:fs/promises';
 import type { Server } from 'node:http';
@@ -96,10 +97,7 @@ export async function listenForControl(path: string, control: MachineControl): P
 /** Restricts the socket to its owner. Until the chmod, the folder's mode 0700 protects it. */
 async function listen(server: Server, path: string): Promise<void> {
   await rm(path, { force: true });
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(path, resolve);
-  });
+  await once(server.listen(path), 'listening');
   await chmod(path, 0o600);
 }
 

@@ -1,4 +1,5 @@
 /** The main function of a router pod, which runs HAProxy, its driver and the state API. */
+import { once } from 'node:events';
 import { mkdir, readFile } from 'node:fs/promises';
 import type { Server } from 'node:http';
 import { createAdaptorServer } from '@hono/node-server';
@@ -59,9 +60,11 @@ export async function runRouter({ settings, watch, log, interrupted, hurried }: 
     createAdaptorServer({ fetch }) as Server,
     createAdaptorServer({ fetch }) as Server,
   ];
-  await listen(server, settings.host);
+  await once(server.listen(PORTS.state, settings.host), 'listening');
   // Commands arrive through a forwarded port, which leads to loopback. Routing does not depend on them.
-  await listen(local, '127.0.0.1').catch((error: unknown) => log(messageOf(error), 'warn'));
+  await once(local.listen(PORTS.state, '127.0.0.1'), 'listening').catch((error: unknown) =>
+    log(messageOf(error), 'warn'),
+  );
   const driving = driver.run(rounds.signal);
   try {
     await aborted(interrupted);
@@ -74,13 +77,6 @@ export async function runRouter({ settings, watch, log, interrupted, hurried }: 
     await driver.finish(FINISH_WITHIN, hurried);
     for (const one of [server, local]) one.close().closeAllConnections();
   }
-}
-
-async function listen(server: Server, host: string): Promise<void> {
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(PORTS.state, host, resolve);
-  });
 }
 
 async function aborted(signal: AbortSignal): Promise<void> {

@@ -4,8 +4,9 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
+import { quotedName } from '../../database/accounts.ts';
 import { lacksTable } from '../journal/journal-table.ts';
-import { othersTable, ownTables, quoted } from '../own-tables.ts';
+import { othersTable, ownTables } from '../own-tables.ts';
 
 /** Returns all tables, sequences, views, routines and events except Holdfast's own, as names like `table member`. */
 export async function readObjectNames(connection: Connection, database: string): Promise<string[]> {
@@ -68,5 +69,5 @@ export async function writeForeignObjects(
 }
 
 function tableIn(database: string): string {
-  return `${quoted(database)}.${quoted(othersTable)}`;
+  return `${quotedName(database)}.${quotedName(othersTable)}`;
 }

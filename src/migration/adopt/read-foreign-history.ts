@@ -6,9 +6,9 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
+import { quotedName } from '../../database/accounts.ts';
 import { UserError } from '../../base/errors.ts';
 import type { MigrationSet } from '../files/migration-set.ts';
-import { quoted } from '../own-tables.ts';
 import { flywayChecksum } from './flyway-checksum.ts';
 import { foreignTables, type FlywayRow, type ForeignHistory, type ForeignTool } from './foreign-history.ts';
 import { toolOf } from './history-layout.ts';
@@ -39,7 +39,7 @@ export async function readForeignHistory(
   if (tool === undefined) {
     throw new UserError(`${database}.${name} is not a history table of Flyway, golang-migrate or dbmate`);
   }
-  return readers[tool](connection, { name, sql: `${quoted(database)}.${quoted(name)}` });
+  return readers[tool](connection, { name, sql: `${quotedName(database)}.${quotedName(name)}` });
 }
 
 /** Returns the tables in `database` that have the name and columns of another tool's history. */

@@ -4,8 +4,8 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
+import { quotedName } from '../../database/accounts.ts';
 import type { Backfill } from '../files/migration-set.ts';
-import { quoted } from '../own-tables.ts';
 
 export interface KeyColumn {
   /** The quoted table and column names. */
@@ -65,8 +65,8 @@ export async function readKeyColumn(
   if (!form)
     return `${table}.${key} is a ${column.type}: a backfill needs a numeric, string, date or binary key`;
   return {
-    table: `${quoted(database)}.${quoted(table)}`,
-    column: quoted(key),
+    table: `${quotedName(database)}.${quotedName(table)}`,
+    column: quotedName(key),
     rows: Number(estimate),
     ...form,
   };

@@ -1,4 +1,5 @@
 /** Imports a dump completely or not at all: it is loaded into a staging schema, which then replaces the database. */
+import { quotedName } from '../../database/accounts.ts';
 import { messageOf, OperationError, UserError } from '../../base/errors.ts';
 import { listed, printable } from '../../base/format.ts';
 import { pollUntil } from '../../base/poll.ts';
@@ -8,7 +9,7 @@ import { findForeignTables } from '../adopt/read-foreign-history.ts';
 import type { DatabaseTarget } from '../connection/connect.ts';
 import { withTarget } from '../connection/with-target.ts';
 import { holdLocks } from '../locks/hold-locks.ts';
-import { journalTable, ownTables, quoted } from '../own-tables.ts';
+import { journalTable, ownTables } from '../own-tables.ts';
 import type { ReportProgress } from '../progress.ts';
 import { readOwnTopology } from '../tables/own-topology.ts';
 import { ByteSession, OWN_SETTINGS } from './byte-session.ts';
@@ -160,7 +161,7 @@ class Import {
 
   /** Makes the application's database the current one, and returns what it contains. */
   async #replaceableContent({ session, schemas, database }: Locked): Promise<string[]> {
-    await session.run(`USE ${quoted(schemas.database)}`);
+    await session.run(`USE ${quotedName(schemas.database)}`);
     const content = await contentOf(session, schemas.database);
     if (content.length === 0 || this.#options.replace === true) return content;
     throw new UserError(
@@ -180,15 +181,15 @@ class Import {
     const collation = await defaultCollation(session, schemas.database);
     this.#stage = 'loading';
     try {
-      await session.run(`CREATE DATABASE ${quoted(schemas.replaced)}`);
-      await session.run(`CREATE DATABASE ${quoted(schemas.staging)}`);
+      await session.run(`CREATE DATABASE ${quotedName(schemas.replaced)}`);
+      await session.run(`CREATE DATABASE ${quotedName(schemas.staging)}`);
     } catch (error) {
       if (refusalNumber(error) !== ACCESS_DENIED) throw error;
       if (content.length > 0 && !isLeftOver) throw new UserError(`--replace ${stagingAdvice(database)}`);
       this.#isInPlace = true;
       return beginInPlace(session);
     }
-    await session.run(`USE ${quoted(schemas.staging)}`);
+    await session.run(`USE ${quotedName(schemas.staging)}`);
     await session.run(collation.sql);
   }
 
@@ -284,5 +285,5 @@ async function undoInPlace(session: ByteSession, database: string): Promise<void
   await session.run(`ALTER DATABASE COLLATE ${collation}`);
   const kept = [PLAN_TABLE, ...LEASE_TABLES, ...ledgerTables];
   const tables = (await tableNames(session, database)).filter((name) => !kept.includes(name));
-  for (const name of [...tables, PLAN_TABLE]) await session.run(`DROP TABLE ${quoted(name)}`);
+  for (const name of [...tables, PLAN_TABLE]) await session.run(`DROP TABLE ${quotedName(name)}`);
 }

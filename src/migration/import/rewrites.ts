@@ -1,5 +1,5 @@
 /** The changes that make another server's definitions work here. They match words, so they never touch a string's content. Pure. */
-import { quoted } from '../own-tables.ts';
+import { quotedName } from '../../database/accounts.ts';
 import { nearestCollation } from './collations.ts';
 import { replacing, shapeBefore, shapeOf, type Edit, type Word } from './sql-words.ts';
 
@@ -83,6 +83,6 @@ export function qualifierEdits(words: readonly Word[], { from, to, objects }: Da
     ];
     if (!signs.includes(true) || /[.@]$/.test(before)) return [];
     // A routine keeps its text, so the quoting stays as it was, and the schema's fingerprint with it.
-    return [replacing(word, word.key !== '?' && /^\w+$/.test(to) ? to : quoted(to))];
+    return [replacing(word, word.key !== '?' && /^\w+$/.test(to) ? to : quotedName(to))];
   });
 }

@@ -2,9 +2,9 @@
  * Reads and installs what RENAME TABLE cannot move to another schema: views, triggers, routines, events and the default
  * collation. SQL and names are byte strings.
  */
+import { quotedName } from '../../database/accounts.ts';
 import { UserError } from '../../base/errors.ts';
 import { refusalNumber } from '../../database/server-error.ts';
-import { quoted } from '../own-tables.ts';
 import { OWN_SETTINGS, type ByteRow, type ByteSession } from './byte-session.ts';
 import { literal, toText } from './byte-string.ts';
 import { definerWords } from './rewrites.ts';
@@ -79,17 +79,17 @@ export async function defaultCollation(session: ByteSession, schema: string): Pr
  * @throws UserError if the account may not read one
  */
 export async function readObjects(session: ByteSession, schema: string): Promise<StoredObject[]> {
-  await session.run(`USE ${quoted(schema)}`);
+  await session.run(`USE ${quotedName(schema)}`);
   const objects = [await defaultCollation(session, schema)];
   const names = await objectNames(session, schema);
   // Each definition is then returned in the character set in which it was written.
   await session.run('SET character_set_results = binary');
   for (const { type, name } of names) {
-    const [row = {}] = await session.rows(`SHOW CREATE ${type} ${quoted(name)}`);
+    const [row = {}] = await session.rows(`SHOW CREATE ${type} ${quotedName(name)}`);
     const [, sql] = Object.entries(row).find(([column]) => /^(?:Create |SQL Original)/.test(column)) ?? [];
     if (typeof sql !== 'string')
       throw new UserError(
-        `${type.toLowerCase()} ${toText(quoted(name))} belongs to another account, so it could not be restored after a failure. Drop it first`,
+        `${type.toLowerCase()} ${toText(quotedName(name))} belongs to another account, so it could not be restored after a failure. Drop it first`,
       );
     objects.push({ type, name, sql, settings: settingsIn(row) });
   }
@@ -103,7 +103,7 @@ export async function dropObjects(
   objects: readonly Pick<StoredObject, 'type' | 'name'>[],
 ): Promise<void> {
   for (const { type, name } of objects.toReversed())
-    if (type !== 'SETTING') await session.run(`DROP ${type} IF EXISTS ${quoted(name)}`);
+    if (type !== 'SETTING') await session.run(`DROP ${type} IF EXISTS ${quotedName(name)}`);
 }
 
 /**

@@ -3,10 +3,9 @@
  * out and the new ones in. All other objects have to be dropped and created around it. So a plan with both sets of objects
  * is stored first, in a table that the same RENAME moves. After any failure, its place says which set belongs to the tables.
  */
-import { importSchemas } from '../../database/accounts.ts';
+import { quotedName, importSchemas } from '../../database/accounts.ts';
 import { ledgerTables, sequencerTable } from '../../database/ledger-tables.ts';
 import { refusalNumber } from '../../database/server-error.ts';
-import { quoted } from '../own-tables.ts';
 import { OWN_SETTINGS, type ByteSession } from './byte-session.ts';
 import { literal, toBytes } from './byte-string.ts';
 import { PLAN_TABLE } from './interrupted-import.ts';
@@ -77,7 +76,7 @@ async function prepare(
   // With a new epoch the sequencer forgets the logs' heads, and compares the imported logs with its checkpoints.
   const fence =
     hasLedger && live.includes(sequencerTable) ? [`UPDATE ${sequencerTable} SET epoch = epoch + 1`] : [];
-  const inner = (name: string): string => quoted(name).slice(1, -1);
+  const inner = (name: string): string => quotedName(name).slice(1, -1);
   const objects = [...[...fence, ...defaults].map(setting), ...staged].map((object) => ({
     ...object,
     sql: object.sql.replaceAll(inner(staging), () => inner(database)),
@@ -95,11 +94,11 @@ async function prepare(
 async function detachSequences(session: ByteSession, staging: string): Promise<string[]> {
   const columns = await session.rows(
     `SELECT TABLE_NAME AS owner, COLUMN_NAME AS name, COLUMN_DEFAULT AS value FROM information_schema.COLUMNS
-     WHERE TABLE_SCHEMA = ${literal(staging)} AND INSTR(COLUMN_DEFAULT, ${literal(quoted(staging))}) > 0`,
+     WHERE TABLE_SCHEMA = ${literal(staging)} AND INSTR(COLUMN_DEFAULT, ${literal(quotedName(staging))}) > 0`,
   );
   const statements: string[] = [];
   for (const { owner, name, value } of columns) {
-    const alter = `ALTER TABLE ${quoted(owner ?? '')} ALTER COLUMN ${quoted(name ?? '')}`;
+    const alter = `ALTER TABLE ${quotedName(owner ?? '')} ALTER COLUMN ${quotedName(name ?? '')}`;
     await session.run(`${alter} DROP DEFAULT`);
     statements.push(`${alter} SET DEFAULT (${value})`);
   }
@@ -108,7 +107,7 @@ async function detachSequences(session: ByteSession, staging: string): Promise<s
 
 /** Drops the triggers, which cannot move, the events, which must not see the other tables, and views that are in the way. */
 async function clearFor(session: ByteSession, schema: string, arriving: readonly string[]): Promise<void> {
-  await session.run(`USE ${quoted(schema)}`);
+  await session.run(`USE ${quotedName(schema)}`);
   const blocking = (await objectNames(session, schema)).filter(
     ({ type, name }) =>
       type === 'TRIGGER' || type === 'EVENT' || (type === 'VIEW' && arriving.includes(name)),
@@ -140,13 +139,13 @@ export interface Settled {
 
 /** Removes both extra schemas. It must follow `settle`. */
 export async function removeSchemas(session: ByteSession, schemas: Schemas): Promise<void> {
-  await session.run(`USE ${quoted(schemas.database)}`);
+  await session.run(`USE ${quotedName(schemas.database)}`);
   for (const schema of [schemas.staging, schemas.replaced]) {
     const found = `SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ${literal(schema)}`;
     if ((await session.rows(found)).length === 0) continue;
     // DROP DATABASE is not atomic, and a plan must not outlive any of the tables that it names.
     await session.run(`DROP TABLE IF EXISTS ${nameOf(schema, PLAN_TABLE)}`);
-    await session.run(`DROP DATABASE ${quoted(schema)}`);
+    await session.run(`DROP DATABASE ${quotedName(schema)}`);
   }
 }
 
@@ -186,5 +185,5 @@ async function readPlan(session: ByteSession, schema: string): Promise<SwitchPla
 }
 
 function nameOf(schema: string, table: string): string {
-  return `${quoted(schema)}.${quoted(table)}`;
+  return `${quotedName(schema)}.${quotedName(table)}`;
 }

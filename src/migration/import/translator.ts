@@ -1,6 +1,7 @@
 /** Decides what becomes of each statement of a dump. SQL and names are byte strings. Pure. */
+import { quotedName } from '../../database/accounts.ts';
 import { ledgerTables, sequencerTable } from '../../database/ledger-tables.ts';
-import { leaseTable, quoted } from '../own-tables.ts';
+import { leaseTable } from '../own-tables.ts';
 import { detached, toText } from './byte-string.ts';
 import { DumpDatabases } from './dump-databases.ts';
 import { DumpProblem } from './dump-problem.ts';
@@ -137,7 +138,7 @@ export class Translator {
       .join(' ')
       .match(/\b(?:CHARACTER SET|CHARSET|COLLATE)(?: =)? \w+/gi);
     if (options === null || (hasName && !this.#databases.includes(name, line))) return undefined;
-    const sql = `ALTER DATABASE ${quoted(this.#options.schema)} ${options.join(' ')}`;
+    const sql = `ALTER DATABASE ${quotedName(this.#options.schema)} ${options.join(' ')}`;
     return { kind: 'other', sql: edited(sql, this.#collationEdits(wordsOf(sql))) };
   }
 
@@ -171,7 +172,7 @@ export class Translator {
       note('DEFINER clauses were removed, so those objects belong to the importing account.');
     const engine = type === 'TABLE' && needsInnodb ? innodbEdits(words) : [];
     if (engine.length > 0)
-      note(`Table ${toText(quoted(name))} was converted to InnoDB, which several servers need.`);
+      note(`Table ${toText(quotedName(name))} was converted to InnoDB, which several servers need.`);
     return [...definer, ...engine, ...invisibleKeyEdits(sql, words), ...this.#collationEdits(words)];
   }
 
@@ -189,7 +190,7 @@ function hasRows(verb: string): boolean {
 function withQualifier({ sql, qualifier, rest: [first] }: Parsed, schema: string): string {
   return qualifier === undefined || first === undefined
     ? sql
-    : edited(sql, [replacing(first, quoted(schema))]);
+    : edited(sql, [replacing(first, quotedName(schema))]);
 }
 
 function parse(statement: DumpStatement): Parsed {

@@ -4,8 +4,9 @@
  */
 
 import type { Connection } from 'mysql2/promise';
+import { quotedName } from '../../database/accounts.ts';
 import { errorNumber } from '../../database/server-error.ts';
-import { journalTable, quoted } from '../own-tables.ts';
+import { journalTable } from '../own-tables.ts';
 
 /** The connection and table through which a journal is accessed. */
 export interface JournalLocation {
@@ -16,7 +17,7 @@ export interface JournalLocation {
 
 /** Returns the journal location for `database`. */
 export function journalLocation(connection: Connection, database: string): JournalLocation {
-  return { connection, table: `${quoted(database)}.${quoted(journalTable)}` };
+  return { connection, table: `${quotedName(database)}.${quotedName(journalTable)}` };
 }
 
 /**

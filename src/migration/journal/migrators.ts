@@ -4,14 +4,15 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
+import { quotedName } from '../../database/accounts.ts';
 import { lacksColumn, lacksTable } from './journal-table.ts';
-import { journalTable, quoted } from '../own-tables.ts';
+import { journalTable } from '../own-tables.ts';
 
 /** Returns the user names in the journal, without their hosts, or none if there is no journal. */
 export async function readMigrators(connection: Connection, database: string): Promise<string[]> {
   try {
     const [rows] = await connection.query<RowDataPacket[]>(
-      `SELECT DISTINCT applied_by AS account FROM ${quoted(database)}.${quoted(journalTable)}`,
+      `SELECT DISTINCT applied_by AS account FROM ${quotedName(database)}.${quotedName(journalTable)}`,
     );
     return [...new Set(rows.map((row) => userOf(String(row['account']))))].toSorted();
   } catch (error) {

@@ -4,9 +4,9 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
+import { quotedName } from '../../database/accounts.ts';
 import { brokenViews, missing } from '../schema/broken-views.ts';
 import type { Schema } from '../schema/fingerprint.ts';
-import { quoted } from '../own-tables.ts';
 import type { MigrationStep } from '../shadow/dry-run.ts';
 import { findingOf, type LintFinding } from './finding.ts';
 
@@ -72,7 +72,7 @@ async function readBroken(
   const views = await brokenViews(application, database);
   const broken = new Map([...views].map(([name, reason]) => [`view ${name}`, reason]));
   for (const { table, column } of await writtenColumns(application, database, triggeredTables(schema))) {
-    const reasons = await brokenTriggers(application, quoted(table), quoted(column));
+    const reasons = await brokenTriggers(application, quotedName(table), quotedName(column));
     for (const [action, reason] of reasons) broken.set(`${action} trigger of ${table}`, reason);
   }
   return broken;

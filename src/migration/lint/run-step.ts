@@ -1,7 +1,7 @@
 /** Runs one migration statement on the shadow, and finds what it blocks and which sequences it restarts. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { quoted } from '../own-tables.ts';
+import { quotedName } from '../../database/accounts.ts';
 import { alteredTable } from '../sql/altered-table.ts';
 import { readSchema, type Schema } from '../schema/fingerprint.ts';
 import { describeLocked, lockedRows } from '../run/locked-rows.ts';
@@ -134,7 +134,7 @@ async function readSequences(connection: Connection, schema: Schema): Promise<Se
   const states = new Map<string, SequenceState>();
   for (const name of names) {
     const [[row = {}]] = await connection.query<RowDataPacket[]>(
-      `SELECT CAST(next_not_cached_value AS CHAR) AS next, CAST(increment AS CHAR) AS increment FROM ${quoted(name)}`,
+      `SELECT CAST(next_not_cached_value AS CHAR) AS next, CAST(increment AS CHAR) AS increment FROM ${quotedName(name)}`,
     );
     const { next, increment } = row as { next?: string; increment?: string };
     states.set(name, { next: BigInt(next ?? '0'), increment: BigInt(increment ?? '1') });

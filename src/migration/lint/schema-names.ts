@@ -1,7 +1,7 @@
 /** Lists the names that a schema exposes to applications, and finds those that a change removes. Pure. */
 
+import { leadingTokens } from '../../database/sql/tokens.ts';
 import type { Schema } from '../schema/fingerprint.ts';
-import { tokenAt } from '../../database/sql/lexer.ts';
 
 /** The column definitions of a table or view, by lower-case name. */
 type Columns = ReadonlyMap<string, string>;
@@ -71,12 +71,8 @@ function viewColumns(definition: string): string[] {
   return names;
 }
 
-function* tokensOf(sql: string): Generator<string> {
-  for (let position = 0; position < sql.length;) {
-    const { kind, end } = tokenAt(sql, position);
-    if (kind === 'word' || kind === 'symbol' || kind === 'quoted') yield sql.slice(position, end);
-    position = end;
-  }
+function tokensOf(sql: string): string[] {
+  return leadingTokens(sql, Infinity).map(({ text }) => text);
 }
 
 /** Unquotes a name and converts it to lower case. */
@@ -125,7 +121,7 @@ export function describeGone({ kind, name, column, successor }: RemovedName): st
 
 /** Returns a statement's names and keywords in lower case. */
 export function wordsOf(sql: string): ReadonlySet<string> {
-  const texts = [...tokensOf(sql)].filter((text) => !/^['"]/.test(text));
+  const texts = tokensOf(sql).filter((text) => !/^['"]/.test(text));
   return new Set(texts.map((text) => (text.startsWith('`') ? lowerCaseName(text) : text.toLowerCase())));
 }
 

@@ -1,11 +1,11 @@
 /** Builds the schema and rows that the shadow has before the pending statements. */
 
 import type { Connection } from 'mysql2/promise';
+import { quotedName } from '../../database/accounts.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { isFatal } from '../../database/server-error.ts';
 import { reasonOf, restoreSession, type SqlSessionSettings } from '../connection/connect.ts';
 import { readSchema } from '../schema/fingerprint.ts';
-import { quoted } from '../own-tables.ts';
 import { schemaDifference } from '../schema/schema-difference.ts';
 import type { MigrationStep } from '../shadow/dry-run.ts';
 import { loadSchema } from '../shadow/schema-dump.ts';
@@ -42,9 +42,10 @@ export async function makeSchema(
     );
     if (drift.length === 0) return unseen.map((text) => `whether the live schema has the same ${text}`);
   }
-  await application.query(`DROP DATABASE ${quoted(live.database)}`);
+  await application.query(`DROP DATABASE ${quotedName(live.database)}`);
   await application.query(live.createDatabase);
-  for (const connection of [application, migrator]) await connection.query(`USE ${quoted(live.database)}`);
+  for (const connection of [application, migrator])
+    await connection.query(`USE ${quotedName(live.database)}`);
   const [problem] = await loadSchema(migrator, schema.objects);
   if (problem !== undefined) throw new OperationError(`the live schema could not be copied: ${problem}`);
   const why = failed ?? 'the files do not produce the live schema';
@@ -88,9 +89,9 @@ async function runHistory(
 export async function insertRows(application: Connection, recorded: readonly RecordedRows[]): Promise<void> {
   await application.query('SET SESSION foreign_key_checks = 0');
   for (const { rows: table, columns, values } of recorded) {
-    const names = columns.map(quoted).join(', ');
+    const names = columns.map(quotedName).join(', ');
     try {
-      await application.query(`REPLACE INTO ${quoted(table)} (${names}) VALUES ?`, [values]);
+      await application.query(`REPLACE INTO ${quotedName(table)} (${names}) VALUES ?`, [values]);
     } catch (error) {
       if (isFatal(error)) throw error;
       throw new UserError(

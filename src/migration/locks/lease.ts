@@ -13,11 +13,12 @@
 
 import { hostname } from 'node:os';
 import type { Connection, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
+import { quotedName } from '../../database/accounts.ts';
 import { OperationError } from '../../base/errors.ts';
 import { sleep, sleepOrThrow } from '../../base/sleep.ts';
 import { errorNumber } from '../../database/server-error.ts';
 import { writeAtOnce, type JournalWrite } from '../journal/combined-writes.ts';
-import { leaseTable, quoted } from '../own-tables.ts';
+import { leaseTable } from '../own-tables.ts';
 import { ServerClock } from '../journal/server-clock.ts';
 import { statementTag } from '../run/statement-tag.ts';
 
@@ -304,7 +305,7 @@ async function serverName(connection: Connection): Promise<string> {
 }
 
 function tableOf(database: string): string {
-  return `${quoted(database)}.${quoted(leaseTable)}`;
+  return `${quotedName(database)}.${quotedName(leaseTable)}`;
 }
 
 function createTable(table: string): string {

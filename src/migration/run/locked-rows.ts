@@ -4,10 +4,10 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
+import { leadingTokens } from '../../database/sql/tokens.ts';
 import { isDataChange, leadingWords } from '../sql/allowed-statement.ts';
 import { bareStatement } from '../sql/altered-table.ts';
 import type { LargeTables } from './copy-guard.ts';
-import { tokenAt } from '../../database/sql/lexer.ts';
 import type { MigrationFile, Statement } from '../files/migration-set.ts';
 import type { ReportProgress } from '../progress.ts';
 import { hasLarge, megabyte, type TableSize } from '../schema/table-sizes.ts';
@@ -60,7 +60,7 @@ export function explainable(sql: string): string | undefined {
   if (isDataChange(bare)) return bare;
   if (!/^CREATE (?:OR REPLACE )?(?:TEMPORARY )?TABLE\b/.test(leadingWords(bare, 5).join(' ')))
     return undefined;
-  const words = wordsOf(bare);
+  const words = leadingTokens(bare, Infinity);
   const query = words.findIndex(({ text }) => text.toUpperCase() === 'SELECT');
   if (query === -1) return undefined;
   // The SELECT may be in parentheses.
@@ -68,24 +68,8 @@ export function explainable(sql: string): string | undefined {
   return bare.slice(words[before + 1]?.start);
 }
 
-interface Word {
-  readonly text: string;
-  readonly start: number;
-}
-
-function wordsOf(sql: string): Word[] {
-  const words: Word[] = [];
-  for (let start = 0; start < sql.length;) {
-    const { kind, end } = tokenAt(sql, start);
-    if (kind === 'word' || kind === 'symbol' || kind === 'quoted')
-      words.push({ text: sql.slice(start, end), start });
-    start = end;
-  }
-  return words;
-}
-
 function largeTablesIn(sql: string, { sizes, fromBytes }: LargeTables): LockedRows[] {
-  const words = new Set(wordsOf(sql).map(({ text }) => text.replaceAll(/[`"]/g, '')));
+  const words = new Set(leadingTokens(sql, Infinity).map(({ text }) => text.replaceAll(/[`"]/g, '')));
   return [...sizes]
     .filter(([name, { bytes }]) => bytes > fromBytes && words.has(name))
     .map(([table, size]) => ({ table, ...size }))

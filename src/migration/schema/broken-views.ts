@@ -1,9 +1,9 @@
 /** Finds views that refer to objects which no longer exist. The server changes a view's tables without any warning. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
+import { quotedName } from '../../database/accounts.ts';
 import { refusalNumber } from '../../database/server-error.ts';
 import { reasonOf } from '../connection/connect.ts';
-import { quoted } from '../own-tables.ts';
 
 /** Errors for an unknown column, table or routine, for a view that lacks one of them, and for a missing definer. */
 const missingErrors = new Set([1054, 1146, 1305, 1356, 1449]);
@@ -16,7 +16,10 @@ export async function brokenViews(connection: Connection, database: string): Pro
   );
   const broken = new Map<string, string>();
   for (const { name } of views as { name: string }[]) {
-    const reason = await missing(connection, `SELECT * FROM ${quoted(database)}.${quoted(name)} LIMIT 0`);
+    const reason = await missing(
+      connection,
+      `SELECT * FROM ${quotedName(database)}.${quotedName(name)} LIMIT 0`,
+    );
     if (reason !== undefined) broken.set(name, reason);
   }
   return broken;

@@ -8,6 +8,7 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
+import { quotedName } from '../../database/accounts.ts';
 import { sha256 } from '../../base/digest.ts';
 import {
   DATABASE_QUERY,
@@ -18,7 +19,7 @@ import {
 } from '../../database/compare/object-queries.ts';
 import { stableDefinition } from '../../database/compare/stable-definition.ts';
 import { readMigrators, userOf } from '../journal/migrators.ts';
-import { ownTables, quoted } from '../own-tables.ts';
+import { ownTables } from '../own-tables.ts';
 import { isForeignHistory } from '../adopt/history-layout.ts';
 
 /** Maps each object, such as `table member`, to its multi-line definition. */
@@ -121,7 +122,7 @@ function withDependents(known: Schema, names: ReadonlySet<string>): Set<string> 
     if (names.has(object.slice('trigger '.length).toLowerCase())) all.add(table);
   const references = [...names]
     .filter((name) => known.has(`table ${name}`))
-    .map((name) => `REFERENCES ${quoted(name)}`);
+    .map((name) => `REFERENCES ${quotedName(name)}`);
   for (const [object, text] of known)
     if (object.startsWith('table ') && references.some((reference) => text.includes(reference)))
       all.add(object.slice('table '.length));
@@ -145,7 +146,7 @@ async function readObjects(
   { database, migrators, found }: { database: string; migrators: readonly string[]; found: readonly Table[] },
 ): Promise<void> {
   const shown = found.map(({ name, kind }) => ({
-    sql: `SHOW CREATE ${kind} ${quoted(database)}.${quoted(name)}`,
+    sql: `SHOW CREATE ${kind} ${quotedName(database)}.${quotedName(name)}`,
   }));
   const sent = queries.length === 0 ? [] : [currentUserQuery, ...queries];
   const results = await runQueries(connection, [...sent, ...shown]);

@@ -4,6 +4,7 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
+import { quotedName } from '../../database/accounts.ts';
 import {
   readSession,
   restoreSession,
@@ -13,7 +14,6 @@ import {
 import type { SecondConnection } from '../connection/second-connection.ts';
 import { lendLock } from '../locks/lend-lock.ts';
 import { readOwnWrites } from '../locks/hold-locks.ts';
-import { quoted } from '../own-tables.ts';
 
 export class CleanSession {
   readonly settings: SqlSessionSettings;
@@ -58,5 +58,5 @@ export class CleanSession {
 async function currentRole(connection: Connection): Promise<string> {
   const [[found]] = await connection.query<RowDataPacket[]>('SELECT CURRENT_ROLE() AS role');
   const role: unknown = found?.['role'];
-  return typeof role === 'string' ? quoted(role) : 'NONE';
+  return typeof role === 'string' ? quotedName(role) : 'NONE';
 }

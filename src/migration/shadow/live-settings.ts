@@ -1,8 +1,8 @@
 /** Reads the live server's settings that affect a statement's outcome, so that the shadow can use the same ones. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
+import { quotedName } from '../../database/accounts.ts';
 import { readMigrators, userOf } from '../journal/migrators.ts';
-import { quoted } from '../own-tables.ts';
 import { readNonDefault, type Variables } from '../connection/server-variables.ts';
 import { namesTimeZones, readTimeZone } from './live-time-zone.ts';
 
@@ -62,7 +62,7 @@ export async function readLiveSettings(connection: Connection, database: string)
   const migrators = (await readMigrators(connection, database)).filter((name) => name !== user);
   return {
     database,
-    createDatabase: `CREATE DATABASE ${quoted(database)} CHARACTER SET ${String(charset)} COLLATE ${String(collation)}`,
+    createDatabase: `CREATE DATABASE ${quotedName(database)} CHARACTER SET ${String(charset)} COLLATE ${String(collation)}`,
     user,
     host: String(account).slice(String(account).lastIndexOf('@') + 1),
     version: String(version),

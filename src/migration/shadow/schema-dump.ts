@@ -4,10 +4,11 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
+import { quotedName } from '../../database/accounts.ts';
 import { errorNumber, refusalNumber } from '../../database/server-error.ts';
 import { reasonOf } from '../connection/connect.ts';
 import { privilegeToShow } from '../schema/hidden-objects.ts';
-import { ownTables, quoted } from '../own-tables.ts';
+import { ownTables } from '../own-tables.ts';
 
 /** One object. `settings` are the session settings that are needed to create it. */
 export interface DumpedObject {
@@ -61,7 +62,7 @@ export async function dumpSchema(connection: Connection, database: string): Prom
     const [found] = await connection.query<RowDataPacket[]>(names, [database]);
     for (const { name } of found as { name: string }[]) {
       if (ownTables.includes(name)) continue;
-      const sql = `SHOW CREATE ${kind} ${quoted(database)}.${quoted(name)}`;
+      const sql = `SHOW CREATE ${kind} ${quotedName(database)}.${quotedName(name)}`;
       const columns = await show(connection, sql);
       const settings = settingColumns.flatMap((setting) => {
         const value = columns[setting];

@@ -6,9 +6,10 @@
  */
 
 import type { ChildProcess } from 'node:child_process';
-import { mkdir, mkdtemp, open, readdir, readFile, rm, statfs } from 'node:fs/promises';
+import { mkdir, mkdtemp, open, readdir, rm, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { createConnection, type Connection } from 'mysql2/promise';
+import { identify } from '../../base/process-identity.ts';
 import { OperationError, errorCode } from '../../base/errors.ts';
 import { requireProgram } from '../../base/programs.ts';
 import { sleep, sleepOrThrow } from '../../base/sleep.ts';
@@ -75,7 +76,7 @@ export async function startShadow(options: ShadowOptions): Promise<ShadowServer>
   const signal = AbortSignal.any([options.signal, AbortSignal.timeout(startTimeoutMs)]);
   await mkdir(temporary, { recursive: true });
   await sweepFolders(temporary);
-  const folder = await mkdtemp(join(temporary, await folderPrefix()));
+  const folder = await mkdtemp(join(temporary, folderPrefix()));
   try {
     const data = join(folder, 'data');
     await mkdir(data, { mode: 0o700 });
@@ -251,8 +252,8 @@ async function attempt(connection: Connection, sql: string, value: string | numb
 }
 
 /** Returns the name prefix of this process's folders. */
-async function folderPrefix(): Promise<string> {
-  return `${prefix}${process.pid}-${(await startTime(process.pid)) ?? 0}-`;
+function folderPrefix(): string {
+  return `${prefix}${process.pid}-${identify(process.pid)?.startTicks ?? 0}-`;
 }
 
 /**
@@ -262,25 +263,12 @@ async function folderPrefix(): Promise<string> {
 async function sweepFolders(parent: string): Promise<void> {
   for (const name of await readdir(parent)) {
     const [, pid, start] = /^holdfast-shadow-(\d+)-(\d+)-/.exec(name) ?? [];
-    if (pid === undefined || (await startTime(Number(pid))) === start) continue;
+    if (pid === undefined || identify(Number(pid))?.startTicks === Number(start)) continue;
     try {
       await rm(join(parent, name), { recursive: true, force: true });
     } catch (error) {
       const code = errorCode(error);
       if (code !== 'EACCES' && code !== 'EPERM') throw error;
     }
-  }
-}
-
-/** Returns a process's start time in ticks since boot (field 22 of proc_pid_stat(5)), or undefined if it is gone. */
-async function startTime(pid: number): Promise<string | undefined> {
-  try {
-    const stat = await readFile(`/proc/${pid}/stat`, 'utf8');
-    // The name in parentheses may contain spaces. The fields after it start with the third.
-    return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19];
-  } catch (error) {
-    const code = errorCode(error);
-    if (code === 'ENOENT' || code === 'ESRCH') return undefined;
-    throw error;
   }
 }

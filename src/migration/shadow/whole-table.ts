@@ -1,13 +1,13 @@
 /** On a shadow, a backfill runs as one chunk with all rows. */
 
 import type { Connection } from 'mysql2/promise';
+import { quotedName } from '../../database/accounts.ts';
 import { isFatal } from '../../database/server-error.ts';
 import type { Backfill } from '../files/migration-set.ts';
-import { quoted } from '../own-tables.ts';
 
 /** Sets the chunk variables to the table's first and last key. */
 export async function chooseWholeTable(connection: Connection, { table, key }: Backfill): Promise<void> {
-  const sql = `SELECT MIN(${quoted(key)}), MAX(${quoted(key)}) INTO @chunk_first, @chunk_last FROM ${quoted(table)}`;
+  const sql = `SELECT MIN(${quotedName(key)}), MAX(${quotedName(key)}) INTO @chunk_first, @chunk_last FROM ${quotedName(table)}`;
   try {
     await connection.query(sql);
   } catch (error) {

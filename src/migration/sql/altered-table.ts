@@ -3,8 +3,8 @@
  * Pure.
  */
 
+import { leadingTokens } from '../../database/sql/tokens.ts';
 import { leadingWords } from './allowed-statement.ts';
-import { tokenAt } from '../../database/sql/lexer.ts';
 
 const alterations =
   /^(?:ALTER (?:IGNORE |ONLINE )*TABLE|CREATE (?:OR REPLACE )?(?:UNIQUE |FULLTEXT |SPATIAL )?INDEX|DROP INDEX)\b/;
@@ -28,7 +28,7 @@ const fillers = new Set(['IF', 'EXISTS']);
 export function alteredTable(sql: string): string | undefined {
   const anchor = anchorOf(sql);
   if (anchor === undefined) return undefined;
-  const words = wordsOf(bareStatement(sql));
+  const words = leadingTokens(bareStatement(sql), mostWords).map(({ text }) => text);
   const at = words.findIndex((word) => anchor.test(word));
   const rest = words.slice(at + 1);
   const from = rest.findIndex((word) => !fillers.has(word.toUpperCase()));
@@ -46,27 +46,12 @@ function anchorOf(sql: string): RegExp | undefined {
 /** Returns the inner statement of `SET STATEMENT name = value FOR statement`, and any other statement unchanged. */
 export function bareStatement(sql: string): string {
   if (leadingWords(sql, 2).join(' ') !== 'SET STATEMENT') return sql;
-  for (let position = 0; position < sql.length;) {
-    const { kind, end } = tokenAt(sql, position);
-    if (kind === 'word' && sql.slice(position, end).toUpperCase() === 'FOR')
-      return bareStatement(sql.slice(end));
-    position = end;
-  }
-  return sql;
+  const end = leadingTokens(sql, Infinity).find(({ text }) => text.toUpperCase() === 'FOR');
+  return end === undefined ? sql : bareStatement(sql.slice(end.start + end.text.length));
 }
 
 /** This many words are enough to reach the table name. */
 const mostWords = 20;
-
-function wordsOf(sql: string): string[] {
-  const words: string[] = [];
-  for (let position = 0; position < sql.length && words.length < mostWords;) {
-    const { kind, end } = tokenAt(sql, position);
-    if (kind === 'word' || kind === 'symbol' || kind === 'quoted') words.push(sql.slice(position, end));
-    position = end;
-  }
-  return words;
-}
 
 const choice = /\bALGORITHM\s*=?\s*'?(COPY|INPLACE|NOCOPY|INSTANT|DEFAULT)\b/i;
 const setting = /\balter_algorithm\s*=\s*'?(\w+)/i;

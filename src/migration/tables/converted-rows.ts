@@ -4,10 +4,10 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
+import { quotedName } from '../../database/accounts.ts';
 import { hasLocalRows } from '../../database/tables/table-safety.ts';
 import { reasonOf } from '../connection/connect.ts';
 import { MigrationFailure } from '../migration-failure.ts';
-import { quoted } from '../own-tables.ts';
 import type { StatementTask, MigrationContext } from '../run/run-statement.ts';
 import type { SchemaChange } from '../schema/schema-difference.ts';
 import { tableChanges } from './new-problems.ts';
@@ -46,7 +46,7 @@ async function wouldFireTriggers(connection: Connection, table: string): Promise
     [table],
   );
   if (rows.length === 0) return false;
-  const [found] = await connection.query<RowDataPacket[]>(`SELECT 1 FROM ${quoted(table)} LIMIT 1`);
+  const [found] = await connection.query<RowDataPacket[]>(`SELECT 1 FROM ${quotedName(table)} LIMIT 1`);
   return found.length > 0;
 }
 
@@ -57,7 +57,7 @@ async function rewriteRows(connection: Connection, name: string): Promise<void> 
      WHERE TABLE_SCHEMA = DATABASE() AND TABLE_NAME = ? AND IS_GENERATED = 'NEVER' ORDER BY ORDINAL_POSITION`,
     [name],
   );
-  const [table, columns] = [quoted(name), found.map((row) => quoted(String(row['name']))).join(', ')];
+  const [table, columns] = [quotedName(name), found.map((row) => quotedName(String(row['name']))).join(', ')];
   // The rows must be restored exactly, including an id of 0 or a zero date.
   const verbatim = "SET STATEMENT sql_mode = 'NO_AUTO_VALUE_ON_ZERO', foreign_key_checks = 0 FOR";
   try {

@@ -1,8 +1,8 @@
 /** The harness for protocol checks. It acts as the controller for the checked instance and its peer. */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
+import { pollUntil } from '../../base/poll.ts';
 import { OperationError } from '../../base/errors.ts';
-import { sleep } from '../../base/sleep.ts';
 import { SLOTS, slotOf } from '../../protocol/slot.ts';
 import { encodeHandoffTable } from '../../protocol/table-form.ts';
 import { NOBODY, type Member, type HandoffTable, type SlotAssignment } from '../../protocol/handoff-table.ts';
@@ -247,11 +247,8 @@ export function expectSame(what: string, expected: unknown, found: unknown): voi
 
 /** @throws RuleBroken if the condition does not become true in time */
 export async function until(what: string, isSo: () => Promise<boolean> | boolean): Promise<void> {
-  const limit = AbortSignal.timeout(ANSWER_TIMEOUT);
-  while (!(await isSo())) {
-    if (limit.aborted) throw new RuleBroken(`not within ${ANSWER_TIMEOUT / 1000} s: ${what}`);
-    await sleep(POLL);
-  }
+  if (await pollUntil(isSo, { interval: POLL, timeout: ANSWER_TIMEOUT })) return;
+  throw new RuleBroken(`not within ${ANSWER_TIMEOUT / 1000} s: ${what}`);
 }
 
 export function lines(...values: readonly object[]): string {

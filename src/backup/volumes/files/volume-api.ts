@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import { json } from 'node:stream/consumers';
 import { finished, pipeline } from 'node:stream/promises';
-import { noteStreamed } from '../../../base/buffer-garbage.ts';
+import { withoutGarbage } from '../../../base/buffer-garbage.ts';
 import { messageOf, OperationError } from '../../../base/errors.ts';
 import { printable } from '../../../base/format.ts';
 import { groupTls } from '../../../database/agent/group-tls.ts';
@@ -57,7 +57,7 @@ async function respond(
   }
   if (method === 'read') {
     const content = await files.read(query);
-    if (typeof content !== 'string') return pipeline(noted(content), response);
+    if (typeof content !== 'string') return pipeline(withoutGarbage(content), response);
     return void response.setHeader(UNKNOWN_HEADER, content).end();
   }
   response.end(JSON.stringify((await call(files, method, query, request)) ?? null));
@@ -65,7 +65,8 @@ async function respond(
 
 function call(files: VolumeFiles, method: string, query: never, body: IncomingMessage): PromiseLike<unknown> {
   // The request must survive a failure, so that the response can name it.
-  if (method === 'stage') return files.stage(query, noted(body.iterator({ destroyOnReturn: false })));
+  if (method === 'stage')
+    return files.stage(query, withoutGarbage(body.iterator({ destroyOnReturn: false })));
   if (method === 'close') return files[Symbol.asyncDispose]();
   const known = CALLS.find((name) => name === method);
   if (known === undefined) throw new OperationError(`the agent has no method ${method}`);
@@ -85,11 +86,4 @@ async function* linesOf(pieces: AsyncIterable<ScannedPiece>): AsyncGenerator<str
     text += `${JSON.stringify(printable(messageOf(error)))}\n`;
   }
   yield text;
-}
-
-async function* noted(content: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
-  for await (const chunk of content) {
-    noteStreamed(chunk);
-    yield chunk;
-  }
 }

@@ -4,9 +4,9 @@
  */
 
 import type { Connection } from 'mysql2/promise';
+import { quotedName } from '../../../database/accounts.ts';
 import { refusalNumber } from '../../../database/server-error.ts';
 import { alteredTable, bareStatement } from '../../sql/altered-table.ts';
-import { quoted } from '../../own-tables.ts';
 import { alterParts, type AlterParts } from './alter-parts.ts';
 import type { CostlyParts } from './lock-advice.ts';
 import { tryStatement, type AlterTrial } from './lock-trial.ts';
@@ -42,7 +42,7 @@ export async function findCostly(
     const apart = cheap.map((part) => `${head} ${part}`);
     return costly.length === 0 ? { parts: [], apart, definition } : { parts: costly, definition };
   } finally {
-    await migrator.query(`USE ${quoted(database)}`);
+    await migrator.query(`USE ${quotedName(database)}`);
     await migrator.query(`DROP DATABASE ${scratch}`);
   }
 }
@@ -76,7 +76,7 @@ async function tryParts(
   for (;;) {
     const failed: string[] = [];
     for (const part of waiting) {
-      const trial = await tryStatement(migrator, `ALTER TABLE ${quoted(table)} ${part}`);
+      const trial = await tryStatement(migrator, `ALTER TABLE ${quotedName(table)} ${part}`);
       if (trial.error !== undefined) failed.push(part);
       else (isCostly(trial) ? costly : cheap).push(part);
     }

@@ -5,10 +5,10 @@
  */
 
 import type { Connection } from 'mysql2/promise';
+import { quotedName } from '../../../database/accounts.ts';
 import { refusalNumber } from '../../../database/server-error.ts';
 import { alteredTable, altersTable, optimisesTable } from '../../sql/altered-table.ts';
 import { reasonOf } from '../../connection/connect.ts';
-import { quoted } from '../../own-tables.ts';
 import {
   asAlterTable,
   asksForLock,
@@ -115,7 +115,7 @@ function withOwnLock(sql: string, way: Way): Way {
 
 /** OPTIMIZE TABLE accepts no LOCK. It blocks writes whenever a rebuild does, as with a FULLTEXT index. */
 async function rebuildBlocks(connection: Connection, optimise: string): Promise<boolean> {
-  const sql = `ALTER TABLE ${quoted(alteredTable(optimise) ?? '')} FORCE, LOCK=NONE`;
+  const sql = `ALTER TABLE ${quotedName(alteredTable(optimise) ?? '')} FORCE, LOCK=NONE`;
   const refused = await attempt(connection, { way: 'INPLACE', sql });
   return refused === algorithmNotSupported || refused === lockNotSupported;
 }

@@ -1,8 +1,9 @@
 /** Reads the tables that the running version knows, and their rows, through the names that it knows. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
+import { quotedName } from '../../../database/accounts.ts';
 import { isFatal } from '../../../database/server-error.ts';
-import { journalTable, leaseTable, quoted } from '../../own-tables.ts';
+import { journalTable, leaseTable } from '../../own-tables.ts';
 import type { KnownTable, TableRows } from './effect.ts';
 
 /** Rows of larger tables are not compared. Writes to them show only in the affected-row count. */
@@ -60,7 +61,7 @@ async function canBeRead(connection: Connection, table: KnownTable): Promise<boo
 
 /** Returns the query for the known columns of all rows of a table. */
 export function rowsText({ name, columns }: KnownTable): string {
-  return `SELECT ${columns.map(quoted).join(', ')} FROM ${quoted(name)}`;
+  return `SELECT ${columns.map(quotedName).join(', ')} FROM ${quotedName(name)}`;
 }
 
 /** Returns the current rows. The connection must allow multiple statements. */

@@ -4,7 +4,7 @@
  * conflicting rows are deleted first.
  */
 
-import { quoted } from '../../own-tables.ts';
+import { quotedName } from '../../../database/accounts.ts';
 import { rowIsReferred, type ErrorSignature } from './error-signature.ts';
 import type { KnownTable, TableRows } from './effect.ts';
 import type { RecordedStatement } from '../recording.ts';
@@ -24,7 +24,7 @@ export function preparationOf({ emptied = [], statement }: PreparedReplay): stri
 
 /** Empties a table. A missing table is ignored, since the statement itself will report it. */
 function emptying(table: string): string {
-  const empty = `SET STATEMENT foreign_key_checks = 0 FOR DELETE FROM ${quoted(table)}`;
+  const empty = `SET STATEMENT foreign_key_checks = 0 FOR DELETE FROM ${quotedName(table)}`;
   return `BEGIN NOT ATOMIC DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END; ${empty}; END`;
 }
 

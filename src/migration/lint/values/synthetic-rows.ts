@@ -5,8 +5,9 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
+import { quotedName } from '../../../database/accounts.ts';
 import { refusalNumber } from '../../../database/server-error.ts';
-import { journalTable, leaseTable, quoted } from '../../own-tables.ts';
+import { journalTable, leaseTable } from '../../own-tables.ts';
 import { membersOf } from '../../record/schema-words.ts';
 
 /** A writable column. */
@@ -34,7 +35,7 @@ export async function fillEmptyTables(
   await connection.query('SET SESSION foreign_key_checks = 0');
   for (const [table, columns] of await fillableTables(connection, database)) {
     if (without.has(table)) continue;
-    const [present] = await connection.query<RowDataPacket[]>(`SELECT 1 FROM ${quoted(table)} LIMIT 1`);
+    const [present] = await connection.query<RowDataPacket[]>(`SELECT 1 FROM ${quotedName(table)} LIMIT 1`);
     if (present.length === 0 && (await fill(connection, table, columns))) filled.push(table);
   }
   await connection.query('SET SESSION foreign_key_checks = 1');
@@ -73,11 +74,11 @@ async function fillableTables(
 
 /** A row that the table rejects is skipped, since the meaning of its constraints is unknown. */
 async function fill(connection: Connection, table: string, columns: readonly FillColumn[]): Promise<boolean> {
-  const names = columns.map(({ name }) => quoted(name)).join(', ');
+  const names = columns.map(({ name }) => quotedName(name)).join(', ');
   let isFilled = false;
   for (const number of textLengths.keys()) {
     for (const values of [syntheticRow(columns, number + 1), shiftedRow(columns, number + 1)]) {
-      if (!(await isTaken(connection, `INSERT INTO ${quoted(table)} (${names}) VALUES (?)`, values)))
+      if (!(await isTaken(connection, `INSERT INTO ${quotedName(table)} (${names}) VALUES (?)`, values)))
         continue;
       isFilled = true;
       break;

@@ -4,9 +4,15 @@
  */
 import { readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { errorCode, UserError } from '../../../base/errors.ts';
+import { UserError } from '../../../base/errors.ts';
 import { orUndefined } from '../../../base/or-undefined.ts';
-import { findMarked, identify, isAlive, type ProcessIdentity } from '../../../base/process-identity.ts';
+import {
+  signalProcess,
+  findMarked,
+  identify,
+  isAlive,
+  type ProcessIdentity,
+} from '../../../base/process-identity.ts';
 import { sleep } from '../../../base/sleep.ts';
 import { isDatabaseServer } from './process-record.ts';
 import { type StateFolder } from '../state/state-folder.ts';
@@ -101,11 +107,5 @@ function openFiles(pid: string): string[] {
 
 /** Signals the whole process group, except for the controller, which is no group leader when it runs in a terminal. */
 function signal(orphan: Orphan, signal: NodeJS.Signals): void {
-  if (!isAlive(orphan)) return;
-  try {
-    process.kill(orphan.id === CONTROLLER ? orphan.pid : -orphan.pid, signal);
-  } catch (error) {
-    const gone = errorCode(error) === 'ESRCH';
-    if (!gone) throw error;
-  }
+  if (isAlive(orphan)) signalProcess(orphan.id === CONTROLLER ? orphan.pid : -orphan.pid, signal);
 }

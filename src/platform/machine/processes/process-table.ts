@@ -8,10 +8,10 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { defined } from '../../../base/defined.ts';
 import { failuresAfter } from '../../../base/backoff.ts';
-import { errorCode } from '../../../base/errors.ts';
 import { sleep } from '../../../base/sleep.ts';
 import { openLog } from './log-file.ts';
 import {
+  signalProcess,
   findMarked,
   identify,
   isAlive,
@@ -87,7 +87,7 @@ export class ProcessTable {
     const known = new Set(records.map((record) => record.mark));
     // A record is written before its process starts, so these processes are left over from deleted records.
     for (const { pid, mark } of findMarked(this.#markPrefix))
-      if (!known.has(mark) && isOwn(pid)) kill(pid, 'SIGKILL');
+      if (!known.has(mark) && isOwn(pid)) signalProcess(pid, 'SIGKILL');
     if (this.#adopted.size > 0)
       this.#poll = setInterval(() => void this.#pollAdopted(), ADOPTED_POLL).unref();
   }
@@ -176,7 +176,7 @@ export class ProcessTable {
   /** Signals only the process itself, for programs that manage their own children. */
   signalLeader(id: string, signal: NodeJS.Signals): void {
     const identity = this.#records.get(id)?.identity;
-    if (identity !== undefined && isAlive(identity)) kill(identity.pid, signal);
+    if (identity !== undefined && isAlive(identity)) signalProcess(identity.pid, signal);
   }
 
   onChange(listener: () => void): () => void {
@@ -221,7 +221,7 @@ export class ProcessTable {
     const record = this.#records.get(id);
     this.#adopted.delete(id);
     if (record === undefined || record.exitedAt !== undefined) return;
-    for (const left of findMarked(record.mark)) kill(left.pid, 'SIGKILL');
+    for (const left of findMarked(record.mark)) signalProcess(left.pid, 'SIGKILL');
     const exitedAt = this.#now();
     const how = record.stopReason ?? describeExit(record, exit, exitedAt);
     const remembered = this.#remember({
@@ -272,14 +272,5 @@ function findStarted(mark: string): ProcessIdentity | undefined {
 }
 
 function signalGroup(identity: ProcessIdentity, signal: NodeJS.Signals): void {
-  if (isAlive(identity)) kill(-identity.pid, signal);
-}
-
-function kill(pid: number, signal: NodeJS.Signals): void {
-  try {
-    process.kill(pid, signal);
-  } catch (error) {
-    const gone = errorCode(error) === 'ESRCH';
-    if (!gone) throw error;
-  }
+  if (isAlive(identity)) signalProcess(-identity.pid, signal);
 }
