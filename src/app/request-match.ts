@@ -1,4 +1,5 @@
 /** The meaning of keys such as `/login` and `blog.example/`, which routes, redirects and rate limits share. Pure. */
+import { byCode } from '../base/format.ts';
 import type { App, RequestMatch } from './model.ts';
 
 /** Splits a key into its host and its path. */
@@ -25,12 +26,12 @@ export function matches(match: RequestMatch, { host = '', path }: RequestMatch):
 /** Orders exact hosts before wildcards, and those before matches without a host. */
 export function byHost(a: RequestMatch, b: RequestMatch): number {
   const rank = ({ host }: RequestMatch): number => (host === undefined ? 2 : Number(isWildcard(host)));
-  return rank(a) - rank(b) || compare(a.host ?? '', b.host ?? '');
+  return rank(a) - rank(b) || byCode(a.host ?? '', b.host ?? '');
 }
 
 /** Orders the longest path first. */
 export function byPath(a: RequestMatch, b: RequestMatch): number {
-  return b.path.length - a.path.length || compare(a.path, b.path);
+  return b.path.length - a.path.length || byCode(a.path, b.path);
 }
 
 /** The order in which routes and redirects are tried. It does not depend on the file's, which Kubernetes loses. */
@@ -46,8 +47,4 @@ export function hostsOf(all: readonly RequestMatch[]): string[] {
 /** Returns the hosts of the routes, followed by those that are only redirected. */
 export function publicHosts({ routes, router }: Pick<App, 'routes' | 'router'>): string[] {
   return [...new Set([...hostsOf(routes), ...hostsOf(router.redirects ?? [])])];
-}
-
-function compare(a: string, b: string): number {
-  return Number(a > b) - Number(a < b);
 }

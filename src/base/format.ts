@@ -41,3 +41,8 @@ export function timeText(ms: number): string {
 export function megabytes(bytes: number): string {
   return `${(bytes / 1e6).toFixed(1)} MB`;
 }
+
+/** Orders texts by their code units, which is the same in every locale. */
+export function byCode(a = '', b = ''): number {
+  return Number(a > b) - Number(a < b);
+}

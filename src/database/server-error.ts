@@ -21,3 +21,17 @@ export function refusalNumber(error: unknown): number {
 export function isFatal(error: unknown): boolean {
   return (error as { fatal?: unknown }).fatal === true;
 }
+
+/**
+ * Returns whether the server accepted a statement.
+ * @throws if the connection was lost
+ */
+export async function isAccepted(query: Promise<unknown>): Promise<boolean> {
+  try {
+    await query;
+    return true;
+  } catch (error) {
+    if (isFatal(error)) throw error;
+    return false;
+  }
+}

@@ -283,8 +283,8 @@ soak(
     for (let seed = 1; seed <= 5; seed += 1) {
       const [bench, random, sweeps] = [new Bench(), seededRandom(seed), [] as Sweep[]];
       const pick = <Item>(items: readonly Item[]): Item => items[Math.floor(random() * items.length)] as Item;
-      const told = { use: (id: string) => sweeps.at(-1)?.use(id) } as Sweep;
-      let following = follow(bench, told);
+      const reported = { use: (id: string) => sweeps.at(-1)?.use(id) } as Sweep;
+      let following = follow(bench, reported);
       const retain = async ({ follower }: Following, sweep: Sweep): Promise<unknown> => {
         sweeps.push(sweep);
         for (const id of await follower.unnamedChunks()) void sweep.use(id);
@@ -301,7 +301,7 @@ soak(
         await Promise.allSettled([retain(following, new Sweep()), following.scan(), following.scan()]);
         if (random() < 0.9) continue;
         await following[Symbol.asyncDispose]();
-        following = follow(bench, told);
+        following = follow(bench, reported);
       }
       bench.store.onRequest = () => undefined;
       await using last = following;

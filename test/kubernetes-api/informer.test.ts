@@ -23,7 +23,7 @@ test('after the sync it has all objects, and every listener has been notified', 
   const { cluster, informer } = await watching(t, clusterWith('a', 'b'));
   assert.equal(informer.hasSynced, false);
   await informer.synced;
-  assert.deepEqual(cluster.told, ['a', 'b']);
+  assert.deepEqual(cluster.reported, ['a', 'b']);
   assert.equal(informer.hasSynced, true);
   assert.equal(informer.get('shop/a')?.kind, 'ConfigMap');
   assert.equal(informer.all().length, 2);
@@ -35,8 +35,8 @@ test('it follows changes', async (t) => {
   cluster.put('b');
   cluster.put('a');
   cluster.remove('b');
-  await eventually('all is told', () => cluster.told.length === 4);
-  assert.deepEqual(cluster.told, ['a', 'b', 'a', '-b']);
+  await eventually('all is told', () => cluster.reported.length === 4);
+  assert.deepEqual(cluster.reported, ['a', 'b', 'a', '-b']);
   assert.equal(informer.get('shop/b'), undefined);
   assert.deepEqual(cluster.errors, []);
 });
@@ -47,11 +47,11 @@ for (const how of ['end', 'destroy'] as const) {
     await eventually('a watch', () => cluster.watches.size === 1);
     cluster.put('b');
     cluster.bookmark();
-    await eventually('b is told', () => cluster.told.includes('b'));
+    await eventually('b is told', () => cluster.reported.includes('b'));
     cluster.endWatches(how);
     cluster.put('c');
-    await eventually('c is told', () => cluster.told.includes('c'));
-    assert.deepEqual(cluster.told, ['a', 'b', 'c']);
+    await eventually('c is told', () => cluster.reported.includes('c'));
+    assert.deepEqual(cluster.reported, ['a', 'b', 'c']);
     assert.equal(lists(api), 1);
     assert.deepEqual(watchVersions(api), ['11', '12']);
   });
@@ -69,7 +69,7 @@ test('a throttled watch resumes where it was, however often, without a list', as
   };
   cluster.endWatches('end');
   cluster.put('b');
-  await eventually('b is told', () => cluster.told.includes('b'));
+  await eventually('b is told', () => cluster.reported.includes('b'));
   assert.deepEqual([busy, lists(api)], [0, 1]);
   assert.deepEqual([...new Set(watchVersions(api))], ['11']);
 });
@@ -97,8 +97,8 @@ test('when its version has expired it lists again, and notifies listeners of wha
     return cluster.interfere(asked, response);
   };
   cluster.endWatches('destroy');
-  await eventually('c is told', () => cluster.told.includes('c'));
-  assert.deepEqual(cluster.told, ['a', 'b', '-a', 'c']);
+  await eventually('c is told', () => cluster.reported.includes('c'));
+  assert.deepEqual(cluster.reported, ['a', 'b', '-a', 'c']);
   assert.equal(lists(api), 2);
 });
 
@@ -117,8 +117,8 @@ test('a 410 in the middle of a watch, and one instead of it, lead to a list', as
   cluster.endWatches('destroy');
   await eventually('a third list', () => lists(api) === 3);
   cluster.put('b');
-  await eventually('b is told', () => cluster.told.includes('b'));
-  assert.deepEqual(cluster.told, ['a', 'b']);
+  await eventually('b is told', () => cluster.reported.includes('b'));
+  assert.deepEqual(cluster.reported, ['a', 'b']);
 });
 
 test('a chunked event is one event, and a truncated one is delivered by the next watch', async (t) => {
@@ -127,12 +127,12 @@ test('a chunked event is one event, and a truncated one is delivered by the next
   const metadata = { namespace: 'shop', name: 'ü', resourceVersion: '12' };
   const line = JSON.stringify({ type: 'ADDED', object: { metadata } });
   for (const piece of [line.slice(0, 20), line.slice(20), '\n{"type":"MODI']) cluster.send(piece);
-  await eventually('ü is told', () => cluster.told.includes('ü'));
+  await eventually('ü is told', () => cluster.reported.includes('ü'));
   cluster.endWatches('destroy');
   cluster.put('b');
   cluster.put('b');
-  await eventually('b is told', () => cluster.told.includes('b'));
-  assert.deepEqual(cluster.told.slice(0, 3), ['a', 'ü', 'b']);
+  await eventually('b is told', () => cluster.reported.includes('b'));
+  assert.deepEqual(cluster.reported.slice(0, 3), ['a', 'ü', 'b']);
 });
 
 for (const garbage of [
@@ -147,7 +147,7 @@ for (const garbage of [
     cluster.send(garbage);
     await eventually('a second list', () => lists(api) === 2);
     assert.match(cluster.errors[0] ?? '', /Cannot watch configmaps/);
-    assert.deepEqual(cluster.told, ['a']);
+    assert.deepEqual(cluster.reported, ['a']);
   });
 }
 
@@ -157,7 +157,7 @@ test('a watch that is idle for too long is replaced', async (t) => {
   assert.match(cluster.errors[0] ?? '', /silent for 0.05 s/);
   assert.equal(lists(api), 1);
   cluster.put('b');
-  await eventually('b is told', () => cluster.told.includes('b'));
+  await eventually('b is told', () => cluster.reported.includes('b'));
 });
 
 test('it resyncs periodically, in case an event was lost', async (t) => {
@@ -165,8 +165,8 @@ test('it resyncs periodically, in case an event was lost', async (t) => {
   await eventually('a watch', () => cluster.watches.size === 1);
   cluster.removeSilently('a');
   cluster.endWatches('end');
-  await eventually('a is known to be gone', () => cluster.told.includes('-a'));
-  assert.deepEqual(cluster.told, ['a', 'b', '-a']);
+  await eventually('a is known to be gone', () => cluster.reported.includes('-a'));
+  assert.deepEqual(cluster.reported, ['a', 'b', '-a']);
   assert.ok(lists(api) >= 2);
 });
 
@@ -186,7 +186,7 @@ test('during an outage it keeps its objects, reports the problem, and recovers b
   assert.equal(informer.lastContact, before);
   cluster.put('b');
   cluster.interfere = () => false;
-  await eventually('b is told', () => cluster.told.includes('b'));
+  await eventually('b is told', () => cluster.reported.includes('b'));
   assert.equal(informer.problem, undefined);
 });
 
@@ -202,7 +202,7 @@ test('a rejected first list is retried until it succeeds', async (t) => {
   assert.equal(informer.hasSynced, false);
   cluster.interfere = () => false;
   await informer.synced;
-  assert.deepEqual(cluster.told, ['a']);
+  assert.deepEqual(cluster.reported, ['a']);
 });
 
 test('it stops with its signal, leaves nothing open, and rejects those that wait for it', async (t) => {

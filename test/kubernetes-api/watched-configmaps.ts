@@ -18,7 +18,7 @@ const PACE: Partial<InformerTiming> = { delays: { first: 1, most: 5 }, silence: 
 export class WatchedConfigMaps {
   /** Called before every response. It returns true if it has responded itself. */
   interfere: Interference = () => false;
-  readonly told: string[] = [];
+  readonly reported: string[] = [];
   readonly errors: string[] = [];
   readonly #objects = new Map<string, Stored>();
   readonly #log: { version: number; line: string }[] = [];
@@ -115,7 +115,7 @@ export interface Watching {
   readonly ended: Promise<void>;
 }
 
-/** Starts an informer against the fake server. Its notifications are in `cluster.told`, as `name` or `-name`. */
+/** Starts an informer against the fake server. Its notifications are in `cluster.reported`, as `name` or `-name`. */
 export async function watching(
   t: TestContext,
   cluster: WatchedConfigMaps,
@@ -129,7 +129,9 @@ export async function watching(
     onError: (error) => cluster.errors.push(String(error)),
     pace: { ...PACE, ...pace },
   });
-  informer.onChange((key, object) => cluster.told.push(`${object === undefined ? '-' : ''}${key.slice(5)}`));
+  informer.onChange((key, object) =>
+    cluster.reported.push(`${object === undefined ? '-' : ''}${key.slice(5)}`),
+  );
   const stop = new AbortController();
   const ended = informer.start(stop.signal);
   t.after(async () => {

@@ -126,8 +126,8 @@ test('an informer matches the API server exactly, also after an outage', async (
     onError: () => undefined,
     pace: { delays: { first: 100, most: 1_000 } },
   });
-  const told: string[] = [];
-  informer.onChange((key, object) => told.push(`${key}=${object?.data?.['n'] ?? 'gone'}`));
+  const reported: string[] = [];
+  informer.onChange((key, object) => reported.push(`${key}=${object?.data?.['n'] ?? 'gone'}`));
   const stop = new AbortController();
   const ended = informer.start(stop.signal);
   t.after(async () => {
@@ -146,8 +146,8 @@ test('an informer matches the API server exactly, also after an outage', async (
   await put('two', '1');
   await client.remove(RESOURCE_TYPES.ConfigMap, one);
   const wanted = ['one=1', 'one=2', 'two=1', 'one=gone'].map((change) => `${namespace}/${change}`);
-  await eventually('all is told', () => told.length >= wanted.length);
-  assert.deepEqual(told, wanted);
+  await eventually('all is told', () => reported.length >= wanted.length);
+  assert.deepEqual(reported, wanted);
   if (!cluster.isOwn) return;
   await cluster.stopApiServer();
   await eventually('it has noticed', () => informer.problem !== undefined);
@@ -155,7 +155,7 @@ test('an informer matches the API server exactly, also after an outage', async (
   await cluster.startApiServer();
   await put('three', '1');
   await eventually('it is told', () => informer.get(keyOf({ namespace, name: 'three' })) !== undefined);
-  assert.deepEqual(told, [...wanted, `${namespace}/three=1`]);
+  assert.deepEqual(reported, [...wanted, `${namespace}/three=1`]);
 });
 
 test('a paginated list is complete', async () => {

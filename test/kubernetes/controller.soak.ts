@@ -214,7 +214,7 @@ describe('the controller', () => {
 
   soak('says why a spec is unusable, and the active version keeps running', async () => {
     await app.apply(({ database }) => Object.assign(database, { existingSecret: 'nowhere' }));
-    const words = await app.told('Stalled', 'InvalidSpec', REACTION);
+    const words = await app.reported('Stalled', 'InvalidSpec', REACTION);
     assert.match(words, /database\.existingSecret: the Secret "nowhere" does not exist/);
     assert.match(words, /or change the spec; the active version keeps running/);
     await remove('PodDisruptionBudget', '-login');

@@ -84,7 +84,7 @@ describe('migrations on a cluster', () => {
       };
       await app.migrateBy('failing', files);
       await app.apply(({ services }) => (services.community.env['RELEASE'] = { value: '2' }));
-      const message = await app.told('Stalled', 'MigrationFailed');
+      const message = await app.reported('Stalled', 'MigrationFailed');
       assert.match(message, /V8__places\.sql:3: .*plces/);
       assert.match(message, /INSERT INTO plces VALUES \(1\)/);
       assert.deepEqual(
@@ -172,7 +172,7 @@ describe('migrations on a cluster', () => {
         'V8__index.sql': `${good}CREATE INDEX members_by ON members (nmae);\n`,
       });
       await app.apply();
-      const message = await app.told('Stalled', 'MigrationFailed');
+      const message = await app.reported('Stalled', 'MigrationFailed');
       assert.match(message, /V8__index\.sql:3: .*nmae/);
       assert.match(message, /CREATE INDEX members_by ON members \(nmae\)/);
       const waiting = (await app.pods()).filter(
@@ -252,23 +252,23 @@ describe('migrations on a cluster', () => {
     try {
       await app.migrateBy('renamed', { ...after, ...members });
       await app.apply(({ services }) => (services.community.image = 'localhost/community/community:1'));
-      const told = new Set<string | undefined>();
+      const reported = new Set<string | undefined>();
       await app.until('the contract is applied', READY_WITHIN, async () => {
         // They were there after the question: the answer may have taken any time.
         const asked = Date.now();
         const now = await namesOf(app, 'community');
         if (now.some((name) => oldPods.includes(name))) lastSeen = asked;
         const { status, reason } = (await app.condition('SchemaContracted')) ?? {};
-        told.add(reason);
+        reported.add(reason);
         return status === 'True';
       });
-      assert.ok(told.has('Pending'), 'it was told that the contract waits');
+      assert.ok(reported.has('Pending'), 'it was told that the contract waits');
       await app.ready();
       await app.apply((spec) => {
         spec.migrations = { path: './migrations', configMap: 'migrations-v1' };
         spec.services.community.image = 'localhost/community/community:before';
       });
-      const closed = await app.told('Stalled', 'MigrationFailed');
+      const closed = await app.reported('Stalled', 'MigrationFailed');
       assert.match(closed, /V6__no_memo\.sql is applied but no longer among the migrations/);
       await everybodyAnswers(users);
     } finally {

@@ -38,7 +38,7 @@ describe('an application on a cluster that lacks something', () => {
   it('reports that the password Secret is missing, and what it must contain', async () => {
     await app.apply(({ database }) => Object.assign(database, { existingSecret: 'own' }));
     assert.match(
-      await app.told('Stalled', 'InvalidSpec', REACTION),
+      await app.reported('Stalled', 'InvalidSpec', REACTION),
       /the Secret "own" does not exist; it needs a password for each of holdfast, /,
     );
     await app.create('v1', 'Secret', 'own', {

@@ -255,7 +255,7 @@ describe('pods under load', () => {
           services.community.health.start = '20s';
           services.community.resources.memory = '24Mi';
         });
-        const message = await app.told('RolledBack', 'NotReadyInTime');
+        const message = await app.reported('RolledBack', 'NotReadyInTime');
         assert.match(message, /needed more memory than its limit \(raise resources\.memory\)/);
         await assertUnharmedIn(app, load);
         await app.apply(({ services }) => {

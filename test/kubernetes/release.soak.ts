@@ -125,7 +125,7 @@ describe('a release under load', () => {
         services.login.health.start = `${START / 1000}s`;
       });
       const begun = Date.now();
-      const message = await app.told('RolledBack', 'NotReadyInTime', START + RELEASE_MARGIN + 60_000);
+      const message = await app.reported('RolledBack', 'NotReadyInTime', START + RELEASE_MARGIN + 60_000);
       const took = Date.now() - begun;
       t.diagnostic(`taken back after ${took} ms: ${message}`);
       assert.match(message, /login/);

@@ -13,7 +13,7 @@ async function placeWith(t: TestContext, answer: RequestListener) {
   const server = createServer(answer).listen(0, '127.0.0.1');
   await once(server, 'listening');
   t.after(() => server.close());
-  const [asked, told]: [unknown[], string[]] = [[], []];
+  const [asked, reported]: [unknown[], string[]] = [[], []];
   server.on('request', ({ url }) => asked.push(url));
   const [first, second] = [new AbortController(), new AbortController()];
   const place = {
@@ -21,17 +21,17 @@ async function placeWith(t: TestContext, answer: RequestListener) {
     tested: { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` },
     interrupted: first.signal,
     hurried: second.signal,
-    notify: (text: string) => told.push(text),
+    notify: (text: string) => reported.push(text),
   };
-  return { place, asked, told, ctrlC: () => (first.signal.aborted ? second : first).abort() };
+  return { place, asked, reported, ctrlC: () => (first.signal.aborted ? second : first).abort() };
 }
 
 test('the output reports how a recording was parsed, that users log out, and any errors in doing so', async (t) => {
-  const { place, told } = await placeWith(t, ({ url }, response) =>
+  const { place, reported } = await placeWith(t, ({ url }, response) =>
     response.writeHead(url === '/in' ? 200 : 500).end(),
   );
   await withUsers({ ...place, scenario: { ...scenario, note: '1 repeated' } }, (load) => load.startUsers(2));
-  assert.deepEqual(told, [
+  assert.deepEqual(reported, [
     '1 repeated',
     'logging the users out; Ctrl-C twice to hurry',
     'not all users could leave: GET /out: 500',
@@ -39,24 +39,24 @@ test('the output reports how a recording was parsed, that users log out, and any
 });
 
 test('a second Ctrl-C also counts before the users log out', async (t) => {
-  const { place, asked, told, ctrlC } = await placeWith(t, (_, response) => response.end());
+  const { place, asked, reported, ctrlC } = await placeWith(t, (_, response) => response.end());
   await withUsers(place, async (load) => {
     await load.startUsers(1);
     ctrlC();
     ctrlC();
   });
-  assert.deepEqual([asked, told], [['/in'], []]);
+  assert.deepEqual([asked, reported], [['/in'], []]);
 });
 
 test('a second Ctrl-C ends the wait for an application that hangs', async (t) => {
-  const { place, told, ctrlC } = await placeWith(t, ({ url }, response) =>
+  const { place, reported, ctrlC } = await placeWith(t, ({ url }, response) =>
     url === '/in' ? response.end() : ctrlC(),
   );
   await withUsers(place, async (load) => {
     await load.startUsers(1);
     ctrlC();
   });
-  assert.deepEqual(told, ['logging the users out; Ctrl-C again to hurry']);
+  assert.deepEqual(reported, ['logging the users out; Ctrl-C again to hurry']);
 });
 
 test('after a Ctrl-C before the load has begun, no user starts', async (t) => {

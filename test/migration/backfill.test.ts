@@ -37,15 +37,15 @@ INSERT INTO seen SELECT @chunk_first, @chunk_last;`,
     const seen = await select('SELECT COUNT(*) >= 5, MIN(first), MAX(last) FROM seen');
     assert.deepEqual(seen, [[1, -49, 250 * 250 - 50]]);
     for (const statement of [1, 2]) {
-      const told = chunks.flatMap((event) =>
+      const reported = chunks.flatMap((event) =>
         event.kind === 'backfill' && event.statement === statement ? event.rows : [],
       );
-      assert.ok(told.length >= 5);
+      assert.ok(reported.length >= 5);
       assert.deepEqual(
-        told,
-        told.toSorted((a, b) => a - b),
+        reported,
+        reported.toSorted((a, b) => a - b),
       );
-      assert.equal(told.at(-1), 250);
+      assert.equal(reported.at(-1), 250);
     }
   }));
 

@@ -277,9 +277,9 @@ test('status lists every file, and its exit code says whether all are applied', 
   );
   assert.equal(await codeOf(run(set)), 0);
   await using after = status('--json');
-  const told = await after.ended;
-  assert.equal(told.code, 0);
-  assert.equal((JSON.parse(told.stdout) as { state: string }).state, 'applied');
+  const reported = await after.ended;
+  assert.equal(reported.code, 0);
+  assert.equal((JSON.parse(reported.stdout) as { state: string }).state, 'applied');
 });
 
 test('without DATABASE_URL it says what is missing, and no message shows a password', async () => {

@@ -101,11 +101,11 @@ DELETE FROM large WHERE n > 0;`,
     };
     await database.run(set, { progress, largeBytes });
     // There is a second note, because the database has tables but no history.
-    const told = notes.flatMap(
+    const reported = notes.flatMap(
       (text) => /^\S+: .* about \d+ rows of large, 1 MB, .* backfill/.exec(text) ?? [],
     );
     assert.deepEqual(
-      told.map((text) => text.slice(0, 14)),
+      reported.map((text) => text.slice(0, 14)),
       ['V1__data.sql:1', 'V1__data.sql:3'],
     );
   }));

@@ -47,11 +47,11 @@ test('a bare folder is planned, applied and verified, and a drift is shown', asy
   const drifted = await migrate('verify', folder);
   assert.equal(drifted.code, 1);
   assert.match(drifted.stdout, /table t: differs\n(.*\n)*.*- +`name` text.*\n.*\+ +`name` varchar\(20\)/);
-  const told = JSON.parse((await migrate('verify', folder, '--json')).stdout) as {
+  const received = JSON.parse((await migrate('verify', folder, '--json')).stdout) as {
     drift: { object: string }[];
   };
   assert.deepEqual(
-    told.drift.map(({ object }) => object),
+    received.drift.map(({ object }) => object),
     ['table t'],
   );
 });

@@ -346,14 +346,14 @@ test('the next recording restores what an earlier one left on a killed server, a
     await withDatabase(server, async (again) => {
       const left = await again.rows("SHOW TABLES FROM mysql LIKE 'holdfast%'");
       assert.ok(left.length > 0);
-      const told: string[] = [];
+      const reported: string[] = [];
       await recordStatements({
         url: server.url(),
         durationMs: 1,
         signal: never,
-        progress: (event) => told.push(event.kind),
+        progress: (event) => reported.push(event.kind),
       });
-      assert.deepEqual(told, ['leftover', 'recording', 'ended']);
+      assert.deepEqual(reported, ['leftover', 'recording', 'ended']);
       assert.deepEqual(await again.rows("SHOW TABLES FROM mysql LIKE 'holdfast%'"), []);
       assert.deepEqual(await again.rows("SHOW TABLES FROM mysql LIKE 'general_log'"), [['general_log']]);
     });

@@ -100,8 +100,8 @@ test('a terminating stateful instance keeps its users until it is gone, and then
     return closed;
   });
   const { services } = await router.state();
-  const told = services['login']?.servers.find(({ name }) => name === 'login-a');
-  assert.deepEqual([told?.draining, told?.pins], [true, USERS.length]);
+  const reported = services['login']?.servers.find(({ name }) => name === 'login-a');
+  assert.deepEqual([reported?.draining, reported?.pins], [true, USERS.length]);
   await goesOn(clients);
   assert.ok(
     [...clients.served.values()].every((by) => by.length === 1),

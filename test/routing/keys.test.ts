@@ -43,7 +43,7 @@ interface Seen {
   readonly cookie: string | undefined;
 }
 
-const told = (key: string | Buffer): string =>
+const reported = (key: string | Buffer): string =>
   `${createHash('sha1').update(key).digest('hex').toUpperCase()} ${slotOf(key)}`;
 
 function backendLines(kind: Kind, instance: number): string[] {
@@ -69,7 +69,7 @@ before(async () => {
     const key = userKeyOf(KEYS[kind], request);
     const seen: Seen = {
       router: [request.headers['x-key'], request.headers['x-slot']].join(' ').trim(),
-      instance: key === undefined ? '' : told(key),
+      instance: key === undefined ? '' : reported(key),
       cookie: request.headers.cookie,
     };
     if (request.url === '/own') response.setHeader('set-cookie', '__Host-s.1=own; Path=/');
@@ -126,7 +126,7 @@ async function assertKey(
   target: string,
   headers: string[] = [],
 ): Promise<void> {
-  const wanted = key === undefined ? '' : told(key);
+  const wanted = key === undefined ? '' : reported(key);
   const about = `${target} ${headers.join(' | ')}`;
   const seen = await look(kind, target, headers);
   assert.deepEqual([seen?.router, seen?.instance], [wanted, wanted], about);
@@ -287,12 +287,12 @@ test('a user without the cookie gets one, is routed by it at once, and keeps it'
     const [set = '', ...more] = cookieOf(answer);
     const key = /^__Host-s\.1=([0-9a-f-]{36}); Path=\/; HttpOnly; SameSite=Lax$/.exec(set)?.[1] ?? '';
     const seen = JSON.parse(answer.body) as Seen;
-    assert.deepEqual([seen.router, seen.instance, more], [told(key), told(key), []], set);
+    assert.deepEqual([seen.router, seen.instance, more], [reported(key), reported(key), []], set);
     assert.equal(cookie.includes('a=b'), seen.cookie?.includes('a=b'));
     assert.equal(answer.headers['cache-control'], 'private');
     const again = await ask(port, { headers: { cookie: `a=b; __Host-s.1=${key}` } });
     assert.deepEqual([cookieOf(again), again.headers['cache-control']], [[], undefined]);
-    assert.equal((JSON.parse(again.body) as Seen).router, told(key));
+    assert.equal((JSON.parse(again.body) as Seen).router, reported(key));
     keys.add(key);
   }
   assert.equal(keys.size, 6);

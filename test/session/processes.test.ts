@@ -109,11 +109,11 @@ test('an owner that was frozen during a takeover serves nothing from stale memor
   );
   const next = all(cluster.ownerOf(user));
   assert.equal(await append(next, 2), 200);
-  const told = cluster.tell();
+  const reported = cluster.tell();
   old.child.kill('SIGCONT');
   assert.equal((await slept).status, 503);
   assert.deepEqual(await (await late).json(), [1, 2], 'it is forwarded, not answered from memory');
-  await told;
+  await reported;
   assert.deepEqual(await listOf(cluster, user), [1, 2]);
 });
 

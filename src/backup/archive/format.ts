@@ -1,5 +1,6 @@
 /** The names and contents of an archive's objects. docs/backup-format.md describes them. Pure. */
 import * as z from 'zod';
+import { orUndefined } from '../../base/or-undefined.ts';
 import { sha256 } from '../../base/digest.ts';
 
 export const FORMAT_VERSION = 1;
@@ -154,10 +155,8 @@ export function decodeNote<Value>(
   text: string,
   schema: z.ZodType<Value>,
 ): (Value & { readonly digest: string }) | undefined {
-  try {
+  return orUndefined(() => {
     const { digest, ...value } = JSON.parse(text) as { digest: unknown };
     return digest === sha256(JSON.stringify(value)) ? { ...schema.parse(value), digest } : undefined;
-  } catch {
-    return undefined;
-  }
+  });
 }

@@ -9,8 +9,8 @@ import type { ResultOf } from '../../backup/operations.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { locationInPod } from '../../platform/kubernetes/objects/backup-objects.ts';
-import { ANNOTATIONS, APP_LABEL, namesOf } from '../../platform/kubernetes/objects/names.ts';
-import { isConditionTrue, type Pod, type Secret } from '../../platform/kubernetes/observe/kinds.ts';
+import { ANNOTATIONS, namesOf } from '../../platform/kubernetes/objects/names.ts';
+import { type Pod, type Secret } from '../../platform/kubernetes/observe/kinds.ts';
 import { exportMark, isKeyExported } from '../../platform/kubernetes/observe/observe-backup.ts';
 import type { Target } from '../app-client.ts';
 import {
@@ -22,7 +22,7 @@ import {
 } from '../backup/backup-access.ts';
 import { readApp } from './app-access.ts';
 import type { ClusterApp } from './connection.ts';
-import { requireExec } from './database-access.ts';
+import { readyPods, requireExec } from './database-access.ts';
 
 export async function clusterBackup(cluster: ClusterApp, target: Target): Promise<InstalledBackup> {
   const { spec, metadata } = await readApp(cluster.client, cluster.ref);
@@ -96,14 +96,10 @@ async function outcomeOf(
   return outcome;
 }
 
-export async function backupPod({ client, ref }: ClusterApp): Promise<Pod> {
-  const labelSelector = `${APP_LABEL}=${ref.name},app.kubernetes.io/name=backup`;
-  const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, { namespace: ref.namespace, labelSelector });
-  const pod = items.find(
-    (one) => isConditionTrue(one, 'Ready') && one.metadata.deletionTimestamp === undefined,
-  );
+export async function backupPod(cluster: ClusterApp): Promise<Pod> {
+  const [pod] = await readyPods(cluster, 'backup');
   if (pod !== undefined) return pod;
   throw new OperationError(
-    `the backup pod of ${ref.name} is not running. See: holdfast status --context NAME`,
+    `the backup pod of ${cluster.ref.name} is not running. See: holdfast status --context NAME`,
   );
 }

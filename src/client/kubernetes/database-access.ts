@@ -99,17 +99,21 @@ function portOf(app: App, read: boolean): number {
 }
 
 /** Prefers the primary's pod, because then no other pod's restart can break the connection. */
-async function choosePod({ client, ref }: ClusterApp, members: unknown): Promise<Pod> {
-  const labelSelector = `${APP_LABEL}=${ref.name},app.kubernetes.io/name=database`;
-  const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, { namespace: ref.namespace, labelSelector });
-  const ready = items.filter(
-    (pod) => isConditionTrue(pod, 'Ready') && pod.metadata.deletionTimestamp === undefined,
-  );
+async function choosePod(cluster: ClusterApp, members: unknown): Promise<Pod> {
+  const ready = await readyPods(cluster, 'database');
   const primary: unknown =
     Array.isArray(members) && members.find((one) => valueAt(one, 'role') === 'primary');
   const pod = ready.find(({ metadata }) => metadata.name === valueAt(primary, 'id')) ?? ready[0];
   if (pod !== undefined) return pod;
-  throw new OperationError(`no database pod of ${ref.name} is ready. See: holdfast status --context NAME`);
+  throw new OperationError(
+    `no database pod of ${cluster.ref.name} is ready. See: holdfast status --context NAME`,
+  );
+}
+
+export async function readyPods({ client, ref }: ClusterApp, component: string): Promise<Pod[]> {
+  const labelSelector = `${APP_LABEL}=${ref.name},app.kubernetes.io/name=${component}`;
+  const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, { namespace: ref.namespace, labelSelector });
+  return items.filter((pod) => isConditionTrue(pod, 'Ready') && pod.metadata.deletionTimestamp === undefined);
 }
 
 async function readPassword(exec: Exec, { metadata }: Pod): Promise<string> {

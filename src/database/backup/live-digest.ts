@@ -15,7 +15,7 @@ import {
   type Queryable,
 } from '../compare/read-objects.ts';
 import { sequenceOf } from '../replication/gtid.ts';
-import { errorNumber, isFatal } from '../server-error.ts';
+import { isAccepted, errorNumber } from '../server-error.ts';
 import type { ServerSession } from '../server/server-session.ts';
 import type { OmittedTable } from './omitted-tables.ts';
 
@@ -129,12 +129,8 @@ class Digest {
   async #lock(tables: readonly ListedTable[]): Promise<void> {
     if (tables.length === 0) return;
     const list = tables.map((table) => `${qualifiedName(table)} READ`).join(', ');
-    await this.#direct.run(`LOCK TABLES ${list} WAIT 1`).then(
-      () => (this.#lockedUntil = performance.now() + LOCK_MS),
-      (error: unknown) => {
-        if (isFatal(error)) throw error;
-      },
-    );
+    if (await isAccepted(this.#direct.run(`LOCK TABLES ${list} WAIT 1`)))
+      this.#lockedUntil = performance.now() + LOCK_MS;
   }
 
   async #unlock(): Promise<void> {

@@ -3,7 +3,7 @@
  * other members, the controller and the commands read it. Pure.
  */
 import * as z from 'zod';
-import { defined } from '../../base/defined.ts';
+import { nonEmpty, defined } from '../../base/defined.ts';
 import {
   differenceSchema,
   progressSchema,
@@ -80,9 +80,9 @@ export function comparisonStatus(lease: Recorded | undefined): ComparisonStatus 
   if (record === undefined) return undefined;
   const { comparedAt, progress, problem, repair } = record;
   const [unverified, repaired, skipped] = [
-    some(record.unverified),
-    some(record.repaired),
-    some(record.skipped),
+    nonEmpty(record.unverified),
+    nonEmpty(record.repaired),
+    nonEmpty(record.skipped),
   ];
   return {
     state: stateOf(record),
@@ -100,8 +100,4 @@ function stateOf(record: ComparisonRecord): ComparisonStatus['state'] {
   if (full !== undefined || unverified.length > 0) return 'comparing';
   if (problem !== undefined) return 'failed';
   return comparedAt === undefined ? 'comparing' : 'equal';
-}
-
-function some<Item>(items: readonly Item[]): readonly Item[] | undefined {
-  return items.length === 0 ? undefined : items;
 }

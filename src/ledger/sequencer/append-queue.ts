@@ -89,13 +89,11 @@ export class AppendQueue {
   /** Resolves when something is added, or after `pause` ms. */
   async next(pause: number): Promise<void> {
     if (this.#waiting.length > 0) return;
-    await new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, pause);
-      this.#wake = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-    });
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const timer = setTimeout(resolve, pause);
+    this.#wake = resolve;
+    await promise;
+    clearTimeout(timer);
     this.#wake = undefined;
   }
 

@@ -8,7 +8,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/errors.ts';
 import { METRICS_CONTENT_TYPE } from '../../base/metrics/exposition.ts';
-import { parseJson } from '../../base/or-undefined.ts';
+import { orUndefined, parseJson } from '../../base/or-undefined.ts';
 import { MAX_REQUEST_BYTES } from '../limits.ts';
 import { HttpError, type LedgerResponse } from './response.ts';
 import { followLog, type FollowRequest } from './follow-log.ts';
@@ -132,11 +132,9 @@ async function jsonOf(request: IncomingMessage): Promise<unknown> {
 }
 
 function decoded(part: string): string {
-  try {
-    return decodeURIComponent(part);
-  } catch {
-    throw new HttpError(400, 'the path has invalid percent-encoding');
-  }
+  const text = orUndefined(() => decodeURIComponent(part));
+  if (text === undefined) throw new HttpError(400, 'the path has invalid percent-encoding');
+  return text;
 }
 
 function isSame(given: string, token: string): boolean {

@@ -3,6 +3,7 @@
  * last. The set and each file are identified by a hash of their content.
  */
 
+import { byCode } from '../../base/format.ts';
 import type { Placeholders } from './placeholders.ts';
 
 /** An `allow` directive, which permits one `migrate lint` finding for one statement. */
@@ -106,10 +107,6 @@ export function repeatableVersion(name: string): string {
 /** Returns whether a journal version belongs to a repeatable file. */
 export function isRepeatableVersion(version: string): boolean {
   return version.startsWith(repeatablePrefix);
-}
-
-function byCode(a = '', b = ''): number {
-  return Number(a > b) - Number(a < b);
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 
 import type { Connection } from 'mysql2/promise';
-import { isFatal } from '../../database/server-error.ts';
+import { isAccepted } from '../../database/server-error.ts';
 import { textLiteral } from '../lint/replay/execute-text.ts';
 import type { RecordedStatement } from '../lint/recording.ts';
 import type { SeenStatement } from './collection.ts';
@@ -57,13 +57,7 @@ async function parametersOf(
   return choice;
 }
 
-async function canBePrepared(connection: Connection, statement: string): Promise<boolean> {
-  try {
-    await connection.query(`PREPARE holdfast_recorded FROM ${textLiteral(statement)}`);
-    await connection.query('DEALLOCATE PREPARE holdfast_recorded');
-    return true;
-  } catch (error) {
-    if (isFatal(error)) throw error;
-    return false;
-  }
+function canBePrepared(connection: Connection, statement: string): Promise<boolean> {
+  const prepared = connection.query(`PREPARE holdfast_recorded FROM ${textLiteral(statement)}`);
+  return isAccepted(prepared.then(() => connection.query('DEALLOCATE PREPARE holdfast_recorded')));
 }

@@ -13,7 +13,7 @@ import { identify } from '../../base/process-identity.ts';
 import { OperationError, errorCode } from '../../base/errors.ts';
 import { requireProgram } from '../../base/programs.ts';
 import { sleep, sleepOrThrow } from '../../base/sleep.ts';
-import { isFatal } from '../../database/server-error.ts';
+import { isAccepted } from '../../database/server-error.ts';
 import { keepAlive } from '../connection/keep-alive.ts';
 import type { LiveSettings } from './live-settings.ts';
 import { argumentsOf, bootstrap, socketOf, spawnBound, type ShadowCommand } from './shadow-command.ts';
@@ -244,11 +244,7 @@ async function copyLiveSettings(
 }
 
 async function attempt(connection: Connection, sql: string, value: string | number): Promise<void> {
-  try {
-    await connection.query(sql, [value]);
-  } catch (error) {
-    if (isFatal(error)) throw error;
-  }
+  await isAccepted(connection.query(sql, [value]));
 }
 
 /** Returns the name prefix of this process's folders. */

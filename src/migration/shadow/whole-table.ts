@@ -2,16 +2,12 @@
 
 import type { Connection } from 'mysql2/promise';
 import { quotedName } from '../../database/accounts.ts';
-import { isFatal } from '../../database/server-error.ts';
+import { isAccepted } from '../../database/server-error.ts';
 import type { Backfill } from '../files/migration-set.ts';
 
 /** Sets the chunk variables to the table's first and last key. */
 export async function chooseWholeTable(connection: Connection, { table, key }: Backfill): Promise<void> {
   const sql = `SELECT MIN(${quotedName(key)}), MAX(${quotedName(key)}) INTO @chunk_first, @chunk_last FROM ${quotedName(table)}`;
-  try {
-    await connection.query(sql);
-  } catch (error) {
-    // If the table is missing, the statements will fail too and report it.
-    if (isFatal(error)) throw error;
-  }
+  // If the table is missing, the statements will fail too and report it.
+  await isAccepted(connection.query(sql));
 }

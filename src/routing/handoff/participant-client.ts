@@ -1,6 +1,7 @@
 /** The controller's client for the handoff protocol, which docs/session-handoff.md describes. */
 import { Agent } from 'node:http';
 import * as z from 'zod';
+import { parseJson } from '../../base/or-undefined.ts';
 import { errorCode, OperationError } from '../../base/errors.ts';
 import type { Member } from '../../protocol/handoff-table.ts';
 import { sendMessage, type ProtocolResponse } from '../../protocol/send-message.ts';
@@ -51,13 +52,7 @@ export interface HandoffRequest {
 
 /** @throws OperationError when the request fails or the response is invalid */
 export async function fetchParticipantState(url: string, token: string): Promise<ParticipantState> {
-  const answer = await requestJson({
-    url: `${url}/state`,
-    token,
-    method: 'GET',
-    timeoutMs: STATE_TIMEOUT_MS,
-  });
-  return stateResponse.parse(answer);
+  return stateResponse.parse(await getJson(`${url}/state`, token, STATE_TIMEOUT_MS));
 }
 
 /**
@@ -65,13 +60,7 @@ export async function fetchParticipantState(url: string, token: string): Promise
  * @throws OperationError when it has none
  */
 export async function fetchTableEpoch(url: string, token: string): Promise<number> {
-  const answer = await requestJson({
-    url: `${url}/table`,
-    token,
-    method: 'GET',
-    timeoutMs: TABLE_TIMEOUT_MS,
-  });
-  return shownTable.parse(answer).epoch;
+  return shownTable.parse(await getJson(`${url}/table`, token, TABLE_TIMEOUT_MS)).epoch;
 }
 
 /**
@@ -114,15 +103,17 @@ interface ProtocolRequest {
   readonly timeoutMs: number;
 }
 
+function getJson(url: string, token: string, timeoutMs: number): Promise<unknown> {
+  return requestJson({ url, token, method: 'GET', timeoutMs });
+}
+
 async function requestJson(question: ProtocolRequest): Promise<unknown> {
   const { status, text } = await send(question);
   const { method, url } = question;
   if (status !== 200) throw new OperationError(`${method} ${url} answers ${status}: ${text.slice(0, 200)}`);
-  try {
-    return JSON.parse(text);
-  } catch (cause) {
-    throw new OperationError(`${method} ${url} does not answer with JSON`, { cause });
-  }
+  const value = parseJson(text);
+  if (value === undefined) throw new OperationError(`${method} ${url} does not answer with JSON`);
+  return value;
 }
 
 async function send({ url, token, method, body, timeoutMs }: ProtocolRequest): Promise<ProtocolResponse> {

@@ -98,13 +98,10 @@ export class SessionWatch {
       return (state.asking ??= this.#pollOne(state, instance));
     });
     // Aborting a sleep would create two errors with their stack traces in every poll.
-    await new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, waitMs);
-      void Promise.all(asked).then(() => {
-        clearTimeout(timer);
-        resolve();
-      });
-    });
+    const { promise: late, resolve } = Promise.withResolvers<void>();
+    const timer = setTimeout(resolve, waitMs);
+    await Promise.race([late, Promise.all(asked)]);
+    clearTimeout(timer);
     return new Map(instances.map(({ id }) => [id, this.#resultOf(id)]));
   }
 

@@ -3,6 +3,7 @@
  * ConfigMap. It has no servers, because routers watch the endpoints themselves.
  */
 import * as z from 'zod';
+import { parseJson } from '../../base/or-undefined.ts';
 import { OperationError } from '../../base/errors.ts';
 import { type ReplicatedTable } from '../handoff/replicated-table.ts';
 import { decodeStored } from '../handoff/stored-table.ts';
@@ -100,9 +101,7 @@ export function decodeStoredText(text: string): OwnerTable | ReplicatedTable {
 }
 
 function json(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (cause) {
-    throw new OperationError('The configuration published for the routers is not JSON', { cause });
-  }
+  const value = parseJson(text);
+  if (value !== undefined) return value;
+  throw new OperationError('The configuration published for the routers is not JSON');
 }

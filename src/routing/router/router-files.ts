@@ -1,7 +1,7 @@
 /** The files that HAProxy starts from: its configuration, its scripts, its routes, and the maps of each stateful service. */
-import { readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errorCode } from '../../base/errors.ts';
+import { readIfThere } from '../../base/files.ts';
 import type { OwnerTable } from '../owner-table.ts';
 import { haproxyConfig } from './config/haproxy-config.ts';
 import { isRouteMapFile, routeMap, type RouteMap } from './config/route-map.ts';
@@ -53,10 +53,7 @@ export class RouterFiles {
 
   /** Returns the certificate file including the private key, or undefined if it does not exist. */
   async certificate(index: number): Promise<string | undefined> {
-    return readFile(join(this.#folder, certificateFile(index)), 'utf8').catch((error: unknown) => {
-      if (errorCode(error) === 'ENOENT') return undefined;
-      throw error;
-    });
+    return readIfThere(join(this.#folder, certificateFile(index)));
   }
 
   /** @param pem the chain and the private key */

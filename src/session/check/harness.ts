@@ -1,6 +1,7 @@
 /** The harness for protocol checks. It acts as the controller for the checked instance and its peer. */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
+import { parseJson } from '../../base/or-undefined.ts';
 import { pollUntil } from '../../base/poll.ts';
 import { OperationError } from '../../base/errors.ts';
 import { SLOTS, slotOf } from '../../protocol/slot.ts';
@@ -260,9 +261,7 @@ function shown(text: string): string {
 }
 
 function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    throw new RuleBroken(`JSON expected, ${shown(text)} found`);
-  }
+  const value = parseJson(text);
+  if (value === undefined) throw new RuleBroken(`JSON expected, ${shown(text)} found`);
+  return value;
 }

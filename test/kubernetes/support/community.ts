@@ -72,7 +72,7 @@ interface Event extends KubeObject {
   readonly regarding?: { readonly kind?: string; readonly name?: string };
 }
 
-export interface ToldEvent {
+export interface RecordedEvent {
   /** `App`, or the kind of another object. */
   readonly about: string;
   readonly type: string;
@@ -184,7 +184,7 @@ export class Community implements AsyncDisposable {
   }
 
   /** Waits for a condition that is True. @returns its message */
-  async told(type: string, reason: string, withinMs = READY_WITHIN): Promise<string> {
+  async reported(type: string, reason: string, withinMs = READY_WITHIN): Promise<string> {
     let message = '';
     await this.until(`it is ${type}: ${reason}`, withinMs, async () => {
       const condition = await this.condition(type);
@@ -208,17 +208,17 @@ export class Community implements AsyncDisposable {
   }
 
   /** Returns the controller's Events about the App, in order. */
-  async events(): Promise<readonly ToldEvent[]> {
-    return (await this.#told()).filter(({ about }) => about === 'App');
+  async events(): Promise<readonly RecordedEvent[]> {
+    return (await this.#recorded()).filter(({ about }) => about === 'App');
   }
 
   /** Also returns the warnings about other objects, such as a killed container, for a failure message. */
   async story(): Promise<readonly string[]> {
-    return (await this.#told()).map(({ text }) => text);
+    return (await this.#recorded()).map(({ text }) => text);
   }
 
-  /** Of the App all that was told, of other objects what is no routine. */
-  async #told(): Promise<readonly ToldEvent[]> {
+  /** Returns every Event of the App, and the unusual ones of other objects. */
+  async #recorded(): Promise<readonly RecordedEvent[]> {
     const { items } = await this.client.list<Event>(RESOURCE_TYPES.Event, { namespace: this.namespace });
     return items
       .filter(

@@ -32,7 +32,7 @@ export class ControllerPod {
   /** How often the pod was replaced by one with another name. */
   #replaced = 0;
   #process = new SimulatedProcess();
-  #told = new AbortController();
+  #reported = new AbortController();
 
   constructor(name: string, around: PodSurroundings) {
     this.#name = name;
@@ -55,8 +55,8 @@ export class ControllerPod {
   /** SIGTERM. The next process is in another pod. */
   evict(): void {
     const { time } = this.#around;
-    const [process, told] = [this.#process, this.#told];
-    time.after(0, () => told.abort(new Error('told to end')), process);
+    const [process, reported] = [this.#process, this.#reported];
+    time.after(0, () => reported.abort(new Error('asked to end')), process);
     time.after(GRACE, () => this.kill(process), time.world);
   }
 
@@ -77,14 +77,15 @@ export class ControllerPod {
 
   #start(): void {
     const { time, random } = this.#around;
-    this.#replaced += Number(this.#told.signal.aborted);
-    const [process, told] = [new SimulatedProcess(), new AbortController()];
+    this.#replaced += Number(this.#reported.signal.aborted);
+    const [process, reported] = [new SimulatedProcess(), new AbortController()];
     process.uptime = random.next() * UPTIME;
-    [this.#process, this.#told] = [process, told];
+    [this.#process, this.#reported] = [process, reported];
     time
-      .as(process, () => runOperator(this.#parts(process), told.signal))
+      .as(process, () => runOperator(this.#parts(process), reported.signal))
       .catch((cause: unknown) => {
-        if (cause !== told.signal.reason) time.fault = new Error(`${this.identity} has crashed`, { cause });
+        if (cause !== reported.signal.reason)
+          time.fault = new Error(`${this.identity} has crashed`, { cause });
       })
       .finally(() => this.kill(process));
   }

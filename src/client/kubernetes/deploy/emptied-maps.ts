@@ -3,6 +3,7 @@
  * map out instead avoids that. Pure.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { orUndefined } from '../../../base/or-undefined.ts';
 import { appFromData } from '../../../app/parse.ts';
 import { isMap, valueAt } from '../../../base/raw-value.ts';
 
@@ -10,12 +11,9 @@ import { isMap, valueAt } from '../../../base/raw-value.ts';
 export function withoutEmptiedMaps(spec: unknown, live: unknown): unknown {
   const pruned = prune(spec, live);
   if (isDeepStrictEqual(pruned, spec)) return spec;
-  try {
-    return isDeepStrictEqual(appFromData(pruned), appFromData(spec)) ? pruned : spec;
-  } catch {
-    // A required map was left out.
-    return spec;
-  }
+  // Parsing fails if a required map was left out.
+  const isSame = orUndefined(() => isDeepStrictEqual(appFromData(pruned), appFromData(spec)));
+  return isSame === true ? pruned : spec;
 }
 
 function prune(value: unknown, live: unknown): unknown {

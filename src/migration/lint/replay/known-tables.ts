@@ -2,7 +2,7 @@
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { quotedName } from '../../../database/accounts.ts';
-import { isFatal } from '../../../database/server-error.ts';
+import { isAccepted } from '../../../database/server-error.ts';
 import { journalTable, leaseTable } from '../../own-tables.ts';
 import type { KnownTable, TableRows } from './effect.ts';
 
@@ -49,14 +49,8 @@ export async function readableTables(
 }
 
 /** A view may exist but be broken. */
-async function canBeRead(connection: Connection, table: KnownTable): Promise<boolean> {
-  try {
-    await connection.query(`${rowsText(table)} LIMIT 0`);
-    return true;
-  } catch (error) {
-    if (isFatal(error)) throw error;
-    return false;
-  }
+function canBeRead(connection: Connection, table: KnownTable): Promise<boolean> {
+  return isAccepted(connection.query(`${rowsText(table)} LIMIT 0`));
 }
 
 /** Returns the query for the known columns of all rows of a table. */

@@ -4,6 +4,7 @@
  * otherwise become unready once a minute. Pure.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { recordMap } from '../observe/observe-settings.ts';
 import { defined } from '../../../base/defined.ts';
 import type { App } from '../../../app/model.ts';
 import { valueAt } from '../../../base/raw-value.ts';
@@ -16,7 +17,7 @@ import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { RECORD_KEY } from '../objects/database-objects.ts';
 import { manifest, ownerOf, type Manifest } from '../objects/manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from '../objects/names.ts';
-import { isConditionTrue, type AppObject, type ConfigMap, type Pod } from '../observe/kinds.ts';
+import { isConditionTrue, type AppObject, type Pod } from '../observe/kinds.ts';
 import { leaseOf, presentMembers } from '../observe/observe-members.ts';
 
 export interface RecordInput extends AppRef {
@@ -52,7 +53,7 @@ export function recordSteps(input: RecordInput): ClusterUpkeepStep[] {
  */
 export function recordChange(input: RecordInput): Manifest | undefined {
   const { object, namespace, name } = input;
-  const live = liveMap(input);
+  const live = recordMap(input.view, input);
   const owner =
     object.metadata.annotations?.[ANNOTATIONS.deleteData] === 'true' ? ownerOf(object) : undefined;
   // The plan writes the dynamic settings into the same ConfigMap.
@@ -68,12 +69,12 @@ function desiredRecord(input: RecordInput): DataStamp | undefined {
   if (isDataRemoved(input)) return undefined;
   const known = stampOfMembers(input) ?? advanced(storedRecord(input), input.stamp);
   if (known !== undefined) return known;
-  const hasLease = liveMap(input) === undefined && (leaseOf(input.view, input)?.epoch ?? 0) > 0;
+  const hasLease = recordMap(input.view, input) === undefined && (leaseOf(input.view, input)?.epoch ?? 0) > 0;
   return hasLease || appHadDatabase(input) ? EXISTED : undefined;
 }
 
 function storedRecord(input: RecordInput): DataStamp | undefined {
-  const live = liveMap(input);
+  const live = recordMap(input.view, input);
   // A record that an earlier App owns is being deleted together with that App's data.
   if (live === undefined || ![undefined, input.object.metadata.uid].includes(ownerUid(live)))
     return undefined;
@@ -107,7 +108,9 @@ function appHadDatabase(input: RecordInput): boolean {
     return true;
   // A spec that has just switched from an external database can be active before its own server has run, but in that
   // case a record exists.
-  return liveMap(input) === undefined && hasOwnDatabase(inForce) && inForce?.migrations !== undefined;
+  return (
+    recordMap(input.view, input) === undefined && hasOwnDatabase(inForce) && inForce?.migrations !== undefined
+  );
 }
 
 /**
@@ -128,10 +131,6 @@ function isDataRemoved(input: RecordInput): boolean {
 
 export function hasOwnDatabase(app: App | undefined): boolean {
   return app?.database !== undefined && app.database.topology !== 'external';
-}
-
-function liveMap({ view, namespace, name }: RecordInput): ConfigMap | undefined {
-  return view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(name).record });
 }
 
 function ownerUid({ metadata }: KubeObject): string | undefined {

@@ -12,10 +12,6 @@ export interface ClusterResolvedApp extends ResolvedApp {
   readonly objects: readonly DesiredObject[];
 }
 
-export function desiredObjects(desired: ClusterResolvedApp, active: ClusterResolvedApp): DesiredObject[] {
-  return effectiveObjects(desired, active).map((object) => withHashAnnotation(object));
-}
-
 /** Returns one desired object, without the cost of hashing all of them. */
 export function desiredObject(
   desired: ClusterResolvedApp,

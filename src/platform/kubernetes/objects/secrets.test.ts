@@ -12,7 +12,7 @@ import {
 import type { Secret } from '../observe/kinds.ts';
 import { foundationLayer } from './application-objects.ts';
 import type { Manifest } from './manifest.ts';
-import { desiredObjects } from './resolved-app.ts';
+import { effectiveObjects } from './resolved-app.ts';
 
 function secretsIn(objects: readonly Manifest[]): Map<string, Record<string, string>> {
   const secrets = objects.filter(({ kind }) => kind === 'Secret') as (Manifest & Secret)[];
@@ -60,7 +60,7 @@ test('no secret is anywhere but in Secrets, neither in the clear nor encoded', (
     data: { password: 'aHVudGVyMg==' },
   };
   const objects = rendered(FULL, { secret: (name) => (name === 'mail' ? mail : undefined) });
-  const all = desiredObjects(prepared(appFromData(FULL)), prepared(appFromData(FULL))).map(
+  const all = effectiveObjects(prepared(appFromData(FULL)), prepared(appFromData(FULL))).map(
     ({ manifest }) => manifest,
   );
   for (const rendering of [objects, all]) {
@@ -175,7 +175,7 @@ test('until a release is active, the running one keeps its passwords, URL and da
     database: { topology: 'external', url: { value: 'mysql://u:secret@elsewhere/db' } },
   };
   const desired = prepared(appFromData(next), { secret: stored(manifests) });
-  const both = desiredObjects(desired, active).map(({ manifest }) => manifest);
+  const both = effectiveObjects(desired, active).map(({ manifest }) => manifest);
   const [before, now] = [secretsIn(manifests), secretsIn(both)];
   assert.ok(both.some(({ kind }) => kind === 'StatefulSet'));
   assert.deepEqual(now.get('shop-database'), before.get('shop-database'));
@@ -186,7 +186,7 @@ test('until a release is active, the running one keeps its passwords, URL and da
     migrator: 'mysql://u:secret@elsewhere/db',
   });
   assert.deepEqual(Object.keys(now.get('shop-generated') ?? {}).toSorted(), ['chat.KEY', 'login.TOKEN']);
-  const after = desiredObjects(desired, desired).map(({ manifest }) => manifest);
+  const after = effectiveObjects(desired, desired).map(({ manifest }) => manifest);
   assert.ok(!after.some(({ kind }) => kind === 'StatefulSet'));
   assert.deepEqual(Object.keys(secretsIn(after).get('shop-urls') ?? {}).toSorted(), [
     'chat',

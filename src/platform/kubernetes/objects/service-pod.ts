@@ -10,7 +10,7 @@ import type { App, Service } from '../../../app/model.ts';
 import { containerWorkingDir } from '../../../app/platform-keys.ts';
 import { portsOf } from '../../../app/service-variables.ts';
 import { isUsedByMany } from '../../../app/volumes.ts';
-import { defined } from '../../../base/defined.ts';
+import { nonEmpty, defined } from '../../../base/defined.ts';
 import { containerCommand } from '../../../base/shell-command.ts';
 import { CONTAINER_SECURITY, HOLDFAST_USER, resources, spread } from './container-settings.ts';
 import {
@@ -181,8 +181,4 @@ function containerSecurity({ user, runAsRoot }: Service): SecurityContext {
     ...defined({ runAsUser: user?.uid, runAsGroup: user?.gid }),
     ...(runAsRoot ? { runAsNonRoot: false, capabilities: { drop: ['ALL'], add: ROOT_CAPABILITIES } } : {}),
   };
-}
-
-function nonEmpty<Item>(items: Item[]): Item[] | undefined {
-  return items.length === 0 ? undefined : items;
 }

@@ -6,12 +6,12 @@ import type { ObjectObservation } from '../../observation.ts';
 import { ClusterView, OWNED_KINDS, type ResourceKind } from '../cluster-view.ts';
 import { manifest, type Manifest } from '../objects/manifest.ts';
 import { labelsOf } from '../objects/names.ts';
-import { desiredObjects } from '../objects/resolved-app.ts';
+import { effectiveObjects, withHashAnnotation } from '../objects/resolved-app.ts';
 import { ReconcileCache } from '../reconcile-cache.ts';
 import { observeObjects } from './observe-objects.ts';
 
 const DESIRED = prepared(appFromData(FULL));
-const THERE = desiredObjects(DESIRED, DESIRED).map(({ manifest: object }) => object);
+const THERE = effectiveObjects(DESIRED, DESIRED).map((object) => withHashAnnotation(object).manifest);
 
 function view(objects: readonly Manifest[]): ClusterView {
   const kinds: readonly ResourceKind[] = [...OWNED_KINDS, 'Pod'];

@@ -26,7 +26,7 @@ function desiredText({ database }: App): string | undefined {
   return database?.topology === 'external' ? undefined : settingsText(dynamicSettings(database?.settings));
 }
 
-function recordMap(view: ClusterView, { namespace, name }: AppRef): ConfigMap | undefined {
+export function recordMap(view: ClusterView, { namespace, name }: AppRef): ConfigMap | undefined {
   return view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(name).record });
 }
 

@@ -12,11 +12,8 @@ export interface NamedClaimChange extends ClaimChange {
 
 export function claimChanges(app: App, { claims, classes }: Storage): NamedClaimChange[] {
   const ofDatabase = databaseServers(app).flatMap(({ claim: name }) => {
-    const change = claimChange(
-      app.database,
-      claims.find(({ metadata }) => metadata.name === name),
-      classes,
-    );
+    const claim = claims.find(({ metadata }) => metadata.name === name);
+    const change = claimChange(app.database, claim, classes);
     return change === undefined ? [] : [{ ...change, name, part: 'database' } as const];
   });
   const ofVolumes = volumeClaims(app, claims).flatMap(({ volume, claim }) => {
