@@ -81,26 +81,13 @@ export function backupLocation({ store }: Application): string {
 }
 
 export function fileOf(application: Application, release: Release, surroundings: Surroundings): object {
-  const { migrations, job, settings, ledger, upgrade, platform } = application;
-  const rowFormat = { innodb_default_row_format: release.rowFormat, max_connections: 90 };
+  const { migrations, job, ledger, platform } = application;
   return {
     name: 'bank',
     services: { web: serviceOf(application, release, surroundings) },
-    routes: { '/': 'web' },
+    routes: { '/': 'web', '/api': 'web' },
     router: routerOf(application),
-    database: {
-      topology: release.topology,
-      name: 'payments',
-      memory: '32Mi',
-      storage: '1Gi',
-      ...(platform && { ...PLACEMENT, serviceAccount: 'default', resources: { cpu: '50m' } }),
-      ...(settings && { settings: rowFormat }),
-      ...(release.topology !== 'single' && {
-        instances: 3,
-        failoverTimeout: '10s',
-        ...(!upgrade && { verify: '0 4 * * *' }),
-      }),
-    },
+    database: databaseOf(application, release),
     migrations:
       migrations === 'files'
         ? { path: './migrations' }
@@ -115,6 +102,25 @@ export function fileOf(application: Application, release: Release, surroundings:
     testing: true,
     smoke: [{ path: '/ready', headers: { 'x-user': 'smoke' } }],
     ...(platform && clusterKeys(surroundings)),
+  };
+}
+
+function databaseOf({ migrations, settings, upgrade, platform }: Application, release: Release): object {
+  const { topology, rowFormat } = release;
+  return {
+    topology,
+    name: 'payments',
+    memory: '32Mi',
+    storage: '1Gi',
+    ...(platform && { ...PLACEMENT, serviceAccount: 'default', resources: { cpu: '50m' } }),
+    ...(platform === 'helm' && { storageClass: 'standard' }),
+    ...(topology === 'galera' && migrations === 'command' && { writers: 'all' }),
+    ...(settings && { settings: { innodb_default_row_format: rowFormat, max_connections: 90 } }),
+    ...(topology !== 'single' && {
+      instances: 3,
+      failoverTimeout: '10s',
+      ...(!upgrade && { verify: '0 4 * * *' }),
+    }),
   };
 }
 
@@ -138,24 +144,45 @@ function routerOf({ platform }: Application): object {
     externalTrafficPolicy: 'Cluster',
     annotations: { 'example.org/owner': 'bank' },
     resources: { cpu: '20m' },
+    ipFamilyPolicy: 'PreferDualStack',
   };
-  return { ...(platform ? onCluster : { host: '127.0.0.1', port: 0 }), accessLog: true, retryReads: true };
+  return {
+    ...(platform ? onCluster : { host: '127.0.0.1', port: 0 }),
+    accessLog: true,
+    retryReads: true,
+    stripPrefix: ['/api'],
+    redirects: { '/old': { to: '/contents' } },
+    rateLimits: { '/api': { requests: 1_000 } },
+    trustedProxies: ['127.0.0.1'],
+    maxHeaderSize: '48Ki',
+  };
 }
 
-function serviceOf(application: Application, release: Release, { registry }: Surroundings): object {
-  const { migrations, volume, secrets, handoff, platform, source } = application;
+function processOf({ handoff, platform, source }: Application, { registry }: Surroundings): object {
   return {
     run: 'node server.cjs',
     ...(source === 'build' && { build: { context: '.' } }),
     ...(source === 'image' && {
       image: `${registry}/team/bank:1`,
-      command: 'node /server.cjs',
+      command: 'node',
+      args: ['server.cjs'],
+      workingDir: '/',
+      podPatch: { spec: { enableServiceLinks: false } },
       user: 10_001,
     }),
+    stop: '5s',
+    ...(!handoff && !platform && { stopSignal: 'SIGINT' }),
+  };
+}
+
+function serviceOf(application: Application, release: Release, surroundings: Surroundings): object {
+  const { migrations, volume, secrets, handoff, platform, upgrade } = application;
+  return {
+    ...processOf(application, surroundings),
     instances: { min: 2, max: 3 },
     health: { ready: '/ready', start: '20s' },
     stateful: { key: { header: 'x-user' }, handoff, drain: handoff ? '1m' : '1s' },
-    stop: '5s',
+    ...(secrets && !upgrade && { envFrom: [{ secret: 'mail' }] }),
     databaseVariables: 'url',
     ...(platform && { ...PLACEMENT, serviceAccount: 'default', port: 8000 }),
     resources: { cpu: '50m', memory: '128Mi' },

@@ -52,7 +52,8 @@ function serve(): void {
       );
     }),
   ).listen(Number(process.env['PORT']), process.env['HOST']);
-  process.once('SIGTERM', () => void sessions.left().then(() => server.close()));
+  for (const signal of ['SIGTERM', 'SIGINT'])
+    process.once(signal, () => void sessions.left().then(() => server.close()));
 }
 
 if (process.argv[2] === 'migrate') void migrate();

@@ -155,7 +155,7 @@ export class Owner {
   async use(): Promise<void> {
     const request = await this.#request();
     const id = `payment-${++this.#payments}`;
-    await request(`/pay/${id}`);
+    await request(`/api/pay/${id}`);
     this.model.paid(id, this.application.volume);
     for (const user of USERS) this.model.visited(user, Number(await request('/visit', user)));
     if (!this.application.ledger) return;
