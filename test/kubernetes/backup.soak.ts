@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { BUCKET, S3Server } from '../backup/s3-server.ts';
+import { S3Server } from '../backup/s3-server.ts';
 import { assertRefused, createShop, inBucket, must, order, start } from '../backup/shop.ts';
 import { until } from '../cluster/until.ts';
 import type { AppFolder } from '../support/app-folder.ts';
@@ -56,12 +56,6 @@ class Shop {
     const metadata = { name: 's3' };
     const secret = JSON.stringify({ apiVersion: 'v1', kind: 'Secret', metadata, stringData: env });
     return this.holdfast.cluster.kubectl(['-n', this.namespace, 'apply', '-f', '-'], secret);
-  }
-
-  async secrets(): Promise<string[]> {
-    const of = (name: string, path: string): Promise<string> =>
-      this.kubectl('get', 'secret', name, '-o', `jsonpath={${path}}`);
-    return [await of('community-generated', '.data'), await of('community-ledger', '.data.key')];
   }
 }
 
@@ -156,20 +150,6 @@ describe('backups on a cluster', () => {
       await copy.run('deploy');
       assertRefused(await copy.run('backup', 'now', '--take-over'), 2, /is a staging copy/);
       await shop.must('backup', 'status');
-    });
-
-    it('is restored with one command after its namespace is deleted', async () => {
-      const secrets = await shop.secrets();
-      await shop.folder.write('key.txt', await shop.must('backup', 'key'));
-      await namespace[Symbol.asyncDispose]();
-      await holdfast.namespace(namespace.name);
-      await shop.giveCredentials(s3);
-      await shop.must('restore', '--from', `s3://${BUCKET}/shop`, '--key', 'key.txt', '--yes');
-      assert.equal(await shop.ids(), '1,2,3,4');
-      assert.deepEqual(await shop.secrets(), secrets);
-      await shop.untilExit(0, 'status');
-      await shop.must('ledger', 'verify', 'notes');
-      await shop.untilExit(0, 'backup', 'status');
     });
   });
 

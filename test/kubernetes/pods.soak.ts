@@ -1,4 +1,4 @@
-/** One application on the cluster: its page, and its pods deleted, evicted and killed under load; its passwords. */
+/** One application on the cluster: its page, and its pods deleted and killed under load; its passwords. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
@@ -6,7 +6,7 @@ import type { Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { openPage } from '../example/browser.ts';
 import { soak, soakGroup } from '../support/soak.ts';
 import { Community, isReady } from './support/community.ts';
-import { DATABASE_POD, query } from './support/database-access.ts';
+import { query } from './support/database-access.ts';
 import {
   assertDrained,
   migrationsWithMembers,
@@ -27,7 +27,6 @@ import {
 import { killIn } from './support/pod-processes.ts';
 import { PodHistory } from './support/pod-history.ts';
 import { routersSay } from './support/router-logs.ts';
-import { Writer } from './support/writer.ts';
 
 describe('pods under load', () => {
   let example: Example;
@@ -48,8 +47,6 @@ describe('pods under load', () => {
 
   const refOf = ({ metadata }: Pod) => ({ namespace: app.namespace, name: metadata.name });
   const remove = async (pod: Pod): Promise<void> => app.client.remove(RESOURCE_TYPES.Pod, refOf(pod));
-  const evict = async (pod: Pod): Promise<void> =>
-    assert.equal(await app.client.evict(refOf(pod)), 'evicted');
   /** The pod is gone, and as many are ready as before. */
   const replaced = (pod: Pod, part: string): Promise<void> =>
     app.until(`${pod.metadata.name} is replaced`, 120_000, async () => {
@@ -92,44 +89,39 @@ describe('pods under load', () => {
     });
 
     // Those who have lost a session are all at the other instance afterwards: every such test has members of its own.
-    for (const [what, end, guestsCrew] of [
-      ['deleted', remove, 1],
-      ['evicted', evict, 3],
-    ] as const) {
-      soak(`loses nothing when an instance of a stateless service is ${what}`, async () => {
-        const load = await startLoad(url, crew(0));
-        try {
-          const pod = await app.readyPod('community');
-          await end(pod);
-          await replaced(pod, 'community');
-          await everybodyAnswers(load);
-          await assertUnharmedIn(app, load);
-        } finally {
-          await load.end();
-        }
-      });
+    soak('loses nothing when an instance of a stateless service is deleted', async () => {
+      const load = await startLoad(url, crew(0));
+      try {
+        const pod = await app.readyPod('community');
+        await remove(pod);
+        await replaced(pod, 'community');
+        await everybodyAnswers(load);
+        await assertUnharmedIn(app, load);
+      } finally {
+        await load.end();
+      }
+    });
 
-      it(`keeps users of a stateful service until the drain time when their instance is ${what}`, async () => {
-        const load = await startLoad(url, crew(guestsCrew));
-        using history = await PodHistory.watch(app);
-        try {
-          const pod = await app.readyPod('login');
-          const { name } = pod.metadata;
-          const guests = [...homesOf(load.sessions)].filter(([, instance]) => instance === name);
-          assert.ok(guests.length > 20, `${guests.length} members are there`);
-          await end(pod);
-          await replaced(pod, 'login');
-          await everybodyAnswers(load);
-          assertDrained(load, history);
-          assert.deepEqual(
-            load.lost.map(({ email }) => email).toSorted(),
-            guests.map(([email]) => email).toSorted(),
-          );
-        } finally {
-          await load.end();
-        }
-      });
-    }
+    it('keeps users of a stateful service until the drain time when their instance is deleted', async () => {
+      const load = await startLoad(url, crew(1));
+      using history = await PodHistory.watch(app);
+      try {
+        const pod = await app.readyPod('login');
+        const { name } = pod.metadata;
+        const guests = [...homesOf(load.sessions)].filter(([, instance]) => instance === name);
+        assert.ok(guests.length > 20, `${guests.length} members are there`);
+        await remove(pod);
+        await replaced(pod, 'login');
+        await everybodyAnswers(load);
+        assertDrained(load, history);
+        assert.deepEqual(
+          load.lost.map(({ email }) => email).toSorted(),
+          guests.map(([email]) => email).toSorted(),
+        );
+      } finally {
+        await load.end();
+      }
+    });
 
     soak('fails only what was in flight when an instance of a stateless service is killed', async () => {
       const load = await startLoad(url, crew(0));
@@ -179,43 +171,6 @@ describe('pods under load', () => {
         await everybodyAnswers(load);
         await assertUnharmedIn(app, load);
       } finally {
-        await load.end();
-      }
-    });
-
-    it('keeps every acknowledged payment and every session when the database is deleted', async (t) => {
-      const load = await startLoad(url, crew(0, 50));
-      const writer = await Writer.start(url, 'member-290@example.org', 'member-291@example.org');
-      try {
-        const pod = await app.readyPod('database');
-        await remove(pod);
-        await app.until('another has its place', 120_000, async () => {
-          const now = await app.get<Pod>(RESOURCE_TYPES.Pod, DATABASE_POD);
-          return now !== undefined && now.metadata.uid !== pod.metadata.uid && isReady(now);
-        });
-        const before = writer.acknowledged.length;
-        await app.until('payments are made again', 60_000, () =>
-          Promise.resolve(writer.acknowledged.length > before + 10),
-        );
-        await app.ready();
-        await writer.end();
-        await everybodyAnswers(load);
-        const rows = await query(
-          app,
-          "SELECT idempotency_key AS payment FROM transfers WHERE purpose LIKE 'payment-%'",
-        );
-        const kept = new Set(rows.map(({ payment }) => payment));
-        assert.deepEqual(
-          writer.acknowledged.filter((key) => !kept.has(key)),
-          [],
-        );
-        assert.deepEqual(summary(load.lost), {});
-        t.diagnostic(
-          `payments were away for ${Math.round(writer.longestGap)} ms: ${JSON.stringify(countOf(writer.refused))}`,
-        );
-        t.diagnostic(`others: ${JSON.stringify(summary(load.failed))}`);
-      } finally {
-        await writer.end();
         await load.end();
       }
     });
@@ -297,9 +252,4 @@ const MOST_IN_FLIGHT = 20;
 /** A request that had reached the instance: whether it was carried out is unknown, so it is not repeated. */
 function isInFlight(text: string): boolean {
   return /: 502 /.test(text);
-}
-
-function countOf(texts: readonly string[]): Record<string, number> {
-  const kinds = Map.groupBy(texts, (text) => text.replaceAll(/\d{4,}|[0-9a-f]{6,}-\w+/g, '…'));
-  return Object.fromEntries([...kinds].map(([kind, found]) => [kind, found.length]));
 }

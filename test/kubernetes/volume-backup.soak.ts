@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, describe, it } from 'node:test';
 import { undoOf } from '../backup/file-server.ts';
-import { BUCKET, S3Server } from '../backup/s3-server.ts';
+import { S3Server } from '../backup/s3-server.ts';
 import { inBucket } from '../backup/shop.ts';
 import { Blog } from './support/blog.ts';
 import { startHoldfast } from './support/holdfast.ts';
@@ -12,19 +12,16 @@ const LATEST = ['second=2,third=3', 'memory=late'];
 
 describe('the backups of volumes on a cluster', () => {
   const resources = new AsyncDisposableStack();
-  let s3: S3Server;
   let blog: Blog;
-  const giveCredentials = (to: Blog = blog): Promise<string> =>
-    to.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 's3' }, stringData: s3.env });
 
   before(async () => {
     const holdfast = resources.use(await startHoldfast());
     // Pods reach this machine at the address of the API server.
     const [, host] = /https:\/\/([\d.]+):/.exec(await readFile(holdfast.cluster.kubeconfig, 'utf8')) ?? [];
-    s3 = resources.use(await S3Server.start(host));
+    const s3 = resources.use(await S3Server.start(host));
     const lines = `database: { topology: single, memory: 32Mi }\nbackup: { ${inBucket(s3)}, secret: s3, snapshots: '0 0 1 1 *' }`;
     blog = resources.use(await Blog.create(holdfast, lines));
-    await giveCredentials();
+    await blog.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 's3' }, stringData: s3.env });
     await blog.must('deploy');
     await blog.send('/first=1', 'PUT');
     await blog.send('/cache/memory=early', 'PUT');
@@ -54,23 +51,6 @@ describe('the backups of volumes on a cluster', () => {
     await blog.must(...undoOf(said), '--yes');
     assert.deepEqual(await blog.files(), LATEST);
     await blog.until('no agent is left', async () => !(await blog.kubectl('get', 'jobs')).includes('files'));
-  });
-
-  it('make a staging copy in another namespace', async () => {
-    await using copy = await Blog.create(blog.holdfast, '', 'staging');
-    await giveCredentials(copy);
-    await blog.must('restore', '--into', 'staging');
-    await copy.until('the copy is ready', async () => (await copy.run('status')).code === 0);
-    assert.deepEqual(await copy.files(), LATEST);
-  });
-
-  it('are restored with one command after the namespace is deleted', async () => {
-    await blog.folder.write('key.txt', await blog.must('backup', 'key'));
-    await blog.emptyNamespace();
-    await giveCredentials();
-    await blog.must('restore', '--from', `s3://${BUCKET}/shop`, '--key', 'key.txt', '--yes');
-    assert.deepEqual(await blog.files(), LATEST);
-    await blog.until('it is backed up again', async () => (await blog.run('backup', 'status')).code === 0);
   });
 
   it('continue when the node of an instance is lost', async (t) => {

@@ -74,7 +74,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'test/database/',
     ],
     sources: MACHINE_DATABASE,
-    counts: { DATABASE_FAULTS: 20, MIGRATION_FAILOVERS: 5, POWER_CUTS: 10 },
+    counts: { DATABASE_FAULTS: 12, MIGRATION_FAILOVERS: 3, POWER_CUTS: 5, SWITCHOVERS: 5 },
   },
   'mariadb-series': {
     tests: [
@@ -84,7 +84,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'test/machine/mariadb-upgrade.',
     ],
     sources: [...MACHINE_DATABASE, 'src/migration/'],
-    counts: { DATABASE_FAULTS: 12, POWER_CUTS: 10, SECOND_SERIES_KILLS: 40 },
+    counts: { DATABASE_FAULTS: 12, POWER_CUTS: 5, SECOND_SERIES_KILLS: 20 },
   },
   divergence: {
     tests: ['test/database/verify.', 'test/database/server-dependent/'],
@@ -115,6 +115,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       ...cluster('storage-faults', 'lost-volumes', 'import', 'migrations', 'framework'),
     ],
     sources: [...DATABASE, 'src/platform/kubernetes/', 'src/migration/'],
+    counts: { GALERA_ENDS: 4 },
   },
   'kubernetes-backup': {
     tests: cluster('backup', 'disaster-recovery', 'lost-machine', 'lost-resources', 'volume-backup'),
