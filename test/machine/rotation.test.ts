@@ -1,6 +1,7 @@
 /** Rotates the database's passwords and certificate while requests keep logging in to it. */
 import assert from 'node:assert/strict';
-import { readFile, readdir } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { readFile, readdir, readlink, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
@@ -58,6 +59,21 @@ async function secretsOf(app: AppFolder): Promise<Map<string, string>> {
   );
 }
 
+/** Kills the server of another replica than `spared`, but not its agent, and returns its removed data directory. */
+async function loseData(app: AppFolder, spared: string): Promise<string> {
+  const { members = [] } = (await app.status()).database;
+  const id = members.find((member) => member.role === 'replica' && member.id !== spared)?.id ?? '';
+  const server = app
+    .processes()
+    .find(({ command }) => command[0]?.endsWith('mariadbd') && command.join().includes(`/${id}/`));
+  assert.ok(server, `${id} has no server`);
+  const data = await readlink(`/proc/${server.pid}/cwd`);
+  process.kill(server.pid, 'SIGSTOP');
+  await rm(data, { recursive: true });
+  killNow(server.pid);
+  return data;
+}
+
 for (const [what, database] of [
   ['one server', 'topology: single, memory: 16Mi'],
   ['several servers, with their certificate,', 'topology: replication, memory: 32Mi'],
@@ -99,4 +115,8 @@ for (const [what, database] of [
       async () => ![undefined, killed].includes(app.pids()[server]) && (await areWell()),
     );
     await query(await urlOf(app), 'INSERT INTO visit () VALUES ()');
+    if (!areSeveral) return;
+    // This agent was started before the rotation, and needs the new password for a clone while it has no server.
+    const data = await loseData(app, server);
+    await eventually('it is cloned', async () => existsSync(join(data, 'shop')) && (await areWell()));
   });

@@ -49,9 +49,9 @@ test('a mounted Secret is read through its link, before and after it is swapped'
   try {
     await version('..2026_1', 'one\n');
     await symlink('..data/holdfast', join(folder, 'holdfast'));
-    assert.deepEqual(await readAccountFiles(folder), { holdfast: 'one\n' });
+    assert.deepEqual(readAccountFiles(folder), { holdfast: 'one\n' });
     await version('..2026_2', 'two');
-    assert.deepEqual(await readAccountFiles(folder), { holdfast: 'two' });
+    assert.deepEqual(readAccountFiles(folder), { holdfast: 'two' });
   } finally {
     await rm(folder, { recursive: true });
   }
@@ -62,7 +62,7 @@ test('a plain folder is read as well', async () => {
   try {
     await writeFile(join(folder, 'holdfast-migrator'), 'm');
     await writeFile(join(folder, 'notes'), 'n');
-    assert.deepEqual(await readAccountFiles(folder), { 'holdfast-migrator': 'm' });
+    assert.deepEqual(readAccountFiles(folder), { 'holdfast-migrator': 'm' });
   } finally {
     await rm(folder, { recursive: true });
   }

@@ -110,7 +110,7 @@ export function accountsDigest(files: AccountFiles): string {
  * Reads the account files. Kubernetes swaps a Secret's files atomically through the `..data` link, so reading through
  * that link returns either all old or all new files, or fails if the swap happens meanwhile.
  */
-export async function readAccountFiles(folder: string): Promise<AccountFiles> {
+export function readAccountFiles(folder: string): AccountFiles {
   const { current, found } = listAccountFolder(folder);
   const accounts = accountFileNames(Object.fromEntries(found.map((name) => [name, ''])));
   const others = accounts.flatMap((name) => [NEXT + name, BEFORE + name]);

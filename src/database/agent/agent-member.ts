@@ -56,7 +56,7 @@ const clock = (): number => performance.now();
 export interface AgentMemberDependencies {
   readonly membership: Membership;
   readonly coordination: Coordination;
-  readonly accounts: DatabaseAccounts;
+  readonly accounts: () => DatabaseAccounts;
   readonly child: ChildServer;
   readonly supervisor: ServerSupervisor;
   readonly settings: AgentSettings;
@@ -410,8 +410,8 @@ export class AgentMember {
     });
   }
 
-  /** The accounts that the server currently has. */
+  /** The accounts that the server has. Without a server, those that it would get, which a rotation may have changed. */
   get #accounts(): DatabaseAccounts {
-    return this.#deps.supervisor.accounts ?? this.#deps.accounts;
+    return this.#deps.supervisor.accounts ?? this.#deps.accounts();
   }
 }

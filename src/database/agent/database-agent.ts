@@ -12,6 +12,7 @@ import { messageOf, OperationError } from '../../base/errors.ts';
 import type { Log } from '../../base/log.ts';
 import { requireProgram } from '../../base/programs.ts';
 import { sleep, sleepOrThrow } from '../../base/sleep.ts';
+import type { DatabaseAccounts } from '../accounts.ts';
 import type { DatabaseUse } from '../activity/database-use.ts';
 import { watchFor } from '../activity/database-watch.ts';
 import { provesWatch } from '../activity/watch-request.ts';
@@ -302,7 +303,16 @@ export class DatabaseAgent {
     supervisor: ServerSupervisor,
     coordination: Coordination,
   ): Promise<void> {
-    const [{ accounts }, signal] = [await this.#desiredServer(), this.#deps.end];
+    const { accountsFolder, database } = this.#deps.settings;
+    let last = parseAccounts(database, readAccountFiles(accountsFolder));
+    const accounts = (): DatabaseAccounts => {
+      try {
+        return (last = parseAccounts(database, readAccountFiles(accountsFolder)));
+      } catch {
+        // The supervisor reports files that it cannot use.
+        return last;
+      }
+    };
     this.#member = new AgentMember({
       ...this.#deps,
       membership,
@@ -310,7 +320,7 @@ export class DatabaseAgent {
       accounts,
       child,
       supervisor,
-      signal,
+      signal: this.#deps.end,
     });
     await this.#member.run();
   }
@@ -318,7 +328,7 @@ export class DatabaseAgent {
   async #desiredServer(): Promise<DesiredServer> {
     const { accountsFolder, database, port, memory, recordFile, restartSettings, isArchived } =
       this.#deps.settings;
-    const read = parseAccounts(database, await readAccountFiles(accountsFolder));
+    const read = parseAccounts(database, readAccountFiles(accountsFolder));
     const accounts = (await this.#member?.withCertificates(read)) ?? read;
     const dynamic = recordFile === undefined ? {} : await readSettings(settingsFileBeside(recordFile));
     return {

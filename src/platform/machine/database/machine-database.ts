@@ -278,7 +278,7 @@ export class MachineDatabase {
   async #desired(): Promise<DesiredServer> {
     if (this.#prepared.topology === 'single') {
       // The passwords are read again, because they can be rotated while everything runs.
-      const files = await readAccountFiles(join(this.#state.generated, 'database'));
+      const files = readAccountFiles(join(this.#state.generated, 'database'));
       const settings = {
         ...restartSettings(this.#prepared.settings),
         ...(await readSettings(this.#settingsFile)),
