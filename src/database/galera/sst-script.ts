@@ -9,7 +9,10 @@ import { positionText, type GaleraPosition } from './position.ts';
 
 export const SST_METHOD = 'holdfast';
 
-/** The joiner prints its address and position. The donor confirms that IST is enough, or fails. */
+/**
+ * The joiner prints its address and position. The donor confirms that IST is enough, or fails. MariaDB 11.8 writes a login to
+ * the donor's standard input, and fails the transfer if the script has exited by then.
+ */
 const SCRIPT = (position: string): string => `#!/bin/sh
 # Written by Holdfast at each start.
 while [ $# -gt 0 ]; do
@@ -25,6 +28,7 @@ if [ "$role" = joiner ]; then
   echo "ready $address"
   echo "${position}"
 elif [ "$bypass" = yes ]; then
+  cat >/dev/null
   echo "done $gtid"
 else
   echo 'the other server lacks more than this one has kept: its agent has to re-clone the data' >&2
