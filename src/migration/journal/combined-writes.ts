@@ -1,7 +1,7 @@
 /**
- * Sends several writes in one round trip as a compound statement. The server prepares it once, and no session setting
- * of a migration can change its meaning. It stops at the first write that fails or that misses a row which it must
- * change.
+ * Sends several writes in one round trip as a compound statement, whose meaning no session setting of a migration can change. It
+ * stops at the first write that fails or that misses a row which it must change. It is not prepared, because MariaDB 11.2 and
+ * later parse its parts again after a table has changed, and then reject the placeholders.
  */
 
 import type { Connection } from 'mysql2/promise';
@@ -23,28 +23,28 @@ export const commit: JournalWrite = { sql: 'COMMIT', values: [] };
 /** The error number for a write that changed no row is this plus the write's index. MariaDB does not use this range. */
 const unchanged = 31_000;
 
-/** A placeholder for text that works whatever character set a migration has chosen for the session. */
-export const textPlaceholder = 'CONVERT(UNHEX(?) USING utf8mb4)';
-
-/** Encodes the value for such a placeholder. */
-export function textValue(text: string): string {
-  return Buffer.from(text).toString('hex');
-}
-
 /** Runs the writes in order. It rejects with the first error, and leaves the transaction open. */
 export async function writeAtOnce(connection: Connection, writes: readonly JournalWrite[]): Promise<void> {
-  const values = writes.flatMap((write) => write.values);
   try {
-    await connection.execute(`BEGIN NOT ATOMIC ${writes.map(stepOf).join(' ')} END`, values);
+    await connection.query(`BEGIN NOT ATOMIC ${writes.map(stepOf).join(' ')} END`);
   } catch (error) {
     throw failureOf(writes, error);
   }
 }
 
-function stepOf({ sql, otherwise }: JournalWrite, index: number): string {
+function stepOf({ sql: template, values, otherwise }: JournalWrite, index: number): string {
+  const literals = values.map(literalOf);
+  const sql = template.replaceAll(/`[^`]*`|\?/g, (found) =>
+    found === '?' ? (literals.shift() ?? found) : found,
+  );
   if (!otherwise) return `${sql};`;
   return `${sql}; IF ROW_COUNT() <> 1 THEN ROLLBACK;
     SIGNAL SQLSTATE '45000' SET MYSQL_ERRNO = ${unchanged + index}, MESSAGE_TEXT = 'no row has been changed'; END IF;`;
+}
+
+/** Text is written in hex, which does not depend on the session's character set or SQL mode. */
+function literalOf(value: JournalWrite['values'][number]): string {
+  return typeof value === 'string' ? `_utf8mb4 X'${Buffer.from(value).toString('hex')}'` : String(value);
 }
 
 function failureOf(writes: readonly JournalWrite[], error: unknown): unknown {

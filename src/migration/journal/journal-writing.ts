@@ -3,7 +3,7 @@
  * here commits. A row is changed only if it has the writer's epoch. Otherwise `LeaseLost` is thrown.
  */
 
-import { textPlaceholder, textValue, type JournalWrite } from './combined-writes.ts';
+import type { JournalWrite } from './combined-writes.ts';
 import type { RowKey } from './journal-row.ts';
 import { MigrationLeaseLost, type HeldLease } from '../locks/lease.ts';
 import { mayHoldPassword } from '../migration-failure.ts';
@@ -26,9 +26,6 @@ export interface SchemaExpectation {
   readonly isInstant?: boolean;
 }
 
-/** The columns that may contain any character. */
-const texts: ReadonlySet<string> = new Set(['name', 'text', 'changes']);
-
 /** Records that the statement is running. */
 export function runningWrite(
   table: string,
@@ -45,19 +42,13 @@ export function runningWrite(
     changes: shortOrNull(changes && JSON.stringify(changes)),
   };
   const names = Object.keys(row);
-  const places = names.map((name) => (texts.has(name) ? textPlaceholder : '?'));
   return {
     sql: `INSERT INTO ${table} (${names.join(', ')}, state, started_at, applied_by)
-     VALUES (${places.join(', ')}, 'running', ?, USER())
+     VALUES (${names.map(() => '?').join(', ')}, 'running', ?, USER())
      ON DUPLICATE KEY UPDATE ${names.map((name) => `${name} = VALUES(${name})`).join(', ')},
        state = 'running', started_at = VALUES(started_at), finished_at = NULL, duration_ms = NULL, error = NULL,
        applied_by = VALUES(applied_by)`,
-    values: [
-      ...Object.entries(row).map(([name, value]) =>
-        typeof value === 'string' && texts.has(name) ? textValue(value) : value,
-      ),
-      lease.clock.now(),
-    ],
+    values: [...Object.values(row), lease.clock.now()],
   };
 }
 
@@ -76,8 +67,8 @@ export function appliedWrite(table: string, key: RowKey, lease: HeldLease): Jour
 
 export function failedWrite(table: string, key: RowKey, lease: HeldLease, message: string): JournalWrite {
   const now = lease.clock.now();
-  const change = `state = 'failed', error = ${textPlaceholder}, ${finished}`;
-  return update(table, key, lease, { change, values: [textValue(shortError(message)), now, now] });
+  const change = `state = 'failed', error = ?, ${finished}`;
+  return update(table, key, lease, { change, values: [shortError(message), now, now] });
 }
 
 /** Records a backfill's progress as JSON. */
