@@ -59,6 +59,7 @@ export async function planRestore(
   request: RebuildRequest,
   progress: ShowProgress,
 ): Promise<PlannedRestore> {
+  if (request.into !== undefined) await flushOriginal(target);
   const rebuild = await connectRebuild(target, request, progress);
   if (rebuild === undefined) return planInPlace(target, to, request, progress);
   const { effect } = rebuild;
@@ -93,6 +94,13 @@ export async function planRestore(
       return { undo, undoTarget, ledger: lost, migrationsHeld: holdsMigrations, inexact, prepared };
     },
   };
+}
+
+/** The archive of an idle application is up to a minute old. The original may also be down, and then it is as it is. */
+async function flushOriginal(target: Target): Promise<void> {
+  await connect(target)
+    .then(async (client) => (await client.backup()).run('flush', {}))
+    .catch(() => undefined);
 }
 
 /** Plans to restore only the secrets, for an installation whose data is intact. */
