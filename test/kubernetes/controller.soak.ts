@@ -290,7 +290,9 @@ describe('the controller', () => {
     const needed = deleted.filter(({ metadata }) => !metadata.name.startsWith('community-contract-'));
     const absent = OWNED_KINDS.filter((kind) => !deleted.some((object) => object.kind === kind));
     assert.deepEqual(absent, ['CronJob']);
-    for (const { kind, metadata } of deleted)
+    // A pod's token dies with its ServiceAccount, so those go before the pods are replaced, as the manual asks.
+    const isAccount = ({ kind }: KubeObject): number => Number(kind === 'ServiceAccount');
+    for (const { kind, metadata } of deleted.toSorted((one, other) => isAccount(other) - isAccount(one)))
       await holdfast.client.remove(RESOURCE_TYPES[kind as keyof typeof RESOURCE_TYPES], metadata);
     await app.until('all of them are there again', REACTION, async () => {
       const now = await ownedObjects(app);
@@ -332,7 +334,12 @@ describe('the controller', () => {
     } finally {
       secrets.end();
     }
-    assert.equal(secrets.contents.size, 5);
+    const present = (await ownedObjects(killed)).filter(({ kind }) => kind === 'Secret');
+    assert.ok(present.length > 0);
+    assert.deepEqual(
+      [...secrets.contents.keys()].toSorted(),
+      present.map(({ metadata }) => `${killed.namespace}/${metadata.name}`).toSorted(),
+    );
     for (const [name, contents] of secrets.contents) assert.equal(contents.size, 1, `${name} has changed`);
     assert.equal((await killed.pods('migrations')).length, 1, 'the migrations ran once');
   });

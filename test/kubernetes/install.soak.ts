@@ -179,48 +179,40 @@ describe('an installation with Helm', () => {
       await assertRemains(app, []);
     });
 
-    soak('Helm 3, which knows nothing of conditions, waits as well', async () => {
-      await using app = await Community.in(holdfast, 'install-helm3');
+    it('Helm 3 waits without conditions, and a value that only a failed release set is removed by the next one', async () => {
+      await using app = await Community.in(holdfast, 'install-left');
+      const release = (version: HelmVersion, given: Tree): Promise<HelmResult> => {
+        const where = ['shop', 'charts/app', `--namespace=${app.namespace}`];
+        return run(version, ['upgrade', '--install', ...where, '--wait', TIMEOUT], given);
+      };
+      const failing = values(({ services }) => {
+        const { health, env } = services['login'] as { health: Tree; env: Tree };
+        Object.assign(services['login'] ?? {}, {
+          image: 'localhost/community/login:none',
+          health: { ...health, start: `${START / 1000}s` },
+          env: { ...env, TRIED: { value: '1' } },
+        });
+      });
+      const isAsInFile = async (version: HelmVersion, tag: string): Promise<void> => {
+        const { code, output } = await release(version, withLogin(`localhost/community/login:${tag}`));
+        assert.equal(code, 0, output);
+        await assertReady(app);
+        assert.deepEqual(new Set(await loginImages(app)), new Set([`localhost/community/login:${tag}`]));
+        const pods = (await app.pods('login')).filter(isReady);
+        assert.doesNotMatch(JSON.stringify(pods.map(({ spec }) => spec)), /TRIED/);
+      };
       await assertInstalls('helm3', app);
+      // Back to the file that worked, and on to another one.
+      for (const [version, tag] of [
+        ['helm3', '1'],
+        ['helm4', '2'],
+      ] as const) {
+        assert.notEqual((await release('helm3', failing)).code, 0);
+        await isAsInFile(version, tag);
+      }
       await uninstall('helm3', app);
       await assertRemains(app, KEPT);
     });
-
-    soak(
-      'a value that only a failed release set is removed by the next one, with Helm 3 and then Helm 4',
-      async () => {
-        await using app = await Community.in(holdfast, 'install-left');
-        const release = (version: HelmVersion, given: Tree): Promise<HelmResult> => {
-          const where = ['shop', 'charts/app', `--namespace=${app.namespace}`];
-          return run(version, ['upgrade', '--install', ...where, '--wait', TIMEOUT], given);
-        };
-        const failing = values(({ services }) => {
-          const { health, env } = services['login'] as { health: Tree; env: Tree };
-          Object.assign(services['login'] ?? {}, {
-            image: 'localhost/community/login:none',
-            health: { ...health, start: `${START / 1000}s` },
-            env: { ...env, TRIED: { value: '1' } },
-          });
-        });
-        const isAsInFile = async (version: HelmVersion, tag: string): Promise<void> => {
-          const { code, output } = await release(version, withLogin(`localhost/community/login:${tag}`));
-          assert.equal(code, 0, output);
-          await assertReady(app);
-          assert.deepEqual(new Set(await loginImages(app)), new Set([`localhost/community/login:${tag}`]));
-          const pods = (await app.pods('login')).filter(isReady);
-          assert.doesNotMatch(JSON.stringify(pods.map(({ spec }) => spec)), /TRIED/);
-        };
-        await isAsInFile('helm3', '1');
-        // Back to the file that worked, and on to another one.
-        for (const [version, tag] of [
-          ['helm3', '1'],
-          ['helm4', '2'],
-        ] as const) {
-          assert.notEqual((await release('helm3', failing)).code, 0);
-          await isAsInFile(version, tag);
-        }
-      },
-    );
   });
 
   it('rejects invalid values immediately, in the chart and in the API server', async () => {

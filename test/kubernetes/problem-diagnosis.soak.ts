@@ -47,7 +47,7 @@ describe('an application with a problem', { concurrency: true }, () => {
     const deletedAt = Date.now();
     await app.client.remove(RESOURCE_TYPES.Pod, pod.metadata);
     const log = await followed;
-    const [, overAt = ''] = /^(\S+) the drain time is over/m.exec(log) ?? [];
+    const [, overAt = ''] = /"time":"([^"]+)".*the drain time is over/.exec(log) ?? [];
     assert.ok(Date.parse(overAt) - deletedAt >= DRAIN, log);
     assert.match(log, /all users have been released/);
     await app.quiet();

@@ -220,24 +220,6 @@ describe('the ledger', () => {
     assert.deepEqual(rows, []);
   });
 
-  soak('keeps the checkpoints of 1,000 logs', async (t) => {
-    const logs = Array.from({ length: 1_000 }, (_, index) => `many-${index}`);
-    await database.query(`INSERT INTO ${itemTable} (log, entry_key, payload) VALUES ?`, [
-      logs.map((log) => [log, 'a', '']),
-    ]);
-    await ledger.receipt('many-999', 'a');
-    const numbered = performance.now();
-    await eventually('each has its checkpoint', async () => {
-      const files = await readdir(join(ledgers.folder, 'checkpoints'));
-      return files.filter((name) => /^many-\d+\.checkpoint$/.test(name)).length === logs.length;
-    });
-    const stored = performance.now();
-    assert.deepEqual(await ledger.check(), []);
-    t.diagnostic(
-      `stored after ${Math.round(stored - numbered)} ms, compared in ${Math.round(performance.now() - stored)} ms`,
-    );
-  });
-
   it('forwards appends to the leader, and takes over from it', async () => {
     await ledgers.start('two', server.url());
     await ledgers.until('two', 'standby');
@@ -365,5 +347,24 @@ describe('the ledger', () => {
     assert.equal((await ledger.append('checked', { key: 'a', payload: '' })).seq, 1);
     const origins = [before, await ledger.state('checked')].map(({ publicKey }) => publicKey.split('+')[0]);
     assert.notEqual(origins[0], origins[1]);
+  });
+
+  // This comes last, because a check recomputes fewer entries of each log when there are many.
+  soak('keeps the checkpoints of 1,000 logs', async (t) => {
+    const logs = Array.from({ length: 1_000 }, (_, index) => `many-${index}`);
+    await database.query(`INSERT INTO ${itemTable} (log, entry_key, payload) VALUES ?`, [
+      logs.map((log) => [log, 'a', '']),
+    ]);
+    await ledger.receipt('many-999', 'a');
+    const numbered = performance.now();
+    await eventually('each has its checkpoint', async () => {
+      const files = await readdir(join(ledgers.folder, 'checkpoints'));
+      return files.filter((name) => /^many-\d+\.checkpoint$/.test(name)).length === logs.length;
+    });
+    const stored = performance.now();
+    assert.deepEqual(await ledger.check(), []);
+    t.diagnostic(
+      `stored after ${Math.round(stored - numbered)} ms, compared in ${Math.round(performance.now() - stored)} ms`,
+    );
   });
 });

@@ -9,7 +9,7 @@ import { runMigrations } from '../../src/migration/run/run.ts';
 import { verifySchema } from '../../src/migration/verify.ts';
 import { startMariadb, type TestServer } from '../support/mariadb.ts';
 import { lintFolder } from './lint-folder.ts';
-import { setOf, withDatabase, type TestDatabase } from './support.ts';
+import { isMariadb11, setOf, withDatabase, type TestDatabase } from './support.ts';
 
 let server: TestServer;
 let temporary: string;
@@ -69,6 +69,7 @@ test('an account that may not see the bodies of routines is told which privilege
   withDatabase(server, async (database) => {
     await database.run(applied);
     const url = await accountWith(database, 'ALL ON app.*');
+    if (await isMariadb11()) await database.admin.query('REVOKE SHOW CREATE ROUTINE ON app.* FROM second');
     const asked = { url, shadow: shadow(), signal };
     const { drift, unseen } = await verifySchema({ ...asked, set: applied });
     assert.deepEqual(drift, []);

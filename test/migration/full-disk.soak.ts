@@ -49,6 +49,7 @@ const run = ({ run }: TestDatabase, set: MigrationSet): Promise<unknown> =>
   run(set, { shadow: { temporary: shadows, searchPath: process.env['PATH'] ?? '' } });
 
 const wayOf = (algorithm: string): string => `-- holdfast: allow copies-table a test
+-- holdfast: allow changes-others a test
 ALTER TABLE large ADD a INT NOT NULL DEFAULT 7 FIRST, ALGORITHM = ${algorithm};`;
 
 for (const [name, sql] of [
@@ -67,7 +68,7 @@ for (const [name, sql] of [
           assert.ok(error instanceof MigrationFailure, String(error));
           assert.match(
             error.message,
-            /^V1__alter\.sql:2: .*the server has no room to write.*Free some space/,
+            /^V1__alter\.sql:3: .*the server has no room to write.*Free some space/,
           );
           // It must not be retried automatically, because each attempt would fill the disk for the application too.
           return !error.mayPass;

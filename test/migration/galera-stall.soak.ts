@@ -66,7 +66,9 @@ const shadow = (): { temporary: string; searchPath: string } => ({
 });
 
 function run(sql: string): Promise<unknown> {
-  const set = setOf({ 'V1__change.sql': sql });
+  const set = setOf({
+    'V1__change.sql': `-- holdfast: allow changes-others the test made the table\n${sql}`,
+  });
   return runMigrations({
     url: cluster.urls[0] ?? '',
     set,

@@ -10,7 +10,10 @@ import { parseRecording } from '../../src/migration/lint/recording.ts';
 import { startVerb, until } from '../database/command.ts';
 import { startMariadb, type TestServer } from '../support/mariadb.ts';
 import { lintFolder } from './lint-folder.ts';
-import { setOf, withDatabase } from './support.ts';
+import { isMariadb11, setOf, withDatabase } from './support.ts';
+
+const copies = (await isMariadb11()) ? 'rebuilds-table' : 'copies-table';
+const copiesLarge = `${copies === 'copies-table' ? 'error' : 'warning'} ${copies}`;
 
 let server: TestServer;
 let temporary: string;
@@ -54,7 +57,7 @@ ALTER TABLE members MODIFY name VARCHAR(90) NOT NULL;
 ALTER TABLE members DROP COLUMN phone;`,
   });
   assert.deepEqual(short(report), [
-    'V2__shorten.sql:3 warning copies-table',
+    `V2__shorten.sql:3 warning ${copies}`,
     'V2__shorten.sql:3 error refuses-values register',
     'V2__shorten.sql:4 error breaks-statement by name',
   ]);
@@ -195,7 +198,7 @@ test('a live database says what is pending and how large its tables are, and is 
     const before = await rows('SHOW CREATE TABLE members');
     const report = await lintMigrations({ set, url, recording, shadow: { temporary, searchPath }, signal });
     assert.deepEqual(short(report), [
-      'V2__phone.sql:1 error copies-table',
+      `V2__phone.sql:1 ${copiesLarge}`,
       'V2__phone.sql:1 error changes-result by name',
       'V2__phone.sql:1 error changes-effect register',
     ]);
@@ -224,12 +227,12 @@ ALTER TABLE people RENAME TO folk, MODIFY phone INT;`,
     const report = await lintMigrations({ set, url, shadow: { temporary, searchPath }, signal });
     assert.deepEqual(short(report), [
       'V2__ways.sql:1 warning removes-name',
-      'V2__ways.sql:2 error copies-table',
-      'V2__ways.sql:3 error copies-table',
-      'V2__ways.sql:4 error copies-table',
+      `V2__ways.sql:2 ${copiesLarge}`,
+      `V2__ways.sql:3 ${copiesLarge}`,
+      `V2__ways.sql:4 ${copiesLarge}`,
       'V2__ways.sql:5 warning rebuilds-table',
       'V2__ways.sql:6 warning rebuilds-table',
-      'V2__ways.sql:7 error copies-table',
+      `V2__ways.sql:7 ${copiesLarge}`,
     ]);
   }));
 

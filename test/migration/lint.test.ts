@@ -17,7 +17,9 @@ import { startShadow, type ShadowServer } from '../../src/migration/shadow/shado
 import { inSoak } from '../support/soak.ts';
 import { queriesOf, readCorpus, type CorpusChange, type CorpusQuery } from './corpus/corpus.ts';
 import { lintFolder } from './lint-folder.ts';
-import { setOf } from './support.ts';
+import { isMariadb11, setOf } from './support.ts';
+
+const copiesOnline = await isMariadb11();
 
 const corpus = readCorpus();
 /** Only every n-th change is tried, so that the test takes a few seconds. */
@@ -133,7 +135,7 @@ const LOCKS: readonly (readonly [sql: string, rule: string | undefined, more?: s
     'SET STATEMENT lock_wait_timeout = 5 FOR DROP INDEX IF EXISTS `by_a` ON locks.t WAIT 5 -- unused',
     undefined,
   ],
-  ['DROP INDEX `PRIMARY` ON t', 'copies-table'],
+  ['DROP INDEX `PRIMARY` ON t', copiesOnline ? 'rebuilds-table' : 'copies-table'],
   ['DROP INDEX nothing ON t', 'fails'],
   ['CREATE INDEX i ON t (c) LOCK=NONE', undefined],
   ['CREATE INDEX i ON t (c) LOCK DEFAULT', undefined],
@@ -144,7 +146,7 @@ const LOCKS: readonly (readonly [sql: string, rule: string | undefined, more?: s
   ['ALTER TABLE t ADD x INT, LOCK=EXCLUSIVE', undefined],
   ['ALTER TABLE t FORCE, LOCK=SHARED', 'copies-table'],
   ['ALTER TABLE t ADD INDEX (c), ALGORITHM=INSTANT', 'fails'],
-  ['ALTER TABLE t ADD FULLTEXT (c), LOCK=NONE', 'fails'],
+  ['ALTER TABLE t ADD FULLTEXT (c), LOCK=NONE', copiesOnline ? 'rebuilds-table' : 'fails'],
   ['OPTIMIZE TABLE t', 'rebuilds-table'],
   ['OPTIMIZE TABLE t', 'copies-table', '; CREATE FULLTEXT INDEX f ON t (c)'],
   ['ALTER TABLE t ADD PARTITION (PARTITION p2 VALUES LESS THAN (30))', undefined, RANGE],
@@ -158,11 +160,16 @@ const LOCKS: readonly (readonly [sql: string, rule: string | undefined, more?: s
 test('a statement is said to block writes exactly if it does, however it is written', async () => {
   await place.application.query('CREATE DATABASE locks; USE locks');
   await place.migrator.query('USE locks');
-  for (const [sql, rule, more = ''] of LOCKS) {
+  const found = [];
+  for (const [sql, , more = ''] of LOCKS) {
     await place.application.query(
       `CREATE OR REPLACE TABLE t (id INT PRIMARY KEY, a INT, c VARCHAR(9), KEY by_a (a)) ${more}`,
     );
     const trial = await tryStatement(place.migrator, sql);
-    assert.equal(trial.error ? 'fails' : lockRule(trial, false), rule, sql);
+    found.push([sql, trial.error ? 'fails' : lockRule(trial, false)]);
   }
+  assert.deepEqual(
+    found,
+    LOCKS.map(([sql, rule]) => [sql, rule]),
+  );
 });

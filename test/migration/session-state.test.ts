@@ -118,6 +118,6 @@ test('a dump that failed midway resumes once it is fixed', () =>
 async function dumpOf(database: string): Promise<string> {
   const { hostname, port, username, password } = new URL(server.url());
   const account = [`--host=${hostname}`, `--port=${port}`, `--user=${username}`, `--password=${password}`];
-  const args = ['--no-defaults', ...account, '--skip-add-locks', database];
+  const args = ['--no-defaults', '--skip-ssl', ...account, '--skip-add-locks', database];
   return (await promisify(execFile)('mariadb-dump', args)).stdout;
 }

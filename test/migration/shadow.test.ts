@@ -9,7 +9,7 @@ import { MigrationRefused } from '../../src/migration/migration-failure.ts';
 import type { MigrationProgress } from '../../src/migration/progress.ts';
 import { verifySchema } from '../../src/migration/verify.ts';
 import { startMariadb, type TestServer } from '../support/mariadb.ts';
-import { setOf, withDatabase } from './support.ts';
+import { isMariadb11, setOf, withDatabase } from './support.ts';
 
 let server: TestServer;
 let folder: string;
@@ -53,19 +53,21 @@ DROP VIEW names;`,
 
 test('a shadow matches the live server wherever its migrator runs, and ignores what changes by itself', () =>
   withDatabase(server, async ({ run, admin, url }) => {
+    // The package of the second series has no plugins.
+    const hasPlugins = !(await isMariadb11());
     const set = setOf({
       'V1__odd.sql': `CREATE TABLE member (name VARCHAR(20) CHARACTER SET utf8);
 CREATE TABLE share AS SELECT 1 / 3 AS part;
 CREATE TABLE visit (at TIMESTAMP) PARTITION BY RANGE (UNIX_TIMESTAMP(at)) (PARTITION p VALUES LESS THAN (UNIX_TIMESTAMP('2024-01-01')));
 CREATE TABLE price (id INT) WITH SYSTEM VERSIONING PARTITION BY SYSTEM_TIME INTERVAL 1 SECOND PARTITIONS 3;
 CREATE EVENT once ON SCHEDULE AT NOW() + INTERVAL 1 SECOND DO DELETE FROM price;
-CREATE TABLE old_visit (id INT) ENGINE = ARCHIVE;
+CREATE TABLE old_visit (id INT) ENGINE = ${hasPlugins ? 'ARCHIVE' : 'Aria'};
 SET time_zone = 'Asia/Tokyo';
 CREATE TABLE opening (at TIMESTAMP DEFAULT '2024-01-01 00:00:00');`,
     });
     const { TZ } = process.env;
     try {
-      await admin.query("INSTALL SONAME 'ha_archive'");
+      if (hasPlugins) await admin.query("INSTALL SONAME 'ha_archive'");
       await admin.query("SET GLOBAL old_mode = '', GLOBAL div_precision_increment = 9");
       await admin.query("SET GLOBAL time_zone = 'Europe/Berlin', GLOBAL sql_mode = ''");
       process.env['TZ'] = 'America/New_York';
@@ -88,7 +90,7 @@ CREATE TABLE opening (at TIMESTAMP DEFAULT '2024-01-01 00:00:00');`,
       );
       await admin.query('SET GLOBAL time_zone = DEFAULT');
       await admin.query('DROP TABLE old_visit');
-      await admin.query("UNINSTALL SONAME 'ha_archive'");
+      if (hasPlugins) await admin.query("UNINSTALL SONAME 'ha_archive'");
     }
   }));
 

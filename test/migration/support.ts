@@ -3,6 +3,8 @@
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
+import { requireProgram } from '../../src/base/programs.ts';
+import { programVersion } from '../../src/database/server/server-version.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import type { MigrationSet } from '../../src/migration/files/migration-set.ts';
 import type { MigrationProgress } from '../../src/migration/progress.ts';
@@ -44,6 +46,11 @@ export interface RunSettings {
   readonly leaseLifeMs?: number;
   readonly phase?: ReleasePhase;
   readonly replicas?: readonly string[];
+}
+
+/** Returns whether the tests run on MariaDB 11, which copies a table without blocking writes. */
+export async function isMariadb11(): Promise<boolean> {
+  return (await programVersion(requireProgram('mariadbd', process.env['PATH'] ?? ''))).startsWith('11.');
 }
 
 /** Declares a test's hand-made objects as foreign, as `migrate baseline none` does. */

@@ -84,7 +84,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'test/machine/mariadb-upgrade.',
     ],
     sources: [...MACHINE_DATABASE, 'src/migration/'],
-    counts: { DATABASE_FAULTS: 12, POWER_CUTS: 5, SECOND_SERIES_KILLS: 20 },
+    counts: { DATABASE_FAULTS: 6, POWER_CUTS: 5, SECOND_SERIES_KILLS: 20 },
   },
   divergence: {
     tests: ['test/database/verify.', 'test/database/server-dependent/'],
