@@ -13,10 +13,11 @@ export class OperationError extends Error {
   override readonly name = 'OperationError';
 }
 
-/** Returns the error's message, followed by that of its direct cause. */
+/** Returns the error's message, followed by that of its direct cause unless it has that already. */
 export function messageOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  return error.cause instanceof Error ? `${error.message}: ${error.cause.message}` : error.message;
+  const cause = error.cause instanceof Error ? error.cause.message : '';
+  return error.message.includes(cause) ? error.message : `${error.message}: ${cause}`;
 }
 
 /** Returns the `code` of a system or driver error, such as `ENOENT` or `ER_LOCK_DEADLOCK`. */

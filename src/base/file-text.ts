@@ -1,16 +1,13 @@
 /** Decodes a small text file that a person has saved with an editor. Pure. */
+import { orUndefined } from './or-undefined.ts';
 
 /**
  * Decodes UTF-8, or UTF-16 with a byte order mark, which some Windows editors and shells write. The mark is dropped.
  * Returns undefined for anything else, because guessing would silently change the text.
  */
 export function fileText(content: Uint8Array): string | undefined {
-  try {
-    return new TextDecoder(encodingOf(content), { fatal: true }).decode(content);
-  } catch (error) {
-    if (error instanceof TypeError) return undefined;
-    throw error;
-  }
+  const decoder = new TextDecoder(encodingOf(content), { fatal: true });
+  return orUndefined(() => decoder.decode(content), TypeError);
 }
 
 /** Returns the encoding that a file's byte order mark announces. */

@@ -1,11 +1,12 @@
 /** For reading and parsing where the reason of a failure does not matter, or its message could quote a secret. */
 
-/** Returns undefined if the synchronous function `read` throws. */
-export function orUndefined<T>(read: () => T): T | undefined {
+/** Returns undefined if the synchronous function `read` throws, or with `kind`, if it throws such an error. */
+export function orUndefined<T>(read: () => T, kind?: new (...args: never[]) => Error): T | undefined {
   try {
     return read();
-  } catch {
-    return undefined;
+  } catch (error) {
+    if (kind === undefined || error instanceof kind) return undefined;
+    throw error;
   }
 }
 

@@ -1,4 +1,5 @@
 /** Decodes a file's bytes as text, and locates invalid bytes. Pure. */
+import { orUndefined } from '../../base/or-undefined.ts';
 
 /**
  * Returns the text without a byte order mark and with LF line endings, or undefined if it is not UTF-8 or contains NUL.
@@ -6,12 +7,8 @@
 export function decodeText(content: Uint8Array): string | undefined {
   // UTF-16 without a byte order mark would decode as UTF-8 full of NUL characters.
   if (content.includes(0)) return undefined;
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(content).replaceAll('\r\n', '\n');
-  } catch (error) {
-    if (error instanceof TypeError) return undefined;
-    throw error;
-  }
+  const decoder = new TextDecoder('utf-8', { fatal: true });
+  return orUndefined(() => decoder.decode(content), TypeError)?.replaceAll('\r\n', '\n');
 }
 
 /** Decodes text that is not UTF-8 as Windows-1252, the likely encoding of an old file. */

@@ -1,4 +1,5 @@
 /** Builds the data of a service's owner table ConfigMap: the table and its recent history. Pure. */
+import { orUndefined } from '../../../base/or-undefined.ts';
 import { OperationError } from '../../../base/errors.ts';
 import { encodeStored } from '../../../routing/handoff/stored-table.ts';
 import type { OwnerTable } from '../../../routing/owner-table.ts';
@@ -18,20 +19,11 @@ export function ownersData(
   decode = decodeStoredText,
 ): Record<string, string> {
   const { [TABLE_KEY]: text, [HISTORY_KEY]: history } = published ?? {};
-  const before = text === undefined ? undefined : readable(text, decode);
+  // A corrupt table counts as missing.
+  const before = text === undefined ? undefined : orUndefined(() => decode(text), OperationError);
   const changes = withChange(parseHistoryText(history), before, table, { at, reason });
   return {
     [TABLE_KEY]: JSON.stringify(stored ?? encodeStored(table)),
     [HISTORY_KEY]: JSON.stringify(changes),
   };
-}
-
-/** A corrupt table counts as missing. */
-function readable(text: string, decode: typeof decodeStoredText): OwnerTable | undefined {
-  try {
-    return decode(text);
-  } catch (error) {
-    if (error instanceof OperationError) return undefined;
-    throw error;
-  }
 }

@@ -3,6 +3,7 @@
  * the hash of a rejected one. Specs are stored as the user wrote them and parsed like any other. Manual overrides are
  * in the App's annotations, where `kubectl` shows them.
  */
+import { orUndefined } from '../../../base/or-undefined.ts';
 import { defined } from '../../../base/defined.ts';
 import { UserError } from '../../../base/errors.ts';
 import type { App } from '../../../app/model.ts';
@@ -114,7 +115,8 @@ export class ConfigMapStateStore implements ControllerStateStore {
     if (spec === undefined) return undefined;
     const text = JSON.stringify(spec);
     for (const [app, known] of this.#specs) if (JSON.stringify(known) === text) return app;
-    const app = readable(spec, this.#input.parse);
+    // An earlier Holdfast version may have accepted a spec that this one rejects.
+    const app = orUndefined(() => this.#input.parse(spec), UserError);
     if (app !== undefined) this.#specs.set(app, spec);
     return app;
   }
@@ -177,14 +179,4 @@ function isRelease(value: unknown): value is PastRelease {
 function mapIn(text: string | undefined): Readonly<Record<string, unknown>> {
   const value = stateEntryValue(text);
   return typeof value === 'object' && value !== null ? (value as Readonly<Record<string, unknown>>) : {};
-}
-
-/** Returns undefined for a spec that an earlier Holdfast version accepted and this one rejects. */
-function readable(spec: unknown, parse: ConfigMapStateInput['parse']): App | undefined {
-  try {
-    return parse(spec);
-  } catch (error) {
-    if (error instanceof UserError) return undefined;
-    throw error;
-  }
 }
