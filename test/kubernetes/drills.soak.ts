@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import { after, before, describe, it } from 'node:test';
+import { after, before, beforeEach, describe, it } from 'node:test';
 import { valueAt } from '../../src/base/raw-value.ts';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import type { AppObject } from '../../src/platform/kubernetes/observe/kinds.ts';
@@ -208,6 +208,14 @@ describe('capacity and drill on a cluster', () => {
       await app.apply(({ database }) => (database['topology'] = 'replication'));
       await app.quiet();
     });
+    // The drills refuse to start while a busy machine keeps the failover timeout long.
+    beforeEach(() =>
+      until(
+        'a failover would be fast',
+        VERB_TIMEOUT,
+        async () => (await run('database', 'status')).code === 0,
+      ),
+    );
     it('a row that is changed on one server is found, and then forgotten', async () => {
       const { code, stdout, stderr } = await run('drill', 'divergence');
       assert.equal(code, 0, stdout + stderr);

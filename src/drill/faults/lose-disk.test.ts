@@ -59,6 +59,19 @@ test('no disk is lost when the standby has gone since the drill began', async ()
   assert.equal(world.losses, 0);
 });
 
+test('no disk is lost until the standby has been compared after a schema change', async () => {
+  const { world, prepare } = scene();
+  const { act } = await prepare();
+  const compared = world.lease;
+  const comparison = { unverified: ['b'], differences: [], skipped: [], repaired: [] };
+  const lossesAtReads: number[] = [];
+  Object.defineProperty(world, 'lease', {
+    get: () => (lossesAtReads.push(world.losses) <= 3 ? { ...compared, comparison } : compared),
+  });
+  await act();
+  assert.deepEqual([lossesAtReads.slice(0, 4), world.losses], [[0, 0, 0, 0], 1]);
+});
+
 test('the drill fails when the emptied member is still the primary', async () => {
   const { act } = await scene().prepare();
   assert.equal(await act(), 'no other member took over from a');

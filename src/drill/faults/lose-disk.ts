@@ -1,5 +1,6 @@
 /** The `lose-disk` drill destroys the primary's disk. Each platform only supplies the way to lose a disk. */
-import { sleep } from '../../base/sleep.ts';
+import { isUnverified } from '../../database/verify/comparison-record.ts';
+import { pollUntil } from '../../base/poll.ts';
 import type { DatabaseLease } from '../../database/cluster/lease.ts';
 import { failoverReadiness } from '../../database/cluster/failover-readiness.ts';
 import { Interrupted } from '../../load/interrupted.ts';
@@ -17,6 +18,7 @@ export interface MemberDisk extends Pick<Fault, 'finish'> {
 
 /** A clone takes longer than any other recovery, since it copies all data. */
 const CLONE_TIMEOUT_MS = 600_000;
+const COMPARISON_TIMEOUT_MS = 120_000;
 
 /** @throws DrillNotApplicable unless the database can lose a disk without losing data */
 export async function loseDisk(
@@ -27,7 +29,7 @@ export async function loseDisk(
   requireTopology('lose-disk', status, ['replication', 'galera']);
   const victim = status.database.members?.find(({ role }) => role === 'primary');
   if (victim === undefined) throw new DrillNotApplicable('there is no primary');
-  const risk = whyNotRedundant(status.database, await lease());
+  const risk = whyNotRedundant(status.database, await leaseAfterComparison(drilled));
   if (risk !== undefined)
     throw new DrillNotApplicable(`lose-disk needs healthy members and a standby. ${risk}`);
   const disk = diskOf(victim);
@@ -35,7 +37,7 @@ export async function loseDisk(
   return {
     act: async () => {
       // The load has run for a while since the first check, and this fault cannot be undone.
-      const [database, now] = [await databaseNow(drilled), await lease()];
+      const [now, database] = [await leaseAfterComparison(drilled), await databaseNow(drilled)];
       const change = now.primary === victim.id ? whyNotRedundant(database, now) : 'The primary has changed.';
       if (change !== undefined) return `no disk was lost. ${change}`;
       const problem = await untilWritten([disk.lose()], drilled);
@@ -62,7 +64,16 @@ function whyNotRedundant(database: Status['database'] | undefined, lease: Databa
   if (unhealthy !== undefined)
     return `${unhealthy.id} is not healthy: ${unhealthy.problem ?? unhealthy.state}`;
   const { isSafe, sentence } = failoverReadiness(topology, lease);
-  return isSafe ? undefined : sentence;
+  return isSafe && !isUnverified(lease, lease.standby?.id) ? undefined : sentence;
+}
+
+/** After a schema change, which the drill itself makes, the primary's disk may have the only copy of some values. */
+async function leaseAfterComparison({ lease, control, interrupted }: ActiveDrill): Promise<DatabaseLease> {
+  const isCompared = (now: DatabaseLease): boolean => !isUnverified(now, now.standby?.id);
+  const limits = { interval: control.pace, timeout: COMPARISON_TIMEOUT_MS, signal: interrupted };
+  await pollUntil(async () => isCompared(await lease()), limits);
+  if (interrupted.aborted) throw new Interrupted();
+  return lease();
 }
 
 async function untilRecloned(
@@ -80,14 +91,11 @@ async function untilRecloned(
       return `${victim.id} has not caught up`;
     return whyNotRedundant(database, await lease());
   };
-  const limit = AbortSignal.timeout(CLONE_TIMEOUT_MS);
-  for (;;) {
-    const problem = await missing();
-    if (problem === undefined) return undefined;
-    if (interrupted.aborted) throw new Interrupted();
-    if (limit.aborted) return `not redundant again within ${CLONE_TIMEOUT_MS / 1_000} s: ${problem}`;
-    await sleep(control.pace);
-  }
+  let problem: string | undefined;
+  const limits = { interval: control.pace, timeout: CLONE_TIMEOUT_MS, signal: interrupted };
+  if (await pollUntil(async () => (problem = await missing()) === undefined, limits)) return undefined;
+  if (interrupted.aborted) throw new Interrupted();
+  return `not redundant again within ${CLONE_TIMEOUT_MS / 1_000} s: ${problem}`;
 }
 
 async function databaseNow({ control }: ActiveDrill): Promise<Status['database'] | undefined> {
