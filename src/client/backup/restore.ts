@@ -59,7 +59,7 @@ export async function planRestore(
   request: RebuildRequest,
   progress: ShowProgress,
 ): Promise<PlannedRestore> {
-  if (request.into !== undefined) await flushOriginal(target);
+  if (request.into !== undefined) await flushOriginal(target, request, progress).catch(() => undefined);
   const rebuild = await connectRebuild(target, request, progress);
   if (rebuild === undefined) return planInPlace(target, to, request, progress);
   const { effect } = rebuild;
@@ -96,11 +96,12 @@ export async function planRestore(
   };
 }
 
-/** The archive of an idle application is up to a minute old. The original may also be down, and then it is as it is. */
-async function flushOriginal(target: Target): Promise<void> {
-  await connect(target)
-    .then(async (client) => (await client.backup()).run('flush', {}))
-    .catch(() => undefined);
+/** Rows and files reach the archive with a delay. If the original is down, the plan says what the archive lacks. */
+async function flushOriginal(target: Target, request: RebuildRequest, progress: ShowProgress): Promise<void> {
+  const access = await (await connect(target)).backup();
+  await access.run('flush', {});
+  if (request.skipVolumes !== true) await access.run('snapshots', {}, progress);
+  await access.run('flush', {});
 }
 
 /** Plans to restore only the secrets, for an installation whose data is intact. */
