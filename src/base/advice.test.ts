@@ -13,11 +13,18 @@ test('every recommended command gets the flags at its end', () => {
   );
 });
 
+test('the placeholder in advice from a cluster gives way to the flags', () => {
+  const text = 'To run them: holdfast migrate resume --context NAME --namespace bank';
+  assert.equal(complete(text), 'To run them: holdfast migrate resume --context prod');
+  assert.equal(withTargetFlags(text, ''), text);
+});
+
 test('prose and commands that name a cluster stay as they are', () => {
   for (const text of [
     'it was interrupted: holdfast migrate run resumes from there.',
     'Save it: holdfast backup key --context . --namespace bank > key.txt',
     'See: holdfast status --context other',
+    'On a machine: holdfast up --detach',
   ])
     assert.equal(complete(text), text);
 });

@@ -1,8 +1,8 @@
 /** Completes the commands that messages recommend. Pure. */
 
-/** A command with at most one subcommand or argument, and its flags, between a colon and the end of a sentence or color. */
+/** A command that also works on a cluster, with at most one subcommand or argument, and its flags, between a colon and the end of a sentence or color. */
 const ADVICE =
-  /(?<=: )holdfast [a-z]+(?: [a-z][\w-]*)?(?: --[a-z-]+(?: (?!--)[^\s.\p{Cc}]+)?)*(?=\.?(?:$|\p{Cc})|\. )/gmu;
+  /(?<=: )holdfast (?!(?:up|init|install-service|migrate run)\b)[a-z]+(?: [a-z][\w-]*)?(?: --[a-z-]+(?: (?!--)[^\s.\p{Cc}]+)?)*(?=\.?(?:$|\p{Cc})|\. )/gmu;
 
 /**
  * Points the commands in a text at a cluster. The controller and the agents word their advice alike on both platforms, and without
@@ -10,7 +10,12 @@ const ADVICE =
  * @param flags such as ` --context prod --namespace shop`
  */
 export function withTargetFlags(text: string, flags: string): string {
-  return text.replaceAll(ADVICE, (line) => (line.includes(' --context ') ? line : line + flags));
+  if (flags === '') return text;
+  return text.replaceAll(ADVICE, (line) =>
+    line.includes(' --context ')
+      ? line.replace(/ --context NAME( --namespace \S+)?/, () => flags)
+      : line + flags,
+  );
 }
 
 /** Returns the flags for advice that is worded in a cluster, which does not know what the user's kubeconfig calls it. */

@@ -61,9 +61,9 @@ export async function change(
   context: CommandContext,
   request: ChangeRequest,
 ): Promise<number> {
-  const { client, send, about } = request;
+  const { send, about } = request;
   let status = await send();
-  if (options.wait) status = (await followChange(client, status, { about, context })) ?? status;
+  if (options.wait) status = (await followChange(request, status, options, context)) ?? status;
   if (options.json === true) printJson(context, status);
   if (!options.wait || status === undefined) return 0;
   const superseded = supersededBy(status, request);
@@ -84,21 +84,17 @@ export async function change(
   return EXIT_FAILED;
 }
 
-interface ChangeScope {
-  readonly about: readonly string[] | undefined;
-  readonly context: CommandContext;
-}
-
 /**
  * Shows progress, and reports users who lost their session to a drain timeout.
  * @param first the status when the change was requested
  */
 async function followChange(
-  client: AppClient,
+  { client, about }: ChangeRequest,
   first: Status | undefined,
-  { about, context }: ChangeScope,
+  options: ChangeOptions,
+  context: CommandContext,
 ): Promise<Status | undefined> {
-  const progress = new Progress(context.stderr);
+  const progress = new Progress(context.stderr, targetFlags(options));
   let before = first;
   const poll = async (): Promise<Status | undefined> => {
     const status = await client.status();

@@ -4,7 +4,7 @@
  */
 import { Command } from 'commander';
 import { version } from '../base/own-build.ts';
-import type { AddCommand, CommandContext } from './command.ts';
+import type { AddCommand, CommandContext, CommonOptions } from './command.ts';
 import { addBackup, addRestore } from './commands/backup.ts';
 import { addDaemons } from './commands/daemons.ts';
 import { addDatabase } from './commands/database.ts';
@@ -20,7 +20,11 @@ import { optionsOf } from './environment-options.ts';
 import { addSession, addTests } from './commands/tests.ts';
 
 /** @param done receives the exit code of the command that ran */
-export function commandLine(context: CommandContext, done: (code: number) => void): Command {
+export function commandLine(
+  context: CommandContext,
+  done: (code: number) => void,
+  onStart?: (options: CommonOptions) => void,
+): Command {
   const program = new Command('holdfast')
     .description(
       'Deploys web applications that keep sessions in memory and data in MariaDB, on one machine or on Kubernetes.',
@@ -35,13 +39,9 @@ export function commandLine(context: CommandContext, done: (code: number) => voi
       .option('--json', 'print JSON')
       .action(async (...parameters: unknown[]) => {
         const command = parameters.at(-1) as Command;
-        done(
-          await action(
-            context,
-            (await optionsOf(command, context.cwd)) as Parameters<typeof action>[1],
-            command.args,
-          ),
-        );
+        const options = await optionsOf(command, context.cwd);
+        onStart?.(options);
+        done(await action(context, options as Parameters<typeof action>[1], command.args));
       });
   const below = (name: string, description: string): AddCommand => {
     const parent = program.command(name).description(description);

@@ -1,9 +1,10 @@
 /** Runs the command in this process's arguments, and turns signals and errors into exit codes. */
 import { isAbsolute } from 'node:path';
 import { CommanderError } from 'commander';
+import { withTargetFlags } from '../base/advice.ts';
 import { EXIT_FAILED, EXIT_USER, UserError } from '../base/errors.ts';
 import { commandLine } from './command-line.ts';
-import type { CommandContext } from './command.ts';
+import type { CommandContext, CommonOptions } from './command.ts';
 import { withCauses } from './display/error-text.ts';
 
 /** The first signal requests an orderly stop, and the second one an immediate stop. */
@@ -29,7 +30,7 @@ function currentFolder(): string {
 
 /** @returns the exit code */
 export async function main(): Promise<number> {
-  let code = 0;
+  let [code, options]: [number, CommonOptions] = [0, {}];
   try {
     const context: CommandContext = {
       cwd: currentFolder(),
@@ -38,21 +39,28 @@ export async function main(): Promise<number> {
       stderr: process.stderr,
       ...interruptions(),
     };
-    await commandLine(context, (exit) => (code = exit)).parseAsync();
+    await commandLine(
+      context,
+      (exit) => (code = exit),
+      (given) => (options = given),
+    ).parseAsync();
     return code;
   } catch (error) {
-    return report(error);
+    return report(error, options);
   }
 }
 
 /** This is the only place where errors become messages and exit codes. */
-function report(error: unknown): number {
+async function report(error: unknown, options: CommonOptions & { into?: string }): Promise<number> {
   // Commander has printed its own message; its code 0 is --help and --version.
   if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : EXIT_USER;
-  process.stderr.write(`holdfast: ${withCauses(error)}\n`);
-  if (process.argv.includes('--json'))
-    process.stdout.write(
-      `${JSON.stringify({ error: withCauses(error), kind: error instanceof UserError ? 'user' : 'operation' })}\n`,
-    );
+  // Advice after a failed `restore --into` must not act on the original.
+  const target = { ...options, namespace: options.into ?? options.namespace };
+  const flags =
+    target.context === undefined ? '' : (await import('../client/problems.ts')).targetFlags(target);
+  const text = withTargetFlags(withCauses(error), flags);
+  const kind = error instanceof UserError ? 'user' : 'operation';
+  process.stderr.write(`holdfast: ${text}\n`);
+  if (process.argv.includes('--json')) process.stdout.write(`${JSON.stringify({ error: text, kind })}\n`);
   return error instanceof UserError ? EXIT_USER : EXIT_FAILED;
 }

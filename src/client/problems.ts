@@ -1,11 +1,12 @@
 /** Describes why an application is not ready. Pure. */
+import { shellWord } from '../base/shell-command.ts';
 import { saveKeyAdvice, UNSAVED_KEY } from '../backup/messages.ts';
 import { withTargetFlags } from '../base/advice.ts';
 import { timeText } from '../base/format.ts';
 import type { AppStatus } from '../controller/control.ts';
 import type { Target } from './app-client.ts';
 
-type ClusterFlags = Pick<Target, 'context' | 'namespace'>;
+type ClusterFlags = Pick<Target, 'context' | 'namespace' | 'values'>;
 
 /** Lists what keeps an application from being ready, and the command to run next. */
 export function describeProblems(status: AppStatus, options: ClusterFlags = {}): string {
@@ -22,9 +23,11 @@ export function describeProblems(status: AppStatus, options: ClusterFlags = {}):
 }
 
 /** Returns the flags that point another command at the same target, such as ` --context prod --namespace shop`. */
-export function targetFlags({ context, namespace }: ClusterFlags): string {
+export function targetFlags({ context, namespace, values = [] }: ClusterFlags): string {
   if (context === undefined) return '';
-  return ` --context ${context}${namespace === undefined ? '' : ` --namespace ${namespace}`}`;
+  // Without its values files, a recommended `deploy` or `restore` would apply another configuration.
+  const files = values.map((file) => ` --values ${shellWord(file)}`).join('');
+  return ` --context ${context}${namespace === undefined ? '' : ` --namespace ${namespace}`}${files}`;
 }
 
 /** Returns what the user has to do about the secrets, the backup key and the tables that are not backed up. None of it keeps the application from being ready. */

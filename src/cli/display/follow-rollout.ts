@@ -36,7 +36,7 @@ export async function followRollout(
     return 0;
   }
 
-  const progress = new Progress(context.stderr);
+  const progress = new Progress(context.stderr, targetFlags(options));
   const reminder = setTimeout(() => {
     progress.note(`no controller has picked it up yet; see: holdfast doctor${targetFlags(options)}`);
   }, PATIENCE);

@@ -2,6 +2,7 @@
  * Shows what each component is waiting for, how long it took and where it listens. On a terminal the lines are redrawn
  * in place. Elsewhere each component is printed once, when it is ready.
  */
+import { withTargetFlags } from '../../base/advice.ts';
 import { duration } from '../../base/format.ts';
 import { readinessOfParts, type PartReadiness } from '../../client/readiness.ts';
 import type { AppStatus } from '../../controller/control.ts';
@@ -13,6 +14,7 @@ const FIRST_REMINDER = 5_000;
 
 export class Progress {
   readonly #stream: NodeJS.WriteStream;
+  readonly #flags: string;
   readonly #paint: Paint;
   readonly #picture: LiveDisplay | undefined;
   readonly #begun = Date.now();
@@ -25,8 +27,9 @@ export class Progress {
   #remindAfter = FIRST_REMINDER;
   #migratingSince: number | undefined;
 
-  constructor(stream: NodeJS.WriteStream) {
-    this.#stream = stream;
+  /** @param flags point the commands that it shows at a cluster */
+  constructor(stream: NodeJS.WriteStream, flags = '') {
+    [this.#stream, this.#flags] = [stream, flags];
     this.#paint = painter(stream);
     this.#picture = stream.isTTY ? new LiveDisplay(stream) : undefined;
   }
@@ -69,7 +72,7 @@ export class Progress {
         ? this.#paint('red', '✘')
         : this.#paint('yellow', '◐◓◑◒'.charAt(this.#frame % 4));
     const took = part.done ? duration((this.#doneAt.get(part.name) ?? 0) - this.#begun) : '';
-    return `  ${mark} ${part.name.padEnd(12)} ${took.padStart(7)}  ${this.#paint('dim', part.text)}`;
+    return `  ${mark} ${part.name.padEnd(12)} ${took.padStart(7)}  ${this.#paint('dim', withTargetFlags(part.text, this.#flags))}`;
   }
 
   /** Without a terminal, prints a component once when it is ready and once for each distinct failure. */

@@ -164,8 +164,10 @@ function keepsSecrets({ from, into, identities, secrets }: RebuildRequest): bool
   return (from ?? into) === undefined && identities.length === 0 && secrets !== true;
 }
 
-export function flagsOfCopy({ context }: Pick<Target, 'context'>, into: string): string {
-  return context === undefined ? ` --app ${shellWord(into)}` : targetFlags({ context, namespace: into });
+export function flagsOfCopy(target: Pick<Target, 'context' | 'values'>, into: string): string {
+  return target.context === undefined
+    ? ` --app ${shellWord(into)}`
+    : targetFlags({ ...target, namespace: into });
 }
 
 async function needsHold(access: BackupAccess, { source, plan, state }: Found): Promise<boolean> {
