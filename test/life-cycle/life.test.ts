@@ -113,6 +113,8 @@ test('advice that is missing or leads in a circle is caught', async () => {
     adviceIn('See: holdfast logs web\nTo go on: holdfast migrate resume.', ''),
     'holdfast migrate resume',
   );
+  const onCluster = 'holdfast migrate resume --context . --namespace bank';
+  assert.equal(adviceIn(`To go on: ${onCluster}. Or wait.`, ''), onCluster);
   await assert.rejects(followAdvice('holdfast up', stop('no'), circle), /no advice/);
   await assert.rejects(followAdvice('holdfast up', await circle('up'), circle), /circle/);
 });
