@@ -20,7 +20,8 @@ export async function passWith(
   args: readonly string[],
   { cwd, env, signal }: TestRun,
 ): Promise<string> {
-  const { NODE_TEST_CONTEXT: _, PATH = '', ...inherited } = process.env;
+  // The runner's template of a data directory has the system tables of the default series.
+  const { NODE_TEST_CONTEXT: _, HOLDFAST_TEST_DATA: _template, PATH = '', ...inherited } = process.env;
   const child = spawn(process.execPath, ['--test', '--test-concurrency=1', '--test-force-exit', ...args], {
     cwd,
     env: { ...inherited, ...env, PATH: [...folders, PATH].join(':') },
