@@ -12,6 +12,7 @@ const NEEDED_BY = {
   gitea: /^test\/example\/gitea\./,
   versitygw: /^test\/.*backup/,
   'httproutes.yaml': /^test\/kubernetes\/host-routes\./,
+  'kube-network-policies': /^test\/kubernetes\/network-policies\./,
 } as const;
 
 /** Returns a program's path in the cache, and fetches it the first time. */

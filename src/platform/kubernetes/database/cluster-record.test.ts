@@ -63,6 +63,14 @@ test('without a record, the App’s state and status show that the database has 
   assert.equal(written([stored(null)], { memory: { inForce: app } }), undefined);
 });
 
+test('a database stays new until it has been ready, also when its services were ready first', () => {
+  const memory = { inForce: app, accepted: app };
+  const reported = (state: string): AppObject =>
+    object('App', 'shop', { status: { database: { topology: 'single', state } } }) as AppObject;
+  assert.equal(written([stored(null)], { memory, object: reported('starting') }), undefined);
+  assert.deepEqual(written([stored(null)], { memory, object: reported('ready') }), EXISTED);
+});
+
 test('with several servers the record follows the lease, once the primary is ready', () => {
   const lease = { ...NO_LEASE, primary: 'shop-database-1', state: 'active', history: 'm', epoch: 2 };
   const members = (status: string): KubeObject[] => [

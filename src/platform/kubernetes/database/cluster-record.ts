@@ -69,6 +69,9 @@ function desiredRecord(input: RecordInput): DataStamp | undefined {
   if (isDataRemoved(input)) return undefined;
   const known = stampOfMembers(input) ?? advanced(storedRecord(input), input.stamp);
   if (known !== undefined) return known;
+  // A release is accepted once its services are ready, which can be before a new database has its volume.
+  if (recordMap(input.view, input)?.data?.[RECORD_KEY] === 'null')
+    return wasReady(input) ? EXISTED : undefined;
   const hasLease = recordMap(input.view, input) === undefined && (leaseOf(input.view, input)?.epoch ?? 0) > 0;
   return hasLease || appHadDatabase(input) ? EXISTED : undefined;
 }
@@ -103,14 +106,17 @@ function isReady({ view, namespace }: RecordInput, name: string): boolean {
  */
 function appHadDatabase(input: RecordInput): boolean {
   const { accepted, inForce } = input.memory;
-  const reported = (key: string): unknown => valueAt(input.object.status, 'database', key);
-  if (hasOwnDatabase(accepted) || (reported('state') === 'ready' && reported('topology') !== 'external'))
-    return true;
+  if (hasOwnDatabase(accepted) || wasReady(input)) return true;
   // A spec that has just switched from an external database can be active before its own server has run, but in that
   // case a record exists.
   return (
     recordMap(input.view, input) === undefined && hasOwnDatabase(inForce) && inForce?.migrations !== undefined
   );
+}
+
+function wasReady({ object }: RecordInput): boolean {
+  const reported = (key: string): unknown => valueAt(object.status, 'database', key);
+  return reported('state') === 'ready' && reported('topology') !== 'external';
 }
 
 /**
