@@ -138,6 +138,14 @@ describe('WordPress', () => {
           () => false,
         ),
       );
+    } catch (cause) {
+      const state = await holdfast.cluster.kubectl([
+        'get',
+        'pods,events',
+        '--all-namespaces',
+        '--output=wide',
+      ]);
+      throw new Error(state, { cause });
     } finally {
       await holdfast.cluster.reviveNode(2);
     }

@@ -68,12 +68,14 @@ export function recordChange(input: RecordInput): Manifest | undefined {
 function desiredRecord(input: RecordInput): DataStamp | undefined {
   if (isDataRemoved(input)) return undefined;
   const known = stampOfMembers(input) ?? advanced(storedRecord(input), input.stamp);
-  if (known !== undefined) return known;
+  return known ?? (hasExisted(input) ? EXISTED : undefined);
+}
+
+function hasExisted(input: RecordInput): boolean {
+  const live = recordMap(input.view, input);
   // A release is accepted once its services are ready, which can be before a new database has its volume.
-  if (recordMap(input.view, input)?.data?.[RECORD_KEY] === 'null')
-    return wasReady(input) ? EXISTED : undefined;
-  const hasLease = recordMap(input.view, input) === undefined && (leaseOf(input.view, input)?.epoch ?? 0) > 0;
-  return hasLease || appHadDatabase(input) ? EXISTED : undefined;
+  if (live?.data?.[RECORD_KEY] === 'null') return wasReady(input);
+  return (live === undefined && (leaseOf(input.view, input)?.epoch ?? 0) > 0) || appHadDatabase(input);
 }
 
 function storedRecord(input: RecordInput): DataStamp | undefined {
