@@ -9,7 +9,9 @@ const MOST_COMMANDS = 5;
 /** Returns the first command that the output recommends, as a line for the shell. */
 export function adviceIn(output: string, asked: string): string | undefined {
   if (/\badd --yes\b/i.test(output) && !asked.includes('--yes')) return `${asked} --yes`;
-  return [...output.matchAll(/(?:`|: |^ +|\b[Rr]un )(holdfast [a-z](?:[^`"\n,;.]|\.(?=\S)|(?<=--context )\.)*)/gm)]
+  return [
+    ...output.matchAll(/(?:`|: |^ +|\b[Rr]un )(holdfast [a-z](?:[^`"\n,;.]|\.(?=\S)|(?<=--context )\.)*)/gm),
+  ]
     .map(([, line = '']) => line.trim())
     .find((line) => !CHANGES_NOTHING.test(line));
 }
