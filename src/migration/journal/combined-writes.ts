@@ -42,9 +42,10 @@ function stepOf({ sql: template, values, otherwise }: JournalWrite, index: numbe
     SIGNAL SQLSTATE '45000' SET MYSQL_ERRNO = ${unchanged + index}, MESSAGE_TEXT = 'no row has been changed'; END IF;`;
 }
 
-/** Text is written in hex, which does not depend on the session's character set or SQL mode. */
+/** Hex does not depend on the session's character set or SQL mode. A version stays readable, for `restore --before` to find it. */
 function literalOf(value: JournalWrite['values'][number]): string {
-  return typeof value === 'string' ? `_utf8mb4 X'${Buffer.from(value).toString('hex')}'` : String(value);
+  if (typeof value !== 'string') return String(value);
+  return /^[\w.]+$/.test(value) ? `'${value}'` : `_utf8mb4 X'${Buffer.from(value).toString('hex')}'`;
 }
 
 function failureOf(writes: readonly JournalWrite[], error: unknown): unknown {
