@@ -30,7 +30,7 @@ const LANES: Lanes = !IS_ROOT
   : { least: IS_SOAK ? CPUS : CPUS + 1, most: (IS_SOAK ? 2 : 4) * CPUS, untilRoom: untilIdle };
 /** Processes for the tests that only compute. */
 const COMPUTING = 2;
-const CLUSTERS = IS_SOAK ? 2 : 1;
+const CLUSTERS = Number(process.env['HOLDFAST_CLUSTERS'] ?? (IS_SOAK ? 2 : 1));
 
 /** A shared compile cache halves the start time of every process. */
 const NODE_COMPILE_CACHE = join(root, 'node_modules', '.cache', 'compiled-tests');

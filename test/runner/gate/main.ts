@@ -76,7 +76,7 @@ function changesSince(commit: string): string[] {
 
 function runPart(part: string): Run {
   const seed = options.seed ?? Math.floor(Math.random() * 2 ** 31);
-  const variables = { ...PARTS[part]?.counts, ...ownCounts, SEED: seed, SOAK: 1, NO_SKIPS: 1 };
+  const variables = { ...variablesOf(part), ...ownCounts, SEED: seed };
   const env = Object.entries(variables).map(([name, value]) => [`HOLDFAST_${name}`, String(value)] as const);
   console.log(`\n${part}: ${files.get(part)?.length} files, --seed ${seed}`);
   const [began, commit] = [performance.now(), git(root, ['rev-parse', '--short', 'HEAD'])];
@@ -94,6 +94,11 @@ function runPart(part: string): Run {
   else if (sourceOf(root) === source) record(records, run);
   else console.log('Not recorded, because the source has changed meanwhile.');
   return run;
+}
+
+function variablesOf(part: string): Record<string, number> {
+  const { counts, isSerial } = PARTS[part] ?? {};
+  return { ...counts, SOAK: 1, NO_SKIPS: 1, ...(isSerial === true && { CLUSTERS: 1 }) };
 }
 
 function lineOf(part: string, run: Run | undefined): string {

@@ -7,6 +7,8 @@ export interface Part {
   readonly sources: readonly string[];
   /** The repetitions of its tests, which read them from the variables HOLDFAST_NAME. Each run has another seed, so nightly runs add up. */
   readonly counts?: Readonly<Record<string, number>>;
+  /** Its tests count failed requests under load, which a second cluster on the same two cores would cause. */
+  readonly isSerial?: boolean;
 }
 
 const cluster = (...names: string[]): string[] => names.map((name) => `test/kubernetes/${name}.`);
@@ -123,10 +125,15 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   'kubernetes-routing': {
     tests: [
-      ...cluster('drills', 'handoff', 'nodes', 'release', 'scaling-by-load', 'capacity', 'zones'),
+      ...cluster('handoff', 'nodes', 'release', 'scaling-by-load', 'capacity', 'zones'),
       ...cluster('https', 'host-routes', 'address-family', 'without-controller'),
     ],
     sources: [...ROUTING, ...OPERATOR, ...['capacity', 'drill', 'load', 'daemon/load'].map(inSource)],
+  },
+  'kubernetes-drills': {
+    tests: cluster('drills', 'network-policies', 'wordpress'),
+    sources: [...ROUTING, ...OPERATOR, ...['capacity', 'drill', 'load', 'daemon/load'].map(inSource)],
+    isSerial: true,
   },
   'kubernetes-services': {
     tests: ['test/kubernetes/'],
