@@ -26,8 +26,12 @@ export function noteStreamed({ length }: Uint8Array): void {
 }
 
 /** Passes a long stream on, and notes each chunk. */
-export async function* withoutGarbage(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+export async function* withoutGarbage<Chunk extends Uint8Array>(
+  source: AsyncIterable<Chunk>,
+  see?: (chunk: Chunk) => void,
+): AsyncGenerator<Chunk, void> {
   for await (const chunk of source) {
+    see?.(chunk);
     noteStreamed(chunk);
     yield chunk;
   }

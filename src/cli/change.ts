@@ -9,6 +9,7 @@ import { usersCutOff } from '../client/users-cut-off.ts';
 import type { AppStatus } from '../controller/control.ts';
 import type { Status } from '../platform/status.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
+import { reportUnfinished } from './display/follow-rollout.ts';
 import { follow } from './display/follow.ts';
 import { print, printJson } from './display/output.ts';
 import { Progress } from './display/progress.ts';
@@ -72,16 +73,7 @@ export async function change(
     return EXIT_FAILED;
   }
   if (isDone(status, about)) return 0;
-  if (context.interrupted.aborted) {
-    print(
-      context,
-      `The change continues in the background; see: holdfast status${targetFlags(options)}`,
-      'stderr',
-    );
-    return 0;
-  }
-  print(context, describeProblems(status, options), 'stderr');
-  return EXIT_FAILED;
+  return reportUnfinished('change', describeProblems(status, options), options, context);
 }
 
 /**

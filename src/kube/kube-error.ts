@@ -22,7 +22,6 @@ export interface KubeStatus {
       readonly message?: string;
       readonly reason?: string;
     }[];
-    readonly retryAfterSeconds?: number;
   };
 }
 

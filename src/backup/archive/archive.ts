@@ -4,7 +4,7 @@
  */
 import { buffer } from 'node:stream/consumers';
 import type * as z from 'zod';
-import { noteStreamed } from '../../base/buffer-garbage.ts';
+import { withoutGarbage } from '../../base/buffer-garbage.ts';
 import { ByteReader } from '../../base/byte-reader.ts';
 import { messageOf, OperationError, UserError } from '../../base/errors.ts';
 import type { ObjectStore } from '../store/object-store.ts';
@@ -189,11 +189,7 @@ export class Archive {
     let bytes = 0;
     try {
       if (log !== undefined)
-        for await (const chunk of decompressed(reader.rest())) {
-          bytes += chunk.length;
-          noteStreamed(chunk);
-          yield chunk;
-        }
+        yield* withoutGarbage(decompressed(reader.rest()), ({ length }) => (bytes += length));
     } catch (error) {
       const damage = damageBehind(error);
       throw damage === undefined ? error : this.damaged(entryName(number), damage);
@@ -237,11 +233,7 @@ export class Archive {
     let readFailure: unknown;
     const read = async function* (): AsyncGenerator<Uint8Array, void> {
       try {
-        for await (const chunk of stored) {
-          onStored?.(chunk);
-          noteStreamed(chunk);
-          yield chunk;
-        }
+        yield* withoutGarbage(stored, onStored);
       } catch (error) {
         readFailure = error;
         throw error;

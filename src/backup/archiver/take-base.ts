@@ -1,6 +1,6 @@
 /** Takes a base backup from the primary. It counts only once the archive has its last transaction from the same run of that server. */
 import { createHash } from 'node:crypto';
-import { noteStreamed } from '../../base/buffer-garbage.ts';
+import { withoutGarbage } from '../../base/buffer-garbage.ts';
 import { OperationError } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll.ts';
 import { sequenceOf } from '../../database/replication/gtid.ts';
@@ -87,23 +87,12 @@ async function upload(
 ): Promise<Pick<Base, 'bytes' | 'sha256'> & { readonly read: number }> {
   const hash = createHash('sha256');
   let [read, bytes] = [0, 0];
-  const source = tapped(stream, (chunk) => onBytes((read += chunk.length)));
-  const stored = tapped(archive.sealed(source), (chunk) => {
+  const source = withoutGarbage(stream, (chunk) => onBytes((read += chunk.length)));
+  const stored = withoutGarbage(archive.sealed(source), (chunk) => {
     hash.update(chunk);
     bytes += chunk.length;
   });
   if (!(await archive.store.create(baseNames(id).data, stored, signal)))
     throw new OperationError(`${id} exists already`);
   return { read, bytes, sha256: hash.digest('hex') };
-}
-
-async function* tapped(
-  source: AsyncIterable<Uint8Array>,
-  see: (chunk: Uint8Array) => void,
-): AsyncGenerator<Uint8Array, void> {
-  for await (const chunk of source) {
-    see(chunk);
-    noteStreamed(chunk);
-    yield chunk;
-  }
 }

@@ -1,6 +1,6 @@
 /** Compares the latest snapshot of each volume with the live files, by content. */
 import { createHash } from 'node:crypto';
-import { noteStreamed } from '../../base/buffer-garbage.ts';
+import { withoutGarbage } from '../../base/buffer-garbage.ts';
 import { counted } from '../../base/format.ts';
 import type { Archive } from '../archive/archive.ts';
 import type { Work } from '../restore/work.ts';
@@ -106,9 +106,6 @@ async function differenceOf(files: VolumeFiles, stored: FileEntry, live: FileEnt
   const content = await files.read({ tree: 'live', path: live.path, size: live.size });
   if (typeof content === 'string') return content === 'vanished' ? 'changed' : content;
   const hash = createHash('sha256');
-  for await (const chunk of content) {
-    hash.update(chunk);
-    noteStreamed(chunk);
-  }
+  for await (const chunk of withoutGarbage(content)) hash.update(chunk);
   return hash.digest('hex') === stored.sha256 ? 'equal' : { text: 'has other content' };
 }

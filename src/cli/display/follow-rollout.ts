@@ -61,16 +61,20 @@ function report(status: AppStatus | undefined, options: FollowOptions, context: 
     printBackupWarnings(status, options, context);
     return 0;
   }
-  if (context.interrupted.aborted) {
-    print(
-      context,
-      `The rollout continues in the background; see: holdfast status${targetFlags(options)}`,
-      'stderr',
-    );
-    return 0;
-  }
-  print(context, failure(status, options), 'stderr');
-  return EXIT_FAILED;
+  return reportUnfinished('rollout', failure(status, options), options, context);
+}
+
+/** Ctrl-C only ends the waiting, so it is no failure. */
+export function reportUnfinished(
+  what: string,
+  problem: string,
+  options: CommonOptions,
+  context: CommandContext,
+): number {
+  const { aborted } = context.interrupted;
+  const continues = `The ${what} continues in the background; see: holdfast status${targetFlags(options)}`;
+  print(context, aborted ? continues : problem, 'stderr');
+  return aborted ? 0 : EXIT_FAILED;
 }
 
 function failure(status: AppStatus | undefined, options: FollowOptions): string {

@@ -1,6 +1,7 @@
 /** Generates a shadow's bootstrap SQL: the system tables, the migrator's accounts and time zones. */
 import { access, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { textLiteral } from '../lint/replay/execute-text.ts';
 import { OperationError } from '../../base/errors.ts';
 import { offsetChanges } from '../../database/time-zones/offset-changes.ts';
 import { timeZoneTables } from '../../database/time-zones/zone-tables.ts';
@@ -20,7 +21,7 @@ export async function systemTables(
 ): Promise<string> {
   const accounts = ['localhost', host].map(
     (host) =>
-      `REPLACE INTO global_priv VALUES (${literal(host)}, ${literal(user)}, ${literal(allPrivileges)});`,
+      `REPLACE INTO global_priv VALUES (${textLiteral(host)}, ${textLiteral(user)}, ${textLiteral(allPrivileges)});`,
   );
   const tables = await readFile(await systemTableFile(program), 'utf8');
   const known = namesTimeZones ? timeZonesIn([], [differences['time_zone'], ...named]) : [];
@@ -44,7 +45,3 @@ async function systemTableFile(program: string): Promise<string> {
 /** The account has no password, because only this OS user can reach the socket. */
 const allPrivileges =
   '{"access":18446744073709551615,"plugin":"mysql_native_password","authentication_string":""}';
-
-function literal(text: string): string {
-  return `'${text.replaceAll('\\', '\\\\').replaceAll("'", "\\'")}'`;
-}

@@ -3,7 +3,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { link, mkdir, readdir, realpath, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { noteStreamed } from '../../../base/buffer-garbage.ts';
+import { withoutGarbage } from '../../../base/buffer-garbage.ts';
 import { errorCode, OperationError } from '../../../base/errors.ts';
 import { syncFolder } from '../../../base/files.ts';
 import { isSafePath, parentOf, WORK_FOLDER, type FileEntry } from './file-entry.ts';
@@ -83,10 +83,7 @@ export class LocalVolume implements VolumeFiles {
     const content = await this.read({ tree: 'staged', path: entry.path, size: Infinity });
     if (typeof content === 'string') return false;
     const hash = createHash('sha256');
-    for await (const chunk of content) {
-      hash.update(chunk);
-      noteStreamed(chunk);
-    }
+    for await (const chunk of withoutGarbage(content)) hash.update(chunk);
     return hash.digest('hex') === entry.sha256;
   }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Database } from '../../../app/model.ts';
-import { claimChange, claimProblem } from './claim-change.ts';
+import { databaseClaim, impossibleChange, possibleChange } from './claim-change.ts';
 import type { PersistentVolumeClaim } from './kinds.ts';
 
 const GIBIBYTE = 1024 ** 3;
@@ -31,7 +31,7 @@ function claim(phase: string, storageClassName?: string): PersistentVolumeClaim 
 }
 
 const changeOf = (desired: Database, live: PersistentVolumeClaim): object | undefined =>
-  claimChange(desired, live, CLASSES)?.patch;
+  possibleChange(databaseClaim(desired), live, CLASSES)?.patch;
 
 test('a claim without a class gets the one that was named', () => {
   const patch = { spec: { storageClassName: 'fast' } };
@@ -53,7 +53,7 @@ test('a volume grows where its class allows that, and never shrinks', () => {
 });
 
 const problemOf = (desired: Database, live: PersistentVolumeClaim): string =>
-  claimProblem(desired, live, CLASSES) ?? 'none';
+  impossibleChange(databaseClaim(desired), live, CLASSES) ?? 'none';
 
 test('an impossible volume change is reported with what to write instead', () => {
   assert.match(

@@ -30,36 +30,18 @@ export type StorageClass = KubeObject & {
   readonly provisioner?: string;
 };
 
-export function claimChange(
-  database: Database | undefined,
-  claim: PersistentVolumeClaim | undefined,
-  classes: readonly StorageClass[],
-): ClaimChange | undefined {
-  const desired = claimOf(database);
-  return desired && possibleChange(desired, claim, classes);
-}
-
-export function claimProblem(
-  database: Database | undefined,
-  claim: PersistentVolumeClaim | undefined,
-  classes: readonly StorageClass[],
-): string | undefined {
-  const desired = claimOf(database);
-  return desired && impossibleChange(desired, claim, classes);
-}
-
-function claimOf(database: Database | undefined): DesiredClaim | undefined {
+export function databaseClaim(database: Database | undefined): DesiredClaim | undefined {
   if (database === undefined || database.topology === 'external') return undefined;
   return { at: 'database', sizeKey: 'storage', size: database.storage, storageClass: database.storageClass };
 }
 
 /** Returns undefined when no change is both needed and possible. */
 export function possibleChange(
-  desired: DesiredClaim,
+  desired: DesiredClaim | undefined,
   claim: PersistentVolumeClaim | undefined,
   classes: readonly StorageClass[],
 ): ClaimChange | undefined {
-  if (claim?.spec === undefined) return undefined;
+  if (desired === undefined || claim?.spec === undefined) return undefined;
   const { storageClassName } = claim.spec;
   if (storageClassName === undefined) return classChange(desired.storageClass);
   const mayGrow = canGrow(storageClassName, classes) && claim.status?.phase === 'Bound';
@@ -68,11 +50,11 @@ export function possibleChange(
 
 /** Describes a requested change that is impossible, and what to do. Returns undefined if there is none. */
 export function impossibleChange(
-  desired: DesiredClaim,
+  desired: DesiredClaim | undefined,
   claim: PersistentVolumeClaim | undefined,
   classes: readonly StorageClass[],
 ): string | undefined {
-  if (claim?.spec === undefined) return undefined;
+  if (desired === undefined || claim?.spec === undefined) return undefined;
   const { storageClassName: present } = claim.spec;
   const { at, storageClass } = desired;
   if (present === undefined) return undefined;

@@ -27,7 +27,7 @@ import { ANNOTATIONS, databaseServers, namesOf, PORTS } from '../objects/names.t
 import type { ClusterResolvedApp } from '../objects/resolved-app.ts';
 import { progressDeadline, workloadKind } from '../objects/service-objects.ts';
 import { missingUserObject, type FindUserObject } from '../objects/user-objects.ts';
-import { claimProblem } from './claim-change.ts';
+import { databaseClaim, impossibleChange } from './claim-change.ts';
 import type { ConfirmedRouters } from '../routers/confirmed-routers.ts';
 import type { AgentReport } from '../database/single-agents.ts';
 import type { UnreadyProbes } from './unready-probes.ts';
@@ -247,7 +247,9 @@ function databaseObservation(
     const own = ip === undefined ? address : hostAndPort(ip, PORTS.member);
     return observeDatabase({ ...one, address: own, silent, hasDefaultStorage, agent: input.agent });
   });
-  const problems = servers.map(({ claim }) => claimProblem(database, claim, view.all('StorageClass')));
+  const problems = servers.map(({ claim }) =>
+    impossibleChange(databaseClaim(database), claim, view.all('StorageClass')),
+  );
   const trial = observePreflight(input, silent);
   const primary = servers.find(({ role }) => role === 'primary');
   return {

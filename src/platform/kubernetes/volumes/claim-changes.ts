@@ -1,7 +1,7 @@
 /** Finds the changes that an application's existing claims need. A StatefulSet creates its claims once, and never updates them. Pure. */
 import type { App } from '../../../app/model.ts';
 import { databaseServers } from '../objects/names.ts';
-import { claimChange, possibleChange, type ClaimChange } from '../observe/claim-change.ts';
+import { databaseClaim, possibleChange, type ClaimChange } from '../observe/claim-change.ts';
 import { volumeClaims } from './volume-claims.ts';
 import { desiredClaim, type Storage } from './volume-problems.ts';
 
@@ -13,7 +13,7 @@ export interface NamedClaimChange extends ClaimChange {
 export function claimChanges(app: App, { claims, classes }: Storage): NamedClaimChange[] {
   const ofDatabase = databaseServers(app).flatMap(({ claim: name }) => {
     const claim = claims.find(({ metadata }) => metadata.name === name);
-    const change = claimChange(app.database, claim, classes);
+    const change = possibleChange(databaseClaim(app.database), claim, classes);
     return change === undefined ? [] : [{ ...change, name, part: 'database' } as const];
   });
   const ofVolumes = volumeClaims(app, claims).flatMap(({ volume, claim }) => {
