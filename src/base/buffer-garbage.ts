@@ -25,10 +25,15 @@ export function noteStreamed({ length }: Uint8Array): void {
   collect({ type: collections % FULL_EVERY === 0 ? 'major' : 'minor' });
 }
 
-/** Passes a long stream on, and notes each chunk. */
-export async function* withoutGarbage<Chunk extends Uint8Array>(
+/** Passes a long stream on, and notes each chunk. It can be a step of `pipeline`, which passes options as a second argument. */
+export function withoutGarbage(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
+  return tapped(source, () => undefined);
+}
+
+/** Like `withoutGarbage`, and shows each chunk to `see`. */
+export async function* tapped<Chunk extends Uint8Array>(
   source: AsyncIterable<Chunk>,
-  see?: (chunk: Chunk) => void,
+  see: ((chunk: Chunk) => void) | undefined,
 ): AsyncGenerator<Chunk, void> {
   for await (const chunk of source) {
     see?.(chunk);

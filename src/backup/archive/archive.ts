@@ -4,7 +4,7 @@
  */
 import { buffer } from 'node:stream/consumers';
 import type * as z from 'zod';
-import { withoutGarbage } from '../../base/buffer-garbage.ts';
+import { tapped } from '../../base/buffer-garbage.ts';
 import { ByteReader } from '../../base/byte-reader.ts';
 import { messageOf, OperationError, UserError } from '../../base/errors.ts';
 import type { ObjectStore } from '../store/object-store.ts';
@@ -188,8 +188,7 @@ export class Archive {
   async *#logOf({ number, log }: Entry, reader: ByteReader): AsyncGenerator<Buffer, void> {
     let bytes = 0;
     try {
-      if (log !== undefined)
-        yield* withoutGarbage(decompressed(reader.rest()), ({ length }) => (bytes += length));
+      if (log !== undefined) yield* tapped(decompressed(reader.rest()), ({ length }) => (bytes += length));
     } catch (error) {
       const damage = damageBehind(error);
       throw damage === undefined ? error : this.damaged(entryName(number), damage);
@@ -233,7 +232,7 @@ export class Archive {
     let readFailure: unknown;
     const read = async function* (): AsyncGenerator<Uint8Array, void> {
       try {
-        yield* withoutGarbage(stored, onStored);
+        yield* tapped(stored, onStored);
       } catch (error) {
         readFailure = error;
         throw error;

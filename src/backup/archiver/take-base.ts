@@ -1,6 +1,6 @@
 /** Takes a base backup from the primary. It counts only once the archive has its last transaction from the same run of that server. */
 import { createHash } from 'node:crypto';
-import { withoutGarbage } from '../../base/buffer-garbage.ts';
+import { tapped } from '../../base/buffer-garbage.ts';
 import { OperationError } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll.ts';
 import { sequenceOf } from '../../database/replication/gtid.ts';
@@ -87,8 +87,8 @@ async function upload(
 ): Promise<Pick<Base, 'bytes' | 'sha256'> & { readonly read: number }> {
   const hash = createHash('sha256');
   let [read, bytes] = [0, 0];
-  const source = withoutGarbage(stream, (chunk) => onBytes((read += chunk.length)));
-  const stored = withoutGarbage(archive.sealed(source), (chunk) => {
+  const source = tapped(stream, (chunk) => onBytes((read += chunk.length)));
+  const stored = tapped(archive.sealed(source), (chunk) => {
     hash.update(chunk);
     bytes += chunk.length;
   });
