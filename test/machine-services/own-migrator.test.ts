@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AppFolder } from '../support/app-folder.ts';
 import { services } from '../support/services.ts';
+import { untilRedundant } from '../support/database-sql.ts';
+import { soak } from '../support/soak.ts';
 import { query } from './application-database.ts';
 import { statusWhen } from './support.ts';
 
@@ -116,4 +118,34 @@ test('a framework that migrates by itself', async (t) => {
       assert.equal((await app.run(['run', 'shop', '--', 'sh', '-c', 'exit $GIVEN_BY_CALLER'])).code, 7);
     },
   );
+});
+
+/** It changes the schema for longer than a clone takes. */
+const MANY_CHANGES = `
+import { db } from './database.mjs';
+for (const end = Date.now() + 20_000; Date.now() < end; await db.query('DO SLEEP(0.05)'))
+  await db.query('CREATE TABLE IF NOT EXISTS applied (version INT PRIMARY KEY)');
+await db.end();
+`;
+
+soak('on Galera, the first clones and the base backup do not make its command fail', async () => {
+  const file = `name: shop
+services: { shop: { run: ${JSON.stringify(services.counter)}, instances: { min: 1 } } }
+database: { topology: galera, memory: 32Mi, failoverTimeout: 10s }
+migrations: { run: node migrate.mjs }
+backup: { to: ../backups }
+`;
+  await using app = await AppFolder.create(file, {
+    files: { 'database.mjs': DATABASE, 'migrate.mjs': MANY_CHANGES },
+  });
+  const { code, stderr } = await app.run(['up', '--detach'], 300_000);
+  assert.equal(code, 0, stderr);
+  await untilRedundant(app);
+  const both = await Promise.all(
+    [
+      ['backup', 'now'],
+      ['migrate', 'run'],
+    ].map((args) => app.run(args, 300_000)),
+  );
+  for (const one of both) assert.equal(one.code, 0, one.stderr);
 });

@@ -391,13 +391,13 @@ export class AgentMember {
     return this.#asDonor(async (session) => {
       await sendClone(source, send, signal);
       if (this.#galera !== undefined) await linkCloneLog(session);
-    });
+    }, signal);
   }
 
-  #asDonor<Result>(work: (session: ServerSession) => Promise<Result>): Promise<Result> {
+  #asDonor<Result>(work: (session: ServerSession) => Promise<Result>, signal: AbortSignal): Promise<Result> {
     const hasStandby = (): boolean => this.#lifecycle.keeper.hasStandby;
     const donor = { server: this.#server, admin: this.#accounts.admin, isGalera: this.#galera !== undefined };
-    return asDonor({ ...donor, hasStandby, log: this.#deps.log }, work);
+    return asDonor({ ...donor, hasStandby, log: this.#deps.log }, work, signal);
   }
 
   get backupRole(): BackupRole {
@@ -406,7 +406,7 @@ export class AgentMember {
       acceptsWrites: () => this.acceptsWrites,
       stateOf: (id) => this.#lifecycle.stateOf(this.peers.of(id)),
       otherStates: () => this.#lifecycle.otherStates(),
-      asDonor: (work) => this.#asDonor(work),
+      asDonor: (work, signal) => this.#asDonor(work, signal),
     });
   }
 

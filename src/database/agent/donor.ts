@@ -4,6 +4,7 @@ import type { ServerSession } from '../server/server-session.ts';
 import type { MemberDependencies } from '../cluster/member-dependencies.ts';
 import type { MemberServer } from '../cluster/member.ts';
 import { unblockClone } from '../cluster/unblock-clone.ts';
+import { takeDonorLock } from '../galera/donor-lock.ts';
 import { guardDonor } from '../galera/hung-donor.ts';
 
 const SESSION_TIMEOUT = 10_000;
@@ -18,6 +19,7 @@ export interface Donor extends Pick<MemberDependencies, 'admin' | 'log'> {
 export async function asDonor<Result>(
   donor: Donor,
   work: (session: ServerSession) => Promise<Result>,
+  signal: AbortSignal,
 ): Promise<Result> {
   const { server, admin, hasStandby } = donor;
   const session = await server.connect(admin, SESSION_TIMEOUT);
@@ -28,6 +30,7 @@ export async function asDonor<Result>(
     () => undefined,
   );
   try {
+    if (donor.isGalera) await takeDonorLock((sql) => session.rows(sql), signal);
     return await work(session);
   } finally {
     over.abort();

@@ -11,7 +11,7 @@ export interface MemberRoleDependencies {
   readonly stateOf: (id: string) => Promise<MemberState | undefined>;
   readonly otherStates: () => Promise<readonly (MemberState | undefined)[]>;
   /** Runs `work` with the protection that a donor has. */
-  readonly asDonor: <Result>(work: () => Promise<Result>) => Promise<Result>;
+  readonly asDonor: BackupRole['guardBase'];
 }
 
 /** How long a base backup waits for Galera members that are joining, in ms. */
@@ -26,7 +26,7 @@ export function memberRole(deps: MemberRoleDependencies): BackupRole {
       const isCalm = async (): Promise<boolean> =>
         (await deps.otherStates()).every((state) => state?.galera?.isSynced !== false);
       await pollUntil(isCalm, { ...JOIN_WAIT, signal });
-      return deps.asDonor(work);
+      return deps.asDonor(work, signal);
     },
   };
 }

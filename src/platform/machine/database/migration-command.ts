@@ -1,10 +1,12 @@
 /** Runs the application's own migration command, such as a framework's. */
 import { stripVTControlCharacters } from 'node:util';
+import type { RowDataPacket } from 'mysql2/promise';
 import { shortDigest } from '../../../base/digest.ts';
 import { UserError } from '../../../base/errors.ts';
 import type { App } from '../../../app/model.ts';
 import { duration } from '../../../base/format.ts';
 import { sleep } from '../../../base/sleep.ts';
+import { takeDonorLock } from '../../../database/galera/donor-lock.ts';
 import { GALERA_REFUSAL } from '../../../database/tables/table-safety.ts';
 import { requireNoHold } from '../../../migration/run/restore-hold.ts';
 import { withMigrationLocks } from '../../../migration/locks/with-migration-locks.ts';
@@ -35,6 +37,7 @@ export interface MigrationCommand {
   readonly env: Readonly<Record<string, string>>;
   /** The migrator's database URL. */
   readonly url: string;
+  readonly isOnGalera: boolean;
   /** Where the end of each run is noted. It is unset without backups. */
   readonly notedIn?: StateFolder;
 }
@@ -55,7 +58,8 @@ export async function migrationCommand(
     JSON.stringify([run, entries, ...(service.workingDir === undefined ? [] : [service.workingDir])]),
   );
   const noted = app.backup && { notedIn: context.state };
-  return { id, run, folder: workingFolder(service, context.folder), env, url, ...noted };
+  const isOnGalera = app.database?.topology === 'galera';
+  return { id, run, folder: workingFolder(service, context.folder), env, url, isOnGalera, ...noted };
 }
 
 export interface MigrationCommandContext {
@@ -99,6 +103,10 @@ export async function runMigrationCommand(
   const before = await sizeOf(output);
   const text = await withMigrationLocks({ url: command.url, signal, progress }, async ({ connection }) => {
     await requireNoHold(connection);
+    if (command.isOnGalera) {
+      progress({ kind: 'note', text: 'waits for any clone or base backup to end' });
+      await takeDonorLock(async (sql) => (await connection.query<RowDataPacket[]>(sql))[0], signal);
+    }
     const { env, folder, notedIn } = command;
     const start = async (): Promise<void> => {
       await table.start(
