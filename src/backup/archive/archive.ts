@@ -41,6 +41,11 @@ export class DamagedArchive extends OperationError {
   }
 }
 
+export function unlessDamaged(error: unknown): undefined {
+  if (error instanceof DamagedArchive) return undefined;
+  throw error;
+}
+
 /** The header is in a frame that zstd skips (RFC 8878, 3.1.2), so that an entry decompresses to a plain binary log. */
 const SKIPPABLE_FRAME = 0x184d2a50;
 const FRAME_HEADER_BYTES = 8;
@@ -67,10 +72,7 @@ export class Archive {
    * @throws UserError for a format that this version does not know
    */
   async app(): Promise<string | undefined> {
-    const manifest = await this.note(MANIFEST, manifestSchema).catch((error: unknown) => {
-      if (error instanceof DamagedArchive) return undefined;
-      throw error;
-    });
+    const manifest = await this.note(MANIFEST, manifestSchema).catch(unlessDamaged);
     if (manifest === undefined || manifest.format === FORMAT_VERSION) return manifest?.app;
     throw new UserError(
       `${this.store.location} has format version ${manifest.format}, and this Holdfast knows ${FORMAT_VERSION}. Upgrade Holdfast`,

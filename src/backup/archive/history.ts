@@ -5,7 +5,7 @@
 import { UserError } from '../../base/errors.ts';
 import { timeText } from '../../base/format.ts';
 import { sequenceOf } from '../../database/replication/gtid.ts';
-import { DamagedArchive, type Archive, type Entry } from './archive.ts';
+import { unlessDamaged, type Archive, type DamagedArchive, type Entry } from './archive.ts';
 import type { Base, Point } from './format.ts';
 import { knownHoles, type Hole } from './hole-names.ts';
 
@@ -160,10 +160,7 @@ export class History {
   /** Returns undefined for an entry that is missing, or whose header is damaged. */
   async intact(number: number): Promise<Entry | undefined> {
     if (number < this.first) return undefined;
-    return this.archive.header(number).catch((error: unknown) => {
-      if (error instanceof DamagedArchive) return undefined;
-      throw error;
-    });
+    return this.archive.header(number).catch(unlessDamaged);
   }
 }
 

@@ -3,7 +3,7 @@
  * tries them anyway, because an object may have been put back.
  */
 import { createHash } from 'node:crypto';
-import { DamagedArchive, type Archive } from './archive.ts';
+import { DamagedArchive, unlessDamaged, type Archive } from './archive.ts';
 import { baseNames, entryName, numberIn, type Base } from './format.ts';
 import type { History, Route } from './history.ts';
 import { holeName, type Hole } from './hole-names.ts';
@@ -82,14 +82,8 @@ export function isReadable(archive: Archive, { base, legs }: Route, signal: Abor
   );
 }
 
-function succeeds(reading: Promise<void>): Promise<boolean> {
-  return reading.then(
-    () => true,
-    (error: unknown) => {
-      if (error instanceof DamagedArchive) return false;
-      throw error;
-    },
-  );
+async function succeeds(reading: Promise<void>): Promise<boolean> {
+  return (await reading.then(() => true, unlessDamaged)) ?? false;
 }
 
 async function readEntries(

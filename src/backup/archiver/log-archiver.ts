@@ -5,7 +5,7 @@ import type { Log } from '../../base/log.ts';
 import { sleep } from '../../base/sleep.ts';
 import { EventSplitter, TransactionTracker } from '../../database/backup/binlog-events.ts';
 import type { LogOffset } from '../../database/backup/binlog-scan.ts';
-import { DamagedArchive, type Archive, type Entry } from '../archive/archive.ts';
+import { unlessDamaged, type Archive, type Entry } from '../archive/archive.ts';
 import { pointSchema, restoreName } from '../archive/format.ts';
 import { changeClaim, newToken, TOKEN_LIFE, type ClaimStore } from '../archive/writer-claim.ts';
 import {
@@ -59,10 +59,7 @@ export class LogArchiver {
     this.#deps = deps;
     [this.head, this.volumes] = [head, head?.volumes];
     const restoredPoint: FollowerDependencies['restoredPoint'] = (restore) =>
-      deps.archive.note(restoreName(restore), pointSchema).catch((error: unknown) => {
-        if (error instanceof DamagedArchive) return undefined;
-        throw error;
-      });
+      deps.archive.note(restoreName(restore), pointSchema).catch(unlessDamaged);
     this.follower = new LogFollower({ ...deps, clock: deps.archive.clock, restoredPoint }, head);
   }
 

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { noteStreamed } from '../../../base/buffer-garbage.ts';
 import { sha256, shortDigest } from '../../../base/digest.ts';
-import { DamagedArchive, type Archive } from '../../archive/archive.ts';
+import { unlessDamaged, DamagedArchive, type Archive } from '../../archive/archive.ts';
 import { compressed, damageBehind, decompressed } from '../../archive/sealing.ts';
 import type { FileEntry } from '../files/file-entry.ts';
 import { CHUNK_BYTES, CHUNK_ID, chunkName } from './snapshot-format.ts';
@@ -90,9 +90,4 @@ export async function* inChunks(content: AsyncIterable<Uint8Array>): AsyncGenera
     }
   }
   if (size > 0) yield Buffer.concat(held);
-}
-
-export function unlessDamaged(error: unknown): undefined {
-  if (error instanceof DamagedArchive) return undefined;
-  throw error;
 }

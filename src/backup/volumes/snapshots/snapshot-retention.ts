@@ -1,9 +1,8 @@
 /** Deletes the snapshots that no restorable time needs, and then the chunks that no snapshot names. */
-import type { Archive } from '../../archive/archive.ts';
+import { unlessDamaged, type Archive } from '../../archive/archive.ts';
 import { inGroups, isHeld } from '../../archive/retention.ts';
 import { mapAhead } from '../files/listings.ts';
 import { findVolume, type BackedUpVolume } from '../files/volume-files.ts';
-import { unlessDamaged } from './chunks.ts';
 import {
   CHUNK_ID,
   CHUNKS,

@@ -2,11 +2,11 @@
 import { sha256 } from '../../../base/digest.ts';
 import { OperationError } from '../../../base/errors.ts';
 import { printable } from '../../../base/format.ts';
-import type { Archive } from '../../archive/archive.ts';
+import { unlessDamaged, type Archive } from '../../archive/archive.ts';
 import { comparePaths, entryLine, parseEntry, type FileEntry, type Listing } from '../files/file-entry.ts';
 import { OpenFolders } from '../files/listings.ts';
 import { inPieces, stampOf, sumOf, totalsOf, type Totals } from '../files/pieces.ts';
-import { readChunk, unlessDamaged, writeChunk, type ChunkTarget } from './chunks.ts';
+import { readChunk, writeChunk, type ChunkTarget } from './chunks.ts';
 import {
   chunkName,
   snapshotIn,

@@ -2,12 +2,12 @@
 import { sha256 } from '../../../base/digest.ts';
 import { OperationError } from '../../../base/errors.ts';
 import { counted, megabytes } from '../../../base/format.ts';
-import type { Archive } from '../../archive/archive.ts';
+import { unlessDamaged, type Archive } from '../../archive/archive.ts';
 import { comparePaths, isUntouched, pathText, type FileEntry } from '../files/file-entry.ts';
 import { mapAhead } from '../files/listings.ts';
 import { sumOf, totalsOf, type Totals } from '../files/pieces.ts';
 import type { Tree, VolumeFiles, Volumes } from '../files/volume-files.ts';
-import { keysOf, unlessDamaged } from './chunks.ts';
+import { keysOf } from './chunks.ts';
 import type { LargeFiles } from './large-files.ts';
 import {
   snapshotIn,
