@@ -91,7 +91,9 @@ export class Survey {
   async #read(id: string, isRepairing: boolean): Promise<Omit<Peer, 'seenAt'>> {
     const reported = await this.#deps.stateOf(id);
     if (reported === undefined) return { state: 'absent' };
-    if (reported.compares !== true) return { state: 'older', runId: undefined, marks: undefined };
+    // An agent that has only just started reports nothing, not even a role.
+    if (reported.compares !== true && Object.hasOwn(reported, 'role'))
+      return { state: 'older', runId: undefined, marks: undefined };
     const { life, role, applies } = reported;
     const state = life !== undefined && role === 'replica' && applies === true ? 'ready' : 'starting';
     if (life === undefined || (life === this.peer(id).runId && !isRepairing)) return { state };
