@@ -26,17 +26,20 @@ interface Context {
   /** Called once the server's process runs. */
   readonly onStart?: () => Promise<void>;
   readonly rows?: typeof ROWS;
+  readonly stretch?: (ms: number) => number;
 }
 
 /** Creates the member `a`, which bootstraps the cluster. By default its server reports that it is synced. */
-function memberWith({ lease, run, clock, kill, change = done, onStart, rows = ROWS }: Context): GaleraMember {
+function memberWith(context: Context): GaleraMember {
+  const { lease, run, clock, kill, change = done, onStart, rows = ROWS, stretch = Number } = context;
   const session = { run, rows: async () => rows, close: () => undefined };
   const keeper = {
     follow: done,
     onChange: () => done,
     change,
     insist: change,
-    stretch: Number,
+    stretch,
+    term: 1_400,
     relax: Number,
     timeoutsAfter: () => null,
   };
@@ -87,6 +90,30 @@ test("a writer that waited for the previous writer's eviction keeps the clients 
   const member = memberWith({ lease: () => PROMOTING, run, clock: () => now, change });
   await member.run(AbortSignal.any([over.signal, AbortSignal.timeout(30_000)]));
   assert.deepEqual(observed, [true, true]);
+});
+
+test('a writer that was frozen for longer than its lease accepts nothing, even if its own timeouts have grown', async () => {
+  const over = new AbortController();
+  const observed: boolean[] = [];
+  let now = 0;
+  const change = async ({ state }: LeaseChange): Promise<boolean> => {
+    if (state !== 'active') return true;
+    observed.push(member.acceptsWrites);
+    now += 2_000;
+    observed.push(member.acceptsWrites);
+    over.abort();
+    return true;
+  };
+  const run = async (): Promise<void> => undefined;
+  const member = memberWith({
+    lease: () => PROMOTING,
+    run,
+    clock: () => now,
+    change,
+    stretch: (ms) => 16 * ms,
+  });
+  await member.run(AbortSignal.any([over.signal, AbortSignal.timeout(30_000)]));
+  assert.deepEqual(observed, [true, false]);
 });
 
 test('a writer keeps its clients when a slow disk and a slow lease store together outlast its status', async () => {

@@ -134,7 +134,10 @@ export class GaleraMember implements ClusterMember {
   get #status(): WsrepStatus | undefined {
     const { clock, server, keeper } = this.#deps;
     if (this.#lastStatus === undefined || !server.process.isRunning) return undefined;
-    return clock() - this.#lastStatus.at < keeper.stretch(TIMING.fresh) ? this.#lastStatus.status : undefined;
+    // The others replace a writer by the lease's timeout, however much its own has grown.
+    const most = this.#writer.state === 'open' ? keeper.term : Infinity;
+    const isFresh = clock() - this.#lastStatus.at < Math.min(most, keeper.stretch(TIMING.fresh));
+    return isFresh ? this.#lastStatus.status : undefined;
   }
 
   async #reconcile(): Promise<void> {
