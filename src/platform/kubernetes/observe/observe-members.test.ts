@@ -93,3 +93,17 @@ test('a single server is restarting until its pod has the revision of the latest
   assert.equal(isSingleRestarting(unseen, pods({ revision: 'new' })), true);
   assert.equal(isSingleRestarting(SET, pods({ revision: 'new' })), false);
 });
+
+test('the last member is restarting while the new set of the single server has no status', () => {
+  const { status: _, ...created } = SET;
+  const env = [{ name: 'HOLDFAST_MEMBERS', value: '[{"id":"db-0"},{"id":"db-1"}]' }];
+  const spec = { containers: [{ name: 'database', image: 'database:1', env }] };
+  assert.equal(
+    isSingleRestarting(
+      created,
+      pods({}).map((pod) => ({ ...pod, spec })),
+    ),
+    true,
+  );
+  assert.equal(isSingleRestarting(created, pods({})), false);
+});

@@ -107,7 +107,9 @@ export function membersChange(
 /** The pod of a single server stays ready until the StatefulSet controller gets round to replacing it. */
 export function isSingleRestarting(set: StatefulSet | undefined, pods: readonly Pod[]): boolean {
   const { updateRevision, observedGeneration } = set?.status ?? {};
-  if (set === undefined || areMembers(set) || updateRevision === undefined) return false;
+  if (set === undefined || areMembers(set)) return false;
+  // The set that replaces the members' set has no status at first, while the last member still runs.
+  if (updateRevision === undefined) return pods.some(({ spec }) => memberCountIn(spec) > 0);
   const isOld = ({ metadata }: Pod): boolean => metadata.labels?.[REVISION] !== updateRevision;
   return observedGeneration !== set.metadata.generation || pods.some(isOld);
 }
