@@ -30,3 +30,8 @@ export function errorCode(error: unknown): string | undefined {
 export const EXIT_FAILED = 1;
 /** The exit code for a `UserError`. */
 export const EXIT_USER = 2;
+
+export function onlyUserError(error: unknown): UserError {
+  if (error instanceof UserError) return error;
+  throw error;
+}

@@ -1,7 +1,7 @@
 /** Runs the `doctor` checks for a cluster, and for the file that would be deployed to it. */
 import { locateApp } from '../../../app/locate.ts';
 import type { App } from '../../../app/model.ts';
-import { UserError } from '../../../base/errors.ts';
+import { onlyUserError, UserError } from '../../../base/errors.ts';
 import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import { namesOf } from '../../../platform/kubernetes/objects/names.ts';
 import type { Secret } from '../../../platform/kubernetes/observe/kinds.ts';
@@ -41,10 +41,10 @@ async function fileFinding({
   values,
 }: Target): Promise<{ app: App | undefined; finding: Finding; clashes?: string[] }> {
   const check = 'file';
-  const location = await locateApp(path, cwd).catch(userError);
+  const location = await locateApp(path, cwd).catch(onlyUserError);
   if (location instanceof UserError)
     return { app: undefined, finding: { check, ok: path === undefined, found: location.message } };
-  const read = await loadClusterFile({ app: location.file, cwd, values }).catch(userError);
+  const read = await loadClusterFile({ app: location.file, cwd, values }).catch(onlyUserError);
   if (read instanceof UserError)
     return { app: undefined, finding: { check, ok: false, found: read.message, remedy: 'fix the file' } };
   return {
@@ -52,9 +52,4 @@ async function fileFinding({
     finding: { check, ok: true, found: location.file },
     clashes: await clusterDotenvClashes(read),
   };
-}
-
-function userError(error: unknown): UserError {
-  if (error instanceof UserError) return error;
-  throw error;
 }

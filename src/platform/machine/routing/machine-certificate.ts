@@ -3,7 +3,7 @@
  * are needed, followed by those from ACME.
  */
 import { defined } from '../../../base/defined.ts';
-import { UserError } from '../../../base/errors.ts';
+import { onlyUserError, UserError } from '../../../base/errors.ts';
 import type { App } from '../../../app/model.ts';
 import { tlsSecrets } from '../../../app/tls-secrets.ts';
 import { thumbprintOf } from '../../../routing/router/acme/account-key.ts';
@@ -89,10 +89,7 @@ export class MachineCertificates {
 
   async #read({ router: { tls } }: App): Promise<(Certificate | Pick<Certificate, 'pem'> | UserError)[]> {
     const ofSecrets = tlsSecrets(tls).map((secret) =>
-      secretCertificate(this.#state, secret).catch((error: unknown) => {
-        if (error instanceof UserError) return error;
-        throw error;
-      }),
+      secretCertificate(this.#state, secret).catch(onlyUserError),
     );
     const ordered = (tls?.acme?.hosts ?? []).map(async (host) => ({ pem: await this.acme.pem(host) }));
     return Promise.all([...ofSecrets, ...ordered]);
