@@ -17,12 +17,11 @@ const files = { 'migrations/V1__files.sql': 'CREATE TABLE "files" (id INT PRIMAR
 
 for (const topology of ['replication', 'galera'])
   test(`the members of ${topology} follow their settings, and restart one at a time only when they must`, async () => {
-    // While one Galera member restarts, a pause of another that exceeds the timeout ends the quorum, as on a busy machine.
     const file = (settings: string): string => `name: shop
 services:
   web: { run: "${services.counter}", instances: { min: 1 } }
 router: { port: 0 }
-database: { topology: ${topology}, memory: 32Mi, failoverTimeout: 10s, settings: { ${settings} } }
+database: { topology: ${topology}, memory: 32Mi, settings: { ${settings} } }
 migrations: { path: ./migrations }
 ledger: { store: database }
 `;

@@ -5,7 +5,7 @@
 import { pollUntil } from '../../base/poll.ts';
 
 const TAKE = "SELECT 1 FROM DUAL WHERE GET_LOCK('holdfast_donor', 0)";
-/** Neither waits for a long one, which rarely has both a schema change and the end of a copy in the same moment. */
+/** The wait is limited, so that a long copy does not hold up a release, nor a long migration a clone. */
 const WAIT = { interval: 200, timeout: 60_000 };
 
 /** The lock ends with the session. After the timeout, the caller continues without it. */
