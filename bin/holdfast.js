@@ -8,7 +8,7 @@ import * as modules from 'node:module';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import './older-node.cjs';
+import { keepTimeouts } from './older-node.cjs';
 
 const built = fileURLToPath(new URL('../dist/main.js', import.meta.url));
 const source = fileURLToPath(new URL('../src/main.ts', import.meta.url));
@@ -22,6 +22,7 @@ if (major > 22 || (major === 22 && minor >= 18) || (major >= 20 && !hasSource)) 
 else runWith(ownNode());
 
 async function run() {
+  if (major < 24) keepTimeouts();
   // The cache is in the user's own folder, because others could plant code in a shared one. Without such a folder it is
   // off.
   const { XDG_CACHE_HOME, HOME } = process.env;

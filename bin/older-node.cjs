@@ -19,3 +19,23 @@ Map.groupBy ??= function groupBy(items, keyOf) {
 Object.groupBy ??= function groupBy(items, keyOf) {
   return Object.assign(Object.create(null), Object.fromEntries(Map.groupBy(items, keyOf)));
 };
+
+/**
+ * Before Node 22.16, a timeout in `AbortSignal.any` never fires once it has been garbage collected. A listener keeps it
+ * alive. This replaces functions that exist, so the libraries do not call it in a user's process.
+ */
+exports.keepTimeouts = function keepTimeouts() {
+  const { any, timeout } = AbortSignal;
+  const timeouts = new WeakSet();
+  const keep = () => undefined;
+  AbortSignal.timeout = (ms) => {
+    const signal = timeout.call(AbortSignal, ms);
+    timeouts.add(signal);
+    return signal;
+  };
+  AbortSignal.any = (signals) => {
+    for (const signal of signals)
+      if (timeouts.has(signal)) signal.addEventListener('abort', keep, { once: true });
+    return any.call(AbortSignal, signals);
+  };
+};
