@@ -2,8 +2,9 @@
  * The client's HTTP transport. It avoids `fetch` by default, because at hundreds of requests per second its garbage
  * pauses the service for 10 to 30 ms each second.
  */
-import { request as plainRequest, type IncomingMessage } from 'node:http';
 import { request as secureRequest } from 'node:https';
+import { urlToHttpOptions } from 'node:url';
+import { sendRequest } from '../../base/http-request.ts';
 
 /** The subset of `Response` that the client uses. */
 export interface Reply {
@@ -28,13 +29,10 @@ export type Send = (
 const SILENCE = 60_000;
 
 /** Node's global agents keep the connections alive. */
-export const sendByHttp: Send = async (url, { body, ...options }) => {
-  const request = url.startsWith('https:') ? secureRequest : plainRequest;
-  const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-    const sent = request(url, { ...options, timeout: SILENCE }, resolve);
-    sent.on('timeout', () => sent.destroy(new Error(`no data was received for ${SILENCE / 1_000} s`)));
-    sent.on('error', reject).end(body);
-  });
+export const sendByHttp: Send = async (url, options) => {
+  const timeoutMessage = `no data was received for ${SILENCE / 1_000} s`;
+  const request = { ...urlToHttpOptions(new URL(url)), ...options, timeout: SILENCE, timeoutMessage };
+  const answer = await sendRequest(request, url.startsWith('https:') ? secureRequest : undefined);
   return {
     status: answer.statusCode ?? 0,
     headers: { get: (name) => answer.headers[name] ?? null },

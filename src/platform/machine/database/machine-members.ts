@@ -331,11 +331,7 @@ export class MachineMembers {
   async #end(id: string, hurry: AbortSignal): Promise<void> {
     const { table } = this.#deps;
     table.signalLeader(id, 'SIGTERM');
-    const limit = AbortSignal.any([hurry, AbortSignal.timeout(SHUTDOWN_TIMEOUT)]);
-    while (table.isRunning(id)) {
-      if (limit.aborted) table.signal(id, 'SIGKILL');
-      await sleep(POLL);
-    }
+    await table.untilEnded(id, SHUTDOWN_TIMEOUT, hurry);
   }
 }
 
