@@ -8,6 +8,7 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
 import { until } from '../cluster/until.ts';
 import { dumpFile } from '../database/dumps/shop.ts';
 import { AppFolder } from '../support/app-folder.ts';
@@ -117,6 +118,20 @@ describe('the database commands on a cluster', () => {
     assert.match(await readFile(join(folder.path, 'all.sql'), 'latin1'), /-- Dump completed.*\n$/);
     t.diagnostic(await must('database', 'import', 'all.sql', '--replace'));
     assert.equal(await sql('CHECKSUM TABLE big'), checksum);
+  });
+
+  it('give a slow reader the whole dump', async () => {
+    const env = { ...process.env, KUBECONFIG: 'kubeconfig' };
+    const dump = spawn(process.execPath, [program, 'database', 'dump', ...WHERE], { cwd: folder.path, env });
+    const closed = once(dump, 'close');
+    let [bytes, end] = [0, ''];
+    for await (const chunk of dump.stdout as AsyncIterable<Buffer>) {
+      end = (end + chunk.toString('latin1')).slice(-100);
+      // The last megabytes are in the sockets' buffers for longer than the 5 s between two pings.
+      if ((bytes += chunk.length) > 27e6) await delay(chunk.length / 300);
+    }
+    assert.deepEqual(await closed, [0, null]);
+    assert.match(end, /-- Dump completed.*\n$/);
   });
 
   it('leave nothing running in the pod after kill -9', async () => {

@@ -23,6 +23,7 @@ import type { SqlAccess } from '../database/sql-access.ts';
 import { readApp } from './app-access.ts';
 import type { ClusterApp } from './connection.ts';
 import { listen } from './local-port.ts';
+import { runScript, type ExecScript } from './run-script.ts';
 
 type Exec = (script: string, args: readonly string[], streams: ExecStreams) => Promise<number | undefined>;
 
@@ -81,11 +82,16 @@ export async function clusterAccess(
       database: database.name,
     }),
     async run(program, args, streams) {
-      const script = `${LOGIN}; ${streams.stdin === undefined ? UNTIL_STDIN_CLOSES : 'exec "$@"'}`;
+      // Without an input, the end of stdin tells the script that the client has gone.
+      const how =
+        streams.stdin === undefined
+          ? { script: `${LOGIN}; ${UNTIL_STDIN_CLOSES}`, linger: 'wait' }
+          : { script: `${LOGIN}; ${streams.terminal ? 'exec ' : ''}"$@"` };
+      const withLogin: ExecScript = (script, to) => exec(script, [program, ...login, ...args], to);
       // In raw mode, keys such as Ctrl-C reach the pod's terminal.
       const keyboard = streams.terminal && (streams.stdin as ReadStream).setRawMode(true);
       try {
-        return await exec(script, [program, ...login, ...args], { ...streams, signal: target.interrupted });
+        return await runScript(withLogin, how, { ...streams, signal: target.interrupted });
       } finally {
         keyboard?.setRawMode(false);
       }

@@ -1,6 +1,6 @@
 /**
- * The Job for `holdfast run`. Its container only waits, and the command is started in it by exec, which loses no output and
- * keeps stdout and stderr apart. The Job removes itself if the client disappears. Pure.
+ * The Job for `holdfast run`. Its container only waits, and the command is started in it by exec, which misses no early output
+ * and keeps stdout and stderr apart. The Job removes itself if the client disappears. Pure.
  */
 import type { App, Service } from '../../app/model.ts';
 import { manifest, ownerOf, type Manifest } from '../../platform/kubernetes/objects/manifest.ts';

@@ -22,6 +22,7 @@ import { PACE } from './app-control.ts';
 import { findClusterApp, type ClusterApp } from './connection.ts';
 import { requireExec } from './database-access.ts';
 import { CONTAINER, HEARTBEAT, oneOffJob, START_SECONDS, STOP_LINE } from './one-off-job.ts';
+import { runScript, type ExecScript } from './run-script.ts';
 
 /** The time between two heartbeats, in ms. */
 const HEARTBEAT_INTERVAL = 10_000;
@@ -100,7 +101,9 @@ async function runInPod(
   const keyboard = streams.terminal && (streams.stdin as ReadStream).setRawMode(true);
   try {
     // The shell exits with 127 for a missing program, and leaves the arguments as they are.
-    return await shell('exec "$@"', request.command, { ...streams, signal: hurried });
+    const script = streams.terminal ? 'exec "$@"' : 'trap : TERM; (exec "$@")';
+    const withCommand: ExecScript = (whole, to) => shell(whole, request.command, to);
+    return await runScript(withCommand, { script, linger: 'sleep 86400' }, { ...streams, signal: hurried });
   } finally {
     keyboard?.setRawMode(false);
     clearInterval(timer);

@@ -10,6 +10,7 @@ import { OperationError } from '../../../base/errors.ts';
 import { locationInPod } from '../../../platform/kubernetes/objects/backup-objects.ts';
 import { backupPod } from '../backup.ts';
 import { requireExec } from '../database-access.ts';
+import { runScript, type ExecScript } from '../run-script.ts';
 import type { Waiter } from './restore-waits.ts';
 
 /** The folder gets its name last, so an upload that is interrupted never counts as an archive. */
@@ -25,10 +26,13 @@ export async function uploadArchive(from: string, { cluster, target, progress }:
   const run = async (script: string, stdin?: Readable): Promise<{ isDone: boolean; said: string }> => {
     const output = new PassThrough();
     const said = text(output);
-    const command = { pod, container: 'backup', command: ['sh', '-c', script, 'sh', locationInPod(from)] };
+    const exec: ExecScript = (whole, to) =>
+      cluster.client.exec(
+        { pod, container: 'backup', command: ['sh', '-c', whole, 'sh', locationInPod(from)] },
+        to,
+      );
     const streams = { ...(stdin && { stdin }), stdout: output, stderr: output, signal: target.interrupted };
-    const code = await cluster.client
-      .exec(command, streams)
+    const code = await runScript(exec, { script }, streams)
       .catch(requireExec)
       .finally(() => output.end());
     return { isDone: code === 0, said: (await said).trim() };
