@@ -31,8 +31,8 @@ type Exec = (script: string, args: readonly string[], streams: ExecStreams) => P
 const PASSWORD = `cat "$HOLDFAST_ACCOUNTS_FOLDER/${migratorUser}"`;
 const LOGIN = `export MYSQL_PWD="$(${PASSWORD})" LANG=C.UTF-8 MYSQL_HISTFILE=/dev/null`;
 
-/** Kubernetes leaves a command running when its client disappears, but closes its stdin. */
-const UNTIL_STDIN_CLOSES = '"$@" & program=$!; (cat; kill $program) <&0 >/dev/null 2>&1 & wait $program';
+/** Kubernetes leaves a command running when its client disappears, but closes its stdin. Then nothing reads the shell's output either. */
+const UNTIL_STDIN_CLOSES = '"$@" & program=$!; (cat; kill $program $$) <&0 >/dev/null 2>&1 & wait $program';
 
 /** Connects stdin and stdout to a TCP address, until either side closes. */
 const RELAY = 'exec 3<>"/dev/tcp/$1/$2" || exit; cat <&0 >&3 & cat <&3 & wait -n; kill $(jobs -p)';
