@@ -25,17 +25,18 @@ Object.groupBy ??= function groupBy(items, keyOf) {
  * alive. This replaces functions that exist, so the libraries do not call it in a user's process.
  */
 exports.keepTimeouts = function keepTimeouts() {
-  const { any, timeout } = AbortSignal;
+  const any = AbortSignal.any.bind(AbortSignal);
+  const timeout = AbortSignal.timeout.bind(AbortSignal);
   const timeouts = new WeakSet();
   const keep = () => undefined;
   AbortSignal.timeout = (ms) => {
-    const signal = timeout.call(AbortSignal, ms);
+    const signal = timeout(ms);
     timeouts.add(signal);
     return signal;
   };
   AbortSignal.any = (signals) => {
     for (const signal of signals)
       if (timeouts.has(signal)) signal.addEventListener('abort', keep, { once: true });
-    return any.call(AbortSignal, signals);
+    return any(signals);
   };
 };
