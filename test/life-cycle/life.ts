@@ -13,8 +13,6 @@ export interface Life {
   readonly seed: number;
   /** The previous release runs the whole life, which is expected to fail. */
   readonly staysOld?: true;
-  /** The Node that runs Holdfast. The default is the one that runs the tests. */
-  readonly node?: string | undefined;
 }
 
 /** Deals the events like cards, so that none comes twice before each has come once. */
@@ -29,15 +27,13 @@ export function* shuffledEvents(random: Random): Generator<EventName, never> {
  * @param program the `bin/holdfast.js` to test on a machine
  * @returns the steps with their durations
  */
-export async function live(life: Life, program = ''): Promise<string[]> {
-  const { application, events, seed, staysOld } = life;
+export async function live({ application, events, seed, staysOld }: Life, program = ''): Promise<string[]> {
   await using resources = new AsyncDisposableStack();
   const previous = application.upgrade ? resources.use(await checkOut(PREVIOUS)) : { program };
   assert.ok(previous !== undefined, `this clone lacks the commit ${PREVIOUS}: git fetch --unshallow`);
   const place = await (application.platform
     ? onCluster(application, resources)
     : onMachine(application, previous.program, resources));
-  place.node = life.node;
   const owner = await Owner.of(application, place);
   const random = randomFrom(seed);
   const step = async (name: string, event: () => Promise<unknown>): Promise<void> => {

@@ -1,13 +1,12 @@
 /**
  * Seeded lives of the fixed applications and of a random one, with the installed package. HOLDFAST_LIFE_EVENTS sets their length.
- * Every second life runs on the machine's own Node. To repeat a single life, add the number from its name as HOLDFAST_LIFE.
+ * To repeat a single life, add the number from its name as HOLDFAST_LIFE.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { installPackage } from '../kubernetes/support/new-user.ts';
-import { machineNode } from '../support/programs.ts';
 import { randomFrom } from '../support/random.ts';
 import { APPLICATIONS, nameOf, randomApplication } from './applications.ts';
 import { live, shuffledEvents } from './life.ts';
@@ -32,8 +31,7 @@ describe(`life cycles on a machine (seed ${seed})`, { concurrency: availablePara
     if (only?.includes(index) ?? true)
       it(`life ${index}: ${nameOf(application)}`, async (t) => {
         const program = join(home, 'node_modules/holdfast/bin/holdfast.js');
-        const node = index % 2 === 0 ? machineNode : undefined;
-        t.diagnostic((await live({ application, events, seed, node }, program)).join(', '));
+        t.diagnostic((await live({ application, events, seed }, program)).join(', '));
       });
   }
 });

@@ -76,12 +76,12 @@ export class Owner {
 
   /** Runs a line as it is. Advice names the key's file FILE and the context NAME, and leaves it to the user to keep `up` in the background. */
   async #type(line: string, input = ''): Promise<Result> {
-    const { folder, env, program, node = 'node' } = this.place;
+    const { folder, env, program } = this.place;
     const filled = line
       .replace('--key FILE', '--key ../key.txt')
       .replace('--context NAME', '--context .')
       .replace(/^holdfast up$/, '$& --detach');
-    const script = `holdfast() { timeout --signal=KILL ${WITHIN / 1000} "${node}" "$0" "$@"; }; ${filled}`;
+    const script = `holdfast() { timeout --signal=KILL ${WITHIN / 1000} node "$0" "$@"; }; ${filled}`;
     const options = { cwd: folder.path, env, input };
     const { code, stdout, output } = await runProgram(['bash', '-c', script, program], options);
     if (!/status|ledger (tail|append)/.test(line)) this.history.push(`  ${line} -> ${code}`);

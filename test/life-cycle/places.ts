@@ -15,7 +15,6 @@ export interface Place extends Surroundings {
   readonly env: NodeJS.ProcessEnv;
   /** The `bin/holdfast.js` that is installed. */
   program: string;
-  node?: string | undefined;
   /** What the owner adds to every command. */
   readonly flags: string;
   /** Lines for the shell. */
