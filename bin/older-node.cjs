@@ -21,8 +21,8 @@ Object.groupBy ??= function groupBy(items, keyOf) {
 };
 
 /**
- * Before Node 22.16, a timeout in `AbortSignal.any` never fires once it has been garbage collected. A listener keeps it
- * alive. This replaces functions that exist, so the libraries do not call it in a user's process.
+ * On Node 20, a timeout in `AbortSignal.any` never fires once it has been garbage collected. A listener keeps it
+ * alive. Only the command calls this, because the SDK must not replace functions in a user's process.
  */
 exports.keepTimeouts = function keepTimeouts() {
   const any = AbortSignal.any.bind(AbortSignal);

@@ -14,7 +14,7 @@ const SEPARATOR = '\x1e';
 const CODE_DIGITS = 3;
 
 /**
- * @param script must not exit or replace its shell
+ * @param script must not exit or replace its shell, except on a terminal, which gets no mark
  * @param linger keeps the shell alive until the client has closed the connection; without it a loss is only noticed
  * @returns the exit code, or undefined if the output is incomplete
  */
