@@ -61,3 +61,10 @@ export function unlessMissing(error: unknown): undefined {
   if (isMissing(error)) return undefined;
   throw error;
 }
+
+/** Returns fewer bytes than `length` if the file ends before. */
+export async function readRange(path: string, from: number, length: number): Promise<Buffer> {
+  await using file = await open(path);
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, from);
+  return buffer.subarray(0, bytesRead);
+}

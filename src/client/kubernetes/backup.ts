@@ -2,6 +2,7 @@
 import { createInterface } from 'node:readline';
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { readyPods } from './app-pods.ts';
 import type { App } from '../../app/model.ts';
 import { appFromData } from '../../app/parse.ts';
 import type { OperationCall, OperationMessage } from '../../backup/operation-protocol.ts';
@@ -22,7 +23,7 @@ import {
 } from '../backup/backup-access.ts';
 import { readApp } from './app-access.ts';
 import type { ClusterApp } from './connection.ts';
-import { readyPods, requireExec } from './database-access.ts';
+import { requireExec } from './database-access.ts';
 
 export async function clusterBackup(cluster: ClusterApp, target: Target): Promise<InstalledBackup> {
   const { spec, metadata } = await readApp(cluster.client, cluster.ref);
@@ -97,7 +98,7 @@ async function outcomeOf(
 }
 
 export async function backupPod(cluster: ClusterApp): Promise<Pod> {
-  const [pod] = await readyPods(cluster, 'backup');
+  const [pod] = await readyPods(cluster.client, cluster.ref, 'backup');
   if (pod !== undefined) return pod;
   throw new OperationError(
     `the backup pod of ${cluster.ref.name} is not running. See: holdfast status --context NAME`,

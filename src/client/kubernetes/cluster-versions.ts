@@ -1,4 +1,5 @@
 /** Reads the versions of the controller and the charts on a cluster, as far as the user's permissions allow. */
+import { CONTROLLERS } from '../../platform/kubernetes/objects/names.ts';
 import { defined } from '../../base/defined.ts';
 import { version } from '../../base/own-build.ts';
 import { valueAt } from '../../base/raw-value.ts';
@@ -10,16 +11,13 @@ import type { Target } from '../app-client.ts';
 import type { AppRef } from './app-access.ts';
 import type { ClusterApp } from './connection.ts';
 
-const CONTROLLER = {
-  labelSelector: 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component=controller',
-};
 const SEMVER = String.raw`\d+\.\d+\.\d+(?:-[\w.-]+)?`;
 
 /** @param ref the App, which need not exist */
 export async function readVersions(client: KubeClient, ref: AppRef | undefined): Promise<ClusterVersions> {
   const [app, deployments] = await Promise.all([
     ref && client.get<KubeObject>(RESOURCE_TYPES.App, ref).catch(unseen),
-    client.list<KubeObject>(RESOURCE_TYPES.Deployment, CONTROLLER).catch(unseen),
+    client.list<KubeObject>(RESOURCE_TYPES.Deployment, CONTROLLERS).catch(unseen),
   ]);
   // With several controllers, each in its own namespace, the App does not say which one manages it.
   return versionsOf(version(), app, deployments?.items.length === 1 ? deployments.items[0] : undefined);

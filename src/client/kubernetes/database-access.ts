@@ -5,6 +5,7 @@
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type { ReadStream } from 'node:tty';
+import { readyPods } from './app-pods.ts';
 import type { App, ExternalDatabase } from '../../app/model.ts';
 import { appFromData } from '../../app/parse.ts';
 import { hasSeveralServers } from '../../app/several-servers.ts';
@@ -15,8 +16,8 @@ import { connectionUrl, separateUrls } from '../../database/connection-url.ts';
 import type { ExecStreams } from '../../kube/http/exec-stream.ts';
 import { isForbidden } from '../../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
-import { APP_LABEL, PORTS, writePort } from '../../platform/kubernetes/objects/names.ts';
-import { isConditionTrue, type Pod, type Secret } from '../../platform/kubernetes/observe/kinds.ts';
+import { PORTS, writePort } from '../../platform/kubernetes/objects/names.ts';
+import type { Pod, Secret } from '../../platform/kubernetes/observe/kinds.ts';
 import type { Target, UrlRequest } from '../app-client.ts';
 import { directAccess } from '../database/direct-access.ts';
 import type { SqlAccess } from '../database/sql-access.ts';
@@ -106,7 +107,7 @@ function portOf(app: App, read: boolean): number {
 
 /** Prefers the primary's pod, because then no other pod's restart can break the connection. */
 async function choosePod(cluster: ClusterApp, members: unknown): Promise<Pod> {
-  const ready = await readyPods(cluster, 'database');
+  const ready = await readyPods(cluster.client, cluster.ref, 'database');
   const primary: unknown =
     Array.isArray(members) && members.find((one) => valueAt(one, 'role') === 'primary');
   const pod = ready.find(({ metadata }) => metadata.name === valueAt(primary, 'id')) ?? ready[0];
@@ -114,12 +115,6 @@ async function choosePod(cluster: ClusterApp, members: unknown): Promise<Pod> {
   throw new OperationError(
     `no database pod of ${cluster.ref.name} is ready. See: holdfast status --context NAME`,
   );
-}
-
-export async function readyPods({ client, ref }: ClusterApp, component: string): Promise<Pod[]> {
-  const labelSelector = `${APP_LABEL}=${ref.name},app.kubernetes.io/name=${component}`;
-  const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, { namespace: ref.namespace, labelSelector });
-  return items.filter((pod) => isConditionTrue(pod, 'Ready') && pod.metadata.deletionTimestamp === undefined);
 }
 
 async function readPassword(exec: Exec, { metadata }: Pod): Promise<string> {

@@ -1,4 +1,5 @@
 /** Reaches the database of an application on a cluster, through the API server. */
+import { appSelector } from './app-pods.ts';
 import { appFromData } from '../../app/parse.ts';
 import { hasSeveralServers } from '../../app/several-servers.ts';
 import { UserError } from '../../base/errors.ts';
@@ -10,14 +11,8 @@ import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { ConfigMapLease } from '../../platform/kubernetes/database/config-map-lease.ts';
 import { accountsSecret, RECORD_KEY } from '../../platform/kubernetes/objects/database-objects.ts';
-import {
-  ANNOTATIONS,
-  APP_LABEL,
-  namesOf,
-  PORTS,
-  writePort,
-} from '../../platform/kubernetes/objects/names.ts';
-import type { Job, Secret } from '../../platform/kubernetes/observe/kinds.ts';
+import { ANNOTATIONS, namesOf, PORTS, writePort } from '../../platform/kubernetes/objects/names.ts';
+import type { Secret } from '../../platform/kubernetes/observe/kinds.ts';
 import type { DatabaseClient, Target, UrlRequest } from '../app-client.ts';
 import { withAgentReports } from './agent-reports.ts';
 import { changeApp, readApp, type AppRef } from './app-access.ts';
@@ -70,10 +65,9 @@ async function urlOf(request: UrlRequest, { client, ref }: ClusterApp): Promise<
 }
 
 /** The Jobs record what was applied to the former data. The controller recreates them once the database is ready. */
-async function removeMigrationJobs(client: KubeClient, { namespace, name }: AppRef): Promise<void> {
-  const labelSelector = `${APP_LABEL}=${name},app.kubernetes.io/name=migrations`;
-  for (const { metadata } of (await client.list<Job>(RESOURCE_TYPES.Job, { namespace, labelSelector })).items)
-    await client.remove(RESOURCE_TYPES.Job, { namespace, name: metadata.name }, { uid: metadata.uid ?? '' });
+async function removeMigrationJobs(client: KubeClient, ref: AppRef): Promise<void> {
+  for (const { metadata } of (await client.list(RESOURCE_TYPES.Job, appSelector(ref, 'migrations'))).items)
+    await client.remove(RESOURCE_TYPES.Job, metadata, { uid: metadata.uid ?? '' });
 }
 
 /** Accepts the data of a single server as it is. */

@@ -1,14 +1,13 @@
 /** The `AppClient` for an application on a cluster. It needs only the API server, and never reaches a pod directly. */
+import { listPods } from './app-pods.ts';
 import { UserError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
 import { appFromData } from '../../app/parse.ts';
 import { logLineAsText } from '../../base/log.ts';
 import type { MetricsReport } from '../../base/metrics/merge.ts';
 import type { AppStatus } from '../../controller/control.ts';
-import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import type { History } from '../../platform/history.ts';
 import type { JobResult } from '../../platform/job-status.ts';
-import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
 import type { Explanation, ExplainRequest } from '../../routing/explain.ts';
 import type {
   AppClient,
@@ -27,7 +26,7 @@ import { ClusterControl, PACE } from './app-control.ts';
 import { warnOfOtherVersions } from './cluster-versions.ts';
 import { connectCluster, findClusterApp, type Cluster, type ClusterApp } from './connection.ts';
 import { hasController } from './doctor/cluster-checks.ts';
-import { appPods, appSelector, CONTROLLER_PODS, readPodLogs } from './logs/logs.ts';
+import { appPods, CONTROLLER_PODS, readPodLogs } from './logs/logs.ts';
 import { findLogSources, lastLogLines } from './logs/pod-logs.ts';
 import { withoutController } from './without-controller.ts';
 
@@ -81,8 +80,7 @@ export class KubernetesClient implements AppClient {
     const status = await this.status();
     if (await hasController(client))
       return { ...status, database: await withAgentReports(status.database, client, ref.namespace) };
-    const { items: pods } = await client.list<Pod>(RESOURCE_TYPES.Pod, appSelector(ref));
-    return withoutController(status, pods);
+    return withoutController(status, await listPods(client, ref));
   }
 
   async history(): Promise<History> {

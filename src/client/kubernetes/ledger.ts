@@ -1,4 +1,5 @@
 /** Reaches the ledger of an application on a cluster, through a forwarded port or else the API server's service proxy. */
+import { readyPods } from './app-pods.ts';
 import { UserError } from '../../base/errors.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { parseObject } from '../../kube/kube-error.ts';
@@ -7,8 +8,8 @@ import { forwardedFetch } from '../../kube/pod-http.ts';
 import { Ledger } from '../../ledger/client/ledger.ts';
 import { TOKEN_HEADER } from '../../ledger/service/forward.ts';
 import { clusterCheckpoints } from '../../platform/kubernetes/ledger-checkpoints.ts';
-import { APP_LABEL, namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
-import { isConditionTrue, type Pod, type Secret } from '../../platform/kubernetes/observe/kinds.ts';
+import { namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
+import type { Secret } from '../../platform/kubernetes/observe/kinds.ts';
 import type { LedgerAccess } from '../app-client.ts';
 import { readApp } from './app-access.ts';
 import type { ClusterApp } from './connection.ts';
@@ -48,13 +49,8 @@ function remoteLedger(found: LedgerService): Ledger {
 
 /** Returns undefined if there is none, or if the user may not list pods. */
 async function readyPod({ client, service, app }: LedgerService): Promise<ObjectRef | undefined> {
-  const labelSelector = `${APP_LABEL}=${app},app.kubernetes.io/name=ledger`;
-  const list = await client
-    .list<Pod>(RESOURCE_TYPES.Pod, { namespace: service.namespace, labelSelector })
-    .catch(() => undefined);
-  return list?.items.find(
-    (pod) => isConditionTrue(pod, 'Ready') && pod.metadata.deletionTimestamp === undefined,
-  )?.metadata;
+  const ref = { namespace: service.namespace, name: app };
+  return (await readyPods(client, ref, 'ledger').catch(() => []))[0]?.metadata;
 }
 
 async function find({ client, ref }: ClusterApp): Promise<LedgerService> {

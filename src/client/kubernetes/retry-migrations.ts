@@ -1,7 +1,7 @@
 /** Retries migrations by deleting their Job. The controller creates a new Job if they are still due. */
+import { appSelector } from './app-pods.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
-import { APP_LABEL } from '../../platform/kubernetes/objects/names.ts';
 import { isConditionTrue, type Job, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
 import { startProblem } from '../../platform/kubernetes/observe/observe-migrations.ts';
 import type { AppRef } from './app-access.ts';
@@ -16,7 +16,7 @@ export async function retryMigrations(
   { namespace, name }: AppRef,
   now: number,
 ): Promise<number> {
-  const own = { namespace, labelSelector: `${APP_LABEL}=${name},app.kubernetes.io/name=migrations` };
+  const own = appSelector({ namespace, name }, 'migrations');
   const { items: jobs } = await client.list<Job>(RESOURCE_TYPES.Job, own);
   const { items: pods } = await client.list<Pod>(RESOURCE_TYPES.Pod, own);
   const stuck = jobs.filter(

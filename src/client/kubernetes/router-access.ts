@@ -1,11 +1,11 @@
 /** Forwards a local port to an application's routers. Each connection picks a ready pod, so the port outlives any pod. */
 import { PassThrough, type Duplex } from 'node:stream';
+import { readyPods } from './app-pods.ts';
 import { messageOf, OperationError, UserError } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll.ts';
 import { isForbidden, isNotFound } from '../../kube/kube-error.ts';
-import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
-import { APP_LABEL, namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
-import { isConditionTrue, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import { namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
+import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
 import type { RouterAccess, RouterRequest, Target } from '../app-client.ts';
 import { targetFlags } from '../problems.ts';
 import { readApp } from './app-access.ts';
@@ -45,13 +45,9 @@ export async function clusterRouter(
 }
 
 async function readyRouter({ client, ref }: ClusterApp, target: Target, signal: AbortSignal): Promise<Pod> {
-  const labelSelector = `${APP_LABEL}=${ref.name},app.kubernetes.io/name=router`;
   let isFirst = true;
   const find = async (): Promise<Pod | undefined> => {
-    const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, { namespace: ref.namespace, labelSelector });
-    const ready = items.find(
-      (pod) => isConditionTrue(pod, 'Ready') && pod.metadata.deletionTimestamp === undefined,
-    );
+    const [ready] = await readyPods(client, ref, 'router');
     if (ready === undefined && isFirst) target.notify('waiting for a ready router');
     isFirst = false;
     return ready;

@@ -1,10 +1,11 @@
 /** Queries the routers' state API through the API server, because the user's machine cannot reach pods. */
+import { listPods } from './app-pods.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { apiError } from '../../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { forwardedFetch, proxiedFetch } from '../../kube/pod-http.ts';
-import { namesOf, PORTS, selectorOf } from '../../platform/kubernetes/objects/names.ts';
-import { conditionOf, type Pod, type Secret } from '../../platform/kubernetes/observe/kinds.ts';
+import { namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
+import { conditionOf, type Secret } from '../../platform/kubernetes/observe/kinds.ts';
 import { TOKEN_HEADER } from '../../routing/router/router-state.ts';
 import type { AppRef } from './app-access.ts';
 
@@ -24,10 +25,7 @@ export async function reachRouters(
 ): Promise<ReachableRouter[]> {
   const secret = await client.get<Secret>(RESOURCE_TYPES.Secret, { namespace, name: namesOf(name).internal });
   const headers = { [TOKEN_HEADER]: Buffer.from(secret?.data?.['token'] ?? '', 'base64').toString() };
-  const labelSelector = Object.entries(selectorOf(name, 'router'))
-    .map(([label, value]) => `${label}=${value}`)
-    .join(',');
-  const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, { namespace, labelSelector });
+  const items = await listPods(client, { namespace, name }, 'router');
   const ready = items.filter((pod) => conditionOf(pod, 'Ready')?.status === 'True');
   return ready.map(({ metadata }) => ({
     name: metadata.name,

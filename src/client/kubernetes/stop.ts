@@ -1,4 +1,5 @@
 /** Stops an application on a cluster by deleting its App, which keeps its volumes and passwords. */
+import { appSelector, listPods } from './app-pods.ts';
 import { locateApp } from '../../app/locate.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { counted } from '../../base/format.ts';
@@ -6,13 +7,12 @@ import { pollUntil } from '../../base/poll.ts';
 import { isConflict } from '../../kube/kube-error.ts';
 import { RESOURCE_TYPES, versionOf, type KubeObject } from '../../kube/kube-object.ts';
 import { namesOf } from '../../platform/kubernetes/objects/names.ts';
-import type { AppObject, Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
 import type { Target } from '../app-client.ts';
 import { requireAppType } from './app-access.ts';
 import { PACE } from './app-control.ts';
 import { findClusterApp, type ClusterApp } from './connection.ts';
 import { downBlocker } from './down-blocker.ts';
-import { appSelector } from './logs/logs.ts';
 
 /** How long the pods may take to stop, in ms. */
 const STOP_TIMEOUT = 15 * 60_000;
@@ -60,7 +60,7 @@ async function dataObjects({ client, ref }: ClusterApp): Promise<KubeObject[]> {
 async function untilStopped({ client, ref }: ClusterApp, { interrupted, notify }: Target): Promise<void> {
   let left: string[] = [];
   const hasStopped = async (): Promise<boolean> => {
-    const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, appSelector(ref));
+    const items = await listPods(client, ref);
     const running = items.filter(({ status }) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed');
     if (running.length > 0 && running.length !== left.length)
       notify(`waiting for ${counted(running.length, 'pod')} to stop`);

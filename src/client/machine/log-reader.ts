@@ -1,9 +1,9 @@
 /** Reads the log files of processes on this machine, while they are being written and truncated. */
-import { open, readdir } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { jobId } from '../../app/jobs/job-id.ts';
 import { UserError } from '../../base/errors.ts';
-import { unlessMissing } from '../../base/files.ts';
+import { readRange, unlessMissing } from '../../base/files.ts';
 import { sleep } from '../../base/sleep.ts';
 import { sizeOf } from '../../platform/machine/processes/log-file.ts';
 import type { LogLine, LogQuery } from '../app-client.ts';
@@ -78,14 +78,7 @@ export async function readOn(
 }
 
 async function readFrom(path: string, from: number, to: number): Promise<string> {
-  if (to <= from) return '';
-  const file = await open(path);
-  try {
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(to - from), 0, to - from, from);
-    return buffer.toString('utf8', 0, bytesRead);
-  } finally {
-    await file.close();
-  }
+  return to <= from ? '' : (await readRange(path, from, to - from)).toString();
 }
 
 /** Implements `AppClient.logs` for the log files in `folder`. */

@@ -2,7 +2,7 @@
 import { open, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { noteStreamed } from '../../base/buffer-garbage.ts';
-import { readIfThere, writeFileSafely } from '../../base/files.ts';
+import { readRange, readIfThere, writeFileSafely } from '../../base/files.ts';
 import { writerOf, sequenceOf } from '../replication/gtid.ts';
 import {
   beginsRun,
@@ -53,13 +53,7 @@ export async function continueSequence(data: string): Promise<void> {
 }
 
 export async function readLogHeader(path: string): Promise<LogHeader | undefined> {
-  const file = await open(path);
-  try {
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(HEADER_BYTES), 0, HEADER_BYTES, 0);
-    return logHeader(buffer.subarray(0, bytesRead));
-  } finally {
-    await file.close();
-  }
+  return logHeader(await readRange(path, 0, HEADER_BYTES));
 }
 
 /** Returns the number of the file with which the server's last run began, or 0 if that has been purged. */

@@ -2,9 +2,10 @@
  * Applies the relay log that a replica had when its server exited. START SLAVE would delete it, although the replica
  * has acknowledged those writes (MDEV-4698).
  */
-import { open, readdir } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { readRange } from '../../base/files.ts';
 import { messageOf, OperationError } from '../../base/errors.ts';
 import type { Account } from '../accounts.ts';
 import { serverPaths } from '../server/server-config.ts';
@@ -53,18 +54,12 @@ export function continuesStatement(head: Buffer): boolean {
   return false;
 }
 
-async function headOf(path: string): Promise<Buffer> {
-  await using file = await open(path);
-  const { buffer, bytesRead } = await file.read(Buffer.alloc(16_384), 0, 16_384, 0);
-  return buffer.subarray(0, bytesRead);
-}
-
 /** @throws OperationError if the relay log could not be applied completely */
 export async function replayRelayLog(server: ServerSession, options: RelayReplayOptions): Promise<void> {
   const files = await relayLogs(options.folder);
   if (files.length === 0) return;
   for (const file of files.slice(1))
-    if (continuesStatement(await headOf(file)))
+    if (continuesStatement(await readRange(file, 0, 16_384)))
       throw new OperationError(
         'a transaction is split over two relay logs, and mariadb-binlog would drop a part of it',
       );

@@ -3,8 +3,9 @@
  * prepared transactions committed, and without it the server would not even start.
  */
 import { existsSync } from 'node:fs';
-import { open, readFile, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { readRange } from '../../base/files.ts';
 import { startTool, type ToolEnvironment } from './tools.ts';
 import { offlineServer } from './offline-server.ts';
 import type { ReplicationOptions } from './server-config.ts';
@@ -44,12 +45,7 @@ export async function wasNotClosed(data: string): Promise<boolean> {
   if (!existsSync(index)) return false;
   const last = (await readFile(index, 'utf8')).trim().split('\n').at(-1) ?? '';
   if (last === '' || !existsSync(join(data, last))) return false;
-  const file = await open(join(data, last));
-  try {
-    const { bytesRead, buffer } = await file.read(Buffer.alloc(1), 0, 1, FLAGS_AT);
-    // A shorter file was just being created when the server crashed.
-    return bytesRead === 0 || ((buffer[0] ?? 0) & IN_USE) !== 0;
-  } finally {
-    await file.close();
-  }
+  const [flags] = await readRange(join(data, last), FLAGS_AT, 1);
+  // A shorter file was just being created when the server crashed.
+  return flags === undefined || (flags & IN_USE) !== 0;
 }

@@ -1,10 +1,11 @@
 /** Evicts one application's pods from a node, as `kubectl drain` does for all pods. */
+import { listPods } from '../../client/kubernetes/app-pods.ts';
 import type { App } from '../../app/model.ts';
 import { valueAt } from '../../base/raw-value.ts';
 import { sleep } from '../../base/sleep.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
-import { APP_LABEL, SERVICE_LABEL } from '../../platform/kubernetes/objects/names.ts';
+import { SERVICE_LABEL } from '../../platform/kubernetes/objects/names.ts';
 import { unreachableNodes, type Node, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
 
 export interface FaultTarget {
@@ -25,7 +26,7 @@ export async function drainedNode(
   busy: string | undefined,
 ): Promise<string | undefined> {
   const { items: nodes } = await client.list<Node>(RESOURCE_TYPES.Node);
-  return mostUsed(nodes, await podsOf(client, app, namespace), busy);
+  return mostUsed(nodes, await listPods(client, { namespace, name: app.name }), busy);
 }
 
 /** Picks the node for `drainedNode`. Pure. */
@@ -70,7 +71,7 @@ export async function evictFrom(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   for (let attempts = 1; ; attempts += 1) {
-    const left = (await podsOf(client, app, namespace)).filter(
+    const left = (await listPods(client, { namespace, name: app.name })).filter(
       (pod) => pod.spec.nodeName === node && leavesWithNode(pod, app),
     );
     if (left.length === 0) return attempts === 1 ? `no pod was on ${node} any more` : undefined;
@@ -87,9 +88,4 @@ function leavesWithNode({ metadata, status }: Pod, { database }: App): boolean {
   const part = metadata.labels?.[PART_LABEL];
   const hasEnded = status?.phase === 'Succeeded' || status?.phase === 'Failed';
   return !hasEnded && part !== 'load' && !(part === 'database' && database?.topology === 'single');
-}
-
-async function podsOf(client: KubeClient, { name }: App, namespace: string): Promise<readonly Pod[]> {
-  const labelSelector = `${APP_LABEL}=${name}`;
-  return (await client.list<Pod>(RESOURCE_TYPES.Pod, { namespace, labelSelector })).items;
 }

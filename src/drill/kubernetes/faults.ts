@@ -1,10 +1,10 @@
 /** The fault that each drill injects on a cluster. */
+import { listPods } from '../../client/kubernetes/app-pods.ts';
 import type { App } from '../../app/model.ts';
 import { pollUntil } from '../../base/poll.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../kube/kube-object.ts';
 import type { ClusterLoad } from '../../load/kubernetes/cluster-load.ts';
-import { selectorOf } from '../../platform/kubernetes/objects/names.ts';
 import type { InstanceStatus } from '../../platform/status.ts';
 import type { DrillName } from '../drills.ts';
 import { databaseFault, isDatabaseDrill, migratorFault, type ServerProcesses } from '../faults/database.ts';
@@ -110,10 +110,7 @@ function serverContainers(
 
 /** Kills all of the ledger's pods, because any of them may be the active sequencer. */
 async function killLedger({ client, app, namespace }: DrilledCluster, drilled: ActiveDrill): Promise<Fault> {
-  const labelSelector = Object.entries(selectorOf(app.name, 'ledger'))
-    .map((label) => label.join('='))
-    .join();
-  const { items } = await client.list(RESOURCE_TYPES.Pod, { namespace, labelSelector });
+  const items = await listPods(client, { namespace, name: app.name }, 'ledger');
   if (items.length === 0) throw new DrillNotApplicable('the ledger does not run');
   const kill = ({ metadata: pod }: KubeObject): Promise<string | undefined> =>
     killContainer(client, { pod, container: 'ledger' }, drilled.interrupted);

@@ -3,7 +3,7 @@ import { pollUntil } from '../../base/poll.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES, type KubeObject, type ObjectRef } from '../../kube/kube-object.ts';
 import type { CoordinationLease } from '../../kube/election/lease.ts';
-import { CONTROLLER_LEASE } from '../../platform/kubernetes/objects/names.ts';
+import { CONTROLLERS, CONTROLLER_LEASE } from '../../platform/kubernetes/objects/names.ts';
 import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
 
 export interface KilledContainer {
@@ -39,8 +39,6 @@ async function runIdOf(client: KubeClient, { pod, container }: KilledContainer):
   return JSON.stringify([found?.metadata.uid, status?.state?.running, status?.restartCount]);
 }
 
-const CONTROLLER = 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component=controller';
-
 /** Kills the leading controller. Resolves once there is a leader again, or with a description of what went wrong. */
 export async function killLeader(client: KubeClient, signal: AbortSignal): Promise<string | undefined> {
   const pod = await leaderOf(client);
@@ -50,7 +48,7 @@ export async function killLeader(client: KubeClient, signal: AbortSignal): Promi
 }
 
 async function leaderOf(client: KubeClient): Promise<ObjectRef | undefined> {
-  const { items } = await client.list<KubeObject>(RESOURCE_TYPES.Pod, { labelSelector: CONTROLLER });
+  const { items } = await client.list<KubeObject>(RESOURCE_TYPES.Pod, CONTROLLERS);
   const namespace = items[0]?.metadata.namespace;
   if (namespace === undefined) return undefined;
   const lease = await client.get<CoordinationLease>(RESOURCE_TYPES.Lease, {

@@ -6,9 +6,10 @@
  */
 
 import type { ChildProcess } from 'node:child_process';
-import { mkdir, mkdtemp, open, readdir, rm, statfs } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rm, stat, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { createConnection, type Connection } from 'mysql2/promise';
+import { readRange } from '../../base/files.ts';
 import { identify } from '../../base/process-identity.ts';
 import { OperationError, errorCode } from '../../base/errors.ts';
 import { requireProgram } from '../../base/programs.ts';
@@ -214,19 +215,9 @@ const mostLogBytes = 2_000;
 
 async function lastLines(path: string): Promise<string> {
   try {
-    const file = await open(path);
-    try {
-      const { size } = await file.stat();
-      const length = Math.min(size, mostLogBytes);
-      const { buffer } = await file.read(Buffer.alloc(length), 0, length, size - length);
-      const errors = buffer
-        .toString()
-        .split('\n')
-        .filter((line) => line.includes('[ERROR]'));
-      return errors.length === 0 ? '' : `: ${errors.join('; ')}`;
-    } finally {
-      await file.close();
-    }
+    const end = await readRange(path, Math.max(0, (await stat(path)).size - mostLogBytes), mostLogBytes);
+    const errors = end.toString().match(/.*\[ERROR\].*/g);
+    return errors === null ? '' : `: ${errors.join('; ')}`;
   } catch {
     // Without a log, the error's cause is all there is to report.
     return '';

@@ -1,9 +1,10 @@
 /** Uploads the objects with an application's files, ties them to its App, and removes those that are no longer used. */
+import { appSelector } from '../app-pods.ts';
 import type { KubeClient } from '../../../kube/kube-client.ts';
 import { alreadyExists } from '../../../kube/kube-error.ts';
 import { RESOURCE_TYPES, typeOf } from '../../../kube/kube-object.ts';
 import { ownerOf, type Manifest } from '../../../platform/kubernetes/objects/manifest.ts';
-import { ANNOTATIONS, APP_LABEL, namesOf } from '../../../platform/kubernetes/objects/names.ts';
+import { ANNOTATIONS, namesOf } from '../../../platform/kubernetes/objects/names.ts';
 import type { AppObject, ConfigMap } from '../../../platform/kubernetes/observe/kinds.ts';
 import { stateEntryText } from '../../../platform/kubernetes/state/state-encoding.ts';
 import { FILES_PART, unreferenced } from './migration-files.ts';
@@ -44,13 +45,12 @@ export async function removeOldFiles(
   uploaded: readonly Manifest[],
 ): Promise<void> {
   const { name, namespace = '' } = app.metadata;
-  const labelSelector = `${APP_LABEL}=${name},app.kubernetes.io/name in (${FILES_PART},${UPLOADS_PART})`;
   const types = [
     RESOURCE_TYPES.ConfigMap,
     ...(uploaded.some(({ kind }) => kind === 'Secret') ? [RESOURCE_TYPES.Secret] : []),
   ];
   for (const type of types) {
-    const { items } = await client.list(type, { namespace, labelSelector });
+    const { items } = await client.list(type, appSelector({ namespace, name }, FILES_PART, UPLOADS_PART));
     const names = items.map(({ metadata }) => metadata.name);
     if (names.length < 2) continue;
     for (const old of unreferenced(names, await referringTexts(client, app)))
@@ -64,7 +64,7 @@ async function referringTexts(client: KubeClient, app: AppObject): Promise<strin
     namespace,
     name: namesOf(name).memory,
   });
-  const own = { namespace, labelSelector: `${APP_LABEL}=${name}` };
+  const own = appSelector({ namespace, name });
   const workloads = await Promise.all(
     [RESOURCE_TYPES.Deployment, RESOURCE_TYPES.StatefulSet].map((type) => client.list(type, own)),
   );

@@ -1,11 +1,10 @@
 /** The `doctor` checks of what one application needs from its cluster, and of the user's permissions. */
+import { listPods } from '../app-pods.ts';
 import { defined } from '../../../base/defined.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import type { KubeClient } from '../../../kube/kube-client.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../../kube/kube-object.ts';
-import { APP_LABEL } from '../../../platform/kubernetes/objects/names.ts';
 import { isScaledByLoad } from '../../../platform/kubernetes/objects/service-objects.ts';
-import type { Pod } from '../../../platform/kubernetes/observe/kinds.ts';
 import { INSTALL_METRICS_SERVER } from '../../../platform/kubernetes/observe/observe-scaling.ts';
 import { podProblem } from '../../../platform/kubernetes/observe/pod-problem.ts';
 import type { Finding } from '../../finding.ts';
@@ -55,8 +54,7 @@ export async function checkPermissions({ client, namespace }: CheckInput): Promi
 /** Reports failing pods. The usual cause is an image that cannot be pulled. */
 export async function checkPods({ client, namespace, app }: CheckInput): Promise<Finding | undefined> {
   if (app === undefined) return undefined;
-  const labelSelector = `${APP_LABEL}=${app.name}`;
-  const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, { namespace, labelSelector });
+  const items = await listPods(client, { namespace, name: app.name });
   if (items.length === 0) return undefined;
   const problems = items.flatMap((pod) => {
     const problem = podProblem(pod, new Set());

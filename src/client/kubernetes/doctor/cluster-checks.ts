@@ -7,7 +7,7 @@ import { valueAt } from '../../../base/raw-value.ts';
 import { isForbidden, KubeUnreachable, parseObject } from '../../../kube/kube-error.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../../kube/kube-object.ts';
 import { appCustomResourceDefinition } from '../../../platform/kubernetes/crd/app-definition.ts';
-import { APP_LABEL } from '../../../platform/kubernetes/objects/names.ts';
+import { CONTROLLERS, APP_LABEL } from '../../../platform/kubernetes/objects/names.ts';
 import { differenceOf } from '../../../platform/kubernetes/observe/difference.ts';
 import {
   isConditionTrue,
@@ -131,9 +131,7 @@ export async function hasController(client: CheckInput['client']): Promise<boole
 }
 
 async function checkController({ client }: Pick<CheckInput, 'client'>): Promise<Finding> {
-  const { items } = await client.list<Deployment>(RESOURCE_TYPES.Deployment, {
-    labelSelector: 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component=controller',
-  });
+  const { items } = await client.list<Deployment>(RESOURCE_TYPES.Deployment, CONTROLLERS);
   const [deployment] = items;
   const check = 'controller';
   if (deployment === undefined) return { check, ok: false, found: 'not installed', remedy: INSTALL };
@@ -183,8 +181,7 @@ async function checkPlacement({ client, namespace, app }: CheckInput): Promise<F
 
 /** Without a controller, session replicas are not promoted when a node is lost. */
 async function checkControllerPlacement({ client }: CheckInput): Promise<Finding | undefined> {
-  const labelSelector = 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component=controller';
-  const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, { labelSelector });
+  const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, CONTROLLERS);
   // An administrator who has chosen nodes for the controllers may want them on the same one.
   const unpinned = items.filter(({ spec }) => !('nodeSelector' in spec || 'affinity' in spec));
   const installations = Map.groupBy(unpinned, ({ metadata }) => metadata.namespace);

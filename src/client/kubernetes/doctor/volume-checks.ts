@@ -1,9 +1,9 @@
 /** Checks the application's volumes against the cluster's storage classes and its existing claims. */
+import { appSelector } from '../app-pods.ts';
 import type { App } from '../../../app/model.ts';
 import { UserError } from '../../../base/errors.ts';
 import { isForbidden } from '../../../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
-import { APP_LABEL } from '../../../platform/kubernetes/objects/names.ts';
 import type { PersistentVolumeClaim } from '../../../platform/kubernetes/observe/kinds.ts';
 import { volumeClaims } from '../../../platform/kubernetes/volumes/volume-claims.ts';
 import {
@@ -51,9 +51,11 @@ function blockers(app: App, storage: Storage): string[] {
 }
 
 async function readStorage({ client, namespace }: CheckInput, { name }: App): Promise<Storage> {
-  const selector = { namespace, labelSelector: `${APP_LABEL}=${name}` };
   const [claims, classes] = await Promise.all([
-    client.list<PersistentVolumeClaim>(RESOURCE_TYPES.PersistentVolumeClaim, selector),
+    client.list<PersistentVolumeClaim>(
+      RESOURCE_TYPES.PersistentVolumeClaim,
+      appSelector({ namespace, name }),
+    ),
     client.list(RESOURCE_TYPES.StorageClass),
   ]);
   return { claims: claims.items, classes: classes.items };

@@ -1,7 +1,7 @@
 /** Reads which images an application's App names, and which its pods have pulled. */
-import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
+import { listPods } from '../app-pods.ts';
 import { valueAt } from '../../../base/raw-value.ts';
-import { APP_LABEL, selectorOf } from '../../../platform/kubernetes/objects/names.ts';
+import { selectorOf } from '../../../platform/kubernetes/objects/names.ts';
 import type { Pod } from '../../../platform/kubernetes/observe/kinds.ts';
 import { readApp } from '../app-access.ts';
 import type { Cluster } from '../connection.ts';
@@ -23,8 +23,7 @@ export interface Deployed {
 /** @throws UserError when there is no such App */
 export async function readDeployed({ client, namespace }: Cluster, name: string): Promise<Deployed> {
   const { spec } = await readApp(client, { namespace, name });
-  const labelSelector = `${APP_LABEL}=${name}`;
-  const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, { namespace, labelSelector });
+  const items = await listPods(client, { namespace, name });
   const pods = items.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
   const router = pods
     .filter(({ metadata }) =>

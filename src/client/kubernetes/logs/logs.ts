@@ -1,9 +1,10 @@
 /** Selects the pods for a log query, and reads or follows their containers. */
+import { appSelector } from '../app-pods.ts';
 import { UserError } from '../../../base/errors.ts';
 import { logLineAsText } from '../../../base/log.ts';
 import type { KubeClient } from '../../../kube/kube-client.ts';
 import type { Selector } from '../../../kube/list.ts';
-import { APP_LABEL } from '../../../platform/kubernetes/objects/names.ts';
+import { CONTROLLERS } from '../../../platform/kubernetes/objects/names.ts';
 import type { LogLine, LogQuery, Target } from '../../app-client.ts';
 import type { AppRef } from '../app-access.ts';
 import { isAbout, type LogSource } from './log-source.ts';
@@ -15,14 +16,7 @@ export interface PodChoice {
 }
 
 /** The operator's pods, which serve all applications. */
-export const CONTROLLER_PODS: PodChoice = {
-  selector: { labelSelector: 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component=controller' },
-  wants: () => true,
-};
-
-export function appSelector({ namespace, name }: AppRef): Selector {
-  return { namespace, labelSelector: `${APP_LABEL}=${name}` };
-}
+export const CONTROLLER_PODS: PodChoice = { selector: CONTROLLERS, wants: () => true };
 
 /** @param about a service, a component, a pod or `POD/CONTAINER`; undefined selects everything */
 export function appPods(ref: AppRef, about: string | undefined): PodChoice {

@@ -1,4 +1,5 @@
 /** The part of `restore --from` and `--into` that is a deployment. It goes through `deploy`'s own steps. */
+import { appSelector } from '../app-pods.ts';
 import type { App } from '../../../app/model.ts';
 import { appFromData } from '../../../app/parse.ts';
 import { NOT_RESTORED_YET } from '../../../backup/messages.ts';
@@ -7,7 +8,7 @@ import { UserError } from '../../../base/errors.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import { isNotFound } from '../../../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
-import { ANNOTATIONS, APP_LABEL } from '../../../platform/kubernetes/objects/names.ts';
+import { ANNOTATIONS } from '../../../platform/kubernetes/objects/names.ts';
 import type { AppObject } from '../../../platform/kubernetes/observe/kinds.ts';
 import type { Target } from '../../app-client.ts';
 import type { RebuildRequest } from '../../backup/rebuild.ts';
@@ -84,11 +85,9 @@ export async function annotate({ client, ref }: ClusterApp, name: string, value:
 }
 
 async function hasDatabaseVolumes({ client, ref }: ClusterApp): Promise<boolean> {
-  const selector = {
-    namespace: ref.namespace,
-    labelSelector: `${APP_LABEL}=${ref.name},app.kubernetes.io/name=database`,
-  };
-  return (await client.list(RESOURCE_TYPES.PersistentVolumeClaim, selector)).items.length > 0;
+  return (
+    (await client.list(RESOURCE_TYPES.PersistentVolumeClaim, appSelector(ref, 'database'))).items.length > 0
+  );
 }
 
 function requireCopy({ cluster: { ref }, live, copyOf }: Destination, hold: string | undefined): void {

@@ -1,9 +1,10 @@
 /** Writes an archive's values into the Secrets that the controller has generated. */
+import { listPods } from '../app-pods.ts';
 import type { ApplicationState } from '../../../backup/archive/application-state.ts';
 import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import { clusterCheckpoints } from '../../../platform/kubernetes/ledger-checkpoints.ts';
 import { FORMER_KEYS, SECRETS_LOST_KEY } from '../../../platform/kubernetes/objects/backup-objects.ts';
-import { APP_LABEL, namesOf } from '../../../platform/kubernetes/objects/names.ts';
+import { namesOf } from '../../../platform/kubernetes/objects/names.ts';
 import type { Secret } from '../../../platform/kubernetes/observe/kinds.ts';
 import type { ClusterApp } from '../connection.ts';
 
@@ -43,8 +44,7 @@ export async function endLossWarning({ client, ref }: ClusterApp): Promise<void>
 export async function restartLedger({ client, ref }: ClusterApp): Promise<void> {
   const { namespace, name } = ref;
   const store = clusterCheckpoints(client, { namespace, name: namesOf(name).ledger });
-  const labelSelector = `${APP_LABEL}=${name},app.kubernetes.io/name=ledger`;
-  for (const { metadata } of (await client.list(RESOURCE_TYPES.Pod, { namespace, labelSelector })).items)
+  for (const { metadata } of await listPods(client, ref, 'ledger'))
     await client.remove(RESOURCE_TYPES.Pod, metadata, { gracePeriodSeconds: 1 });
   await store.replace([...(await store.load())].map(([log, before]) => ({ log, before, after: undefined })));
 }

@@ -1,12 +1,11 @@
 /** What a restore waits for on a cluster. Each wait says what is in its way. */
+import { listPods } from '../app-pods.ts';
 import { identityOf } from '../../../backup/archive/keys.ts';
 import { NOT_REPLACED_YET, NOT_RESTORED_YET } from '../../../backup/messages.ts';
 import { SETTINGS_VARIABLE } from '../../../backup/settings.ts';
 import { messageOf, OperationError, UserError } from '../../../base/errors.ts';
 import { pollUntil } from '../../../base/poll.ts';
 import { isDataLost } from '../../../database/recovery/lost-data.ts';
-import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
-import { APP_LABEL } from '../../../platform/kubernetes/objects/names.ts';
 import type { AppObject, Pod } from '../../../platform/kubernetes/observe/kinds.ts';
 import { podProblem } from '../../../platform/kubernetes/observe/pod-problem.ts';
 import { appCondition } from '../../../platform/kubernetes/observe/readiness.ts';
@@ -48,10 +47,8 @@ async function until(
 }
 
 /** A pod that cannot start explains more than the state of its component does. */
-async function podTrouble({ client, ref }: ClusterApp, components: string): Promise<string | undefined> {
-  const labelSelector = `${APP_LABEL}=${ref.name},app.kubernetes.io/name in (${components})`;
-  const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, { namespace: ref.namespace, labelSelector });
-  return items
+async function podTrouble({ client, ref }: ClusterApp, ...components: string[]): Promise<string | undefined> {
+  return (await listPods(client, ref, ...components))
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
     .flatMap((pod) => {
       const problem = podProblem(pod, new Set());
@@ -93,7 +90,7 @@ export async function untilDatabase(waiter: Waiter, mayBeLost: boolean): Promise
     lost = mayBeLost && isDataLost(database.problem) ? database.members?.[0]?.id : undefined;
     if (database.state === 'ready' || lost !== undefined) return undefined;
     const reasons = waiting.filter(({ part }) => part === 'database').map(({ reason }) => reason);
-    const trouble = await podTrouble(waiter.cluster, 'database,database-trial');
+    const trouble = await podTrouble(waiter.cluster, 'database', 'database-trial');
     return `the database: ${trouble ?? (reasons.join('; ') || 'starting')}`;
   });
   return lost;

@@ -169,5 +169,9 @@ export function selectorOf(app: string, part: string, service?: string): Record<
 
 /** Where `deploy` and the manual install the controller. */
 export const CONTROLLER_NAMESPACE = 'holdfast-system';
+/** Selects the controller's Deployment and pods, in any namespace. */
+export const CONTROLLERS = {
+  labelSelector: 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component=controller',
+};
 /** The Lease for the controllers' leader election. */
 export const CONTROLLER_LEASE = 'holdfast-controller';

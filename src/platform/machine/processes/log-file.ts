@@ -5,7 +5,7 @@
  */
 import { statSync } from 'node:fs';
 import { open, rename, rm, stat, truncate, type FileHandle } from 'node:fs/promises';
-import { unlessMissing } from '../../../base/files.ts';
+import { readRange, unlessMissing } from '../../../base/files.ts';
 
 /** Opens a log for appending. Only its owner can read it. */
 export async function openLog(path: string): Promise<FileHandle> {
@@ -44,17 +44,11 @@ export async function sizeOf(path: string): Promise<number> {
 
 /** Returns the end of a log, without a partial first line. */
 export async function lastText(path: string, bytes: number): Promise<string> {
-  const file = await open(path, 'r');
-  try {
-    const { size } = await file.stat();
-    // One more byte is read, which may be the preceding line break.
-    const from = Math.max(0, size - Math.max(0, bytes) - 1);
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(size - from), 0, size - from, from);
-    const text = buffer.toString('utf8', 0, bytesRead);
-    return from === 0 ? text : text.slice(text.indexOf('\n') + 1);
-  } finally {
-    await file.close();
-  }
+  const { size } = await stat(path);
+  // One more byte is read, which may be the preceding line break.
+  const from = Math.max(0, size - Math.max(0, bytes) - 1);
+  const text = (await readRange(path, from, size - from)).toString();
+  return from === 0 ? text : text.slice(text.indexOf('\n') + 1);
 }
 
 async function copyEnd(
@@ -62,22 +56,11 @@ async function copyEnd(
   to: string,
   { length, bytes }: { length: number; bytes: number },
 ): Promise<void> {
-  const source = await open(from, 'r');
-  try {
-    const target = await open(to, 'w', 0o600);
-    try {
-      const stream = source.createReadStream({
-        start: Math.max(0, length - bytes),
-        end: length - 1,
-        autoClose: false,
-      });
-      for await (const chunk of stream) await target.write(chunk as Buffer);
-    } finally {
-      await target.close();
-    }
-  } finally {
-    await source.close();
-  }
+  await using source = await open(from, 'r');
+  await using target = await open(to, 'w', 0o600);
+  const range = { start: Math.max(0, length - bytes), end: length - 1 };
+  for await (const chunk of source.createReadStream({ ...range, autoClose: false }))
+    await target.write(chunk as Buffer);
 }
 
 /** The interval between size checks, in ms. */

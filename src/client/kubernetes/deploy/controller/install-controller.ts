@@ -1,4 +1,5 @@
 /** Observes the controller, and installs it without Helm. */
+import { CONTROLLERS } from '../../../../platform/kubernetes/objects/names.ts';
 import { OperationError, UserError } from '../../../../base/errors.ts';
 import { pollUntil } from '../../../../base/poll.ts';
 import type { KubeClient } from '../../../../kube/kube-client.ts';
@@ -18,7 +19,6 @@ import {
 import { latestRelease } from './helm-release.ts';
 import { hasHelm } from './helm-upgrade.ts';
 
-const labelSelector = 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component=controller';
 const READY_TIMEOUT_MS = 300_000;
 const POLL_INTERVAL_MS = 250;
 
@@ -60,7 +60,7 @@ export async function checkedControllerPlan(
 async function observeController(client: KubeClient): Promise<InstalledController | undefined> {
   const observe = async (): Promise<InstalledController> => {
     const [{ items }, { status }] = await Promise.all([
-      client.list(RESOURCE_TYPES.Deployment, { labelSelector }),
+      client.list(RESOURCE_TYPES.Deployment, CONTROLLERS),
       client.raw('GET', `/apis/${RESOURCE_TYPES.App.apiVersion}`),
     ]);
     return { deployments: items, hasDefinition: status === 200, release: await releaseOf(client, items[0]) };
@@ -108,7 +108,7 @@ export async function installController(
     if (deployment !== undefined && isServing(deployment)) return true;
     const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, {
       namespace: CONTROLLER.namespace,
-      labelSelector,
+      ...CONTROLLERS,
     });
     for (const text of items.flatMap((pod) => podProblem(pod, new Set())?.text ?? [])) {
       if (!problems.has(text)) notify(`    ${text}`);
