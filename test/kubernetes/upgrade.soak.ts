@@ -2,17 +2,15 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { runScript } from '../cluster/run-script.ts';
 import { checkOut, RELEASED, UNSTAMPED } from '../support/released.ts';
 import { Community, isReady, READY_WITHIN } from './support/community.ts';
 import { query } from './support/database-access.ts';
 import { migrationsWithMembers } from './support/example.ts';
 import { install, startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { crew, everybodyAnswers, logInsWork, startLoad, summary } from './support/members.ts';
-import { loadUnderTags } from './support/more-tags.ts';
+import { loadReleasedImages } from './support/more-tags.ts';
 import { Writer } from './support/writer.ts';
 
-const BUILD_TIMEOUT = 1_800_000;
 const THINK = 2_000;
 
 for (const commit of [RELEASED, UNSTAMPED])
@@ -74,13 +72,12 @@ async function upgrade(t: TestContext, commit: string): Promise<void> {
 }
 
 async function installReleased(holdfast: Holdfast, folder: string, commit: string): Promise<void> {
-  const built = join(folder, 'built');
-  await runScript(join(folder, 'test/cluster/build-images'), [built], {
-    env: process.env,
-    timeoutMs: BUILD_TIMEOUT,
-  });
-  for (const name of ['bases', 'holdfast', 'holdfast-database', 'login', 'community'])
-    await loadUnderTags(holdfast.cluster, join(built, `${name}.tar`), [commit]);
+  await loadReleasedImages(holdfast.cluster, folder, commit, [
+    'holdfast',
+    'holdfast-database',
+    'login',
+    'community',
+  ]);
   const values = {
     image: { repository: 'localhost/holdfast', tag: commit, pullPolicy: 'Never' },
     databaseImage: { repository: 'localhost/holdfast-database', tag: commit },

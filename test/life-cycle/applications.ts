@@ -1,4 +1,5 @@
 /** The features that an application may combine, and the `holdfast.yaml` that they give. */
+import { crc32 } from 'node:zlib';
 import type { Random } from '../support/random.ts';
 
 export const FEATURES = {
@@ -35,11 +36,15 @@ export const APPLICATIONS: readonly Application[] = [
   '2110010000',
 ].map(fromDigits);
 
-/** A life on a cluster is slow, so these have each feature, and not each pair. Helm cannot build, or upload migration files. */
+/** These pair each value of a feature with `deploy`, Helm, `build` and `image`. Helm cannot build. */
 export const CLUSTER_APPLICATIONS: readonly Application[] = [
   { ...fromDigits('1110000001'), platform: 'deploy', source: 'build' },
-  { ...fromDigits('2001110011'), platform: 'deploy', source: 'image' },
+  { ...fromDigits('2001111111'), platform: 'deploy', source: 'build' },
+  { ...fromDigits('0010101010'), platform: 'deploy', source: 'build' },
+  { ...fromDigits('0001010111'), platform: 'deploy', source: 'image' },
   { ...fromDigits('0110001101'), platform: 'helm', source: 'image' },
+  { ...fromDigits('1011110010'), platform: 'helm', source: 'image' },
+  { ...fromDigits('2101111111'), platform: 'helm', source: 'image' },
 ];
 
 function fromDigits(digits: string): Application {
@@ -81,17 +86,17 @@ export function backupLocation({ store }: Application): string {
 }
 
 export function fileOf(application: Application, release: Release, surroundings: Surroundings): object {
-  const { migrations, job, ledger, platform } = application;
+  const { job, ledger, platform } = application;
   return {
     name: 'bank',
-    services: { web: serviceOf(application, release, surroundings) },
+    services: {
+      web: serviceOf(application, release, surroundings),
+      ...(hasCache(application) && { cache: cacheOf(application, surroundings) }),
+    },
     routes: { '/': 'web', '/api': 'web' },
     router: routerOf(application),
     database: databaseOf(application, release),
-    migrations:
-      migrations === 'files'
-        ? { path: './migrations' }
-        : { run: 'node server.cjs migrate', service: 'web', timeout: '5m' },
+    migrations: migrationsOf(application, release),
     backup: backupOf(application, surroundings),
     // The schedule is 29 February, so that the job runs only on request.
     ...(job && {
@@ -105,15 +110,32 @@ export function fileOf(application: Application, release: Release, surroundings:
   };
 }
 
-function databaseOf({ migrations, settings, upgrade, platform }: Application, release: Release): object {
+/** Helm cannot upload files, so its user puts each set into a ConfigMap. */
+function migrationsOf({ migrations, platform }: Application, { schema }: Release): object {
+  if (migrations === 'command') return { run: 'node server.cjs migrate', service: 'web', timeout: '5m' };
+  const configMap = `migrations-${crc32(schema.join())}`;
+  return { path: './migrations', ...(platform === 'helm' && { configMap }) };
+}
+
+function databaseOnCluster({ settings, upgrade, platform }: Application): object {
+  return {
+    ...PLACEMENT,
+    serviceAccount: 'default',
+    resources: { cpu: '50m' },
+    ...(settings && !upgrade && { image: 'localhost/holdfast-database:test' }),
+    ...(platform === 'helm' && { storageClass: 'standard' }),
+  };
+}
+
+function databaseOf(application: Application, release: Release): object {
+  const { migrations, settings, upgrade, platform } = application;
   const { topology, rowFormat } = release;
   return {
     topology,
     name: 'payments',
     memory: '32Mi',
     storage: '1Gi',
-    ...(platform && { ...PLACEMENT, serviceAccount: 'default', resources: { cpu: '50m' } }),
-    ...(platform === 'helm' && { storageClass: 'standard' }),
+    ...(platform && databaseOnCluster(application)),
     ...(topology === 'galera' && migrations === 'command' && { writers: 'all' }),
     ...(settings && { settings: { innodb_default_row_format: rowFormat, max_connections: 90 } }),
     ...(topology !== 'single' && {
@@ -145,6 +167,7 @@ function routerOf({ platform }: Application): object {
     annotations: { 'example.org/owner': 'bank' },
     resources: { cpu: '20m' },
     ipFamilyPolicy: 'PreferDualStack',
+    ...(platform === 'deploy' && { ingress: { host: 'bank.example' } }),
   };
   return {
     ...(platform ? onCluster : { host: '127.0.0.1', port: 0 }),
@@ -158,20 +181,38 @@ function routerOf({ platform }: Application): object {
   };
 }
 
-function processOf({ handoff, platform, source }: Application, { registry }: Surroundings): object {
+function processOf(
+  { handoff, platform, source }: Application,
+  { registry }: Surroundings,
+  ...words: string[]
+): object {
   return {
-    run: 'node server.cjs',
+    run: ['node server.cjs', ...words].join(' '),
     ...(source === 'build' && { build: { context: '.' } }),
     ...(source === 'image' && {
       image: `${registry}/team/bank:1`,
       command: 'node',
-      args: ['server.cjs'],
+      args: ['server.cjs', ...words],
       workingDir: '/',
       podPatch: { spec: { enableServiceLinks: false } },
       user: 10_001,
     }),
     stop: '5s',
     ...(!handoff && !platform && { stopSignal: 'SIGINT' }),
+  };
+}
+
+function hasCache({ volume, upgrade, source }: Application): boolean {
+  return !volume && !upgrade && source !== 'build';
+}
+
+function cacheOf(application: Application, surroundings: Surroundings): object {
+  return {
+    ...processOf(application, surroundings, 'cache'),
+    protocol: 'tcp',
+    ports: { admin: { port: 9121 } },
+    strategy: 'recreate',
+    instances: { min: 1 },
   };
 }
 
@@ -184,15 +225,21 @@ function serviceOf(application: Application, release: Release, surroundings: Sur
     stateful: { key: { header: 'x-user' }, handoff, drain: handoff ? '1m' : '1s' },
     ...(secrets && !upgrade && { envFrom: [{ secret: 'mail' }] }),
     databaseVariables: 'url',
+    ...(hasCache(application) && { dependsOn: ['cache'] }),
+    ...(migrations === 'command' && volume && { changesSchema: true }),
     ...(platform && { ...PLACEMENT, serviceAccount: 'default', port: 8000 }),
     resources: { cpu: '50m', memory: '128Mi' },
-    env: {
-      VERSION: { value: release.version },
-      ...(migrations === 'command' && { SCHEMA: { value: JSON.stringify(release.schema) } }),
-      ...(secrets && { TOKEN: { generate: 16 }, MAIL: { secret: 'mail', key: 'password' } }),
-    },
+    env: variablesOf(application, release),
     ...(platform === 'deploy' && { files: { '/etc/motd': { file: './Dockerfile' } } }),
     ...(volume && { volumes: { receipts: { path: '/receipts' } } }),
+  };
+}
+
+function variablesOf({ migrations, secrets }: Application, { version, schema }: Release): object {
+  return {
+    VERSION: { value: version },
+    ...(migrations === 'command' && { SCHEMA: { value: JSON.stringify(schema) } }),
+    ...(secrets && { TOKEN: { generate: 16 }, MAIL: { secret: 'mail', key: 'password' } }),
   };
 }
 

@@ -1,6 +1,6 @@
 /**
  * The application whose life is tested. A payment is a row and a file, and a visit counts in the user's session. With the argument
- * `migrate` it is a framework's migrator, and with `interest` a job.
+ * `migrate` it is a framework's migrator, with `interest` a job, and with `cache` a TCP service.
  */
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage } from 'node:http';
@@ -56,6 +56,12 @@ function serve(): void {
     process.once(signal, () => void sessions.left().then(() => server.close()));
 }
 
+function serveCache(): void {
+  createServer().listen(Number(process.env['PORT']), process.env['HOST']);
+  for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, () => process.exit());
+}
+
 if (process.argv[2] === 'migrate') void migrate();
 else if (process.argv[2] === 'interest') void pay(`interest-${VERSION}`);
+else if (process.argv[2] === 'cache') serveCache();
 else serve();

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { until } from '../cluster/until.ts';
 import type { Random } from '../support/random.ts';
-import { backupLocation, FEATURES, type Release } from './applications.ts';
+import { backupLocation, FEATURES, type Application, type Release } from './applications.ts';
 import type { Owner } from './owner.ts';
 
 type Event = (owner: Owner, random: Random) => Promise<void>;
@@ -80,14 +80,12 @@ export const EVENTS = {
     instancesAreReplaced(owner);
   },
   async 'changed secret'(owner, random) {
-    if (!owner.application.secrets) return;
     owner.model.mail = `mail ${random.next()}`;
     await owner.exits(0, 'holdfast secret set mail password', owner.model.mail);
     await (owner.application.platform ? owner.exits(0, 'holdfast restart web') : owner.up());
     instancesAreReplaced(owner);
   },
   async job(owner) {
-    if (!owner.application.job) return;
     await release(owner);
     await owner.exits(0, 'holdfast job run interest');
     owner.model.paid(`interest-${owner.model.version}`, owner.application.volume);
@@ -156,8 +154,6 @@ export const EVENTS = {
   },
   async 'staging copy'(owner) {
     const { application, place, model } = owner;
-    // On a cluster, another namespace cannot mount the backup's volume.
-    if (application.platform && application.store === 'folder') return;
     await using staging = await place.staging();
     const copy = owner.at(staging);
     if (application.secrets) await copy.exits(0, 'holdfast secret set mail password', model.mail);
@@ -181,8 +177,6 @@ export const EVENTS = {
   },
   async disaster(owner) {
     const { application, place } = owner;
-    // On a cluster, a folder is a volume, which is lost with the namespace.
-    if (application.platform && application.store === 'folder') return;
     await owner.exits(0, 'holdfast backup key > ../key.txt');
     await untilComparedAndArchived(owner);
     const written = Date.now();
@@ -202,3 +196,10 @@ export const EVENTS = {
 } satisfies Record<string, Event>;
 
 export type EventName = keyof typeof EVENTS;
+
+export function canHappen(event: EventName, { secrets, job, platform, store }: Application): boolean {
+  if (event === 'changed secret') return secrets;
+  if (event === 'job') return job;
+  // On a cluster, a folder is a volume, which another namespace cannot mount, and which is lost with its own.
+  return !['staging copy', 'disaster'].includes(event) || platform === undefined || store === 's3';
+}

@@ -6,10 +6,12 @@ import { appFromData } from '../../src/app/parse.ts';
 import { appJsonSchema } from '../../src/app/schema/json-schema.ts';
 import { valueAt } from '../../src/base/raw-value.ts';
 import { program } from '../support/programs.ts';
+import { randomFrom } from '../support/random.ts';
 import { adviceIn, followAdvice } from './advice.ts';
 import { APPLICATIONS, CLUSTER_APPLICATIONS, FEATURES, fileOf, type Application } from './applications.ts';
 import { TESTED_ELSEWHERE } from './tested-elsewhere.ts';
-import { live } from './life.ts';
+import { canHappen, EVENTS } from './events.ts';
+import { dealEvents, live } from './life.ts';
 import { Model, type Contents } from './model.ts';
 
 test('an application with every feature survives a release, a restore and the loss of its machine', async () => {
@@ -18,19 +20,42 @@ test('an application with every feature survives a release, a restore and the lo
   await live({ application, events: ['restore before a migration', 'disaster'], seed: 1 }, program);
 });
 
-function missingPairs(applications: readonly Application[]): string[] {
-  const values = Object.entries(FEATURES).flatMap(([name, all]) =>
-    all.map((value) => ({ name: name as keyof Application, value })),
-  );
-  return values
-    .flatMap((one) => values.filter(({ name }) => name > one.name).map((other) => [one, other]))
-    .filter((pair) => !applications.some((app) => pair.every(({ name, value }) => app[name] === value)))
+type Choice = readonly [name: keyof Application, value: unknown];
+
+const CHOICES = Object.entries(FEATURES).flatMap(([name, all]) =>
+  all.map((value) => [name, value] as Choice),
+);
+const PLACES: readonly Choice[] = [
+  ['platform', 'deploy'],
+  ['platform', 'helm'],
+  ['source', 'build'],
+  ['source', 'image'],
+];
+
+function missingPairs(applications: readonly Application[], choices: readonly Choice[]): string[] {
+  return choices
+    .flatMap((one) => CHOICES.filter(([name]) => name !== one[0]).map((other) => [one, other]))
+    .filter((pair) => !applications.some((app) => pair.every(([name, value]) => app[name] === value)))
     .map((pair) => JSON.stringify(pair));
 }
 
-test('the fixed applications have every pair of features', () => {
-  assert.deepEqual(missingPairs(APPLICATIONS), []);
-  assert.notDeepEqual(missingPairs(APPLICATIONS.slice(1)), []);
+test('the fixed applications have every pair of features, and each feature on every platform', () => {
+  for (const [applications, choices] of [
+    [APPLICATIONS, CHOICES],
+    [CLUSTER_APPLICATIONS, PLACES],
+  ] as const) {
+    assert.deepEqual(missingPairs(applications, choices), []);
+    assert.notDeepEqual(missingPairs(applications.slice(1), choices), []);
+  }
+});
+
+test('each event is dealt to an application in which it can happen', () => {
+  for (let seed = 0; seed < 50; seed += 1) {
+    const dealt = dealEvents(CLUSTER_APPLICATIONS, 1, randomFrom(seed));
+    assert.deepEqual(dealt.flat().toSorted(), Object.keys(EVENTS).toSorted());
+    for (const [index, application] of CLUSTER_APPLICATIONS.entries())
+      assert.ok(dealt[index]?.every((event) => canHappen(event, application)));
+  }
 });
 
 function firstFileOf(app: Application): object {
@@ -48,9 +73,15 @@ function unusedKeys(applications: readonly Application[]): string[] {
     const [section, isMap] = [valueAt(schema, 'properties', name), name === 'services'];
     const keys = keysOf(isMap ? valueAt(section, 'additionalProperties') : section);
     assert.notDeepEqual(keys, [], name);
+    const parents = isMap
+      ? [
+          [name, 'web'],
+          [name, 'cache'],
+        ]
+      : [[name]];
     return keys
       .filter((key) =>
-        files.every((file) => valueAt(file, name, ...(isMap ? ['web'] : []), key) === undefined),
+        files.every((file) => parents.every((path) => valueAt(file, ...path, key) === undefined)),
       )
       .map((key) => `${name}.${key}`);
   });

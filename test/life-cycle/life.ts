@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomFrom, type Random } from '../support/random.ts';
 import { checkOut, PREVIOUS } from '../support/released.ts';
 import type { Application } from './applications.ts';
-import { EVENTS, type EventName } from './events.ts';
+import { canHappen, EVENTS, type EventName } from './events.ts';
 import { Owner } from './owner.ts';
 import { onCluster, onMachine } from './places.ts';
 
@@ -15,12 +15,23 @@ export interface Life {
   readonly staysOld?: true;
 }
 
-/** Deals the events like cards, so that none comes twice before each has come once. */
-export function* shuffledEvents(random: Random): Generator<EventName, never> {
-  for (;;) {
+/** Deals whole decks of events like cards. Each goes to the shortest of the lives in which it can happen. */
+export function dealEvents(
+  applications: readonly Application[],
+  decks: number,
+  random: Random,
+): EventName[][] {
+  const lives = applications.map((application) => ({ application, events: [] as EventName[] }));
+  for (let dealt = 0; dealt < decks; dealt += 1) {
     const deck = Object.keys(EVENTS) as EventName[];
-    while (deck.length > 0) yield* deck.splice(Math.floor(random.next() * deck.length), 1);
+    while (deck.length > 0) {
+      const [event = assert.fail()] = deck.splice(Math.floor(random.next() * deck.length), 1);
+      const open = lives.filter(({ application }) => canHappen(event, application));
+      const fewest = Math.min(...open.map(({ events }) => events.length));
+      random.pick(open.filter(({ events }) => events.length === fewest)).events.push(event);
+    }
   }
+  return lives.map(({ events }) => events);
 }
 
 /**
@@ -29,11 +40,14 @@ export function* shuffledEvents(random: Random): Generator<EventName, never> {
  */
 export async function live({ application, events, seed, staysOld }: Life, program = ''): Promise<string[]> {
   await using resources = new AsyncDisposableStack();
-  const previous = application.upgrade ? resources.use(await checkOut(PREVIOUS)) : { program };
-  assert.ok(previous !== undefined, `this clone lacks the commit ${PREVIOUS}: git fetch --unshallow`);
+  const previous = application.upgrade ? resources.use(await checkOut(PREVIOUS, ['.'])) : undefined;
+  assert.ok(
+    previous || !application.upgrade,
+    `this clone lacks the commit ${PREVIOUS}: git fetch --unshallow`,
+  );
   const place = await (application.platform
-    ? onCluster(application, resources)
-    : onMachine(application, previous.program, resources));
+    ? onCluster(application, previous, resources)
+    : onMachine(application, { program, previous }, resources));
   const owner = await Owner.of(application, place);
   const random = randomFrom(seed);
   const step = async (name: string, event: () => Promise<unknown>): Promise<void> => {
@@ -49,10 +63,7 @@ export async function live({ application, events, seed, staysOld }: Life, progra
   try {
     await step('first start', () => start(owner));
     if (staysOld) owner.patience = 30_000;
-    else if (application.upgrade) {
-      place.program = program;
-      await step('upgrade', () => owner.up());
-    }
+    else if (application.upgrade) await step('upgrade', () => place.upgrade().then(() => owner.up()));
     for (const name of events) await step(name, () => EVENTS[name](owner, random));
     await step('audit', () => audit(owner));
     return owner.history.filter((line) => !line.startsWith(' '));

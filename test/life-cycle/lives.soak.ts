@@ -1,5 +1,6 @@
 /**
- * Seeded lives of the fixed applications and of a random one, with the installed package. HOLDFAST_LIFE_EVENTS sets their length.
+ * Seeded lives of the fixed applications and of a random one, with the installed package. HOLDFAST_LIFE_DECKS sets how often each
+ * event happens in all of them together.
  * To repeat a single life, add the number from its name as HOLDFAST_LIFE.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -9,10 +10,10 @@ import { after, before, describe, it } from 'node:test';
 import { installPackage } from '../kubernetes/support/new-user.ts';
 import { randomFrom } from '../support/random.ts';
 import { APPLICATIONS, nameOf, randomApplication } from './applications.ts';
-import { live, shuffledEvents } from './life.ts';
+import { dealEvents, live } from './life.ts';
 
 const seed = Number(process.env['HOLDFAST_SEED'] ?? 1);
-const length = Number(process.env['HOLDFAST_LIFE_EVENTS'] ?? 7);
+const decks = Number(process.env['HOLDFAST_LIFE_DECKS'] ?? 3);
 const only = process.env['HOLDFAST_LIFE']?.split(',').map(Number);
 
 describe(`life cycles on a machine (seed ${seed})`, { concurrency: availableParallelism() }, () => {
@@ -25,9 +26,10 @@ describe(`life cycles on a machine (seed ${seed})`, { concurrency: availablePara
   after(() => rm(home, { recursive: true }));
 
   const random = randomFrom(seed);
-  const deck = shuffledEvents(random);
-  for (const [index, application] of [...APPLICATIONS, randomApplication(random)].entries()) {
-    const events = Array.from({ length }, () => deck.next().value);
+  const applications = [...APPLICATIONS, randomApplication(random)];
+  const dealt = dealEvents(applications, decks, random);
+  for (const [index, application] of applications.entries()) {
+    const events = dealt[index] ?? [];
     if (only?.includes(index) ?? true)
       it(`life ${index}: ${nameOf(application)}`, async (t) => {
         const program = join(home, 'node_modules/holdfast/bin/holdfast.js');

@@ -3,18 +3,22 @@ import { cp, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { S3Server } from '../backup/s3-server.ts';
 import { startDistribution } from '../kubernetes/support/distribution.ts';
+import { loadReleasedImages } from '../kubernetes/support/more-tags.ts';
 import { CACHE, newUser, NODE, runProgram, succeeded } from '../kubernetes/support/new-user.ts';
 import { removeNamespace } from '../kubernetes/support/remove-namespace.ts';
 import { AppFolder, killNow } from '../support/app-folder.ts';
 import { serverPids } from '../support/database-sql.ts';
 import { eventually } from '../support/haproxy.ts';
+import { PREVIOUS, type CheckedOut } from '../support/released.ts';
 import type { Application, Surroundings } from './applications.ts';
 
 export interface Place extends Surroundings {
   readonly folder: AppFolder;
   readonly env: NodeJS.ProcessEnv;
   /** The `bin/holdfast.js` that is installed. */
-  program: string;
+  readonly program: string;
+  /** Replaces the previous release of Holdfast with this one. */
+  upgrade(): Promise<void>;
   /** What the owner adds to every command. */
   readonly flags: string;
   /** Lines for the shell. */
@@ -37,7 +41,7 @@ export interface Staging extends Pick<Place, 'flags' | 'url'>, AsyncDisposable {
 
 export async function onMachine(
   { store }: Application,
-  program: string,
+  { program, previous }: { readonly program: string; readonly previous: CheckedOut | undefined },
   resources: AsyncDisposableStack,
 ): Promise<Place> {
   const s3 = store === 's3' ? resources.use(await S3Server.start()) : undefined;
@@ -45,9 +49,13 @@ export async function onMachine(
   const killAll = (): Promise<void> =>
     eventually('nothing runs', () => folder.processes().map(({ pid }) => killNow(pid)).length === 0);
   const PATH = `${dirname(process.execPath)}:${process.env['PATH']}`;
+  let installed = previous?.program ?? program;
   return {
     folder,
-    program,
+    get program() {
+      return installed;
+    },
+    upgrade: async () => void (installed = program),
     env: { PATH, TMPDIR: process.env['TMPDIR'], HOME: dirname(folder.path), ...s3?.env },
     endpoint: s3?.endpoint,
     flags: '',
@@ -78,7 +86,11 @@ const IMAGES = {
 };
 
 /** The controller is installed from the images that the nodes have, which spares `deploy` two builds. */
-export async function onCluster(application: Application, resources: AsyncDisposableStack): Promise<Place> {
+export async function onCluster(
+  application: Application,
+  previous: CheckedOut | undefined,
+  resources: AsyncDisposableStack,
+): Promise<Place> {
   const { cluster, folder: home, host, env } = await newUser(resources, 'bank', {});
   const s3 = resources.use(await S3Server.start(host.replace(/:.*/, '')));
   resources.use(await startDistribution(host, home, { hasLogin: false }));
@@ -87,21 +99,38 @@ export async function onCluster(application: Application, resources: AsyncDispos
     '.dockerignore': '*\n!server.cjs\n',
   };
   const folder = resources.use(await AppFolder.create('', { files }));
-  const [helm, installed] = [`${CACHE}/helm4`, join(home, 'node_modules/holdfast')];
-  const values = Object.entries(IMAGES).map(
-    ([key, name]) => `--set=${key}.repository=${name},${key}.tag=test`,
-  );
-  const install = ['install', 'holdfast', `${installed}/charts/holdfast`, '--set=replicas=1', ...values];
-  const where = ['--namespace=holdfast-system', '--create-namespace', '--wait'];
-  succeeded(await runProgram([helm, ...install, ...where], { cwd: home, env }));
+  const helm = `${CACHE}/helm4`;
+  const current = { root: join(home, 'node_modules/holdfast'), tag: 'test' };
+  let installed = previous === undefined ? current : { root: previous.folder, tag: PREVIOUS };
+  const installController = async (): Promise<void> => {
+    const values = Object.entries(IMAGES).map(
+      ([key, name]) => `--set=${key}.repository=${name},${key}.tag=${installed.tag}`,
+    );
+    const install = ['upgrade', '--install', 'holdfast', `${installed.root}/charts/holdfast`, ...values];
+    const where = ['--namespace=holdfast-system', '--create-namespace', '--wait', '--set=replicas=1'];
+    succeeded(await runProgram([helm, ...install, ...where], { cwd: home, env }));
+  };
+  if (previous !== undefined)
+    await loadReleasedImages(cluster, previous.folder, PREVIOUS, ['holdfast', 'holdfast-database']);
+  await installController();
   const kubectl = (...args: string[]): Promise<string> => cluster.kubectl(['--namespace=bank', ...args]);
   const urlIn = async (namespace: string): Promise<string> =>
     `http://${await cluster.kubectl(['get', 'service/bank-router', `--namespace=${namespace}`, '-o=jsonpath={.spec.clusterIP}'])}`;
   const image = `${host}/team/bank:1`;
-  const hooks = `--set=global.holdfast.image.repository=${IMAGES.image},global.holdfast.image.tag=test`;
-  const byHelm = {
-    up: `${helm} upgrade --install bank ${installed}/charts/app --namespace=bank --create-namespace -f holdfast.yaml ${hooks}`,
-    down: `${helm} uninstall bank --namespace=bank --wait`,
+  const configMap = `$(grep -o 'migrations-[0-9]*' holdfast.yaml) --from-file=migrations`;
+  const upload = ['namespace bank', `configmap ${configMap} --namespace=bank`]
+    .map(
+      (object) =>
+        `${CACHE}/kubectl create ${object} --dry-run=client -o=json | ${CACHE}/kubectl apply -f - && `,
+    )
+    .join('');
+  const byHelm = ({ root, tag }: typeof current): Record<'up' | 'down', string> => {
+    const hooks = `--set=global.holdfast.image.repository=${IMAGES.image},global.holdfast.image.tag=${tag}`;
+    const release = `${helm} upgrade --install bank ${root}/charts/app --namespace=bank --create-namespace -f holdfast.yaml ${hooks}`;
+    return {
+      up: application.migrations === 'files' ? upload + release : release,
+      down: `${helm} uninstall bank --namespace=bank --wait`,
+    };
   };
   const prepare = [
     ...Object.keys(s3.env)
@@ -113,14 +142,20 @@ export async function onCluster(application: Application, resources: AsyncDispos
   ].join(' && ');
   return {
     folder,
-    program: join(installed, 'bin/holdfast.js'),
+    get program() {
+      return join(installed.root, 'bin/holdfast.js');
+    },
+    upgrade() {
+      installed = current;
+      return installController();
+    },
     env: { ...env, ...s3.env },
     endpoint: s3.endpoint,
     registry: host,
     flags: ' --environment production',
-    commands: {
-      prepare,
-      ...(application.platform === 'helm' ? byHelm : { up: 'holdfast deploy', down: 'holdfast down' }),
+    get commands() {
+      const byDeploy = { up: 'holdfast deploy', down: 'holdfast down' };
+      return { prepare, ...(application.platform === 'helm' ? byHelm(installed) : byDeploy) };
     },
     url: () => urlIn('bank'),
     async servers() {

@@ -4,16 +4,10 @@ export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
   'backup/volumes.soak.ts': ['backup.snapshots'],
   'database/without-replicas.soak.ts': ['database.withoutReplicas'],
   'machine/external-replicas.test.ts': ['database.url', 'database.replicas'],
-  'machine-services/own-migrator.test.ts': ['services.changesSchema'],
-  'kubernetes/application.test.ts': ['migrations.configMap'],
   'kubernetes/controller.soak.ts': ['paused'],
-  'kubernetes/database-settings.soak.ts': ['database.image'],
-  'kubernetes/host-routes.soak.ts': ['router.gateway', 'router.ingress', 'router.tls'],
+  'kubernetes/host-routes.soak.ts': ['router.gateway', 'router.tls'],
   'kubernetes/migrations.soak.ts': ['migrations.image'],
   'kubernetes/missing-prerequisites.soak.ts': ['database.existingSecret'],
   'kubernetes/registry.soak.ts': ['imagePullSecrets'],
-  'kubernetes/service-keys.soak.ts': ['dependsOn', 'ports', 'protocol', 'strategy'].map(
-    (key) => `services.${key}`,
-  ),
   'kubernetes/wordpress.soak.ts': ['services.runAsRoot'],
 };

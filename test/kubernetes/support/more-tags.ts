@@ -134,3 +134,18 @@ async function writeBlob(folder: string, content: Buffer, mediaType: string): Pr
   await writeFile(join(folder, 'blobs', 'sha256', hash), content);
   return { mediaType, digest: `sha256:${hash}`, size: content.length };
 }
+
+/** Builds the images of a release from its checkout, and loads those that are named, with its commit as the tag. */
+export async function loadReleasedImages(
+  cluster: TestCluster,
+  checkout: string,
+  commit: string,
+  names: readonly string[],
+): Promise<void> {
+  const built = join(checkout, 'built');
+  await runScript(join(checkout, 'test/cluster/build-images'), [built], {
+    env: process.env,
+    timeoutMs: 1_800_000,
+  });
+  for (const name of ['bases', ...names]) await loadUnderTags(cluster, join(built, `${name}.tar`), [commit]);
+}
