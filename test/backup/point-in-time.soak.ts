@@ -17,8 +17,8 @@ import { randomFrom } from '../support/random.ts';
 import { differences, NumberedWrites, type Point } from './numbered-writes.ts';
 import { createShop, idsIn, json, must, start, untilBackup } from './shop.ts';
 
-const SEED = Number(process.env['SEED'] ?? 1);
-const [FAULTS, POINTS] = [8, 20];
+const SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
+const POINTS = Number(process.env['HOLDFAST_RESTORES'] ?? 20);
 const DATABASES = [
   'topology: single',
   'topology: replication',
@@ -65,7 +65,7 @@ function faultsOf(app: AppFolder, isSingle: boolean): Record<string, () => Promi
 }
 
 for (const database of DATABASES)
-  test(`${database}: ${POINTS} restores are exact after ${FAULTS} faults`, async (t) => {
+  test(`${database}: ${POINTS} restores are exact after each kind of fault (seed ${SEED})`, async (t) => {
     const random = randomFrom(SEED);
     const isSingle = database.includes('single');
     await using app = await createShop({ database });
@@ -73,11 +73,10 @@ for (const database of DATABASES)
     const from = Date.now();
     await using client = new NumberedWrites(app);
     const faults = Object.entries(faultsOf(app, isSingle)).toSorted(() => random.next() - 0.5);
-    for (let round = 0; round < FAULTS; round += 1) {
+    for (const [name, inject] of faults) {
       if (!isSingle) await untilRedundant(app);
       await untilBackup(app);
       await client.goOn(20 + 60 * random.next());
-      const [name, inject] = faults[round] ?? random.pick(faults);
       t.diagnostic(name);
       await inject();
       await client.goOn();

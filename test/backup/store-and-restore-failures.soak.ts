@@ -264,6 +264,7 @@ test('a restore that is killed changes nothing, and retention waits for one that
   await reading.promise;
   const checks = (): number => s3.requests.filter((line) => line.includes('hold%2F')).length;
   await must(app, 'backup', 'now');
+  // Retention reads the real clock, on which `keep` has to pass.
   await delay(1_100);
   const before = checks();
   await must(app, 'backup', 'now');

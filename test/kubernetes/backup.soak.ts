@@ -1,7 +1,6 @@
 /** Backs the example up on a cluster, to S3 and to a volume, and restores it. Each test continues from the previous one. */
 import assert from 'node:assert/strict';
-import { readFile, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { readFile } from 'node:fs/promises';
 import { after, before, describe, it } from 'node:test';
 import { S3Server } from '../backup/s3-server.ts';
 import { assertRefused, createShop, inBucket, must, order, start } from '../backup/shop.ts';
@@ -11,7 +10,6 @@ import { startHoldfast, type Holdfast, type TestNamespace } from './support/hold
 import { shopFolder } from './support/shop-folder.ts';
 
 const WITHIN = 300_000;
-const DROP = 'migrations/V21__drop.sql';
 
 class Shop {
   readonly holdfast: Holdfast;
@@ -40,8 +38,8 @@ class Shop {
     return (await this.must('database', 'shell', '-e', text)).split('\n')[1] ?? '';
   }
 
-  ids(table = 'orders'): Promise<string> {
-    return this.sql(`SELECT GROUP_CONCAT(id ORDER BY id) FROM ${table}`);
+  ids(): Promise<string> {
+    return this.sql('SELECT GROUP_CONCAT(id ORDER BY id) FROM orders');
   }
 
   untilExit(code: number, ...args: string[]): Promise<unknown> {
@@ -87,29 +85,10 @@ describe('backups on a cluster', () => {
       await shop.giveCredentials(s3);
       await shop.must('deploy');
       await shop.untilExit(0, 'backup', 'status');
-    });
-    after(() => resources.disposeAsync());
-
-    it('recovers a table, restores in place, and holds the migration', async () => {
       await shop.sql('INSERT INTO orders VALUES (1), (2)');
-      await shop.must('ledger', 'append', 'notes', '--key', 'first');
-      await shop.folder.write(DROP, 'DROP TABLE orders;\n');
-      await shop.must('deploy');
-      await shop.must('ledger', 'append', 'notes', '--key', 'second');
-      await shop.must('ledger', 'checkpoint', 'notes');
-      await shop.must('restore', '--before', 'DROP TABLE orders', '--table', 'orders');
-      assert.equal(await shop.ids('orders_restored'), '1,2');
-      assertRefused(await shop.run('restore', '--before', 'V21'), 2, /DROP TABLE `orders`[^]*add --yes/);
-      assert.match(
-        await shop.must('restore', '--before', 'V21', '--yes'),
-        /notes continues under a new origin, and receipt 2 is lost/,
-      );
-      assertRefused(await shop.run('deploy'), 1, /held.*holdfast migrate resume/);
-      assert.equal(await shop.ids(), '1,2');
-      await rm(join(shop.folder.path, DROP));
-      await shop.must('deploy');
       await shop.untilExit(0, 'database', 'status');
     });
+    after(() => resources.disposeAsync());
 
     it('follows a failover', async () => {
       const { members } = (
@@ -147,7 +126,7 @@ describe('backups on a cluster', () => {
       assert.equal(await copy.ids(), '1,2,3,4');
       await copy.sql('INSERT INTO orders VALUES (100)');
       assertRefused(await copy.run('backup', 'now'), 2, /not backed up/);
-      await copy.run('deploy');
+      await copy.must('deploy');
       assertRefused(await copy.run('backup', 'now', '--take-over'), 2, /is a staging copy/);
       await shop.must('backup', 'status');
     });

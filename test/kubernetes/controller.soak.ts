@@ -11,7 +11,7 @@ import {
   type Deployment,
   type Pod,
 } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { inSoak, soak } from '../support/soak.ts';
+import { soak } from '../support/soak.ts';
 import { auditLog, isWrite, type AuditedRequest } from './support/audit.ts';
 import { buildImages } from './support/cluster.ts';
 import { Community, isReady, type Change } from './support/community.ts';
@@ -40,7 +40,7 @@ const REST_CPU = 500;
 const REACTION = 60_000;
 /** How long the API server is down, in ms. */
 const AWAY = 60_000;
-const KILLS = inSoak(20, 5);
+const KILLS = Number(process.env['HOLDFAST_CONTROLLER_KILLS'] ?? 20);
 const FIFTH = KILLS / 5;
 /** How long an autoscaler may take to get metrics of new pods, which changes its status and then the App's, in ms. */
 const MEASURED_WITHIN = 120_000;

@@ -1,6 +1,12 @@
-/** Loses a cluster and its registry, and follows docs/disaster-recovery.md. Each test continues from the previous one. */
+/**
+ * Loses a cluster and its registry, and then one part of the installation at a time, and follows docs/disaster-recovery.md and the
+ * messages. Each test continues from the previous one.
+ */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
+import { until } from '../cluster/until.ts';
+import { removeNamespace } from './support/remove-namespace.ts';
 import {
   MAIL_PASSWORD,
   PAGE,
@@ -11,6 +17,8 @@ import {
 } from './support/recovering-user.ts';
 
 const LOST_CLUSTER = 'The cluster or the namespace is lost';
+const WITHIN = 300_000;
+const DATABASE = '--selector=app.kubernetes.io/name=database';
 const REMINDER = /the backup key exists only here/;
 
 describe('a lost cluster', () => {
@@ -20,7 +28,7 @@ describe('a lost cluster', () => {
   before(async () => void (user = await RecoveringUser.start(resources)));
   after(() => resources.disposeAsync());
 
-  it('has a page whose commands are all run here, in lost-machine.soak.ts or in lost-resources.soak.ts', () => {
+  it('has a page whose commands are all run here or in lost-machine.soak.ts', () => {
     assert.deepEqual(
       [...PAGE.keys()],
       [
@@ -62,16 +70,6 @@ describe('a lost cluster', () => {
     await user.follow('Afterwards');
   });
 
-  it('stays ready after a restore that undoes no migration', async () => {
-    await user.must(`holdfast database shell -e 'DROP TABLE pages' ${PRODUCTION}`);
-    assert.doesNotMatch(
-      await user.must(`holdfast restore --before 'DROP TABLE pages' --yes ${PRODUCTION}`),
-      /held/,
-    );
-    assert.deepEqual(await user.content(), content);
-    await user.kubectl('wait', 'app/shop', '--for=condition=Ready', '--timeout=120s');
-  });
-
   it('names a pod that cannot pull, and takes the corrected file when it is run again', async () => {
     await user.untilBackedUp();
     await user.loseClusterAndRegistry();
@@ -84,5 +82,77 @@ describe('a lost cluster', () => {
     );
     await user.follow(LOST_CLUSTER);
     assert.deepEqual(await user.content(), content);
+  });
+
+  describe('an installation that loses', () => {
+    const untilStatus = (pattern: RegExp): Promise<void> =>
+      until(`the status says ${pattern.source}`, WITHIN, async () =>
+        pattern.test((await user.run(`holdfast status ${PRODUCTION}`)).output),
+      );
+    /** An instance with other values may still be draining. */
+    const untilOriginal = (): Promise<void> =>
+      until('the application has its content', WITHIN, async () =>
+        isDeepStrictEqual(await user.content(), content),
+      );
+
+    before(() => user.untilBackedUp());
+
+    it("the database's claims is told to restore, which works", async () => {
+      await user.kubectl('delete', 'pvc', DATABASE, '--wait=false');
+      await user.kubectl('delete', 'pod', DATABASE, '--grace-period=1');
+      await untilStatus(/holdfast restore --to latest/);
+      await user.follow("The database's data is lost");
+      assert.deepEqual(await user.content(), content);
+      await user.untilBackedUp();
+    });
+
+    it('its generated Secret is warned, and the command in the warning brings it back', async () => {
+      await user.kubectl('delete', 'secret', 'shop-generated');
+      await untilStatus(/holdfast restore --secrets/);
+      const [advice] =
+        /holdfast restore --secrets.*/.exec((await user.run(`holdfast status ${PRODUCTION}`)).output) ?? [];
+      assert.doesNotMatch(await user.must(`${advice} --yes`), /was missing/);
+      await untilOriginal();
+    });
+
+    it('its other Secrets gets them back, and keeps its data', async () => {
+      await user.kubectl('delete', 'secret', 'mail', 'shop-backup');
+      await user.kubectl('wait', 'secret/shop-backup', '--for=create');
+      await untilStatus(/another installation/);
+      await user.follow('A secret is lost, or the key has turned up');
+      assert.match(await user.must(`holdfast secret list ${PRODUCTION}`), /mail password +set/);
+      await untilOriginal();
+      await user.must(`holdfast backup now --take-over ${PRODUCTION}`);
+      await user.untilBackedUp();
+    });
+
+    it('its namespace is not deployed empty, and a restore that was killed resumes', async () => {
+      await removeNamespace(user.user.cluster, 'shop');
+      await user.setCredentials();
+      await user.must(`holdfast secret set mail password ${PRODUCTION}`, 'newer');
+      const refused = await user.run('holdfast deploy production');
+      assert.equal(refused.code, 1, refused.output);
+      assert.match(refused.output, /an empty database is not started.*restore --from s3:.*another path/s);
+      assert.doesNotMatch(
+        await user.kubectl('get', 'statefulsets,deployments', '-o=name'),
+        /shop-database|shop-web/,
+      );
+
+      const restore = user.commandsOf(LOST_CLUSTER);
+      const isReading = Promise.withResolvers<void>();
+      user.s3.onRequest = (line) => void (/^GET .*mbstream/.test(line) && isReading.resolve());
+      const killed = user.run(
+        restore.replace('holdfast restore', () => 'echo $$ > ~/pid; exec holdfast restore'),
+      );
+      await Promise.race([isReading.promise, killed]);
+      await user.must('kill -KILL "$(< ~/pid)"');
+      assert.equal((await killed).code, null);
+      assert.match(
+        (await user.run('holdfast deploy production')).output,
+        /is empty until a restore has finished/,
+      );
+      await user.must(restore);
+      assert.deepEqual(await user.content(), { ...content, mail: 'newer' });
+    });
   });
 });

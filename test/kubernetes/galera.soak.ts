@@ -3,8 +3,10 @@
  * own. Each test continues from the previous one.
  */
 import assert from 'node:assert/strict';
-import { after, before, describe, it, type TestContext } from 'node:test';
+import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
+import { PORTS } from '../../src/platform/kubernetes/objects/names.ts';
+import { topologyOf } from '../../src/database/cluster/lease.ts';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import type { Status } from '../../src/platform/status.ts';
 import { randomFrom, type Random } from '../support/random.ts';
@@ -13,6 +15,7 @@ import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { ReplicatedApp } from './support/replicated-app.ts';
 
 const SERVERS = 3;
+const GALERA = { topology: 'galera', instances: SERVERS };
 const ENDS = Number(process.env['HOLDFAST_GALERA_ENDS'] ?? 20);
 const SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 /** The time between the first and the last kill, in ms. */
@@ -27,27 +30,16 @@ describe('a Galera cluster', () => {
   before(async () => {
     holdfast = resources.use(await startHoldfast({ nodes: SERVERS }));
     app = resources.use(await ReplicatedApp.start(holdfast));
-    writers = resources.use(await app.writers());
+    writers = resources.use(await app.writers('notes'));
     await writers.goOn();
   });
   after(() => resources.disposeAsync());
 
-  /** The write pause is reported, but not asserted. */
-  async function under(t: TestContext, change: () => Promise<void>): Promise<void> {
-    const since = performance.now();
-    await change();
-    await writers.goOn();
-    t.diagnostic(`writes waited for ${writers.longestPause(since)} ms at most`);
-    assert.deepEqual(await writers.contradictions(), []);
-  }
-
   const clusterOf = async (): Promise<string | undefined> => (await app.lease()).position?.split(':')[0];
 
   it('is created from a single server, whose data it keeps', (t) =>
-    under(t, async () => {
-      await app.apply({ topology: 'galera', instances: SERVERS });
-      await app.ready();
-      await app.well(SERVERS);
+    writers.outlast(t, async () => {
+      await app.become(GALERA);
       assert.match((await clusterOf()) ?? '', /^[0-9a-f-]{36}$/);
     }));
 
@@ -67,7 +59,7 @@ describe('a Galera cluster', () => {
   });
 
   it('switches over on request', (t) =>
-    under(t, async () => {
+    writers.outlast(t, async () => {
       const { standby } = await app.lease();
       await app.verb('database', 'switchover');
       assert.equal((await app.lease()).primary, standby?.id);
@@ -96,7 +88,7 @@ describe('a Galera cluster', () => {
     const random = randomFrom(SEED);
     const cluster = await clusterOf();
     for (let n = 0; n < ENDS; n += 1)
-      await under(t, async () => {
+      await writers.outlast(t, async () => {
         await killAll(random);
         await writers.goOn();
         await app.well(SERVERS);
@@ -104,19 +96,6 @@ describe('a Galera cluster', () => {
       });
     t.diagnostic(`${writers.acknowledged.length} writes were acknowledged`);
   });
-
-  it('restarts its servers one at a time when they change, the writer last', (t) =>
-    under(t, async () => {
-      const before = new Set((await app.pods()).map(({ metadata }) => metadata.uid));
-      const last = (await app.primary()).metadata.name;
-      await app.apply({ topology: 'galera', instances: SERVERS, memory: '40Mi' });
-      await app.ready();
-      await app.well(SERVERS);
-      const pods = (await app.pods()).map(({ metadata }) => metadata);
-      assert.ok(pods.every(({ uid }) => !before.has(uid)));
-      const order = pods.toSorted((one, other) => timeOf(one) - timeOf(other));
-      assert.equal(order.at(-1)?.name, last);
-    }));
 
   it('passes the drill that kills the writer', async () => {
     const args = ['drill', 'kill-primary', '--yes', '--calm', '2s', '--json'];
@@ -126,6 +105,55 @@ describe('a Galera cluster', () => {
     };
     assert.deepEqual([passed, drills.map(({ lost }) => lost)], [true, [[]]]);
   });
+
+  it('lets every server accept writes, and then one again', (t) =>
+    writers.outlast(t, async () => {
+      await app.become({ ...GALERA, writers: 'all' });
+      await app.reaches(writers, PORTS.database, SERVERS);
+      await app.reaches(writers, PORTS.databasePrimary, 1);
+      assert.match(await app.url(), /:3309\//);
+      await app.become(GALERA);
+      await app.reaches(writers, PORTS.database, 1);
+    }));
+
+  it('gets two more members, which serve reads, and forgets them again', (t) =>
+    writers.outlast(t, async () => {
+      await app.grow({ ...GALERA, instances: SERVERS + 2 }, writers);
+      await app.become(GALERA);
+      await app.reaches(writers, PORTS.databaseReads, SERVERS - 1);
+      await app.until('the lease lists no added member', async () => (await app.lease()).members === null);
+    }));
+
+  it('restarts its servers one at a time when they change, the writer last', (t) =>
+    writers.outlast(t, async () => {
+      const before = new Set((await app.pods()).map(({ metadata }) => metadata.uid));
+      const last = (await app.primary()).metadata.name;
+      await app.become({ ...GALERA, memory: '40Mi' });
+      const pods = (await app.pods()).map(({ metadata }) => metadata);
+      assert.ok(pods.every(({ uid }) => !before.has(uid)));
+      const order = pods.toSorted((one, other) => timeOf(one) - timeOf(other));
+      assert.equal(order.at(-1)?.name, last);
+    }));
+
+  it('changes to replication', (t) =>
+    writers.outlast(t, () => app.become({ ...GALERA, topology: 'replication' })));
+
+  it('changes back while its servers are killed', (t) =>
+    writers.outlast(t, async () => {
+      await app.apply(GALERA);
+      await app.until(
+        'the servers begin to form a cluster',
+        async () => topologyOf(await app.lease()) === 'galera',
+      );
+      const pods = (await app.pods()).map(({ metadata }) => metadata);
+      await Promise.all(
+        pods.map((pod) => holdfast.client.remove(RESOURCE_TYPES.Pod, pod, { gracePeriodSeconds: 0 })),
+      );
+      await app.ready();
+      await app.well(SERVERS);
+    }));
+
+  it('changes to a single server', (t) => writers.outlast(t, () => app.become({ topology: 'single' })));
 });
 
 function timeOf({ creationTimestamp = '' }: { readonly creationTimestamp?: string }): number {

@@ -3,7 +3,7 @@
  * are killed, partitioned and replaced, and no acknowledged write is lost. It needs a test cluster of its own.
  */
 import assert from 'node:assert/strict';
-import { after, before, describe, it, type TestContext } from 'node:test';
+import { after, before, describe, it } from 'node:test';
 import { comparisonStatus } from '../../src/database/verify/comparison-record.ts';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import type { Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
@@ -33,15 +33,6 @@ describe('a database with several servers', () => {
     await holdfast?.[Symbol.asyncDispose]();
   });
 
-  /** The write pause is reported, but not asserted. */
-  async function under(t: TestContext, change: () => Promise<void>): Promise<void> {
-    const since = performance.now();
-    await change();
-    await writers.goOn();
-    t.diagnostic(`writes waited for ${writers.longestPause(since)} ms at most`);
-    assert.deepEqual(await writers.contradictions(), []);
-  }
-
   const nodeOf = ({ spec }: Pod): number => Number(spec.nodeName?.replace('node', ''));
   const anotherPrimary = (before: Pod): Promise<void> =>
     app.until('another server is the primary', async () => {
@@ -50,17 +41,15 @@ describe('a database with several servers', () => {
     });
 
   it('is created from a single server, whose data it keeps', (t) =>
-    under(t, async () => {
-      await app.apply(REPLICATION);
-      await app.ready();
-      await app.well(SERVERS);
+    writers.outlast(t, async () => {
+      await app.become(REPLICATION);
       const nodes = new Set((await app.pods()).map(nodeOf));
       assert.equal(nodes.size, SERVERS, 'each server is on a node of its own');
       assert.equal((await app.encrypted()).length, SERVERS, 'they speak with each other encrypted');
     }));
 
   it('fails over when the pod of the primary is killed', (t) =>
-    under(t, async () => {
+    writers.outlast(t, async () => {
       const primary = await app.primary();
       await holdfast.client.remove(RESOURCE_TYPES.Pod, primary.metadata, { gracePeriodSeconds: 0 });
       await anotherPrimary(primary);
@@ -69,7 +58,7 @@ describe('a database with several servers', () => {
     }));
 
   it('fails over when the node of the primary is switched off', (t) =>
-    under(t, async () => {
+    writers.outlast(t, async () => {
       const primary = await app.primary();
       await holdfast.cluster.killNode(nodeOf(primary));
       await anotherPrimary(primary);
@@ -79,7 +68,7 @@ describe('a database with several servers', () => {
     }));
 
   it('has one primary when the node of the previous one is partitioned', (t) =>
-    under(t, async () => {
+    writers.outlast(t, async () => {
       const primary = await app.primary();
       await holdfast.cluster.partitionNode(nodeOf(primary));
       await anotherPrimary(primary);
@@ -89,7 +78,7 @@ describe('a database with several servers', () => {
     }));
 
   it('switches over when the pod of the primary is evicted', (t) =>
-    under(t, async () => {
+    writers.outlast(t, async () => {
       await app.toldOf(await app.well(SERVERS));
       const primary = await app.primary();
       assert.equal(await holdfast.client.evict(primary.metadata), 'evicted');
@@ -98,7 +87,7 @@ describe('a database with several servers', () => {
     }));
 
   it("gives every server the primary's values after a schema change, even if the primary is evicted at once", (t) =>
-    under(t, async () => {
+    writers.outlast(t, async () => {
       const sql = (text: string): Promise<string> => app.verb('database', 'shell', '-e', text);
       const primary = await app.primary();
       await sql('CREATE TABLE tokens (id INT PRIMARY KEY); INSERT INTO tokens VALUES (1), (2)');
@@ -118,26 +107,21 @@ describe('a database with several servers', () => {
       );
     }));
 
+  it('adds a server, which serves reads, and removes it again', (t) =>
+    writers.outlast(t, async () => {
+      await app.grow({ ...REPLICATION, instances: SERVERS + 1 }, writers);
+      await app.become(REPLICATION);
+    }));
+
   it('restarts its servers one at a time when they change, the primary last', (t) =>
-    under(t, async () => {
+    writers.outlast(t, async () => {
       const before = new Set((await app.pods()).map(({ metadata }) => metadata.uid));
       const last = (await app.primary()).metadata.name;
-      await app.apply({ ...REPLICATION, memory: '40Mi' });
-      await app.ready();
-      await app.well(SERVERS);
+      await app.become({ ...REPLICATION, memory: '40Mi' });
       const pods = (await app.pods()).map(({ metadata }) => metadata);
       assert.ok(pods.every(({ uid }) => !before.has(uid)));
       const order = pods.toSorted((one, other) => timeOf(one) - timeOf(other));
       assert.equal(order.at(-1)?.name, last);
-    }));
-
-  it('adds a server, and removes it again', (t) =>
-    under(t, async () => {
-      for (const instances of [SERVERS + 1, SERVERS]) {
-        await app.apply({ ...REPLICATION, instances });
-        await app.ready();
-        await app.well(instances);
-      }
     }));
 
   it('rotates its passwords and its certificate while clients write', async (t) => {
@@ -150,8 +134,17 @@ describe('a database with several servers', () => {
     assert.deepEqual([...after.keys()].toSorted(), [...before.keys()].toSorted());
     for (const [key, value] of after) assert.notEqual(value, before.get(key), key);
     await writers.end();
+    // The next writers begin with the same ids.
+    await app.verb('database', 'shell', '-e', 'DELETE FROM written');
     writers = await app.writers();
     await writers.goOn();
     await app.well(SERVERS);
   });
+
+  it('changes to a single server, whichever is the primary', (t) =>
+    writers.outlast(t, async () => {
+      if ((await app.lease()).primary === 'ledger-database-0') await app.verb('database', 'switchover');
+      assert.notEqual((await app.lease()).primary, 'ledger-database-0');
+      await app.become({ topology: 'single' });
+    }));
 });

@@ -1,6 +1,6 @@
 /** Upgrades the MariaDB of a running application by replacing the installed programs, and running `up`. */
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -63,9 +63,8 @@ for (const from of ['10.11', '11.4'] as const)
     const up = app.start(['up', '--detach']);
     const log = join(app.state.database, 'mariadb-upgrade.log');
     const isAltering = (): boolean =>
-      app.processes().some(({ command }) => command.includes('--skip-grant-tables')) && existsSync(log);
-    await until(() => 'the upgrade runs', isAltering);
-    await delay(300);
+      existsSync(log) && readFileSync(log, 'utf8').includes('fix_privilege_tables');
+    await until(() => 'the upgrade alters the system tables', isAltering);
     for (const { pid, id } of app.processes()) if (id === undefined) killNow(pid);
     await up.result;
     assert.ok(existsSync(join(app.state.database, 'data', 'upgrade-unfinished')));

@@ -2,10 +2,13 @@
  * Clients that write to the one address of an App's database, as its pods do, and record the outcome of each row
  * outside it.
  */
+import assert from 'node:assert/strict';
 import { Resolver } from 'node:dns/promises';
 import { connect, type Socket } from 'node:net';
+import type { TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
+import { pollUntil } from '../../../src/base/poll.ts';
 import { parseConnectionUrl } from '../../../src/database/connection-url.ts';
 import { errorNumber } from '../../../src/database/server-error.ts';
 import type { KubeClient } from '../../../src/kube/kube-client.ts';
@@ -89,6 +92,15 @@ export class AddressWriters implements AsyncDisposable {
     }
   }
 
+  /** Asserts that a change loses no write. The pause is only reported, because all nodes share this machine's CPUs. */
+  async outlast(t: TestContext, change: () => Promise<void>): Promise<void> {
+    const since = performance.now();
+    await change();
+    await this.goOn();
+    t.diagnostic(`writes waited for ${this.longestPause(since)} ms at most`);
+    assert.deepEqual(await this.contradictions(), []);
+  }
+
   /** Returns the longest time without an acknowledgement since a monotonic time, in ms. */
   longestPause(since: number): number {
     const times = this.acknowledged.map(({ at }) => at).filter((at) => at >= since);
@@ -100,7 +112,10 @@ export class AddressWriters implements AsyncDisposable {
   async contradictions(): Promise<string[]> {
     // Clients may go on meanwhile.
     const writes = [...this.writes];
-    const rows = new Set((await this.sql('SELECT id FROM written')).map((row) => Number(row['id'])));
+    // The address includes a member that has just rejoined, whose proxy refuses connections until it has found the primary.
+    const read = () => this.sql('SELECT id FROM written');
+    const found = await pollUntil(() => read().catch(() => undefined), { interval: PAUSE, timeout: GIVE_UP });
+    const rows = new Set((found ?? (await read())).map((row) => Number(row['id'])));
     return writes.flatMap(({ id, outcome }) => {
       if (outcome === 'acknowledged' && !rows.has(id)) return [`${id} was acknowledged and is lost`];
       return outcome === 'refused' && rows.has(id) ? [`${id} was refused and is there`] : [];

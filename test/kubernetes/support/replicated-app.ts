@@ -1,10 +1,11 @@
 /** An App whose database has several servers, in a namespace of its own, and what tests ask of it. */
+import assert from 'node:assert/strict';
 import { valueAt } from '../../../src/base/raw-value.ts';
 import { parseConnectionUrl } from '../../../src/database/connection-url.ts';
-import type { DatabaseLease } from '../../../src/database/cluster/lease.ts';
+import { topologyOf, type DatabaseLease } from '../../../src/database/cluster/lease.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
 import { leaseIn } from '../../../src/platform/kubernetes/database/config-map-lease.ts';
-import { namesOf } from '../../../src/platform/kubernetes/objects/names.ts';
+import { PORTS, namesOf } from '../../../src/platform/kubernetes/objects/names.ts';
 import {
   conditionOf,
   type AppObject,
@@ -66,6 +67,33 @@ export class ReplicatedApp implements AsyncDisposable {
         migrations: { path: './migrations', configMap: 'migrations' },
       },
     } as KubeObject);
+  }
+
+  /** Applies a spec, and waits until the database has its topology and its servers. */
+  async become(database: DatabaseSpec): Promise<void> {
+    await this.apply(database);
+    await this.ready();
+    if (database['topology'] === 'single')
+      return assert.deepEqual(
+        (await this.pods()).map(({ metadata }) => metadata.name),
+        ['ledger-database-0'],
+      );
+    assert.equal(topologyOf(await this.lease()), database['topology']);
+    await this.well(Number(database['instances']));
+  }
+
+  /** Adds servers, which must serve reads, without replacing a pod. */
+  async grow(database: DatabaseSpec, writers: AddressWriters): Promise<void> {
+    const uids = async (): Promise<unknown[]> => (await this.pods()).map(({ metadata }) => metadata.uid);
+    const before = await uids();
+    await this.become(database);
+    await this.reaches(writers, PORTS.databaseReads, Number(database['instances']) - 1);
+    assert.deepEqual((await uids()).slice(0, before.length), before, 'no pod was replaced');
+  }
+
+  reaches(writers: AddressWriters, port: number, count: number): Promise<void> {
+    const isSo = async (): Promise<boolean> => (await writers.across('@@hostname', port)).length === count;
+    return this.until(`port ${port} leads to ${count} servers`, isSo);
   }
 
   /** Waits until everything is as the spec says, each server among it. */

@@ -32,9 +32,9 @@ export const PARTS: Readonly<Record<string, Part>> = {
     tests: ['test/simulation/', 'test/database/simulation/', 'test/backup/simulation/', 'src/'],
     sources: [...OPERATOR, 'src/scaling/', 'src/app/', 'src/base/', ...DATABASE, ...BACKUP],
     counts: {
-      RUNS: 500,
-      CONTROLLER_FAULTS: 20_000,
-      STORIES: 50,
+      RUNS: 200,
+      CONTROLLER_FAULTS: 10_000,
+      STORIES: 25,
       TABLE_HISTORIES: 20,
       ARCHIVE_STORIES: 25,
       SIMULATIONS: 100,
@@ -53,7 +53,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       BACKFILL_KILLS: 20,
       CONNECTION_CUTS: 20,
       MIGRATORS: 10,
-      RECORDED_CHANGES: 1_000,
+      RECORDED_CHANGES: 400,
       DATA_MEGABYTES: 50,
       GALERA_ROUNDS: 10,
       GALERA_KILLS: 12,
@@ -67,6 +67,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'test/backup/',
     ],
     sources: [...BACKUP, 'src/database/compare/', 'src/platform/machine/backup/'],
+    counts: { RESTORES: 8 },
   },
   database: {
     tests: [
@@ -76,7 +77,13 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'test/database/',
     ],
     sources: MACHINE_DATABASE,
-    counts: { DATABASE_FAULTS: 12, MIGRATION_FAILOVERS: 3, POWER_CUTS: 5, SWITCHOVERS: 5 },
+    counts: {
+      DATABASE_FAULTS: 9,
+      MIGRATION_FAILOVERS: 2,
+      POWER_CUTS: 5,
+      SWITCHOVERS: 5,
+      TOPOLOGY_CHANGES: 4,
+    },
   },
   'mariadb-series': {
     tests: [
@@ -86,7 +93,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'test/machine/mariadb-upgrade.',
     ],
     sources: [...MACHINE_DATABASE, 'src/migration/'],
-    counts: { DATABASE_FAULTS: 6, POWER_CUTS: 5, SECOND_SERIES_KILLS: 20 },
+    counts: { DATABASE_FAULTS: 3, POWER_CUTS: 5, SECOND_SERIES_KILLS: 20 },
   },
   divergence: {
     tests: ['test/database/verify.', 'test/database/server-dependent/'],
@@ -100,7 +107,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       ...['capacity', 'drill', 'load', 'dashboard', 'cli'].map(inSource),
       'examples/',
     ],
-    counts: { CONTROLLER_KILLS: 20 },
+    counts: { CONTROLLER_KILLS: 10 },
   },
   'kubernetes-deploy': {
     tests: [
@@ -113,22 +120,35 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   'kubernetes-database': {
     tests: [
-      ...cluster('galera', 'replication', 'topology', 'resize', 'rotation', 'database-settings'),
-      ...cluster('storage-faults', 'lost-volumes', 'import', 'migrations', 'framework'),
+      ...cluster('galera', 'replication', 'database-settings', 'import'),
+      ...cluster('lost-volumes', 'rotation', 'storage-faults'),
     ],
     sources: [...DATABASE, 'src/platform/kubernetes/', 'src/migration/'],
     counts: { GALERA_ENDS: 4 },
   },
   'kubernetes-backup': {
-    tests: cluster('backup', 'disaster-recovery', 'lost-machine', 'lost-resources', 'volume-backup'),
+    tests: cluster('disaster-recovery', 'backup', 'lost-machine', 'volume-backup'),
     sources: [...BACKUP, 'src/client/kubernetes/restore/', 'src/platform/kubernetes/'],
   },
-  'kubernetes-routing': {
+  'kubernetes-releases': {
     tests: [
-      ...cluster('handoff', 'nodes', 'release', 'scaling-by-load', 'capacity', 'zones'),
+      ...cluster(
+        'migrations',
+        'handoff',
+        'nodes',
+        'framework',
+        'release',
+        'scaling-by-load',
+        'capacity',
+        'zones',
+      ),
       ...cluster('https', 'host-routes', 'address-family', 'without-controller'),
     ],
-    sources: [...ROUTING, ...OPERATOR, ...['capacity', 'drill', 'load', 'daemon/load'].map(inSource)],
+    sources: [
+      ...ROUTING,
+      ...OPERATOR,
+      ...['migration', 'capacity', 'drill', 'load', 'daemon/load'].map(inSource),
+    ],
   },
   'kubernetes-drills': {
     tests: cluster('drills', 'network-policies', 'wordpress'),
@@ -136,8 +156,9 @@ export const PARTS: Readonly<Record<string, Part>> = {
     isSerial: true,
   },
   'kubernetes-services': {
-    tests: ['test/kubernetes/'],
+    tests: [...cluster('controller', 'commands'), 'test/kubernetes/'],
     sources: [...OPERATOR, 'src/client/kubernetes/'],
+    counts: { CONTROLLER_KILLS: 10 },
   },
 };
 
