@@ -95,6 +95,7 @@ export const EVENTS = {
     instancesAreReplaced(owner);
   },
   async switchover(owner) {
+    await owner.untilRedundant();
     await owner.exits(owner.release.topology === 'single' ? 2 : 0, 'holdfast database switchover');
   },
   async 'crash of a server'(owner, random) {

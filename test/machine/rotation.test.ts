@@ -16,6 +16,7 @@ import { askAs } from '../routing/load.ts';
 const file = (database: string): string => `name: shop
 services:
   visitors: { run: ${JSON.stringify(services.visitors)}, instances: { min: 2 } }
+  in-place: { run: sleep 3600, port: none, strategy: recreate, instances: { min: 1 } }
 routes: { /: visitors }
 database: { ${database} }
 `;

@@ -2,6 +2,7 @@
 import { UserError } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll.ts';
 import type { AppStatus } from '../../controller/control.ts';
+import type { InstanceStatus } from '../../platform/status.ts';
 import type { AppClient, Target } from '../app-client.ts';
 
 /**
@@ -30,21 +31,26 @@ export async function rotatePasswords(
   return true;
 }
 
-function instancesIn(status: AppStatus | undefined): string[] {
-  const instances = (status?.services ?? []).flatMap((service) => service.instances);
-  return instances.flatMap(({ id, state }) => (state === 'dead' ? [] : [id]));
+function instancesIn(status: AppStatus | undefined): InstanceStatus[] {
+  return (status?.services ?? [])
+    .flatMap(({ instances }) => instances)
+    .filter(({ state }) => state !== 'dead');
 }
 
 /** Waits for the old instances, which keep serving their users while they drain. @returns false when interrupted */
 async function untilDrained(
-  old: readonly string[],
+  old: readonly InstanceStatus[],
   client: AppClient,
   { interrupted, notify }: Target,
 ): Promise<boolean> {
   let reported = '';
   const areGone = async (): Promise<boolean> => {
     const present = instancesIn(await client.status());
-    const left = old.filter((id) => present.includes(id)).join(', ');
+    // An instance that is replaced in place passes its id on.
+    const left = present
+      .filter(({ id, incarnation }) => old.some((one) => one.id === id && one.incarnation === incarnation))
+      .map(({ id }) => id)
+      .join(', ');
     if (left !== '' && left !== reported) notify(`Waiting for the users of ${left} to leave`);
     reported = left;
     return left === '';
