@@ -1,5 +1,4 @@
 /** The part of `restore --from` and `--into` that is a deployment. It goes through `deploy`'s own steps. */
-import { appSelector } from '../app-pods.ts';
 import type { App } from '../../../app/model.ts';
 import { appFromData } from '../../../app/parse.ts';
 import { NOT_RESTORED_YET } from '../../../backup/messages.ts';
@@ -16,8 +15,10 @@ import { keepCredentials } from '../../backup/saved-secrets.ts';
 import { deployApp } from '../../deploy.ts';
 import { targetFlags } from '../../problems.ts';
 import { changeApp } from '../app-access.ts';
+import { appSelector } from '../app-pods.ts';
 import type { ClusterApp } from '../connection.ts';
 import { loadClusterFile } from '../deploy/cluster-file.ts';
+import { uploadFiles } from '../deploy/upload-files.ts';
 import { otherOwner } from '../down-blocker.ts';
 import { clusterSecrets } from '../secrets.ts';
 import { holdToDeployWith, lacksDatabase } from './starting-point.ts';
@@ -75,6 +76,7 @@ export async function deployForRestore(
   await deploy();
   // This is a patch, because the next deploy would remove what has been applied.
   if (copyOf !== undefined) await annotate({ client, ref }, ANNOTATIONS.copyOf, copyOf);
+  if (copyOf !== undefined) await copyMigrations(destination);
   return () => Promise.resolve();
 }
 
@@ -82,6 +84,13 @@ export async function annotate({ client, ref }: ClusterApp, name: string, value:
   await changeApp(client, ref, ({ metadata }) =>
     metadata.annotations?.[name] === value ? undefined : { annotations: { [name]: value } },
   );
+}
+
+/** `deploy` does not upload a ConfigMap that the file names, and no instance of the copy would start without it. */
+async function copyMigrations({ cluster: { client, ref }, app, original }: Destination): Promise<void> {
+  const name = app.migrations?.configMap;
+  const found = name && (await client.get(RESOURCE_TYPES.ConfigMap, { namespace: original, name }));
+  if (found) await uploadFiles(client, { ...found, metadata: { namespace: ref.namespace, name } });
 }
 
 async function hasDatabaseVolumes({ client, ref }: ClusterApp): Promise<boolean> {
