@@ -12,13 +12,13 @@ import { keepTimeouts } from './older-node.cjs';
 
 const built = fileURLToPath(new URL('../dist/main.js', import.meta.url));
 const source = fileURLToPath(new URL('../src/main.ts', import.meta.url));
-const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
+const [major = 0] = process.versions.node.split('.').map(Number);
 const hasSource = existsSync(source);
 /** A process has loaded its code after this many ms. */
 const LOADED_AFTER = 5_000;
 
-// The sources are TypeScript, which Node runs since 22.18.
-if (major > 22 || (major === 22 && minor >= 18) || (major >= 20 && !hasSource)) await run();
+// The sources have `using` declarations, which Node runs since 24.
+if (major >= (hasSource ? 24 : 20)) await run();
 else runWith(ownNode());
 
 async function run() {
@@ -39,7 +39,7 @@ function ownNode() {
     return modules.createRequire(import.meta.url).resolve('node/bin/node');
   } catch {
     process.stderr.write(
-      `holdfast: Node ${hasSource ? '22.18' : '20'} or newer is needed, this is ${process.versions.node}\n`,
+      `holdfast: Node ${hasSource ? 24 : 20} or newer is needed, this is ${process.versions.node}\n`,
     );
     process.exit(2);
   }

@@ -28,12 +28,8 @@ export async function replaceFile(path: string, content: string): Promise<void> 
 }
 
 export async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path);
-  try {
-    await folder.sync();
-  } finally {
-    await folder.close();
-  }
+  await using folder = await open(path);
+  await folder.sync();
 }
 
 /** Writes a value as JSON, atomically and durably. */

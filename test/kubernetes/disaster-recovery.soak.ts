@@ -6,7 +6,6 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { until } from '../cluster/until.ts';
-import { removeNamespace } from './support/remove-namespace.ts';
 import {
   MAIL_PASSWORD,
   PAGE,
@@ -15,6 +14,7 @@ import {
   RecoveringUser,
   type WikiContent,
 } from './support/recovering-user.ts';
+import { removeNamespace } from './support/remove-namespace.ts';
 
 const LOST_CLUSTER = 'The cluster or the namespace is lost';
 const WITHIN = 300_000;

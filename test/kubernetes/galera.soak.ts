@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { PORTS } from '../../src/platform/kubernetes/objects/names.ts';
 import { topologyOf } from '../../src/database/cluster/lease.ts';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
+import { PORTS } from '../../src/platform/kubernetes/objects/names.ts';
 import type { Status } from '../../src/platform/status.ts';
 import { randomFrom, type Random } from '../support/random.ts';
 import type { AddressWriters } from './support/address-writers.ts';

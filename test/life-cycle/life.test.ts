@@ -9,8 +9,8 @@ import { program } from '../support/programs.ts';
 import { randomFrom } from '../support/random.ts';
 import { adviceIn, followAdvice } from './advice.ts';
 import { APPLICATIONS, CLUSTER_APPLICATIONS, FEATURES, fileOf, type Application } from './applications.ts';
-import { TESTED_ELSEWHERE } from './tested-elsewhere.ts';
 import { canHappen, EVENTS } from './events.ts';
+import { TESTED_ELSEWHERE } from './tested-elsewhere.ts';
 import { dealEvents, live } from './life.ts';
 import { Model, type Contents } from './model.ts';
 

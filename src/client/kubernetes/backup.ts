@@ -2,7 +2,6 @@
 import { createInterface } from 'node:readline';
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { readyPods } from './app-pods.ts';
 import type { App } from '../../app/model.ts';
 import { appFromData } from '../../app/parse.ts';
 import type { OperationCall, OperationMessage } from '../../backup/operation-protocol.ts';
@@ -22,6 +21,7 @@ import {
   type ShowProgress,
 } from '../backup/backup-access.ts';
 import { readApp } from './app-access.ts';
+import { readyPods } from './app-pods.ts';
 import type { ClusterApp } from './connection.ts';
 import { requireExec } from './database-access.ts';
 

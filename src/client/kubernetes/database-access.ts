@@ -5,7 +5,6 @@
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type { ReadStream } from 'node:tty';
-import { readyPods } from './app-pods.ts';
 import type { App, ExternalDatabase } from '../../app/model.ts';
 import { appFromData } from '../../app/parse.ts';
 import { hasSeveralServers } from '../../app/several-servers.ts';
@@ -22,6 +21,7 @@ import type { Target, UrlRequest } from '../app-client.ts';
 import { directAccess } from '../database/direct-access.ts';
 import type { SqlAccess } from '../database/sql-access.ts';
 import { readApp } from './app-access.ts';
+import { readyPods } from './app-pods.ts';
 import type { ClusterApp } from './connection.ts';
 import { listen } from './local-port.ts';
 import { runScript, type ExecScript } from './run-script.ts';

@@ -1,5 +1,4 @@
 /** Reaches the database of an application on a cluster, through the API server. */
-import { appSelector } from './app-pods.ts';
 import { appFromData } from '../../app/parse.ts';
 import { hasSeveralServers } from '../../app/several-servers.ts';
 import { UserError } from '../../base/errors.ts';
@@ -16,6 +15,7 @@ import type { Secret } from '../../platform/kubernetes/observe/kinds.ts';
 import type { DatabaseClient, Target, UrlRequest } from '../app-client.ts';
 import { withAgentReports } from './agent-reports.ts';
 import { changeApp, readApp, type AppRef } from './app-access.ts';
+import { appSelector } from './app-pods.ts';
 import type { ClusterApp } from './connection.ts';
 import { clusterPasswords } from './passwords.ts';
 

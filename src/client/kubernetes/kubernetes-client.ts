@@ -1,5 +1,4 @@
 /** The `AppClient` for an application on a cluster. It needs only the API server, and never reaches a pod directly. */
-import { listPods } from './app-pods.ts';
 import { UserError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
 import { appFromData } from '../../app/parse.ts';
@@ -23,6 +22,7 @@ import type { InstalledBackup } from '../backup/backup-access.ts';
 import { withAgentReports } from './agent-reports.ts';
 import { readApp } from './app-access.ts';
 import { ClusterControl, PACE } from './app-control.ts';
+import { listPods } from './app-pods.ts';
 import { warnOfOtherVersions } from './cluster-versions.ts';
 import { connectCluster, findClusterApp, type Cluster, type ClusterApp } from './connection.ts';
 import { hasController } from './doctor/cluster-checks.ts';

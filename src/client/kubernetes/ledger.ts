@@ -1,5 +1,4 @@
 /** Reaches the ledger of an application on a cluster, through a forwarded port or else the API server's service proxy. */
-import { readyPods } from './app-pods.ts';
 import { UserError } from '../../base/errors.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { parseObject } from '../../kube/kube-error.ts';
@@ -12,6 +11,7 @@ import { namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
 import type { Secret } from '../../platform/kubernetes/observe/kinds.ts';
 import type { LedgerAccess } from '../app-client.ts';
 import { readApp } from './app-access.ts';
+import { readyPods } from './app-pods.ts';
 import type { ClusterApp } from './connection.ts';
 
 interface LedgerService {

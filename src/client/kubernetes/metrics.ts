@@ -1,5 +1,4 @@
 /** Reads an application's metrics from the pods that the caller may reach. */
-import { appSelector } from './app-pods.ts';
 import { messageOf, OperationError } from '../../base/errors.ts';
 import { exposition, SOURCE_TIMEOUT } from '../../base/metrics/exposition.ts';
 import { gatherMetrics, type MetricsReport, type MetricsSource } from '../../base/metrics/merge.ts';
@@ -12,6 +11,7 @@ import { PORTS, SERVICE_LABEL } from '../../platform/kubernetes/objects/names.ts
 import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
 import type { Status } from '../../platform/status.ts';
 import type { AppRef } from './app-access.ts';
+import { appSelector } from './app-pods.ts';
 import { CONTROLLER_PODS } from './logs/logs.ts';
 
 export type MetricsClient = PodClient & Pick<KubeClient, 'list'>;

@@ -1,10 +1,10 @@
 /** Retries migrations by deleting their Job. The controller creates a new Job if they are still due. */
-import { appSelector } from './app-pods.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { isConditionTrue, type Job, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
 import { startProblem } from '../../platform/kubernetes/observe/observe-migrations.ts';
 import type { AppRef } from './app-access.ts';
+import { appSelector } from './app-pods.ts';
 
 /**
  * Deletes only the Jobs that have failed or cannot start. This never skips a contract: the controller has recorded that

@@ -1,6 +1,5 @@
 /** Forwards a local port to an application's routers. Each connection picks a ready pod, so the port outlives any pod. */
 import { PassThrough, type Duplex } from 'node:stream';
-import { readyPods } from './app-pods.ts';
 import { messageOf, OperationError, UserError } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll.ts';
 import { isForbidden, isNotFound } from '../../kube/kube-error.ts';
@@ -10,6 +9,7 @@ import type { RouterAccess, RouterRequest, Target } from '../app-client.ts';
 import { targetFlags } from '../problems.ts';
 import { readApp } from './app-access.ts';
 import { PACE } from './app-control.ts';
+import { readyPods } from './app-pods.ts';
 import type { ClusterApp } from './connection.ts';
 import { listen } from './local-port.ts';
 

@@ -1,5 +1,4 @@
 /** Queries the routers' state API through the API server, because the user's machine cannot reach pods. */
-import { listPods } from './app-pods.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { apiError } from '../../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
@@ -8,6 +7,7 @@ import { namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
 import { conditionOf, type Secret } from '../../platform/kubernetes/observe/kinds.ts';
 import { TOKEN_HEADER } from '../../routing/router/router-state.ts';
 import type { AppRef } from './app-access.ts';
+import { listPods } from './app-pods.ts';
 
 /** The timeout for a router's response, in ms. */
 const ROUTER_TIMEOUT = 5_000;

@@ -1,5 +1,4 @@
 /** Stops an application on a cluster by deleting its App, which keeps its volumes and passwords. */
-import { appSelector, listPods } from './app-pods.ts';
 import { locateApp } from '../../app/locate.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { counted } from '../../base/format.ts';
@@ -11,6 +10,7 @@ import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
 import type { Target } from '../app-client.ts';
 import { requireAppType } from './app-access.ts';
 import { PACE } from './app-control.ts';
+import { appSelector, listPods } from './app-pods.ts';
 import { findClusterApp, type ClusterApp } from './connection.ts';
 import { downBlocker } from './down-blocker.ts';
 

@@ -105,18 +105,14 @@ export async function* readTransactions(
 
 /** Reads up to `end`, or to the end that the file has when this begins. */
 export async function* readChunks(path: string, start: number, end: number): AsyncGenerator<Buffer, void> {
-  const file = await open(path);
-  try {
-    const last = Math.min(end, (await file.stat()).size);
-    for (let at = start; at < last;) {
-      const size = Math.min(CHUNK_BYTES, last - at);
-      const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(size), 0, size, at);
-      if (bytesRead === 0) return;
-      at += bytesRead;
-      noteStreamed(buffer);
-      yield buffer.subarray(0, bytesRead);
-    }
-  } finally {
-    await file.close();
+  await using file = await open(path);
+  const last = Math.min(end, (await file.stat()).size);
+  for (let at = start; at < last;) {
+    const size = Math.min(CHUNK_BYTES, last - at);
+    const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(size), 0, size, at);
+    if (bytesRead === 0) return;
+    at += bytesRead;
+    noteStreamed(buffer);
+    yield buffer.subarray(0, bytesRead);
   }
 }

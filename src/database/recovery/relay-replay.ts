@@ -5,8 +5,8 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { readRange } from '../../base/files.ts';
 import { messageOf, OperationError } from '../../base/errors.ts';
+import { readRange } from '../../base/files.ts';
 import type { Account } from '../accounts.ts';
 import { serverPaths } from '../server/server-config.ts';
 import type { ServerSession } from '../server/server-session.ts';

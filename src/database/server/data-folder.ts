@@ -6,9 +6,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, open, readdir, realpath, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, realpath, rename, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { errorCode, OperationError } from '../../base/errors.ts';
+import { syncFolder } from '../../base/files.ts';
 import { requireProgram } from '../../base/programs.ts';
 import { installedZones } from '../time-zones/installed-zones.ts';
 import { timeZoneTables } from '../time-zones/zone-tables.ts';
@@ -122,12 +123,7 @@ async function moveIntoPlace(unfinished: string, folder: string): Promise<boolea
     if (code === 'ENOTEMPTY' || code === 'EEXIST') return false;
     throw new OperationError(`the database's data could not be moved to ${folder}`, { cause: error });
   }
-  const parent = await open(dirname(folder));
-  try {
-    await parent.sync();
-  } finally {
-    await parent.close();
-  }
+  await syncFolder(dirname(folder));
   return true;
 }
 

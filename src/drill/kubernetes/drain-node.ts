@@ -1,8 +1,8 @@
 /** Evicts one application's pods from a node, as `kubectl drain` does for all pods. */
-import { listPods } from '../../client/kubernetes/app-pods.ts';
 import type { App } from '../../app/model.ts';
 import { valueAt } from '../../base/raw-value.ts';
 import { sleep } from '../../base/sleep.ts';
+import { listPods } from '../../client/kubernetes/app-pods.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { SERVICE_LABEL } from '../../platform/kubernetes/objects/names.ts';

@@ -1,7 +1,7 @@
 /** The fault that each drill injects on a cluster. */
-import { listPods } from '../../client/kubernetes/app-pods.ts';
 import type { App } from '../../app/model.ts';
 import { pollUntil } from '../../base/poll.ts';
+import { listPods } from '../../client/kubernetes/app-pods.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../kube/kube-object.ts';
 import type { ClusterLoad } from '../../load/kubernetes/cluster-load.ts';

@@ -1,5 +1,4 @@
 /** Uploads the objects with an application's files, ties them to its App, and removes those that are no longer used. */
-import { appSelector } from '../app-pods.ts';
 import type { KubeClient } from '../../../kube/kube-client.ts';
 import { alreadyExists } from '../../../kube/kube-error.ts';
 import { RESOURCE_TYPES, typeOf } from '../../../kube/kube-object.ts';
@@ -7,6 +6,7 @@ import { ownerOf, type Manifest } from '../../../platform/kubernetes/objects/man
 import { ANNOTATIONS, namesOf } from '../../../platform/kubernetes/objects/names.ts';
 import type { AppObject, ConfigMap } from '../../../platform/kubernetes/observe/kinds.ts';
 import { stateEntryText } from '../../../platform/kubernetes/state/state-encoding.ts';
+import { appSelector } from '../app-pods.ts';
 import { FILES_PART, unreferenced } from './migration-files.ts';
 import { UPLOADS_PART } from './service-files.ts';
 

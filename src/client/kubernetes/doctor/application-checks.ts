@@ -1,5 +1,4 @@
 /** The `doctor` checks of what one application needs from its cluster, and of the user's permissions. */
-import { listPods } from '../app-pods.ts';
 import { defined } from '../../../base/defined.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import type { KubeClient } from '../../../kube/kube-client.ts';
@@ -8,6 +7,7 @@ import { isScaledByLoad } from '../../../platform/kubernetes/objects/service-obj
 import { INSTALL_METRICS_SERVER } from '../../../platform/kubernetes/observe/observe-scaling.ts';
 import { podProblem } from '../../../platform/kubernetes/observe/pod-problem.ts';
 import type { Finding } from '../../finding.ts';
+import { listPods } from '../app-pods.ts';
 import type { CheckInput } from './check.ts';
 
 const DEFAULT_CLASS = 'storageclass.kubernetes.io/is-default-class';

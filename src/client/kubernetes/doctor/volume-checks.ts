@@ -1,5 +1,4 @@
 /** Checks the application's volumes against the cluster's storage classes and its existing claims. */
-import { appSelector } from '../app-pods.ts';
 import type { App } from '../../../app/model.ts';
 import { UserError } from '../../../base/errors.ts';
 import { isForbidden } from '../../../kube/kube-error.ts';
@@ -14,6 +13,7 @@ import {
   type Storage,
 } from '../../../platform/kubernetes/volumes/volume-problems.ts';
 import type { Finding } from '../../finding.ts';
+import { appSelector } from '../app-pods.ts';
 import type { CheckInput } from './check.ts';
 
 export async function checkVolumes(input: CheckInput): Promise<Finding | undefined> {

@@ -1,5 +1,4 @@
 /** Selects the pods for a log query, and reads or follows their containers. */
-import { appSelector } from '../app-pods.ts';
 import { UserError } from '../../../base/errors.ts';
 import { logLineAsText } from '../../../base/log.ts';
 import type { KubeClient } from '../../../kube/kube-client.ts';
@@ -7,6 +6,7 @@ import type { Selector } from '../../../kube/list.ts';
 import { CONTROLLERS } from '../../../platform/kubernetes/objects/names.ts';
 import type { LogLine, LogQuery, Target } from '../../app-client.ts';
 import type { AppRef } from '../app-access.ts';
+import { appSelector } from '../app-pods.ts';
 import { isAbout, type LogSource } from './log-source.ts';
 import { findLogSources, followPodLogs, lastLogLines } from './pod-logs.ts';
 

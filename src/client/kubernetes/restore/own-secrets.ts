@@ -1,11 +1,11 @@
 /** Writes an archive's values into the Secrets that the controller has generated. */
-import { listPods } from '../app-pods.ts';
 import type { ApplicationState } from '../../../backup/archive/application-state.ts';
 import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import { clusterCheckpoints } from '../../../platform/kubernetes/ledger-checkpoints.ts';
 import { FORMER_KEYS, SECRETS_LOST_KEY } from '../../../platform/kubernetes/objects/backup-objects.ts';
 import { namesOf } from '../../../platform/kubernetes/objects/names.ts';
 import type { Secret } from '../../../platform/kubernetes/observe/kinds.ts';
+import { listPods } from '../app-pods.ts';
 import type { ClusterApp } from '../connection.ts';
 
 /** A new key restarts the backup pod. */

@@ -1,5 +1,4 @@
 /** What a restore waits for on a cluster. Each wait says what is in its way. */
-import { listPods } from '../app-pods.ts';
 import { identityOf } from '../../../backup/archive/keys.ts';
 import { NOT_REPLACED_YET, NOT_RESTORED_YET } from '../../../backup/messages.ts';
 import { SETTINGS_VARIABLE } from '../../../backup/settings.ts';
@@ -12,6 +11,7 @@ import { appCondition } from '../../../platform/kubernetes/observe/readiness.ts'
 import type { Target } from '../../app-client.ts';
 import type { BackupAccess, ShowProgress } from '../../backup/backup-access.ts';
 import { readApp } from '../app-access.ts';
+import { listPods } from '../app-pods.ts';
 import { statusOfApp } from '../app-status.ts';
 import { backupPod } from '../backup.ts';
 import type { ClusterApp } from '../connection.ts';

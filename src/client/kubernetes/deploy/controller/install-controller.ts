@@ -1,10 +1,10 @@
 /** Observes the controller, and installs it without Helm. */
-import { CONTROLLERS } from '../../../../platform/kubernetes/objects/names.ts';
 import { OperationError, UserError } from '../../../../base/errors.ts';
 import { pollUntil } from '../../../../base/poll.ts';
 import type { KubeClient } from '../../../../kube/kube-client.ts';
 import { apiError, isForbidden } from '../../../../kube/kube-error.ts';
 import { objectPath, RESOURCE_TYPES, type KubeObject } from '../../../../kube/kube-object.ts';
+import { CONTROLLERS } from '../../../../platform/kubernetes/objects/names.ts';
 import type { Pod } from '../../../../platform/kubernetes/observe/kinds.ts';
 import { podProblem } from '../../../../platform/kubernetes/observe/pod-problem.ts';
 import type { Target } from '../../../app-client.ts';
