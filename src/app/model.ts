@@ -24,6 +24,8 @@ export interface ManagedDatabase {
   readonly failoverTimeout?: number;
   /** When the servers are compared, as a cron schedule or `never`, if the file sets it. */
   readonly verify?: string;
+  /** Over how many zones the servers must spread, if the file requires that. */
+  readonly zones?: number;
   /** The schema's name on the server. */
   readonly name: string;
   /** The size of the InnoDB buffer pool, in bytes. */
@@ -79,11 +81,16 @@ export interface SmokeRequest {
 }
 
 export interface Backup {
-  /** A folder, relative to that of `holdfast.yaml`, or `s3://BUCKET/PATH`. */
+  /** A folder, relative to that of `holdfast.yaml`, or the URL of a path in a bucket. */
   readonly to: string;
   readonly endpoint?: string | undefined;
   readonly region?: string | undefined;
-  /** The secret with the credentials for S3. */
+  readonly proxy?: string | undefined;
+  /** A private certificate authority, in PEM. */
+  readonly ca?: string | undefined;
+  /** The time between two entries of the archive while the application writes, in ms. */
+  readonly interval?: number | undefined;
+  /** The secret with the store's credentials. */
   readonly secret?: string | undefined;
   /** The retention period, in ms. */
   readonly keep: number;
@@ -98,6 +105,8 @@ export interface Backup {
   /** The size of a folder's volume, in bytes. */
   readonly storage?: number | undefined;
   readonly storageClass?: string | undefined;
+  /** Where the backup pod keeps the data of a restore. */
+  readonly scratch?: 'volume' | 'node' | undefined;
   readonly serviceAccountAnnotations?: Readonly<Record<string, string>> | undefined;
 }
 

@@ -34,12 +34,15 @@ export function notesForMachine({ services, database, router, networkPolicy }: A
     }),
     ...onlyOnKubernetes('router', {
       gateway: router.gateway,
+      grace: router.grace,
+      minReady: router.minReady,
       'ingress.issuer': router.ingress?.issuer,
       'ingress.clusterIssuer': router.ingress?.clusterIssuer,
     }),
     ...onlyOnKubernetes('networkPolicy', { ...networkPolicy }),
     ...onlyOnKubernetes('database', {
       ...managed?.placement,
+      zones: managed?.zones,
       'resources.limits': managed?.resources?.limits,
     }),
   ];

@@ -50,6 +50,8 @@ export interface Gateway {
   readonly sectionName?: string | undefined;
   /** A host name besides those of the routes and redirects. */
   readonly host?: string | undefined;
+  /** The limit of a whole response, in ms, where 0 is none. */
+  readonly timeout?: number | undefined;
 }
 
 /** Certificates that a machine orders and renews by itself. */
@@ -87,6 +89,9 @@ export interface Router {
   readonly annotations?: Readonly<Record<string, string>>;
   readonly externalTrafficPolicy?: 'Cluster' | 'Local';
   readonly ipFamilyPolicy?: 'SingleStack' | 'PreferDualStack' | 'RequireDualStack';
+  /** How long a load balancer takes to drop a router, and to add one, in ms. */
+  readonly grace?: number;
+  readonly minReady?: number;
   /** The addresses and networks whose `X-Forwarded-*` headers are trusted. Unset trusts every caller. */
   readonly trustedProxies?: readonly string[];
   /** Whether each request gets an id and a line in the router's log. */

@@ -76,6 +76,7 @@ function toDatabase(database: NonNullable<AppFile['database']>, file: AppFile): 
     ...defined({
       failoverTimeout,
       verify: server.verify,
+      zones: server.zones,
       image,
       storageClass,
       existingSecret,

@@ -1,7 +1,8 @@
 /** Decides which of the user's secrets go into the archive. Pure. */
 import type { Environment } from '../base/environment.ts';
 import type { UserSecrets } from './archive/application-state.ts';
-import { CREDENTIAL_KEYS, type BackupSettings } from './settings.ts';
+import { type BackupSettings } from './settings.ts';
+import { credentialKeys } from './store/store-variables.ts';
 
 /**
  * Whoever has a copy of the archive and its key must not be able to delete the original, so the store's credentials are left out,
@@ -10,12 +11,13 @@ import { CREDENTIAL_KEYS, type BackupSettings } from './settings.ts';
  */
 export function archivedSecrets(
   secrets: UserSecrets | undefined,
-  { secret: ofStore, userSecrets }: Pick<BackupSettings, 'secret' | 'userSecrets'>,
-  { AWS_SECRET_ACCESS_KEY: password }: Environment,
+  { to, secret: ofStore, userSecrets }: Pick<BackupSettings, 'to' | 'secret' | 'userSecrets'>,
+  env: Environment,
 ): UserSecrets | undefined {
   if (secrets === undefined || userSecrets === false) return undefined;
+  const password = env[credentialKeys(to).at(-1) ?? ''];
   const isCredential = (name: string, key: string, value: string): boolean =>
-    (name === ofStore && CREDENTIAL_KEYS.some((one) => one === key)) ||
+    (name === ofStore && credentialKeys(to).some((one) => one === key)) ||
     (Boolean(password) && Buffer.from(value, 'base64').includes(password ?? ''));
   const kept = Object.entries(secrets).flatMap(([name, values]) => {
     const entries = Object.entries(values).filter(([key, value]) => !isCredential(name, key, value));

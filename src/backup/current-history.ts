@@ -12,7 +12,7 @@ export interface FromArchive {
 
 export async function currentHistory(request: FromArchive, work: Work): Promise<History> {
   await flushOwn(request, work);
-  return History.read(await openArchive(work.installation, request.source), ({ message }) =>
+  return History.read(await openArchive(work.installation, request.source, { work }), ({ message }) =>
     work.warn(`${message}, and is left out`),
   );
 }

@@ -10,6 +10,7 @@ import { requireZstd } from './archive/sealing.ts';
 import type { BackupSettings } from './settings.ts';
 import { readOnly } from './store/object-store.ts';
 import { openStore } from './store/open-store.ts';
+import type { ClientOptions } from './store/store-client.ts';
 import type { Volumes } from './volumes/files/volume-files.ts';
 
 export interface Installation {
@@ -45,15 +46,19 @@ export interface ArchiveSource {
   readonly isReadOnly?: boolean | undefined;
 }
 
+/** @param options with `work`, the archive waits for minutes for a store that has begun to fail */
 export async function openArchive(
   installation: Installation,
   source: ArchiveSource = {},
-  clock?: ArchiveClock,
+  { clock, work }: { readonly clock?: ArchiveClock } & Pick<ClientOptions, 'work'> = {},
 ): Promise<Archive> {
   const { settings, env } = installation;
   const { from: to = settings.to, identities = [], isReadOnly = false } = source;
   requireZstd();
-  const [store, seed] = await Promise.all([openStore({ ...settings, to }, env), installation.seed()]);
+  const [store, seed] = await Promise.all([
+    openStore({ ...settings, to }, env, { work }),
+    installation.seed(),
+  ]);
   const former = ((await installation.formerSeeds?.()) ?? []).map(identityOf);
   const keys = {
     identities: [...(seed === undefined ? [] : [identityOf(seed)]), ...former, ...identities],

@@ -53,6 +53,10 @@ export function stagingCopyOf(location: string): string {
   return `this is a staging copy, and ${location} is the original's archive. To back the copy up, give it its own path in backup.to`;
 }
 
+export function isStagingCopy(problem: string): boolean {
+  return problem.startsWith('this is a staging copy');
+}
+
 /** The hold on the migrations of an App that was deployed for a restore. */
 export const NOT_RESTORED_YET =
   'the database is empty until a restore has finished. If none is running: holdfast restore --from LOCATION. To start empty instead, remove the annotation holdfast.dev/hold from the App';

@@ -1,7 +1,7 @@
 /** Finds the secrets that a file refers to and that its user has to provide. Pure. */
 import type { App, Service, ValueSource } from '../app/model.ts';
 import { tlsSecrets } from '../app/tls-secrets.ts';
-import { CREDENTIAL_KEYS } from './settings.ts';
+import { credentialKeys } from './store/store-variables.ts';
 
 export interface NeededSecret {
   readonly secret: string;
@@ -20,7 +20,7 @@ export function neededSecrets({ services, database, router, backup }: App): Need
     ...ofSource(external?.url, 'database.url'),
     ...ofSource(external?.replicas, 'database.replicas'),
     ...tlsSecrets(router.tls).flatMap((secret) => withKeys(secret, ['tls.crt', 'tls.key'], 'router.tls')),
-    ...withKeys(backup?.secret, CREDENTIAL_KEYS, 'backup.secret'),
+    ...withKeys(backup?.secret, credentialKeys(backup?.to), 'backup.secret'),
   ];
 }
 

@@ -16,7 +16,7 @@ import { currentHistory, type FromArchive } from './current-history.ts';
 import { DRILL_TABLE } from './drill-table.ts';
 import { INSTALLATION_OPERATIONS } from './installation-operations.ts';
 import { openArchive } from './installation.ts';
-import type { BackupStatus } from './report.ts';
+import type { BackupStatus, CheckedStatus } from './report.ts';
 import { explainingDamage } from './restore/explain-damage.ts';
 import { planRestore, type PlanRequest, type RestorePlan } from './restore/plan-restore.ts';
 import { openScratch, restoreAside } from './restore/restore-aside.ts';
@@ -61,7 +61,7 @@ async function currentPlan(request: FromArchive & PlanRequest, work: Work): Prom
 export const OPERATIONS = {
   ...INSTALLATION_OPERATIONS,
 
-  status: (_: object, { installation, signal }: Work): Promise<BackupStatus> =>
+  status: (_: object, { installation, signal }: Work): Promise<CheckedStatus> =>
     askBackupProcess(installation.socket, 'checkedStatus', signal),
 
   settle,
@@ -131,7 +131,7 @@ export const OPERATIONS = {
 
   /** @returns only the number of rows if the copy is exact, which is what an older command expects */
   async table(request: FromArchive & TableRequest, work: Work): Promise<number | RestoredTable> {
-    const archive = await openArchive(work.installation, request.source);
+    const archive = await openArchive(work.installation, request.source, { work });
     await using _ = await holdArchive(archive);
     const history = await History.read(archive, () => undefined);
     const restored = await explainingDamage(restoreTable(history, request, work), archive, work);

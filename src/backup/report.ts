@@ -36,6 +36,9 @@ export const backupStatusSchema = z.object({
 
 export type BackupStatus = z.infer<typeof backupStatusSchema>;
 
+/** What `backup status` gets from the backup process itself. */
+export type CheckedStatus = BackupStatus & { readonly requestsPerMonth?: number };
+
 /** The backup process reports at least this often, and a report expires after three times as long, in ms. */
 export const REPORT_INTERVAL = 15_000;
 

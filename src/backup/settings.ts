@@ -2,12 +2,15 @@
 import type { DatabaseSettings } from '../app/database-settings.ts';
 import type { App, Backup } from '../app/model.ts';
 import { stopsForRestore } from '../app/volumes.ts';
+import { defined } from '../base/defined.ts';
 import { shapingSettings } from '../database/backup/replay-settings.ts';
 import type { StoreSettings } from './store/open-store.ts';
 import type { BackedUpVolume } from './volumes/files/volume-files.ts';
 
 export interface BackupSettings
-  extends StoreSettings, Pick<Backup, 'keep' | 'schedule' | 'verify' | 'encrypt' | 'secret' | 'userSecrets'> {
+  extends
+    StoreSettings,
+    Pick<Backup, 'interval' | 'keep' | 'schedule' | 'verify' | 'encrypt' | 'secret' | 'userSecrets'> {
   readonly app: string;
   readonly database: string;
   /** The file's settings that shape a replay, if it has any. They stand in where an archive has recorded none. */
@@ -22,21 +25,6 @@ export interface BackupSettings
 /** The variable in which the backup process gets them, as JSON. */
 export const SETTINGS_VARIABLE = 'HOLDFAST_BACKUP_SETTINGS';
 
-/** The keys of `backup.secret`, which become environment variables. */
-export const CREDENTIAL_KEYS = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'] as const;
-
-/** The shell's variables that reach the backup process on a machine without `backup.secret`. AWS's libraries read them. */
-export const CLOUD_VARIABLES: readonly string[] = [
-  ...CREDENTIAL_KEYS,
-  ...`SESSION_TOKEN REGION PROFILE CONFIG_FILE SHARED_CREDENTIALS_FILE ROLE_ARN WEB_IDENTITY_TOKEN_FILE ENDPOINT_URL_STS
-    CONTAINER_CREDENTIALS_FULL_URI CONTAINER_CREDENTIALS_RELATIVE_URI CONTAINER_AUTHORIZATION_TOKEN_FILE
-    EC2_METADATA_DISABLED EC2_METADATA_SERVICE_ENDPOINT`
-    .split(/\s+/)
-    .map((name) => `AWS_${name}`),
-  'HOME',
-  'NODE_EXTRA_CA_CERTS',
-];
-
 /** The number of random bytes in the secret from which an installation's age key is derived. */
 export const KEY_SEED_BYTES = 32;
 
@@ -44,7 +32,8 @@ export const KEY_SEED_BYTES = 32;
 export function backupSettings(app: App): BackupSettings | undefined {
   const { name, database, backup } = app;
   if (backup === undefined || database === undefined || database.topology === 'external') return undefined;
-  const { to, endpoint, region, keep, schedule, verify, encrypt, secret, userSecrets } = backup;
+  const { to, endpoint, region, proxy, ca, interval, keep, schedule, verify, encrypt, secret, userSecrets } =
+    backup;
   const shaping = shapingSettings(database.settings);
   return {
     app: name,
@@ -52,6 +41,7 @@ export function backupSettings(app: App): BackupSettings | undefined {
     to,
     endpoint,
     region,
+    ...defined({ proxy, ca, interval }),
     keep,
     schedule,
     verify,

@@ -3,6 +3,7 @@ import { UserError } from '../base/errors.ts';
 import { deployApp, previewDeploy, type DeployRequest } from '../client/deploy.ts';
 import { targetFlags } from '../client/problems.ts';
 import { releaseImages, rollBack } from '../client/release.ts';
+import { checkStore } from './backup/check-store.ts';
 import { targetOf, type CommandContext } from './command.ts';
 import { followRollout, type FollowOptions } from './display/follow-rollout.ts';
 import { print, printJson } from './display/output.ts';
@@ -13,15 +14,20 @@ export type DeployOptions = FollowOptions & DeployRequest & { readonly dryRun?: 
 /** How long a smoke request is retried while there is no response. */
 const SMOKE_TIMEOUT = '30s';
 
-/** @returns 0 when everything is ready, 1 when the rollout or a smoke request fails */
+/** @returns 0 when everything is ready, 1 when the rollout, a new store or a smoke request fails */
 export async function deploy(options: DeployOptions, context: CommandContext): Promise<number> {
   if (options.dryRun === true) return preview(options, context);
   // A mistake in this option must not surface only after the builds.
   durationOf('--timeout', options.timeout);
-  const { rollout, isPrepared, hasSmokeRequests } = await deployApp(targetOf(options, context), options);
+  const { rollout, isPrepared, hasSmokeRequests, hasNewStore } = await deployApp(
+    targetOf(options, context),
+    options,
+  );
   const code = await followRollout(rollout, options, context);
   const isReady = code === 0 && options.wait && !context.interrupted.aborted;
-  return isReady && isPrepared && hasSmokeRequests ? smokeTest(options, context) : code;
+  if (!isReady) return code;
+  const ofStore = hasNewStore ? await checkStore(rollout, context) : 0;
+  return Math.max(ofStore, isPrepared && hasSmokeRequests ? await smokeTest(options, context) : 0);
 }
 
 async function preview(options: DeployOptions, context: CommandContext): Promise<number> {

@@ -1,9 +1,12 @@
 /** Deploys a `holdfast.yaml` to a cluster, or shows what deploying it would send and change. */
+import { isDeepStrictEqual } from 'node:util';
+import { isBucket } from '../app/backup-location.ts';
 import { appFromData } from '../app/parse.ts';
 import { notesForCluster } from '../app/platform-keys.ts';
 import type { Environment } from '../base/environment.ts';
 import { UserError } from '../base/errors.ts';
 import { version } from '../base/own-build.ts';
+import { valueAt } from '../base/raw-value.ts';
 import type { Manifest } from '../platform/kubernetes/objects/manifest.ts';
 import type { Images } from '../platform/kubernetes/objects/container-settings.ts';
 import { renderedObjects } from '../platform/kubernetes/objects/rendered-objects.ts';
@@ -13,7 +16,7 @@ import { warnOfOtherVersions } from './kubernetes/cluster-versions.ts';
 import { connectCluster, type Cluster } from './kubernetes/connection.ts';
 import { applyApp, tryApply } from './kubernetes/deploy/apply-app.ts';
 import { asDeployed, deployedSpec } from './kubernetes/deploy/as-deployed.ts';
-import { builtServices, withDeployedPullSecret, withoutBuilds } from './kubernetes/deploy/built-images.ts';
+import { builtServices, withDeployedAdditions, withoutBuilds } from './kubernetes/deploy/built-images.ts';
 import { appManifest, bundleOf } from './kubernetes/deploy/bundle.ts';
 import { clusterDotenvClashes, loadClusterFile, type ClusterFile } from './kubernetes/deploy/cluster-file.ts';
 import { createNamespace } from './kubernetes/deploy/create-namespace.ts';
@@ -51,6 +54,8 @@ export interface Deployed {
   /** Whether this deploy took care of the images and the cluster, and did not just apply the file. */
   readonly isPrepared: boolean;
   readonly hasSmokeRequests: boolean;
+  /** Whether backups go to a bucket, in another way than before. */
+  readonly hasNewStore: boolean;
 }
 
 interface DeployPlan {
@@ -150,22 +155,26 @@ export async function deployApp(target: Target, request: DeployRequest): Promise
   const { cluster } = plan;
   const { client, namespace } = cluster;
   const file = await asCopy(await preparedFile(plan, target), cluster, request.restore?.original, target);
-  const { ref, spec, files } = await bundleOf(
-    withDeployedPullSecret(file, await deployedSpec(cluster, file)),
-    namespace,
-  );
+  const deployed = await deployedSpec(cluster, file);
+  const { ref, spec, files } = await bundleOf(withDeployedAdditions(file, deployed), namespace);
   await warnOfOtherVersions({ client, ref }, target);
   const application = { ref, spec, force: request.force === true, hold: request.restore?.hold };
   if (request.createNamespace === true) await createNamespace(cluster);
   await tryApply(client, application);
-  await requireVolumes({ client, namespace, app: file.app });
+  await requireVolumes({ client, namespace, app: file.app }, target.notify);
   for (const upload of files) await uploadFiles(client, upload);
   const object = await applyApp(client, application);
   for (const upload of files) await tieToApp(client, upload, object);
   await removeOldFiles(client, object, files);
   const rollout = rolloutOf({ client, ref }, object);
   target.notify(`${ref.name} is deployed to ${namespace}, generation ${rollout.generation}`);
-  return { rollout, isPrepared: plan.preparation !== undefined, hasSmokeRequests: file.app.smoke.length > 0 };
+  return {
+    rollout,
+    isPrepared: plan.preparation !== undefined,
+    hasSmokeRequests: file.app.smoke.length > 0,
+    hasNewStore:
+      isBucket(file.app.backup?.to ?? '') && !isDeepStrictEqual(spec['backup'], valueAt(deployed, 'backup')),
+  };
 }
 
 export interface AppDiff {

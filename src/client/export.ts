@@ -7,7 +7,7 @@ import { defined } from '../base/defined.ts';
 import { UserError } from '../base/errors.ts';
 import type { Target } from './app-client.ts';
 import { connectCluster } from './kubernetes/connection.ts';
-import { pullSecretName, withDeployedPullSecret } from './kubernetes/deploy/built-images.ts';
+import { pullSecretName, withDeployedAdditions } from './kubernetes/deploy/built-images.ts';
 import { bundleOf } from './kubernetes/deploy/bundle.ts';
 import { loadClusterFile, type ClusterFile } from './kubernetes/deploy/cluster-file.ts';
 import { migrationsForImage } from './kubernetes/deploy/migration-files.ts';
@@ -64,7 +64,7 @@ async function completedSpec(
   deployed: Deployed | undefined,
   { notify }: Target,
 ): Promise<ClusterFile['spec']> {
-  const { spec } = withDeployedPullSecret(file, deployed?.spec);
+  const { spec } = withDeployedAdditions(file, deployed?.spec);
   if (spec['imagePullSecrets'] !== file.spec['imagePullSecrets'])
     notify(`warning: the chart needs the pull secret ${pullSecretName(file.app.name)} in its namespace`);
   return (await migrationsForImage(file)) === undefined ? spec : withBuiltMigrations(spec);

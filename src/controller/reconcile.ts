@@ -201,7 +201,7 @@ function stuckServices(
   const words = services.flatMap(({ name, health }) => {
     const { state, problem = 'it does not become ready' } = rollouts[name] ?? {};
     const hasJustBegun = instances.some(
-      (instance) => instance.service === name && now - (instance.initializedAt ?? -Infinity) < health.start,
+      (instance) => instance.service === name && now - (instance.runsSince ?? -Infinity) < health.start,
     );
     return state === 'stuck' && !hasJustBegun ? [`${name}: ${problem}`] : [];
   });

@@ -14,7 +14,7 @@ const NOW = 1_000_000;
 const START = APP.services[0]?.health.start ?? 0;
 const STUCK: RolloutObservation = { state: 'stuck', replicas: 2, problem: '0 of 2 ready' };
 
-function instance(initializedAt: number): InstanceObservation {
+function instance(runsSince: number): InstanceObservation {
   const about = {
     id: 'web-1',
     service: 'web',
@@ -25,7 +25,7 @@ function instance(initializedAt: number): InstanceObservation {
     port: 1,
   };
   const state = { state: 'starting', since: 0, startedAt: 0, failures: 0, hung: false } as const;
-  return { ...about, ...state, signalled: false, failed: false, initializedAt };
+  return { ...about, ...state, signalled: false, failed: false, runsSince };
 }
 
 /** What is said to be stuck of rollouts that are. */

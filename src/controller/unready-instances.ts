@@ -19,7 +19,7 @@ export function unreadyInstances(
     const allowance = Math.max(health.start, LEAST_ALLOWANCE);
     return instances
       .filter((one) => one.service === name && one.template === active.templates[name] && isFailing(one))
-      .filter(({ since, initializedAt = 0 }) => now - Math.max(since, initializedAt, lastStart) >= allowance)
+      .filter(({ since, runsSince = 0 }) => now - Math.max(since, runsSince, lastStart) >= allowance)
       .filter((one) => hadTimeWithDatabase(one, allowance, observed))
       .map(
         ({ id, since, problem = '' }) =>

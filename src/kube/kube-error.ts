@@ -120,3 +120,9 @@ export function parseObject(text: string): Readonly<Record<string, unknown>> | u
   const value = parseJson(text);
   return isMap(value) ? value : undefined;
 }
+
+/** For `.catch`, where a user with permissions in one namespace can do without the response. */
+export function unlessForbidden(error: unknown): undefined {
+  if (isForbidden(error)) return undefined;
+  throw error;
+}

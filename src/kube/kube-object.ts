@@ -89,6 +89,7 @@ export const RESOURCE_TYPES = {
   Lease: namespaced('coordination.k8s.io/v1', 'Lease', 'leases'),
   Node: ofCluster('v1', 'Node', 'nodes'),
   Namespace: ofCluster('v1', 'Namespace', 'namespaces'),
+  CSIDriver: ofCluster('storage.k8s.io/v1', 'CSIDriver', 'csidrivers'),
   StorageClass: ofCluster('storage.k8s.io/v1', 'StorageClass', 'storageclasses'),
   CustomResourceDefinition: ofCluster(
     'apiextensions.k8s.io/v1',

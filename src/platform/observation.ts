@@ -60,8 +60,8 @@ export interface InstanceObservation {
   readonly zone?: string;
   /** Whether it counts as dead but may still be running, because its node is unreachable. */
   readonly mayRun?: boolean;
-  /** Kubernetes only: when its init containers finished. */
-  readonly initializedAt?: number;
+  /** Kubernetes only: when it got to run, after any wait for a node, a disk, an image or its init containers. */
+  readonly runsSince?: number;
   /**
    * Kubernetes only: when its last failed attempt started. It is set while the instance is waiting for or making
    * another attempt.

@@ -18,7 +18,9 @@ export const FEATURES = {
 
 type Features = { readonly [Name in keyof typeof FEATURES]: (typeof FEATURES)[Name][number] };
 
-export interface Application extends Features {
+export interface Application extends Omit<Features, 'store'> {
+  /** Google's store is a mock on loopback, which only a machine reaches. */
+  readonly store: Features['store'] | 'gs';
   /** Without these, it runs on a machine. */
   readonly platform?: 'deploy' | 'helm';
   readonly source?: 'build' | 'image';
@@ -82,7 +84,7 @@ export interface Surroundings {
 }
 
 export function backupLocation({ store }: Application): string {
-  return store === 's3' ? 's3://backups/bank' : '../backups';
+  return store === 'folder' ? '../backups' : `${store}://backups/bank`;
 }
 
 export function fileOf(application: Application, release: Release, surroundings: Surroundings): object {
@@ -158,7 +160,7 @@ const PLACEMENT = {
   podAnnotations: { 'example.org/owner': 'bank' },
 };
 
-function routerOf({ platform }: Application): object {
+function routerOf({ platform, upgrade }: Application): object {
   const onCluster = {
     instances: 1,
     service: 'NodePort',
@@ -167,6 +169,7 @@ function routerOf({ platform }: Application): object {
     annotations: { 'example.org/owner': 'bank' },
     resources: { cpu: '20m' },
     ipFamilyPolicy: 'PreferDualStack',
+    ...(!upgrade && { grace: '2s', minReady: '1s' }),
     ...(platform === 'deploy' && { ingress: { host: 'bank.example' } }),
   };
   return {
@@ -243,6 +246,14 @@ function variablesOf({ migrations, secrets }: Application, { version, schema }: 
   };
 }
 
+function recentBackupKeys({ settings, platform, job }: Application): object {
+  return {
+    userSecrets: true,
+    ...(settings && { interval: '2s' }),
+    ...(platform && job && { scratch: 'node' }),
+  };
+}
+
 function backupOf(application: Application, { endpoint }: Surroundings): object {
   const { store, platform, upgrade } = application;
   return {
@@ -251,8 +262,9 @@ function backupOf(application: Application, { endpoint }: Surroundings): object 
     schedule: '0 3 * * *',
     verify: '0 5 1 1 *',
     ...(store === 's3' && platform && { serviceAccountAnnotations: { 'example.org/role': 'backup' } }),
-    ...(!upgrade && { userSecrets: true }),
-    ...(store === 's3' && { endpoint, region: 'us-east-1', ...(platform && { secret: 's3' }) }),
+    ...(!upgrade && recentBackupKeys(application)),
+    endpoint: store === 'folder' ? undefined : endpoint,
+    ...(store === 's3' && { region: 'us-east-1', ...(platform && { secret: 's3' }) }),
     ...(store === 'folder' && platform && { storage: '1Gi', storageClass: 'standard' }),
   };
 }

@@ -16,7 +16,13 @@ import { Model, type Contents } from './model.ts';
 
 test('an application with every feature survives a release, a restore and the loss of its machine', async () => {
   const [first = assert.fail()] = APPLICATIONS;
-  const application = { ...first, topology: 'replication', migrations: 'command', upgrade: false } as const;
+  const application = {
+    ...first,
+    topology: 'replication',
+    migrations: 'command',
+    store: 'gs',
+    upgrade: false,
+  } as const;
   await live({ application, events: ['restore before a migration', 'disaster'], seed: 1 }, program);
 });
 

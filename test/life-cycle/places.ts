@@ -2,6 +2,7 @@
 import { cp, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { S3Server } from '../backup/s3-server.ts';
+import { googleMock } from '../backup/stores/google-mock.ts';
 import { startDistribution } from '../kubernetes/support/distribution.ts';
 import { loadReleasedImages } from '../kubernetes/support/more-tags.ts';
 import { CACHE, newUser, NODE, runProgram, succeeded } from '../kubernetes/support/new-user.ts';
@@ -44,7 +45,8 @@ export async function onMachine(
   { program, previous }: { readonly program: string; readonly previous: CheckedOut | undefined },
   resources: AsyncDisposableStack,
 ): Promise<Place> {
-  const s3 = store === 's3' ? resources.use(await S3Server.start()) : undefined;
+  const bucket =
+    store === 'folder' ? undefined : resources.use(await (store === 's3' ? S3Server.start() : googleMock()));
   const folder = resources.use(await AppFolder.create(''));
   const killAll = (): Promise<void> =>
     eventually('nothing runs', () => folder.processes().map(({ pid }) => killNow(pid)).length === 0);
@@ -56,8 +58,8 @@ export async function onMachine(
       return installed;
     },
     upgrade: async () => void (installed = program),
-    env: { PATH, TMPDIR: process.env['TMPDIR'], HOME: dirname(folder.path), ...s3?.env },
-    endpoint: s3?.endpoint,
+    env: { PATH, TMPDIR: process.env['TMPDIR'], HOME: dirname(folder.path), ...bucket?.env },
+    endpoint: bucket?.endpoint,
     flags: '',
     commands: { prepare: 'true', up: 'holdfast up --detach', down: 'holdfast down' },
     url: async () => `http://127.0.0.1:${await folder.routerPort()}`,

@@ -725,6 +725,14 @@ spec:
                         - PreferDualStack
                         - RequireDualStack
                       description: The IP family policy of the routers' Service on a dual-stack cluster.
+                    grace:
+                      type: string
+                      pattern: ^[0-9]{1,9}(ms|s|m|h)$
+                      description: How long a stopping router pod keeps serving, until load balancers drop it, by default 5s.
+                    minReady:
+                      type: string
+                      pattern: ^[0-9]{1,9}(ms|s|m|h)$
+                      description: How long a new router pod is ready before an old one stops, so that load balancers add it.
                     trustedProxies:
                       type: array
                       maxItems: 50
@@ -931,6 +939,10 @@ spec:
                           pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
                           maxLength: 253
                           description: One of the Gateway's listeners, by default all that allow the route.
+                        timeout:
+                          type: string
+                          pattern: ^[0-9]{1,9}(ms|s|m|h)$
+                          description: How long a whole response may take, or 0s for no limit, by default the Gateway's own.
                         host:
                           type: string
                           pattern: ^(\*\.)?[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
@@ -986,6 +998,11 @@ spec:
                       minimum: 2
                       maximum: 9
                       description: The number of servers for replication or galera, by default 3.
+                    zones:
+                      type: integer
+                      minimum: 2
+                      maximum: 9
+                      description: Over how many zones the servers must spread on Kubernetes. By default that is a preference.
                     withoutReplicas:
                       type: string
                       enum:
@@ -1291,14 +1308,14 @@ spec:
                   properties:
                     to:
                       type: string
-                      pattern: ^(s3:\/\/[a-zA-Z0-9][a-zA-Z0-9._-]{1,254}(\/[A-Za-z0-9_=-][A-Za-z0-9._=-]*)*\/?|[^:~][^:]*)$
+                      pattern: ^((s3:\/\/|gs:\/\/|azure:\/\/[a-z0-9]{3,24}\/)[a-zA-Z0-9][a-zA-Z0-9._-]{1,254}(\/[A-Za-z0-9_=-][A-Za-z0-9._=-]*)*\/?|[^:~][^:]*)$
                       maxLength: 800
-                      description: A folder, which is a volume on Kubernetes, or s3://BUCKET/PATH.
+                      description: A folder, which is a volume on Kubernetes, or a URL with s3://, gs:// or azure://.
                     endpoint:
                       type: string
                       pattern: ^https?:\/\/[A-Za-z0-9.:[\]-]+(\/[A-Za-z0-9._/-]*)?$
                       maxLength: 500
-                      description: The URL of an S3 service other than Amazon's.
+                      description: The URL of the store, unless it is Amazon's, Google's or Azure's usual one.
                     region:
                       type: string
                       pattern: ^[A-Za-z0-9-]+$
@@ -1308,7 +1325,21 @@ spec:
                       type: string
                       pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
                       maxLength: 253
-                      description: The secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Without it, the cloud identity is used.
+                      description: The secret with the store's credentials. Without it, the cloud identity is used.
+                    proxy:
+                      type: string
+                      pattern: ^https?:\/\/[A-Za-z0-9.:[\]-]+\/?$
+                      maxLength: 300
+                      description: The proxy through which the store is reached, on a machine by default HTTPS_PROXY.
+                    ca:
+                      type: string
+                      pattern: ^(-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----\s*)+$
+                      maxLength: 20000
+                      description: A private certificate authority that has signed the store's certificate, in PEM.
+                    interval:
+                      type: string
+                      pattern: ^[0-9]{1,9}(ms|s|m|h)$
+                      description: How often new writes are archived, by default 400ms. A disaster loses the writes of that long.
                     keep:
                       type: string
                       pattern: ^[1-9][0-9]{0,4}(d|h|m|s)$
@@ -1350,6 +1381,12 @@ spec:
                       pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
                       maxLength: 253
                       description: The storage class of a folder's volume on Kubernetes, by default the cluster's.
+                    scratch:
+                      type: string
+                      enum:
+                        - volume
+                        - node
+                      description: Where restores run on Kubernetes, by default on a volume if the cluster provisions those.
                     serviceAccountAnnotations:
                       type: object
                       maxProperties: 20

@@ -2,8 +2,17 @@
 import { bech32 } from '@scure/base';
 import * as z from 'zod';
 import { parseDuration } from '../../base/units.ts';
-import { LOCATION_PATTERN } from '../backup-location.ts';
-import { cronSchedule, group, mapOf, objectName, sizeWithin, text, trueOrFalse } from './schema-terms.ts';
+import { BUCKET_URLS, LOCATION_PATTERN } from '../backup-location.ts';
+import {
+  cronSchedule,
+  durationWithin,
+  group,
+  mapOf,
+  objectName,
+  sizeWithin,
+  text,
+  trueOrFalse,
+} from './schema-terms.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -20,23 +29,38 @@ const period = text('a period such as 30d or 12h', {
 }).transform((given) => (given.endsWith('d') ? Number.parseInt(given, 10) * DAY_MS : parseDuration(given)));
 
 export const backup = group('to and more', {
-  to: text('a folder such as ./backups, or s3://BUCKET/PATH', {
+  to: text(`a folder such as ./backups, or ${BUCKET_URLS}`, {
     pattern: LOCATION_PATTERN,
     longest: 800,
-  }).describe('A folder, which is a volume on Kubernetes, or s3://BUCKET/PATH.'),
+  }).describe('A folder, which is a volume on Kubernetes, or a URL with s3://, gs:// or azure://.'),
   endpoint: text('a URL such as https://s3.example.com', {
     pattern: /^https?:\/\/[A-Za-z0-9.:[\]-]+(\/[A-Za-z0-9._/-]*)?$/,
     longest: 500,
   })
     .optional()
-    .describe("The URL of an S3 service other than Amazon's."),
+    .describe("The URL of the store, unless it is Amazon's, Google's or Azure's usual one."),
   region: text('a region such as eu-central-1', { pattern: /^[A-Za-z0-9-]+$/, longest: 100 })
     .optional()
     .describe("The bucket's region, by default AWS_REGION or us-east-1."),
   secret: objectName('the name of a secret')
     .optional()
+    .describe("The secret with the store's credentials. Without it, the cloud identity is used."),
+  proxy: text('a URL without a password, such as http://proxy.example:3128', {
+    pattern: /^https?:\/\/[A-Za-z0-9.:[\]-]+\/?$/,
+    longest: 300,
+  })
+    .optional()
+    .describe('The proxy through which the store is reached, on a machine by default HTTPS_PROXY.'),
+  ca: text('certificates in PEM, which begin with -----BEGIN CERTIFICATE-----', {
+    pattern: /^(-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----\s*)+$/,
+    longest: 20_000,
+  })
+    .optional()
+    .describe("A private certificate authority that has signed the store's certificate, in PEM."),
+  interval: durationWithin('400ms', '50s', '5s')
+    .optional()
     .describe(
-      'The secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Without it, the cloud identity is used.',
+      'How often new writes are archived, by default 400ms. A disaster loses the writes of that long.',
     ),
   keep: period.prefault('30d').describe('How far back any time can be restored.'),
   schedule: schedule.default('0 3 * * *').describe('When base backups are taken, as a cron schedule in UTC.'),
@@ -68,6 +92,10 @@ export const backup = group('to and more', {
   storageClass: objectName('the name of a storage class')
     .optional()
     .describe("The storage class of a folder's volume on Kubernetes, by default the cluster's."),
+  scratch: z
+    .enum(['volume', 'node'], { error: 'volume or node' })
+    .optional()
+    .describe('Where restores run on Kubernetes, by default on a volume if the cluster provisions those.'),
   serviceAccountAnnotations: mapOf(
     text('the name of an annotation', { pattern: /^[A-Za-z0-9][A-Za-z0-9./_-]*$/, longest: 316 }),
     text('text', { longest: 2_000 }).describe("The annotation's value."),

@@ -14,6 +14,7 @@ import {
   objectName,
   size,
   text,
+  wholeNumber,
 } from './schema-terms.ts';
 import { replicasSource, urlSource } from './value-source.ts';
 
@@ -55,6 +56,9 @@ export const database = group('topology and more', {
     .max(9, { error: 'a whole number from 2 to 9' })
     .optional()
     .describe('The number of servers for replication or galera, by default 3.'),
+  zones: wholeNumber(2, 9)
+    .optional()
+    .describe('Over how many zones the servers must spread on Kubernetes. By default that is a preference.'),
   withoutReplicas: z
     .enum(['wait', 'write'], { error: 'wait or write' })
     .optional()

@@ -5,6 +5,7 @@ import { resources } from './resources-schema.ts';
 import {
   annotations,
   duration,
+  durationWithin,
   group,
   listOf,
   mapOf,
@@ -100,6 +101,9 @@ const gateway = group('name, namespace and more', {
   sectionName: objectName('the name of a listener')
     .optional()
     .describe("One of the Gateway's listeners, by default all that allow the route."),
+  timeout: durationWithin('0s', '24h', '10m')
+    .optional()
+    .describe("How long a whole response may take, or 0s for no limit, by default the Gateway's own."),
   host: publicHost,
 });
 
@@ -172,6 +176,12 @@ export const router = group('host, port and more', {
     })
     .optional()
     .describe("The IP family policy of the routers' Service on a dual-stack cluster."),
+  grace: durationWithin('0s', '10m', '45s')
+    .optional()
+    .describe('How long a stopping router pod keeps serving, until load balancers drop it, by default 5s.'),
+  minReady: durationWithin('0s', '10m', '45s')
+    .optional()
+    .describe('How long a new router pod is ready before an old one stops, so that load balancers add it.'),
   trustedProxies: networks
     .optional()
     .describe('The only proxies whose X-Forwarded-For and X-Forwarded-Proto headers are trusted.'),

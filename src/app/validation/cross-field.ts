@@ -5,7 +5,7 @@
  */
 import { nearestName } from '../../base/nearest-name.ts';
 import { entriesOf, isMap, keysOf, valueAt } from '../../base/raw-value.ts';
-import { isBucket } from '../backup-location.ts';
+import { isBucket, vendorOf } from '../backup-location.ts';
 import { isFreeDatabaseName } from '../schema/database-schema.ts';
 import { placementShape } from '../schema/placement-schema.ts';
 import type { ValidationFinding } from './finding.ts';
@@ -197,9 +197,17 @@ function checkDatabase(data: unknown): ValidationFinding[] {
       ? checkGalera(data)
       : refused(data, ['database'], ['writers'], 'only topology galera has it')),
     ...refused(data, ['database'], ['url', 'replicas'], 'only topology external has it'),
+    ...checkZones(data),
     ...checkDefaultName(data),
     ...refusedSettings(data),
   ];
+}
+
+function checkZones(data: unknown): ValidationFinding[] {
+  const [zones, instances = 3] = ['zones', 'instances'].map((key) => valueAt(data, 'database', key));
+  if (typeof zones !== 'number' || typeof instances !== 'number' || zones <= instances) return [];
+  const expected = `at most ${instances} zones, one for each server`;
+  return [{ path: ['database', 'zones'], part: 'value', message: `expected ${expected}`, expected }];
 }
 
 /** Galera needs a majority, so an even number of servers tolerates no more failures than one fewer. */
@@ -217,7 +225,7 @@ function checkGalera(data: unknown): ValidationFinding[] {
   return [...findings, { path: ['database', 'instances'], part: 'value', message, expected }];
 }
 
-const SEVERAL_SERVER_KEYS = ['instances', 'withoutReplicas', 'failoverTimeout', 'verify'];
+const SEVERAL_SERVER_KEYS = ['instances', 'withoutReplicas', 'failoverTimeout', 'verify', 'zones'];
 
 /** The keys that apply only to a server that Holdfast manages. */
 const MANAGED_SERVER_KEYS = [
@@ -342,13 +350,14 @@ function checkBackup(data: unknown): ValidationFinding[] {
     ...(entriesOf(valueAt(data, 'services')).some(([, service]) => valueAt(service, 'volumes') !== undefined)
       ? []
       : refused(data, ['backup'], ['snapshots'], 'no service has volumes')),
+    ...(vendorOf(to) === 's3' ? [] : refused(data, ['backup'], ['region'], 'it applies only to s3://')),
     ...(isBucket(to)
       ? refused(data, ['backup'], ['storage', 'storageClass'], 'only a folder has a volume')
       : refused(
           data,
           ['backup'],
-          ['endpoint', 'region', 'secret', 'serviceAccountAnnotations'],
-          'it applies only to s3://',
+          ['endpoint', 'secret', 'proxy', 'ca', 'serviceAccountAnnotations'],
+          'it applies only to a bucket',
         )),
   ];
 }

@@ -97,12 +97,12 @@ export class Archive {
     }
     if (await this.createNote(MANIFEST, manifest))
       throw new UserError(
-        `${location} ignores conditional writes (If-None-Match), so two installations could overwrite each other's backups. Use a store that supports them`,
+        `${location} ignores conditional writes (If-None-Match), so two installations could overwrite each other's backups. Use a store that supports them, or gs:// for Google Cloud Storage`,
       );
   }
 
-  createNote(name: string, value: object): Promise<boolean> {
-    return this.store.create(name, Buffer.from(encodeNote(value)));
+  createNote(name: string, value: object, signal?: AbortSignal): Promise<boolean> {
+    return this.store.create(name, Buffer.from(encodeNote(value)), { signal });
   }
 
   async note<Value>(name: string, schema: z.ZodType<Value>): Promise<Value | undefined> {

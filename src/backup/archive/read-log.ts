@@ -13,10 +13,12 @@ export interface OpenEntry {
   readonly log: Iterable<Buffer> | AsyncIterable<Buffer>;
 }
 
-/** This many entries are fetched at once, because each takes a round trip. */
+/** At least this many entries are fetched at once, because each takes a round trip. A long read goes up to what the store takes. */
 const READ_AHEAD = 8;
 /** A larger log is streamed when its turn has come. */
 const MAX_HELD_BYTES = 512 * 1024;
+/** The entries that are read ahead take about this much memory. */
+const AHEAD_BYTES = 8 * 1024 ** 2;
 
 /** Yields the entries from one number to another, in either direction. A damaged entry is yielded as its error. */
 export async function* entriesOf(
@@ -25,8 +27,9 @@ export async function* entriesOf(
   signal: AbortSignal,
 ): AsyncGenerator<OpenEntry | DamagedArchive, void> {
   const ahead: Promise<OpenEntry | DamagedArchive>[] = [];
-  for (let next = from, left = Math.abs(to - from) + 1; ;) {
-    for (; left > 0 && ahead.length < READ_AHEAD; left -= 1, next += Math.sign(to - from)) {
+  const { concurrency = READ_AHEAD } = archive.store;
+  for (let width = READ_AHEAD, next = from, left = Math.abs(to - from) + 1; ;) {
+    for (; left > 0 && ahead.length < width; left -= 1, next += Math.sign(to - from)) {
       const fetching = fetchEntry(archive, next).catch(onlyDamage);
       // Its failure is thrown when its turn has come.
       fetching.catch(() => undefined);
@@ -35,6 +38,8 @@ export async function* entriesOf(
     const entry = await ahead.shift();
     signal.throwIfAborted();
     if (entry === undefined) return;
+    const bytes = entry instanceof DamagedArchive ? 0 : (entry.entry.log?.bytes ?? 0);
+    width = Math.max(READ_AHEAD, Math.min(width + 1 / 8, concurrency, AHEAD_BYTES / bytes));
     yield entry;
   }
 }

@@ -11,8 +11,9 @@ import { isIntact } from './holes.ts';
 
 /** A hold expires, because its process may be killed. All values are in ms. */
 const HOLD = { expiry: 3_600_000, renewal: 600_000 } as const;
-/** Holds are checked again after this many deletions. */
+/** Holds are checked again after this many deletions, or after each batch. */
 const DELETIONS_AT_ONCE = 50;
+const BATCH = 1_000;
 
 /** Suspends retention until it is disposed. Without permission to write, the caller goes on unprotected. */
 export async function holdArchive(
@@ -71,10 +72,12 @@ async function newestBefore(
 export async function applyRetention(history: History, keep: number, now: number): Promise<number> {
   const { store } = history.archive;
   let deleted = 0;
-  for await (const names of inGroups(expired(history, keep))) {
+  for await (const names of inGroups(expired(history, keep), store.removeAll && BATCH)) {
     if (await isHeld(history.archive, now)) break;
     // A base backup stops counting before anything that it needs is gone.
-    for (const name of names) await store.remove(name);
+    const inOrder = store.removeAll === undefined ? names : names.filter((name) => name.startsWith('base/'));
+    for (const name of inOrder) await store.remove(name);
+    await store.removeAll?.(names.filter((name) => !inOrder.includes(name)));
     deleted += names.length;
   }
   return deleted;
@@ -137,8 +140,11 @@ export async function isHeld({ store, seenHolds }: Archive, now: number): Promis
   return isAnyValid;
 }
 
-export async function* inGroups(names: AsyncIterable<string>): AsyncGenerator<string[], void> {
+export async function* inGroups(
+  names: AsyncIterable<string>,
+  size: number = DELETIONS_AT_ONCE,
+): AsyncGenerator<string[], void> {
   const group: string[] = [];
-  for await (const name of names) if (group.push(name) === DELETIONS_AT_ONCE) yield group.splice(0);
+  for await (const name of names) if (group.push(name) === size) yield group.splice(0);
   if (group.length > 0) yield group;
 }

@@ -36,6 +36,8 @@ export interface HealthFacts {
   readonly refusal?: string | undefined;
   /** Why transactions are not being archived right now. */
   readonly obstacle?: string | undefined;
+  /** `backup.interval`, by which the archive is behind on purpose. */
+  readonly interval?: number | undefined;
   /** It is 0 for an empty archive. */
   readonly archivedUntil: number;
   /** The present can be restored. */
@@ -72,10 +74,11 @@ function stall({
   startedAt,
   archivedUntil,
   skew = 0,
+  interval = 0,
   obstacle = 'it is catching up',
 }: HealthFacts): string | undefined {
   const isEmpty = archivedUntil === 0;
-  if (now - Math.max(archivedUntil, startedAt) <= (isEmpty ? LIMITS.firstStart : LIMITS.stall))
+  if (now - Math.max(archivedUntil, startedAt) <= (isEmpty ? LIMITS.firstStart : LIMITS.stall + interval))
     return undefined;
   return `${isEmpty ? 'nothing is archived' : `writes since ${timeText(archivedUntil + skew)} are not archived`}: ${obstacle}`;
 }

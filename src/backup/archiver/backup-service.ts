@@ -12,11 +12,12 @@ import { shownBase, type RestorableWindow } from '../archive/windows.ts';
 import { authorOf, changeClaim, readClaim } from '../archive/writer-claim.ts';
 import { openArchive, type Installation } from '../installation.ts';
 import { describeOmitted } from '../messages.ts';
-import type { BackupStatus } from '../report.ts';
+import type { BackupStatus, CheckedStatus } from '../report.ts';
 import type { SnapshotSummary } from '../volumes/snapshots/take-snapshot.ts';
 import { backupHealth } from './backup-health.ts';
 import { LogArchiver, Superseded } from './log-archiver.ts';
 import { Maintenance } from './maintenance.ts';
+import { perMonth } from './request-rate.ts';
 import { StateKeeper } from './state-keeper.ts';
 import { VolumeKeeper } from './volume-keeper.ts';
 import { admitWriter } from './writer-admission.ts';
@@ -53,6 +54,7 @@ export class BackupService {
   readonly #clock: ArchiveClock;
   /** It is steady time, because archive time is not known before the archive has been opened. */
   readonly #startedAt: number;
+  #openedAt = 0;
   #session: Session | undefined;
   #last: Session | undefined;
   #refusal: string | undefined;
@@ -63,7 +65,7 @@ export class BackupService {
     installation: Installation,
     log: Log,
     clock: ArchiveClock = new ArchiveClock(),
-    open: () => Promise<Archive> = () => openArchive(installation, {}, clock),
+    open: () => Promise<Archive> = () => openArchive(installation, {}, { clock }),
   ) {
     [this.#installation, this.#log, this.#clock, this.#openArchive] = [installation, log, clock, open];
     this.#startedAt = clock.uptime;
@@ -73,6 +75,7 @@ export class BackupService {
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted)
       try {
+        this.#openedAt = this.#clock.uptime;
         await this.#runSession(await this.#openArchive(), signal);
       } catch (error) {
         const problem = messageOf(error);
@@ -94,7 +97,8 @@ export class BackupService {
       () => (this.#isWatching = false),
     );
     const servers = (): ReturnType<Installation['servers']> => installation.servers();
-    const archiver = new LogArchiver({ archive, servers, writer, claim, log, ...admission }, head);
+    const { interval } = installation.settings;
+    const archiver = new LogArchiver({ archive, servers, writer, claim, interval, log, ...admission }, head);
     archiver.follower.omitted = (await archive.bases()).at(-1)?.omitted;
     const state = new StateKeeper(installation, archive, archiver);
     const maintenance = new Maintenance({
@@ -135,8 +139,8 @@ export class BackupService {
     const clock = this.#clock;
     const now = clock.now();
     const startedAt = now - (clock.uptime - this.#startedAt);
-    const own = { now, startedAt, skew: clock.skew, refusal: this.#refusal };
-    const { to } = this.#installation.settings;
+    const { to, interval } = this.#installation.settings;
+    const own = { now, startedAt, interval, skew: clock.skew, refusal: this.#refusal };
     // A release must not wait for this, as it does for a process that is starting.
     if (this.#isWatching) return { state: 'preparing', to, progress: WATCHING };
     if (this.#last === undefined)
@@ -163,7 +167,7 @@ export class BackupService {
   }
 
   /** Like `status`, but it first looks for another writer, which an idle application notices only with its next entry. */
-  async checkedStatus(): Promise<BackupStatus> {
+  async checkedStatus(): Promise<CheckedStatus> {
     const { archive, archiver } = this.#session ?? {};
     const isReplaced = async (): Promise<boolean> => {
       const next = await archive?.header((archiver?.head?.number ?? 0) + 1);
@@ -180,7 +184,8 @@ export class BackupService {
       await this.#current(TIMING.flush).catch((error: unknown) => (this.#refusal ??= messageOf(error)));
     }
     await this.#catchUp();
-    return this.status();
+    const [requests, elapsed] = [archive?.store.requestCount, this.#clock.uptime - this.#openedAt];
+    return { ...this.status(), ...defined({ requestsPerMonth: perMonth(requests, elapsed) }) };
   }
 
   /** Waits a moment for the latest schema changes, so that the status does not describe the time before them. */

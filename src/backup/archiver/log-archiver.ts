@@ -15,13 +15,14 @@ import {
   type FollowedBatch,
   type FollowerDependencies,
 } from './log-follower.ts';
-import { BUSY_INTERVAL, IDLE_INTERVAL, isIdle, logStart, nextEntry } from './next-entry.ts';
+import { dueAfter, IDLE_INTERVAL, isIdle, logStart, nextEntry } from './next-entry.ts';
 
 export interface ArchiverDependencies extends Pick<FollowerDependencies, 'servers' | 'gap' | 'verdict'> {
   readonly archive: Archive;
   /** The id of this installation. */
   readonly writer: string;
   readonly claim: ClaimStore;
+  readonly interval?: number | undefined;
   readonly log: Log;
 }
 
@@ -141,11 +142,16 @@ export class LogArchiver {
     signal.removeEventListener('abort', wake);
   }
 
+  /** A flush does not wait for `backup.interval`. */
+  get #interval(): number | undefined {
+    return (this.head?.time ?? 0) < this.#requestedUntil ? undefined : this.#deps.interval;
+  }
+
   #isDue(): boolean {
     const { head, follower } = this;
     const waited = this.#deps.archive.clock.now() - this.#sentAt;
     if (this.#unsent !== undefined) return true;
-    if (!isIdle(this.#pending)) return waited >= BUSY_INTERVAL;
+    if (!isIdle(this.#pending)) return waited >= dueAfter(this.#pending, this.#interval);
     if (head === undefined || follower.completeUntil <= head.time) return false;
     const isRequested = head.time < this.#requestedUntil && follower.completeUntil >= this.#requestedUntil;
     return isRequested || waited >= IDLE_INTERVAL || (this.state ?? head.state) !== head.state;

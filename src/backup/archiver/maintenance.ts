@@ -218,7 +218,8 @@ export class Maintenance {
     const onBytes = (bytes: number): void =>
       void (this.progress = `a base backup has stored ${megabytes(bytes)}`);
     this.progress = 'a base backup is starting';
-    const base = await takeBase({ archive, archiver, database, now, onBytes, signal });
+    const expectedBytes = this.known?.lastBase?.bytes;
+    const base = await takeBase({ archive, archiver, database, expectedBytes, now, onBytes, signal });
     log(`has stored the base backup ${base.id} (${megabytes(base.bytes)})`);
     await this.refresh();
     for (const { resolve } of this.#requests.splice(0, count)) resolve(base);

@@ -29,6 +29,18 @@ export function isIdle(pending: readonly Followed[]): boolean {
   return pending.every((item) => item.kind === 'batch' && item.isIdle);
 }
 
+/**
+ * Returns how long after the last entry the pending writes are due, in ms. `backup.interval` delays only ordinary writes, so it holds
+ * up neither the reader of the binary log nor the base backup that a schema change needs.
+ */
+export function dueAfter(pending: readonly Followed[], interval: number = BUSY_INTERVAL): number {
+  const bytes = pending.reduce((sum, item) => sum + (item.kind === 'batch' ? item.size : 0), 0);
+  const isUrgent = pending.some(
+    (item) => item.kind !== 'batch' || item.isSuspect || item.dependent !== undefined,
+  );
+  return isUrgent || bytes >= MAX_ENTRY_BYTES ? BUSY_INTERVAL : interval;
+}
+
 /** @returns undefined if an empty archive has nothing to begin with */
 export function nextEntry({
   head,

@@ -12,6 +12,8 @@ export interface BaseRequest {
   readonly archive: Archive;
   readonly archiver: LogArchiver;
   readonly database: string;
+  /** The size of the last base backup. */
+  readonly expectedBytes?: number | undefined;
   readonly now: () => number;
   /** Receives the number of bytes that have been read so far. */
   readonly onBytes: (bytes: number) => void;
@@ -61,7 +63,7 @@ export async function takeBase(request: BaseRequest): Promise<Base> {
       omitted,
       ...stored,
     };
-    await archive.createNote(baseNames(id).note, base);
+    await archive.createNote(baseNames(id).note, base, signal);
     return base;
   } catch (error) {
     // Retention deletes it if this fails too.
@@ -83,7 +85,7 @@ async function catchUp({ archiver, signal }: BaseRequest, isDone: () => boolean)
 async function upload(
   stream: AsyncIterable<Buffer>,
   id: string,
-  { archive, onBytes, signal }: BaseRequest,
+  { archive, expectedBytes, onBytes, signal }: BaseRequest,
 ): Promise<Pick<Base, 'bytes' | 'sha256'> & { readonly read: number }> {
   const hash = createHash('sha256');
   let [read, bytes] = [0, 0];
@@ -92,7 +94,7 @@ async function upload(
     hash.update(chunk);
     bytes += chunk.length;
   });
-  if (!(await archive.store.create(baseNames(id).data, stored, signal)))
+  if (!(await archive.store.create(baseNames(id).data, stored, { signal, expectedBytes })))
     throw new OperationError(`${id} exists already`);
   return { read, bytes, sha256: hash.digest('hex') };
 }

@@ -55,7 +55,7 @@ interface Replacement {
 
 export async function runRestore(restore: RestoreRequest, work: Work): Promise<RestoreResult> {
   const { plan, holdsMigrations, into, source } = restore;
-  const archive = await openArchive(work.installation, source);
+  const archive = await openArchive(work.installation, source, { work });
   const isCopy = source?.isReadOnly === true;
   const { sequence } = into === undefined ? await requirePrimary(work) : { sequence: 0 };
   await using _ = await holdArchive(archive);

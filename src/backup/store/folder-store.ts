@@ -5,7 +5,7 @@ import { link, mkdir, open, readdir, rm, rmdir, stat, writeFile } from 'node:fs/
 import { dirname, join } from 'node:path';
 import { errorCode, OperationError } from '../../base/errors.ts';
 import { isMissing, syncFolder, unlessMissing } from '../../base/files.ts';
-import type { ObjectStore } from './object-store.ts';
+import type { ObjectStore, WriteOptions } from './object-store.ts';
 
 const UNFINISHED = 'unfinished';
 /** An unfinished file that has not grown for this many ms belongs to a process that was killed. */
@@ -23,7 +23,7 @@ export class FolderStore implements ObjectStore {
   async create(
     name: string,
     content: Uint8Array | AsyncIterable<Uint8Array>,
-    signal?: AbortSignal,
+    { signal }: WriteOptions = {},
   ): Promise<boolean> {
     await this.#prepare();
     const [file, draft] = [join(this.location, name), join(this.location, UNFINISHED, randomUUID())];

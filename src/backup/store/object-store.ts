@@ -1,9 +1,19 @@
-/** Where an archive's objects are kept: a folder or an S3 bucket. Objects are never changed once they exist. */
+/** Where an archive's objects are kept: a folder or a bucket. Objects are never changed once they exist. */
 import { OperationError } from '../../base/errors.ts';
+
+export interface WriteOptions {
+  /** With a signal, a store that fails is tried again for minutes. */
+  readonly signal?: AbortSignal | undefined;
+  /** Roughly how large the object will be. */
+  readonly expectedBytes?: number | undefined;
+}
 
 export interface ObjectStore {
   /** The folder or URL, for messages. */
   readonly location: string;
+  /** Only a store behind a network has these: how many requests it takes at once, and how many it has had. */
+  readonly concurrency?: number | undefined;
+  readonly requestCount?: number;
   /**
    * Stores an object completely and durably, or not at all.
    * @returns false if the name is taken
@@ -11,7 +21,7 @@ export interface ObjectStore {
   create(
     name: string,
     content: Uint8Array | AsyncIterable<Uint8Array>,
-    signal?: AbortSignal,
+    options?: WriteOptions,
   ): Promise<boolean>;
   /** @returns undefined if there is no such object */
   read(name: string): Promise<AsyncIterable<Uint8Array> | undefined>;
@@ -23,6 +33,8 @@ export interface ObjectStore {
   list(folder: string, after?: string): AsyncIterable<string>;
   /** It is not an error if the object does not exist. */
   remove(name: string): Promise<void>;
+  /** Removes up to 1,000 objects in any order. Only a store in which that saves time has it. */
+  removeAll?(names: readonly string[]): Promise<void>;
 }
 
 /** Returns a view of a store through which nothing can be changed. */
@@ -31,6 +43,7 @@ export function readOnly(store: ObjectStore): ObjectStore {
     Promise.reject(new OperationError(`${store.location} is open for reading only`));
   return {
     location: store.location,
+    concurrency: store.concurrency,
     create: refuse,
     remove: refuse,
     read: (name) => store.read(name),

@@ -1,44 +1,44 @@
-/** Chooses the store for a location. The code for S3 is loaded only when it is needed. */
-import { isBucket } from '../../app/backup-location.ts';
+/** Chooses the store for a location. The code for a vendor is loaded only when it is needed. */
+import { vendorOf } from '../../app/backup-location.ts';
 import type { Environment } from '../../base/environment.ts';
-import { OperationError } from '../../base/errors.ts';
+import type { Bucket } from './bucket-store.ts';
 import { FolderStore } from './folder-store.ts';
 import type { ObjectStore } from './object-store.ts';
-import type { S3Credentials } from './s3-store.ts';
+import type { ClientOptions } from './store-client.ts';
 
 export interface StoreSettings {
-  /** An absolute path, or `s3://BUCKET/PATH`. */
+  /** An absolute path, or the URL of a path in a bucket. */
   readonly to: string;
   readonly endpoint?: string | undefined;
   readonly region?: string | undefined;
+  /** It takes the place of the proxy that the environment names. */
+  readonly proxy?: string | undefined;
+  readonly ca?: string | undefined;
 }
 
 /** @param env has the static credentials, if there are any */
 export async function openStore(
-  { to, endpoint, region }: StoreSettings,
+  { to, endpoint: given, region, proxy, ca }: StoreSettings,
   env: Environment,
+  more: Pick<ClientOptions, 'work' | 'sleep'> = {},
 ): Promise<ObjectStore> {
-  if (!isBucket(to)) return new FolderStore(to);
-  const { S3Store } = await import('./s3-store.ts');
-  const credentials = await credentialsIn(env);
-  return new S3Store({ url: to, endpoint, region: region ?? env['AWS_REGION'] ?? 'us-east-1', credentials });
-}
-
-async function credentialsIn(env: Environment): Promise<() => Promise<S3Credentials>> {
-  const {
-    AWS_ACCESS_KEY_ID: accessKeyId,
-    AWS_SECRET_ACCESS_KEY: secretAccessKey,
-    AWS_SESSION_TOKEN: sessionToken,
-  } = env;
-  if (accessKeyId && secretAccessKey)
-    return () => Promise.resolve({ accessKeyId, secretAccessKey, ...(sessionToken ? { sessionToken } : {}) });
-  // It finds profiles, web identities and the roles of containers and instances, and renews their credentials.
-  const provider = (await import('@aws-sdk/credential-provider-node')).defaultProvider();
-  return () =>
-    provider().catch((cause: unknown) => {
-      throw new OperationError(
-        'there are no credentials for S3. Set backup.secret, or give Holdfast a cloud identity',
-        { cause },
-      );
-    });
+  const vendor = vendorOf(to);
+  if (vendor === undefined) return new FolderStore(to);
+  const [, bucket = '', ...path] = to.split('/').filter(Boolean);
+  const endpoint = given?.replace(/\/+$/, '');
+  const proxied = proxy === undefined ? env : { ...env, HTTPS_PROXY: proxy, HTTP_PROXY: proxy };
+  const options = { ...more, location: to, env: proxied, ca };
+  const open: Record<typeof vendor, () => Promise<Bucket>> = {
+    s3: async () => new (await import('./s3-bucket.ts')).S3Bucket({ bucket, endpoint, region }, options),
+    gs: async () => new (await import('./google-bucket.ts')).GoogleBucket({ bucket, endpoint }, options),
+    azure: async () =>
+      new (await import('./azure-container.ts')).AzureContainer(
+        { account: bucket, container: path[0] ?? '', endpoint },
+        options,
+      ),
+  };
+  return new (await import('./bucket-store.ts')).BucketStore(
+    await open[vendor](),
+    path.slice(vendor === 'azure' ? 1 : 0),
+  );
 }

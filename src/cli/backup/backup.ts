@@ -1,9 +1,11 @@
 /** `holdfast backup status`, `list`, `now`, `verify` and `key`. */
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
+import { isBucket } from '../../app/backup-location.ts';
 import type { App } from '../../app/model.ts';
 import { identitiesIn } from '../../backup/archive/keys.ts';
-import type { BackupStatus } from '../../backup/report.ts';
+import { describeRequests } from '../../backup/archiver/request-rate.ts';
+import type { CheckedStatus } from '../../backup/report.ts';
 import { restorableSentence } from '../../backup/messages.ts';
 import { volumeSettings } from '../../backup/settings.ts';
 import { describeVerification, isVerified } from '../../backup/verify/describe-verification.ts';
@@ -60,7 +62,11 @@ export async function backupStatus(options: CommonOptions, context: CommandConte
   return status.state === 'ready' ? 0 : EXIT_FAILED;
 }
 
-function describeStatus(status: BackupStatus, app: App): string[] {
+function requestLine({ to, requestsPerMonth }: CheckedStatus, { backup }: App): string[] {
+  return isBucket(to) ? [`requests     ${describeRequests(requestsPerMonth, backup?.interval)}`] : [];
+}
+
+function describeStatus(status: CheckedStatus, app: App): string[] {
   const {
     to,
     problem,
@@ -81,6 +87,7 @@ function describeStatus(status: BackupStatus, app: App): string[] {
     ...omitted.map((line) => `warning: ${line}`),
     '',
     `location     ${to}`,
+    ...requestLine(status, app),
     `base backup  ${ago(lastBase)}`,
     ...(volumeSettings(app).volumes === undefined ? [] : [`volumes      ${ago(lastSnapshot)}`]),
     `verified     ${ago(verified)}`,

@@ -1,7 +1,7 @@
 /** `holdfast restore` goes back to an earlier state, recovers a table, makes a staging copy, or brings an installation back. */
 import type { RestorePlan } from '../../backup/restore/plan-restore.ts';
 import { createInterface } from 'node:readline/promises';
-import { LOCATION_PATTERN } from '../../app/backup-location.ts';
+import { BUCKET_URLS, LOCATION_PATTERN } from '../../app/backup-location.ts';
 import { parseTarget, type RestoreTarget } from '../../backup/restore/restore-target.ts';
 import type { VolumeChoice } from '../../backup/volumes/plan-volumes.ts';
 import { EXIT_FAILED, UserError } from '../../base/errors.ts';
@@ -113,7 +113,7 @@ function requireUsable(options: RestoreOptions): void {
       '--secrets leaves the data as it is, so it takes no --table, --into or --skip-volumes',
     ],
     [registry !== undefined && context === undefined, '--registry applies to a cluster; add --context NAME'],
-    [!LOCATION_PATTERN.test(from ?? '.'), '--from is a folder or s3://BUCKET/PATH'],
+    [!LOCATION_PATTERN.test(from ?? '.'), `--from is a folder, ${BUCKET_URLS}`],
   ];
   const mistake = mistakes.find(([isMade]) => isMade);
   if (mistake !== undefined) throw new UserError(mistake[1]);

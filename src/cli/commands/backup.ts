@@ -85,7 +85,7 @@ export function addRestore(add: AddCommand): void {
     .option('--skip-volumes', 'restore only the database, and leave the volumes as they are')
     .option('--secrets', 'restore only the secrets and the backup key, and leave the data as it is')
     .option('--into <place>', 'make a staging copy in another folder, or on a cluster in another namespace')
-    .option('--from <location>', 'restore the whole installation from this folder or s3:// URL')
+    .option('--from <location>', 'restore the whole installation from this folder or bucket URL')
     .option('--registry <registry>', 'with --from or --into on a cluster: as for deploy')
     .option('--endpoint <url>', 'with --from on a machine: overrides backup.endpoint')
     .option('--region <name>', 'with --from on a machine: overrides backup.region')

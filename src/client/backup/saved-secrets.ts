@@ -1,10 +1,11 @@
 /** Brings the secrets in an archive back into an installation, on either platform. */
+import { vendorOf } from '../../app/backup-location.ts';
 import type { App } from '../../app/model.ts';
 import type { ApplicationState, UserSecrets } from '../../backup/archive/application-state.ts';
 import { identityOf } from '../../backup/archive/keys.ts';
 import { hasSecret, type NeededValues } from '../../backup/find-state.ts';
 import { neededSecrets } from '../../backup/needed-secrets.ts';
-import { CREDENTIAL_KEYS } from '../../backup/settings.ts';
+import { credentialKeys } from '../../backup/store/store-variables.ts';
 import type { Environment } from '../../base/environment.ts';
 import type { Target } from '../app-client.ts';
 import { requireSecretNames, secretEntries, type SecretEntry, type SecretStore } from '../secrets/secrets.ts';
@@ -70,10 +71,11 @@ function isValidName(secret: string, key: string): boolean {
 }
 
 /** Returns the shell's credentials as the values of `backup.secret`, unless they are incomplete or temporary. Pure. */
-export function shellCredentials(env: Environment): Record<string, string> | undefined {
-  if (env['AWS_SESSION_TOKEN'] || CREDENTIAL_KEYS.some((key) => !env[key])) return undefined;
+export function shellCredentials(to: string, env: Environment): Record<string, string> | undefined {
+  const isTemporary = vendorOf(to) === 's3' && Boolean(env['AWS_SESSION_TOKEN']);
+  if (isTemporary || credentialKeys(to).some((key) => !env[key])) return undefined;
   return Object.fromEntries(
-    CREDENTIAL_KEYS.map((key) => [key, Buffer.from(env[key] ?? '').toString('base64')]),
+    credentialKeys(to).map((key) => [key, Buffer.from(env[key] ?? '').toString('base64')]),
   );
 }
 
@@ -87,12 +89,13 @@ export async function keepCredentials(
   { env, notify }: Target,
 ): Promise<boolean> {
   if (backup?.secret === undefined) return true;
+  const { to } = backup;
   const present = (await store.keys(backup.secret)) ?? [];
-  if (CREDENTIAL_KEYS.every((key) => present.includes(key))) return true;
-  const values = shellCredentials(env);
+  if (credentialKeys(to).every((key) => present.includes(key))) return true;
+  const values = shellCredentials(to, env);
   if (values === undefined) return false;
   await setMissingSecrets(store, { [backup.secret]: values });
-  notify(`The secret ${backup.secret} now has this shell's ${CREDENTIAL_KEYS.join(' and ')}.`);
+  notify(`The secret ${backup.secret} now has this shell's ${credentialKeys(to).join(' and ')}.`);
   return true;
 }
 

@@ -32,6 +32,14 @@ export async function readApp(client: KubeClient, ref: AppRef, signal?: AbortSig
   );
 }
 
+/** Returns undefined also where Holdfast is not installed yet. */
+export function findApp(client: KubeClient, ref: AppRef): Promise<AppObject | undefined> {
+  return client.get<AppObject>(RESOURCE_TYPES.App, ref).catch((error: unknown) => {
+    if (isNotFound(error)) return undefined;
+    throw error;
+  });
+}
+
 /**
  * Returns the sorted names of the Apps in a namespace.
  * @throws UserError when the CRD does not exist

@@ -8,13 +8,8 @@ import type { App } from '../../app/model.ts';
 import type { ApplicationState } from '../../backup/archive/application-state.ts';
 import { compactTime } from '../../backup/archive/format.ts';
 import { identityOf } from '../../backup/archive/keys.ts';
-import {
-  CLOUD_VARIABLES,
-  CREDENTIAL_KEYS,
-  KEY_SEED_BYTES,
-  volumeSettings,
-  type BackupSettings,
-} from '../../backup/settings.ts';
+import { KEY_SEED_BYTES, volumeSettings, type BackupSettings } from '../../backup/settings.ts';
+import { cloudVariables, credentialKeys } from '../../backup/store/store-variables.ts';
 import { defined } from '../../base/defined.ts';
 import { messageOf, UserError } from '../../base/errors.ts';
 import { readIfThere, writeFileSafely } from '../../base/files.ts';
@@ -235,9 +230,9 @@ async function sourceOf(
     ...defined({ endpoint, region }),
   };
   const env = await storeVariables(app, settings, { ...own, shell: target.env }).catch((error: unknown) => {
-    if (CREDENTIAL_KEYS.some((key) => target.env[key] === undefined))
-      throw new UserError(`${messageOf(error)}, or export ${CREDENTIAL_KEYS.join(' and ')} in this shell`);
-    return Object.fromEntries(CLOUD_VARIABLES.map((name) => [name, target.env[name]]));
+    if (credentialKeys(to).some((key) => target.env[key] === undefined))
+      throw new UserError(`${messageOf(error)}, or export ${credentialKeys(to).join(' and ')} in this shell`);
+    return Object.fromEntries(cloudVariables(to).map((name) => [name, target.env[name]]));
   });
   return { settings, env };
 }

@@ -2,16 +2,15 @@
  * Finds the variables that the file takes from the shell. A command sends them to the controller, whose environment may
  * differ. Pure.
  */
-import { isBucket } from '../../app/backup-location.ts';
 import type { App } from '../../app/model.ts';
-import { CLOUD_VARIABLES } from '../../backup/settings.ts';
+import { cloudVariables } from '../../backup/store/store-variables.ts';
 
 export function shellVariables(app: App): string[] {
   const sources = [
     ...app.services.flatMap((service) => Object.values(service.env)),
     ...(app.database?.topology === 'external' ? [app.database.url, app.database.replicas] : []),
   ];
-  const cloud = isBucket(app.backup?.to ?? '') ? CLOUD_VARIABLES.filter((name) => name !== 'HOME') : [];
+  const cloud = cloudVariables(app.backup?.to).filter((name) => name !== 'HOME');
   return [
     ...new Set([
       ...sources.flatMap((source) => (source?.kind === 'from' ? [source.variable] : [])),

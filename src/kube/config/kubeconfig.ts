@@ -7,6 +7,7 @@ import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { defined } from '../../base/defined.ts';
 import { errorCode, UserError } from '../../base/errors.ts';
+import { checkedProxy, proxyFor } from '../../base/proxy.ts';
 import type { Credentials, Environment, KubeConnection } from './connection.ts';
 import { execCluster, type ExecCluster } from './exec-cluster.ts';
 import { pluginCredentials } from './exec-plugin.ts';
@@ -18,7 +19,6 @@ import {
   type Kubeconfig,
   type UserEntry,
 } from './kubeconfig-file.ts';
-import { checkedProxy, proxyFor } from '../http/proxy.ts';
 
 export interface KubeconfigOptions {
   readonly env: Environment;

@@ -6,9 +6,9 @@ import http from 'node:http';
 import https from 'node:https';
 import { socketHost } from '../../base/host-and-port.ts';
 import { defined } from '../../base/defined.ts';
+import { connectionPool, ProxyFailure } from '../../base/tunnel.ts';
 import type { Credentials, KubeConnection } from '../config/connection.ts';
 import { KubeUnreachable } from '../kube-error.ts';
-import { tunnelPool } from './tunnel.ts';
 
 export interface RequestOptions {
   readonly headers?: Readonly<Record<string, string>>;
@@ -35,10 +35,12 @@ const PROBE_AFTER = 10_000;
  */
 const IDLE_TIMEOUT = 30_000;
 
-export function connectionPool({ server, proxy }: Pick<KubeConnection, 'server' | 'proxy'>): http.Agent {
-  const options = { keepAlive: true, keepAliveMsecs: PROBE_AFTER, timeout: IDLE_TIMEOUT };
-  if (proxy !== undefined) return tunnelPool(server, proxy, options);
-  return server.startsWith('https:') ? new https.Agent(options) : new http.Agent(options);
+export function apiPool({ server, proxy }: Pick<KubeConnection, 'server' | 'proxy'>): http.Agent {
+  return connectionPool(server, proxy, {
+    keepAlive: true,
+    keepAliveMsecs: PROBE_AFTER,
+    timeout: IDLE_TIMEOUT,
+  });
 }
 
 export class Exchange {
@@ -149,6 +151,7 @@ function contentLength(body: string | Buffer | undefined): http.OutgoingHttpHead
 
 /** Node.js reports an error without a message when several addresses of a host refuse the connection. */
 function unreachable(server: string, cause: unknown): KubeUnreachable {
+  if (cause instanceof ProxyFailure) return new KubeUnreachable(cause.message, { cause: cause.cause });
   const { message, code } = cause as NodeJS.ErrnoException;
   const why = message === '' ? String(code) : message;
   return new KubeUnreachable(`Cannot reach the Kubernetes API server at ${server}: ${why}`, { cause });

@@ -7,7 +7,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { errorCode } from '../../base/errors.ts';
 import type { KubeConnection } from '../config/connection.ts';
-import { connectionPool, Exchange, openRequest, type ExchangeRequest } from './exchange.ts';
+import { apiPool, Exchange, openRequest, type ExchangeRequest } from './exchange.ts';
 import { execRequest, untilClosed, upgraded, type ContainerCommand } from './exec.ts';
 import { streamCommand, type ExecStreams } from './exec-stream.ts';
 import { portForwardRequest, relayPort, type PodPort } from './port-forward.ts';
@@ -36,12 +36,12 @@ const MAX_RETRY_AFTER_MS = 10_000;
 export class Transport {
   readonly #connection: KubeConnection;
   readonly #userAgent: string;
-  readonly #agent: ReturnType<typeof connectionPool>;
+  readonly #agent: ReturnType<typeof apiPool>;
 
   constructor(connection: KubeConnection, userAgent: string) {
     this.#connection = connection;
     this.#userAgent = userAgent;
-    this.#agent = connectionPool(connection);
+    this.#agent = apiPool(connection);
   }
 
   /**

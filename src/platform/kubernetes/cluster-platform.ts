@@ -37,7 +37,7 @@ import type { AgentReport } from './database/single-agents.ts';
 import type { DatabaseUpgradeQueue } from './database/upgrade-queue.ts';
 import { isIsolatedByDefault } from './state/config-map-state-store.ts';
 import { stoppedServices } from './volumes/plan-agents.ts';
-import { requireSharing, storageIn } from './volumes/volume-problems.ts';
+import { provisions, requireSharing, storageIn } from './volumes/volume-problems.ts';
 import { observeApplication } from './observe/observe-application.ts';
 import { databaseNameIn, leaseOf, presentMembers } from './observe/observe-members.ts';
 import { lacksZones } from './observe/placement.ts';
@@ -265,6 +265,7 @@ export class ClusterPlatform {
       images,
       ipv6,
       lacksZones: lacksZones(view.all('Node')),
+      provisions: (storageClass) => provisions(storageClass, view.all('StorageClass')),
       restarts,
       random,
       certificate: makeGroupCertificate,

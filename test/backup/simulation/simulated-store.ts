@@ -43,6 +43,11 @@ export class SimulatedStore implements ObjectStore {
     return this.#change(name, () => this.#objects.remove(name));
   }
 
+  /** A batch that is interrupted may have removed any of its objects. */
+  async removeAll(names: readonly string[]): Promise<void> {
+    for (const name of names.toReversed()) await this.remove(name);
+  }
+
   read(name: string): ReturnType<ObjectStore['read']> {
     return this.#reach().then(() => this.#objects.read(name));
   }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { appFromData } from '../../../app/parse.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import { kubernetesRevisionHash, machineRevisionHash } from '../../../platform/revision-hash.ts';
-import { withDeployedImages, withDeployedPullSecret, withImages } from './built-images.ts';
+import { withDeployedImages, withDeployedAdditions, withImages } from './built-images.ts';
 import { bundleOf } from './bundle.ts';
 import type { ClusterFile } from './cluster-file.ts';
 
@@ -33,7 +33,7 @@ test("the file's own pull secrets stay", () => {
 
 test('a deploy without a registry keeps the pull secret of an earlier one, unless the file has its own list', () => {
   const secretsAfter = (name: string, more: object = {}): unknown =>
-    withDeployedPullSecret(fileWith({ image: 'web' }, more), { imagePullSecrets: [{ name }] }).spec[
+    withDeployedAdditions(fileWith({ image: 'web' }, more), { imagePullSecrets: [{ name }] }).spec[
       'imagePullSecrets'
     ];
   assert.deepEqual(secretsAfter('shop-registry-login'), [{ name: 'shop-registry-login' }]);

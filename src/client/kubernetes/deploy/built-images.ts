@@ -2,6 +2,7 @@
 import { UserError } from '../../../base/errors.ts';
 import { entriesOf, isMap, valueAt } from '../../../base/raw-value.ts';
 import type { ClusterFile } from './cluster-file.ts';
+import { architectureIn, onArchitecture } from './images/node-platform.ts';
 
 /** The image of a service in a preview, while its digest is unknown. */
 const UNBUILT = 'not-built-yet';
@@ -48,11 +49,12 @@ export function withDeployedImages(file: ClusterFile, deployed: unknown): Cluste
     const image = valueAt(deployed, 'services', service, 'image');
     return typeof image === 'string' ? image : undefined;
   };
-  return withDeployedPullSecret(withImages(file, imageOf), deployed);
+  return withDeployedAdditions(withImages(file, imageOf), deployed);
 }
 
-/** Keeps the pull secret of an earlier deploy, without which no new pod could pull. The file's own list comes first. */
-export function withDeployedPullSecret(file: ClusterFile, deployed: unknown): ClusterFile {
+/** Keeps the architecture and the pull secret of an earlier deploy, without which a new pod might not start. The file comes first. */
+export function withDeployedAdditions(given: ClusterFile, deployed: unknown): ClusterFile {
+  const file = onArchitecture(given, architectureIn(deployed));
   const name = pullSecretName(file.app.name);
   if (valueAt(deployed, 'imagePullSecrets', '0', 'name') !== name) return file;
   return { ...file, spec: { imagePullSecrets: [{ name }], ...file.spec } };

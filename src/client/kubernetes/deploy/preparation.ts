@@ -5,8 +5,11 @@
 import { messageOf, OperationError, UserError } from '../../../base/errors.ts';
 import { version } from '../../../base/own-build.ts';
 import type { KubeClient } from '../../../kube/kube-client.ts';
+import { unlessForbidden } from '../../../kube/kube-error.ts';
 import { RESOURCE_TYPES, type ObjectMeta } from '../../../kube/kube-object.ts';
+import type { Node } from '../../../platform/kubernetes/observe/kinds.ts';
 import type { Target } from '../../app-client.ts';
+import { findApp } from '../app-access.ts';
 import { withExplicitContext, type Cluster } from '../connection.ts';
 import { requirePrerequisites } from '../doctor/cluster-checks.ts';
 import { pullSecretName, withImages, withMigrationsImage } from './built-images.ts';
@@ -15,11 +18,7 @@ import type { ClusterFile } from './cluster-file.ts';
 import { CONTROLLER } from './controller/controller-objects.ts';
 import type { ControllerPlan } from './controller/controller-plan.ts';
 import { helmUpgrade } from './controller/helm-upgrade.ts';
-import {
-  checkedControllerPlan,
-  installController,
-  unlessForbidden,
-} from './controller/install-controller.ts';
+import { checkedControllerPlan, installController } from './controller/install-controller.ts';
 import { createNamespace } from './create-namespace.ts';
 import { buildCommand, findBuilder } from './images/builder.ts';
 import { loadCommand, nodeStore, registryStore, taggedName, type ImageStore } from './images/image-store.ts';
@@ -27,14 +26,15 @@ import { migrationsImage } from './images/migrations-image.ts';
 import { basicAuth, findLogin, type Login } from './images/registry-login.ts';
 import { parseRegistry, type Registry } from './images/registry.ts';
 import { runTool } from './images/run-tool.ts';
+import { ownImages, ownTag, serviceImages, type DesiredImage } from './images/desired-images.ts';
 import {
-  ownImages,
-  ownTag,
+  architectureIn,
+  onArchitecture,
   platformOf,
   platformsOf,
-  serviceImages,
-  type DesiredImage,
-} from './images/desired-images.ts';
+  usableNodes,
+} from './images/node-platform.ts';
+import { isCloudToken, publicationWarning } from './images/registry-exposure.ts';
 import type { MigrationContents } from './migration-files.ts';
 
 export interface Preparation {
@@ -78,19 +78,29 @@ export async function planPreparation(
     namespace,
   );
   await requirePrerequisites({ client, namespace, app: file.app }, target.notify);
-  const nodes = (await client.list(RESOURCE_TYPES.Node).catch(unlessForbidden))?.items ?? [];
+  const nodes = (await client.list<Node>(RESOURCE_TYPES.Node).catch(unlessForbidden))?.items ?? [];
   const store =
     registry === undefined ? nodeStore(load ?? [], nodes, target) : registryStore(registry, target);
-  return planSteps(inputs, {
-    store,
-    registry,
-    platform: platformOf(nodes, target.env),
-    isMixed: platformsOf(nodes).length > 1,
-  });
+  return planSteps(inputs, { store, registry, ...(await nodeChoice(inputs, nodes)) });
+}
+
+async function nodeChoice(
+  { target, cluster: { client, namespace }, file: { app } }: Inputs,
+  nodes: readonly Node[],
+): Promise<Omit<Destination, 'store' | 'registry'>> {
+  const usable = usableNodes(nodes, app);
+  const live = await findApp(client, { namespace, name: app.name }).catch(unlessForbidden);
+  return {
+    platform: platformOf(usable, target.env),
+    isMixed: platformsOf(usableNodes(nodes, {})).length > 1,
+    // A new selector would replace the pods of an App that runs well without it.
+    selectsNodes:
+      live === undefined || architectureIn(live.spec) !== undefined || platformsOf(usable).length > 1,
+  };
 }
 
 async function withLogin(registry: Registry, { env }: Target): Promise<Registry> {
-  return { ...registry, login: await findLogin(registry.prefix, env) };
+  return { ...registry, env, login: await findLogin(registry.prefix, env) };
 }
 
 interface Destination {
@@ -99,11 +109,14 @@ interface Destination {
   readonly platform: string;
   /** Whether the nodes have several architectures. */
   readonly isMixed: boolean;
+  /** Whether the App is kept on the nodes of that platform. */
+  readonly selectsNodes: boolean;
 }
 
 async function planSteps(inputs: Inputs, destination: Destination): Promise<Preparation> {
   const { target, cluster, file, migrations } = inputs;
-  const { store, registry, platform } = destination;
+  const { store, registry, platform, selectsNodes } = destination;
+  const architecture = platform.replace('linux/', '');
   const { controller, own } = await planOwn(inputs, destination);
   const isKept = controller.action === 'keep';
   const services = await serviceImages(file, platform);
@@ -114,6 +127,11 @@ async function planSteps(inputs: Inputs, destination: Destination): Promise<Prep
   for (const [index, image] of images.entries())
     if (found[index] !== undefined) references.set(image, found[index]);
   const [present, missing] = [images.filter((_, i) => found[i]), images.filter((_, i) => !found[i])];
+  const warning = publicationWarning(
+    registry,
+    missing.filter((image) => !own.includes(image)),
+  );
+  if (warning !== undefined) target.notify(warning);
   const secret =
     file.spec['imagePullSecrets'] === undefined ? secretSteps(cluster, file.app.name, registry) : [];
   const imageOf = (service: string): string | undefined =>
@@ -127,12 +145,15 @@ async function planSteps(inputs: Inputs, destination: Destination): Promise<Prep
     ],
     steps: [
       ...(await imageSteps(missing, destination, references, target)),
-      ...(isKept ? [] : await controllerSteps(inputs, controller, ownReferences, registry)),
+      ...(isKept ? [] : await controllerSteps(inputs, controller, ownReferences, destination)),
       ...(await namespaceSteps(cluster)),
       ...secret,
     ],
     file() {
-      const built = withImages(file, imageOf, secret.length > 0);
+      const built = onArchitecture(
+        withImages(file, imageOf, secret.length > 0),
+        selectsNodes ? architecture : undefined,
+      );
       return ofMigrations ? withMigrationsImage(built, references.get(ofMigrations)) : built;
     },
   };
@@ -181,16 +202,20 @@ async function controllerSteps(
   { cluster: { client }, target }: Inputs,
   { description, release }: ControllerPlan,
   images: () => ReadonlyMap<string, string>,
-  registry: Registry | undefined,
+  { registry, platform }: Destination,
 ): Promise<Step[]> {
   if (release !== undefined) return [{ description, run: () => helmUpgrade(release, images(), target) }];
   const cluster = { client, namespace: CONTROLLER.namespace };
   const secret = secretSteps(cluster, CONTROLLER.name, registry);
   const pullSecret = secret.length === 0 ? undefined : pullSecretName(CONTROLLER.name);
+  const architecture = platform.replace('linux/', '');
   return [
     ...(await namespaceSteps(cluster)),
     ...secret,
-    { description, run: () => installController(client, { images: images(), pullSecret }, target) },
+    {
+      description,
+      run: () => installController(client, { images: images(), pullSecret, architecture }, target),
+    },
   ];
 }
 
@@ -206,7 +231,7 @@ async function namespaceSteps(cluster: Cluster): Promise<Step[]> {
 }
 
 function secretSteps({ client, namespace }: Cluster, owner: string, registry: Registry | undefined): Step[] {
-  if (registry?.login === undefined) return [];
+  if (registry?.login === undefined || isCloudToken(registry.host, registry.login)) return [];
   const { host, login } = registry;
   const name = pullSecretName(owner);
   const description = `store your login for ${host} in the pull secret ${namespace}/${name}`;

@@ -7,7 +7,7 @@ import { valueAt } from '../../../base/raw-value.ts';
 import { isForbidden, KubeUnreachable, parseObject } from '../../../kube/kube-error.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../../kube/kube-object.ts';
 import { appCustomResourceDefinition } from '../../../platform/kubernetes/crd/app-definition.ts';
-import { CONTROLLERS, APP_LABEL } from '../../../platform/kubernetes/objects/names.ts';
+import { ARCHITECTURE_LABEL, CONTROLLERS, APP_LABEL } from '../../../platform/kubernetes/objects/names.ts';
 import { differenceOf } from '../../../platform/kubernetes/observe/difference.ts';
 import {
   isConditionTrue,
@@ -183,7 +183,11 @@ async function checkPlacement({ client, namespace, app }: CheckInput): Promise<F
 async function checkControllerPlacement({ client }: CheckInput): Promise<Finding | undefined> {
   const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, CONTROLLERS);
   // An administrator who has chosen nodes for the controllers may want them on the same one.
-  const unpinned = items.filter(({ spec }) => !('nodeSelector' in spec || 'affinity' in spec));
+  const unpinned = items.filter(
+    ({ spec }) =>
+      !('affinity' in spec) &&
+      Object.keys(spec.nodeSelector ?? {}).every((key) => key === ARCHITECTURE_LABEL),
+  );
   const installations = Map.groupBy(unpinned, ({ metadata }) => metadata.namespace);
   return finding('controller placement', [...installations.values()], client);
 }

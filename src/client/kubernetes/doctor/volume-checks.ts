@@ -1,7 +1,7 @@
 /** Checks the application's volumes against the cluster's storage classes and its existing claims. */
 import type { App } from '../../../app/model.ts';
 import { UserError } from '../../../base/errors.ts';
-import { isForbidden } from '../../../kube/kube-error.ts';
+import { isForbidden, unlessForbidden } from '../../../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import type { PersistentVolumeClaim } from '../../../platform/kubernetes/observe/kinds.ts';
 import { volumeClaims } from '../../../platform/kubernetes/volumes/volume-claims.ts';
@@ -9,6 +9,7 @@ import {
   changeProblems,
   classOf,
   keyOf,
+  ownershipWarnings,
   sharingProblems,
   type Storage,
 } from '../../../platform/kubernetes/volumes/volume-problems.ts';
@@ -28,6 +29,8 @@ export async function checkVolumes(input: CheckInput): Promise<Finding | undefin
       found: problems.join('\n'),
       remedy: 'change the file as described',
     };
+  const warnings = await unwritable(input, app, storage);
+  if (warnings.length > 0) return { check: 'volumes', ok: true, warning: true, found: warnings.join('\n') };
   return { check: 'volumes', ok: true, found: app.volumes.map(({ name }) => name).join(', ') };
 }
 
@@ -35,15 +38,22 @@ export async function checkVolumes(input: CheckInput): Promise<Finding | undefin
  * The controller reports the same problems, so a user who may not read the storage classes is let through.
  * @throws UserError
  */
-export async function requireVolumes(input: CheckInput): Promise<void> {
+export async function requireVolumes(input: CheckInput, notify: (message: string) => void): Promise<void> {
   const { app } = input;
   if (app?.volumes === undefined) return;
   try {
-    const problems = blockers(app, await readStorage(input, app));
+    const storage = await readStorage(input, app);
+    const problems = blockers(app, storage);
     if (problems.length > 0) throw new UserError(problems.join('\n'));
+    for (const warning of await unwritable(input, app, storage)) notify(`warning: ${warning}`);
   } catch (error) {
     if (!isForbidden(error)) throw error;
   }
+}
+
+async function unwritable({ client }: CheckInput, app: App, { classes }: Storage): Promise<string[]> {
+  const drivers = await client.list(RESOURCE_TYPES.CSIDriver).catch(unlessForbidden);
+  return ownershipWarnings(app, classes, drivers?.items ?? []);
 }
 
 function blockers(app: App, storage: Storage): string[] {

@@ -2,10 +2,9 @@
 import type { App } from '../../../app/model.ts';
 import { appFromData } from '../../../app/parse.ts';
 import { NOT_RESTORED_YET } from '../../../backup/messages.ts';
-import { CREDENTIAL_KEYS } from '../../../backup/settings.ts';
+import { credentialKeys } from '../../../backup/store/store-variables.ts';
 import { UserError } from '../../../base/errors.ts';
 import { valueAt } from '../../../base/raw-value.ts';
-import { isNotFound } from '../../../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import { ANNOTATIONS } from '../../../platform/kubernetes/objects/names.ts';
 import type { AppObject } from '../../../platform/kubernetes/observe/kinds.ts';
@@ -22,14 +21,6 @@ import { uploadFiles } from '../deploy/upload-files.ts';
 import { otherOwner } from '../down-blocker.ts';
 import { clusterSecrets } from '../secrets.ts';
 import { holdToDeployWith, lacksDatabase } from './starting-point.ts';
-
-/** Returns undefined also where Holdfast is not installed yet. */
-export function findApp({ client, ref }: ClusterApp): Promise<AppObject | undefined> {
-  return client.get<AppObject>(RESOURCE_TYPES.App, ref).catch((error: unknown) => {
-    if (isNotFound(error)) return undefined;
-    throw error;
-  });
-}
 
 /** An App that Helm or a GitOps tool manages keeps its spec. */
 export async function desiredApp(live: AppObject | undefined, target: Target): Promise<App> {
@@ -115,8 +106,8 @@ export async function requireCredentials(
   if (await keepCredentials(clusterSecrets({ client, namespace: ref.namespace }), app, target)) return;
   throw new UserError(
     [
-      `the namespace ${ref.namespace} lacks the store's credentials, so nothing was changed. Export ${CREDENTIAL_KEYS.join(' and ')} in this shell, or set them:`,
-      ...CREDENTIAL_KEYS.map(
+      `the namespace ${ref.namespace} lacks the store's credentials, so nothing was changed. Export ${credentialKeys(app.backup?.to).join(' and ')} in this shell, or set them:`,
+      ...credentialKeys(app.backup?.to).map(
         (key) => `  holdfast secret set ${app.backup?.secret} ${key}${targetFlags(target)}`,
       ),
     ].join('\n'),

@@ -23,13 +23,13 @@ import { isKeyAtHand, setMissingSecrets } from '../../backup/saved-secrets.ts';
 import { acceptData } from '../../database/accept-data.ts';
 import { switchPrimary } from '../../database/switchover.ts';
 import { targetFlags } from '../../problems.ts';
-import { changeApp, readApp } from '../app-access.ts';
+import { changeApp, findApp, readApp } from '../app-access.ts';
 import { clusterBackup, inBackupPod, noteKeyExported } from '../backup.ts';
 import { findClusterApp, type ClusterApp } from '../connection.ts';
 import { clusterDatabase } from '../database.ts';
 import { connectKubernetes } from '../kubernetes-client.ts';
 import { clusterSecrets } from '../secrets.ts';
-import { annotate, deployForRestore, desiredApp, findApp, requireCredentials } from './deploy-for-restore.ts';
+import { annotate, deployForRestore, desiredApp, requireCredentials } from './deploy-for-restore.ts';
 import { endLossWarning, restartLedger, writeKey, writeValues } from './own-secrets.ts';
 import { untilBackupPod, untilDatabase, untilReleased, type Waiter } from './restore-waits.ts';
 import { lacksDatabase, restoreHold } from './starting-point.ts';
@@ -86,7 +86,7 @@ async function deployed(own: ClusterApp, request: RebuildRequest, target: Target
   const { into } = request;
   const original = own.ref.namespace;
   const cluster = { ...own, ref: { ...own.ref, namespace: into ?? original } };
-  const live = await findApp(cluster);
+  const live = await findApp(cluster.client, cluster.ref);
   const app = await desiredApp(live, target);
   const given = sourceOf(app, request);
   const source = into === undefined ? given : await sourceOfCopy(given, into, own, target);
@@ -100,7 +100,7 @@ async function asItIs(
   request: RebuildRequest,
   target: Target,
 ): Promise<Prepared | undefined> {
-  const live = await findApp(cluster);
+  const live = await findApp(cluster.client, cluster.ref);
   if (live === undefined) {
     const [{ name, namespace }, flags] = [cluster.ref, targetFlags(target)];
     throw new UserError(
@@ -206,7 +206,7 @@ function sourceOf({ backup }: App, request: RebuildRequest): Source {
     );
   if (!isBucket(from) && isBucket(backup.to))
     throw new UserError(
-      `a cluster whose backups go to S3 cannot read the folder ${from}. Copy its files to ${backup.to}, and restore from there`,
+      `a cluster whose backups go to a bucket cannot read the folder ${from}. Copy its files to ${backup.to}, and restore from there`,
     );
   return {
     from: locationInPod(from),
@@ -224,7 +224,9 @@ async function sourceOfCopy(
   if (into === original.ref.namespace)
     throw new UserError("--into needs another namespace than the application's own");
   if (!isBucket(source.from))
-    throw new UserError('--into needs a backup in S3, because another namespace cannot mount its volume');
+    throw new UserError(
+      '--into needs a backup in a bucket, because another namespace cannot mount its volume',
+    );
   // The original may be gone, and the user may have named a key instead.
   const key = await clusterBackup(original, target)
     .then((access) => access.run('key', {}))

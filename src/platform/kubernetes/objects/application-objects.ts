@@ -34,6 +34,8 @@ export interface RenderContext extends PolicyContext {
   readonly ipv6?: boolean;
   /** Whether some node has no zone label. */
   readonly lacksZones?: boolean;
+  /** Whether the cluster creates volumes of a class on demand. */
+  readonly provisions?: (storageClass: string | undefined) => boolean;
   readonly deleteData: boolean;
   /** The App's annotations `hold` and `copyOf`. */
   readonly restore?: { readonly hold: string | undefined; readonly copyOf: string | undefined };

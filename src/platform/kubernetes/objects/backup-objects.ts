@@ -5,12 +5,8 @@ import { isBucket } from '../../../app/backup-location.ts';
 import type { App, Backup } from '../../../app/model.ts';
 import { NOT_RESTORED_YET, stagingCopyOf } from '../../../backup/messages.ts';
 import { neededSecrets } from '../../../backup/needed-secrets.ts';
-import {
-  backupSettings,
-  CREDENTIAL_KEYS,
-  SETTINGS_VARIABLE,
-  type BackupSettings,
-} from '../../../backup/settings.ts';
+import { backupSettings, SETTINGS_VARIABLE, type BackupSettings } from '../../../backup/settings.ts';
+import { credentialKeys } from '../../../backup/store/store-variables.ts';
 import { defined } from '../../../base/defined.ts';
 import type { Secret } from '../observe/kinds.ts';
 import {
@@ -18,7 +14,7 @@ import {
   HOLDFAST_USER,
   imagesOf,
   jsonVariable,
-  LOCAL_VOLUMES,
+  NOT_CONSOLIDATED,
   OWN_SECURITY,
   resources,
   type Images,
@@ -41,6 +37,8 @@ export interface BackupInput {
   readonly namespace: string;
   readonly owner: ManifestMeta['owner'];
   readonly secret: (name: string) => Secret | undefined;
+  /** Whether the cluster creates volumes of a class on demand. Without a cluster, that is assumed. */
+  readonly provisions?: (storageClass: string | undefined) => boolean;
   readonly restore?: { readonly hold: string | undefined; readonly copyOf: string | undefined };
 }
 
@@ -65,6 +63,10 @@ export const MIGRATED_KEY = 'migrated';
 export const SECRETS_LOST_KEY = 'secrets-lost';
 /** The key of the seeds of earlier backup keys in the Secret, one on each line. A restore writes it. */
 export const FORMER_KEYS = 'former';
+
+/** Azure gives the identity of a service account only to pods with this label. */
+const AZURE_IDENTITY = 'azure.workload.identity/use';
+const AZURE_CLIENT = 'azure.workload.identity/client-id';
 
 const GRACE_SECONDS = 15;
 const MEBIBYTE = 1024 ** 2;
@@ -108,8 +110,8 @@ export function backupObjects(input: BackupInput): DesiredObject[] {
         strategy: { type: 'Recreate' },
         template: {
           metadata: podMetadata(app.placement, {
-            labels: about.labels,
-            annotations: { [ANNOTATIONS.template]: revision(input), [LOCAL_VOLUMES]: 'scratch' },
+            labels: { ...about.labels, ...(annotations?.[AZURE_CLIENT] && { [AZURE_IDENTITY]: 'true' }) },
+            annotations: { [ANNOTATIONS.template]: revision(input), ...NOT_CONSOLIDATED },
           }),
           spec: pod(input, backup, settings),
         },
@@ -162,6 +164,23 @@ function backedUpSecrets({ app, secret, restore }: BackupInput, backup: Backup):
     .toSorted();
 }
 
+/**
+ * A restore needs room for a whole database, which a node may not have: GKE Autopilot evicts a pod that writes more than 1 GiB there.
+ * The claim is deleted with the pod.
+ */
+function scratchVolume(
+  { app: { database }, provisions = () => true }: BackupInput,
+  { scratch }: Backup,
+): Omit<Volume, 'name'> {
+  if (scratch === 'node' || database === undefined || database.topology === 'external')
+    return { emptyDir: {} };
+  const { storage, storageClass: storageClassName } = database;
+  if (scratch === undefined && !provisions(storageClassName)) return { emptyDir: {} };
+  const requests = { storage: binarySize(storage) };
+  const spec = { accessModes: ['ReadWriteOnce'], ...defined({ storageClassName }), resources: { requests } };
+  return { ephemeral: { volumeClaimTemplate: { spec } } };
+}
+
 function pod(input: BackupInput, backup: Backup, settings: BackupSettings): PodSpec {
   const { app, images, secret, restore } = input;
   const ofUser = backedUpSecrets(input, backup).map((secretName, index) => ({
@@ -209,7 +228,7 @@ function pod(input: BackupInput, backup: Backup, settings: BackupSettings): PodS
           },
           { name: 'NODE_OPTIONS', value: '--max-semi-space-size=2' },
           databaseUrl(app, MIGRATOR_KEY),
-          ...CREDENTIAL_KEYS.flatMap((key) =>
+          ...credentialKeys(backup.to).flatMap((key) =>
             credentials === undefined
               ? []
               : [{ name: key, valueFrom: { secretKeyRef: { name: credentials, key } } }],
@@ -238,7 +257,7 @@ function pod(input: BackupInput, backup: Backup, settings: BackupSettings): PodS
       ...mounted,
       ...ofUser,
       ...(hasVolume ? [{ name: 'archive', persistentVolumeClaim: { claimName: names.backup } }] : []),
-      { name: 'scratch', emptyDir: {} },
+      { name: 'scratch', ...scratchVolume(input, backup) },
     ],
   });
 }

@@ -9,7 +9,7 @@ import { PLACEMENT_ORDER, VARIABLES_ORDER, withSortedKeys, type KeyOrder } from 
 import { manifest, type ManifestMeta, type Manifest } from './manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from './names.ts';
 import { jobSpec, onePodAtATime } from './pod.ts';
-import { seconds } from './container-settings.ts';
+import { NOT_CONSOLIDATED, seconds } from './container-settings.ts';
 import { containerEnvironment } from './service-environment.ts';
 import { commandPod } from './service-pod.ts';
 
@@ -82,7 +82,7 @@ export function commandJob({ app, command, namespace, owner }: CommandJobInput):
   const pod = commandPod(app, asMigrator(service), { name: 'migrate', command: ['/bin/sh', '-c', run] });
   return manifest('batch/v1 Job', namesOf(app.name).migration(set), about, {
     spec: {
-      ...jobSpec(app, { ...onePodAtATime(RETRIES), labels, pod }),
+      ...jobSpec(app, { ...onePodAtATime(RETRIES), labels, annotations: NOT_CONSOLIDATED, pod }),
       ...(timeout === undefined ? {} : { activeDeadlineSeconds: seconds(timeout) }),
     },
   });

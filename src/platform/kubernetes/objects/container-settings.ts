@@ -40,6 +40,12 @@ export interface Images {
  */
 export const LOCAL_VOLUMES = 'cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes';
 
+/** Keeps node autoscalers from evicting a pod to pack nodes. A drain by an administrator or an upgrade still does. */
+export const NOT_CONSOLIDATED: Readonly<Record<string, string>> = {
+  'karpenter.sh/do-not-disrupt': 'true',
+  'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false',
+};
+
 /**
  * Prefers different nodes and zones for a component's pods. Each revision is counted separately, so that old pods do
  * not skew a rollout. It is a preference, because a requirement would leave pods pending when a node is full. It is not

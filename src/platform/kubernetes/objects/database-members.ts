@@ -1,6 +1,13 @@
 /** The additions that a database with several servers needs compared with a single server. Pure. */
 import type { StatefulSetSpec } from 'kubernetes-types/apps/v1.js';
-import type { Affinity, Container, ContainerPort, EnvVar, PodSpec } from 'kubernetes-types/core/v1.js';
+import type {
+  Affinity,
+  Container,
+  ContainerPort,
+  EnvVar,
+  PodSpec,
+  TopologySpreadConstraint,
+} from 'kubernetes-types/core/v1.js';
 import { PLACEMENT_ORDER, type KeyOrder } from '../../key-order.ts';
 import type { App, Placement } from '../../../app/model.ts';
 import { hasSeveralServers, isMultiPrimary } from '../../../app/several-servers.ts';
@@ -15,14 +22,14 @@ import {
   type Manifest,
   type ManifestMeta,
 } from './manifest.ts';
-import { ANNOTATIONS, databaseServers, namesOf, PORTS, selectorOf } from './names.ts';
+import { ZONE_LABEL, ANNOTATIONS, databaseServers, namesOf, PORTS, selectorOf } from './names.ts';
 import type { PodOptions } from './pod.ts';
 
 /** The settings that are merged over those of a single server. */
 export interface MemberPodSettings {
   /** The StatefulSet's settings. */
   readonly set: Pick<StatefulSetSpec, 'updateStrategy'>;
-  readonly pod: Pick<PodOptions, 'serviceAccountName' | 'affinity'>;
+  readonly pod: Pick<PodOptions, 'serviceAccountName' | 'affinity' | 'topologySpreadConstraints'>;
   readonly env: readonly EnvVar[];
   readonly ports: readonly ContainerPort[];
   readonly probes: Pick<Container, 'startupProbe'>;
@@ -95,13 +102,14 @@ export function serverAnnotation(
 export function membersOf(app: App): MemberPodSettings | undefined {
   if (!hasSeveralServers(app.database)) return undefined;
   const { database } = namesOf(app.name);
-  const { failoverTimeout, verify } = app.database;
+  const { failoverTimeout, verify, zones } = app.database;
   return {
     // The controller replaces the pods itself, one at a time and the primary last.
     set: { updateStrategy: { type: 'OnDelete' } },
     pod: {
       serviceAccountName: database,
       affinity: preferSeparateNodes(selectorOf(app.name, 'database')),
+      topologySpreadConstraints: requireZones(selectorOf(app.name, 'database'), zones),
     },
     env: [
       { name: 'HOLDFAST_DATABASE_PORT', value: String(PORTS.member) },
@@ -207,4 +215,13 @@ function preferSeparateNodes(matchLabels: Record<string, string>): Affinity {
       ),
     },
   };
+}
+
+/** A node autoscaler adds no node for a preference. With `minDomains`, it adds one in a zone that has none yet. */
+function requireZones(
+  matchLabels: Record<string, string>,
+  minDomains: number | undefined,
+): TopologySpreadConstraint[] {
+  const even = { maxSkew: 1, topologyKey: ZONE_LABEL, whenUnsatisfiable: 'DoNotSchedule' };
+  return minDomains === undefined ? [] : [{ ...even, minDomains, labelSelector: { matchLabels } }];
 }

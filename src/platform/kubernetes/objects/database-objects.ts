@@ -16,6 +16,7 @@ import {
 import { labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
 import { podMetadata, podSpec } from './pod.ts';
 import {
+  NOT_CONSOLIDATED,
   binarySize,
   HOLDFAST_USER,
   httpProbe,
@@ -110,7 +111,10 @@ function statefulSet(
   const { app, deleteData } = input;
   const name = namesOf(app.name).database;
   const pod = databasePod(input, database, members);
-  const annotations = { ...METRICS, ...(members && serverAnnotation(pod, database.placement)) };
+  const annotations = {
+    ...METRICS,
+    ...(members ? serverAnnotation(pod, database.placement) : NOT_CONSOLIDATED),
+  };
   return manifest('apps/v1 StatefulSet', name, about, {
     spec: {
       serviceName: name,

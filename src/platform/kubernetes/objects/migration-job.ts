@@ -10,7 +10,7 @@ import {
 import { digest, manifest, type ManifestMeta, type Manifest } from './manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from './names.ts';
 import { jobSpec, onePodAtATime } from './pod.ts';
-import { HOLDFAST_USER, ownResources, type Images } from './container-settings.ts';
+import { NOT_CONSOLIDATED, HOLDFAST_USER, ownResources, type Images } from './container-settings.ts';
 import { migratorEnvironment } from './service-environment.ts';
 
 export interface MigrationJobInput {
@@ -80,6 +80,7 @@ export function migrationJob(input: MigrationJobInput): Manifest {
         onExitCodes: { containerName: 'migrate', operator: 'In', values: [PERMANENT_FAILURE_CODE] },
       }),
       labels,
+      annotations: NOT_CONSOLIDATED,
       pod: {
         volumeOwner: { fsGroup: HOLDFAST_USER },
         initContainers: source.initContainers,

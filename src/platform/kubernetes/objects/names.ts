@@ -12,6 +12,7 @@ export const SERVICE_LABEL = 'holdfast.dev/service';
 export const SECRET_LABEL = 'holdfast.dev/secret';
 /** The label that holds a node's zone. */
 export const ZONE_LABEL = 'topology.kubernetes.io/zone';
+export const ARCHITECTURE_LABEL = 'kubernetes.io/arch';
 
 /** The annotations that the controller reads and writes. */
 export const ANNOTATIONS = {

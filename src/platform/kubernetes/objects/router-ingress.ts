@@ -5,6 +5,7 @@
 import type { App, Ingress } from '../../../app/model.ts';
 import { isWildcard, publicHosts } from '../../../app/request-match.ts';
 import { defined } from '../../../base/defined.ts';
+import { seconds } from './container-settings.ts';
 import { manifest, type Manifest, type ManifestMeta } from './manifest.ts';
 import { namesOf } from './names.ts';
 
@@ -68,15 +69,17 @@ function annotationsOf({ annotations, issuer, clusterIssuer }: Ingress): Ingress
 /** Without host names, the route gets those of the Gateway's listeners. */
 function httpRoute(app: App, about: ManifestMeta): Manifest[] {
   if (app.router.gateway === undefined) return [];
-  const { host, name, namespace, sectionName } = app.router.gateway;
+  const { host, name, namespace, sectionName, timeout } = app.router.gateway;
   const { router } = namesOf(app.name);
+  // Not every controller supports the field.
+  const timeouts = timeout === undefined ? undefined : { request: `${seconds(timeout)}s` };
   const hostnames = hostsWith(host, app);
   return [
     manifest('gateway.networking.k8s.io/v1 HTTPRoute', router, about, {
       spec: {
         parentRefs: [{ name, ...defined({ namespace, sectionName }) }],
         ...(hostnames.length === 0 ? {} : { hostnames }),
-        rules: [{ backendRefs: [{ name: router, port: HTTP_PORT }] }],
+        rules: [{ backendRefs: [{ name: router, port: HTTP_PORT }], ...defined({ timeouts }) }],
       },
     }),
   ];

@@ -16,6 +16,7 @@ import { labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
 import { podMetadata, podSpec } from './pod.ts';
 import { HTTP_PORT, ingressObjects } from './router-ingress.ts';
 import {
+  seconds,
   httpProbe,
   podFieldVariable,
   OWN_SECURITY,
@@ -84,11 +85,13 @@ function rbacObjects(app: App, about: ManifestMeta): Manifest[] {
 function deployment(input: RouterObjectsInput, about: ManifestMeta): Manifest {
   const { app } = input;
   const selector = selectorOf(app.name, 'router');
+  const minReadySeconds = app.router.minReady ? seconds(app.router.minReady) : undefined;
   return manifest('apps/v1 Deployment', namesOf(app.name).router, about, {
     spec: {
       replicas: app.router.instances,
       revisionHistoryLimit: 3,
-      progressDeadlineSeconds: 60,
+      progressDeadlineSeconds: 60 + (minReadySeconds ?? 0),
+      ...defined({ minReadySeconds }),
       selector: { matchLabels: selector },
       strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
       template: {
@@ -104,9 +107,10 @@ function deployment(input: RouterObjectsInput, about: ManifestMeta): Manifest {
 
 function routerPod({ app, images, lacksZones }: RouterObjectsInput): PodSpec {
   const names = namesOf(app.name);
+  const { grace } = app.router;
   return podSpec(app, {
     serviceAccountName: names.router,
-    terminationGracePeriodSeconds: GRACE_SECONDS,
+    terminationGracePeriodSeconds: GRACE_SECONDS + seconds(grace ?? 0),
     topologySpreadConstraints: spread(selectorOf(app.name, 'router'), lacksZones),
     containers: [
       {
@@ -121,6 +125,7 @@ function routerPod({ app, images, lacksZones }: RouterObjectsInput): PodSpec {
           podFieldVariable('POD_NAMESPACE', 'metadata.namespace'),
           podFieldVariable('POD_IP', 'status.podIP'),
           podFieldVariable('POD_IPS', 'status.podIPs'),
+          ...(grace === undefined ? [] : [{ name: 'HOLDFAST_ROUTER_GRACE', value: `${grace}ms` }]),
         ],
         ports: [
           { name: 'http', containerPort: PORTS.service, protocol: 'TCP' },

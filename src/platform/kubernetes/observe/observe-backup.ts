@@ -7,7 +7,7 @@ import type { BackupObservation } from '../../observation.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { REPORT_KEY, SECRETS_LOST_KEY } from '../objects/backup-objects.ts';
 import { ANNOTATIONS, namesOf } from '../objects/names.ts';
-import { time, type ConfigMap, type Pod, type Secret } from './kinds.ts';
+import { time, type ConfigMap, type Deployment, type Pod, type Secret } from './kinds.ts';
 import { podProblem } from './pod-problem.ts';
 
 /** How long a pod may wait for a node, a volume or its image before that counts as a failure, in ms. */
@@ -30,14 +30,22 @@ export function observeBackup(
         metadata.labels?.['app.kubernetes.io/name'] === 'backup' && metadata.deletionTimestamp === undefined,
     );
   const createdAt = time((pod ?? map)?.metadata.creationTimestamp);
-  const observed = observedBackup(
-    map?.data?.[REPORT_KEY],
-    { to: backup.to, startedAt: createdAt, problem: problemOf(pod, now - (createdAt ?? now)) },
-    now,
-  );
+  const facts = { to: backup.to, startedAt: createdAt, problem: problemOf(pod, now - (createdAt ?? now)) };
+  // A pod that is about to be replaced says nothing about the new settings.
+  const observed = isOutdated(pod, view, ref)
+    ? { state: 'starting', to: backup.to }
+    : observedBackup(map?.data?.[REPORT_KEY], facts, now);
   const secret = view.get<Secret>('Secret', { ...ref, name: namesOf(ref.name).backup });
   const keyExported = secret === undefined || backup.encrypt.length > 0 ? undefined : isKeyExported(secret);
   return { ...observed, ...defined({ keyExported, secretsLost: secretsLostAt(map, now) }) };
+}
+
+function isOutdated(pod: Pod | undefined, view: ClusterView, ref: AppRef): boolean {
+  if (pod === undefined) return false;
+  const { metadata, status } =
+    view.get<Deployment>('Deployment', { ...ref, name: namesOf(ref.name).backup }) ?? {};
+  const { observedGeneration = 0, replicas = 0, updatedReplicas = 0 } = status ?? {};
+  return observedGeneration < (metadata?.generation ?? 0) || updatedReplicas < replicas;
 }
 
 /** The warning ends by itself, because deleting the Secret is also the way to get new values. */

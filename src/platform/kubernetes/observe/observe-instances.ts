@@ -73,7 +73,7 @@ function observePod(
       node: pod.spec.nodeName,
       users: users[pod.metadata.name],
       rank: rankOf(pod),
-      initializedAt: initializedAt(pod),
+      runsSince: runsSince(pod),
       attemptedAt: state === 'starting' ? attemptedAt(pod, main) : undefined,
       mayRun: state === 'dead' && isOnUnreachableNode(pod, silent) ? true : undefined,
     }),
@@ -120,10 +120,15 @@ function leaveBy(pod: Pod, state: InstanceState): number | undefined {
   return state === 'leaving' ? time(pod.metadata.deletionTimestamp) : undefined;
 }
 
-/** Returns when the init containers finished. */
-function initializedAt(pod: Pod): number | undefined {
-  const condition = conditionOf(pod, 'Initialized');
-  return condition?.status === 'True' ? time(condition.lastTransitionTime) : undefined;
+/** The kubelet keeps only a container's last two starts. One that has had more has had its time anyway. */
+function runsSince(pod: Pod): number | undefined {
+  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  const firstStarts = [...initContainerStatuses, ...containerStatuses]
+    .filter(({ restartCount }) => restartCount < 2)
+    .map(({ state, lastState }) => (lastState?.terminated ?? state?.running ?? state?.terminated)?.startedAt);
+  const initialized = isConditionTrue(pod, 'Initialized') ? conditionOf(pod, 'Initialized') : undefined;
+  const times = [...firstStarts, initialized?.lastTransitionTime].flatMap((at) => time(at) ?? []);
+  return times.length === 0 ? undefined : Math.max(...times);
 }
 
 /**

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { App } from '../../../app/model.ts';
 import type { InstanceObservation } from '../../observation.ts';
-import type { Deployment } from './kinds.ts';
+import { SERVICE_LABEL } from '../objects/names.ts';
+import type { Deployment, Pod } from './kinds.ts';
+import { observeInstances } from './observe-instances.ts';
 import { observeRollout } from './observe-rollout.ts';
 
 const DONE = { observedGeneration: 3, replicas: 2, updatedReplicas: 2, availableReplicas: 2 };
@@ -110,4 +113,50 @@ test('time without a database does not count against a release', () => {
   assert.equal(after(354, readySince - 1), 'changing', 'the kubelet may not have restarted it yet');
   assert.equal(after(355, readySince - 1), 'stuck');
   assert.equal(observeRollout(late, [instance], 0, { state: 'ready' }).state, 'stuck', 'an external one');
+});
+
+test('an instance that has waited for a node or an image gets its health.start from its first start', () => {
+  const at = (seconds: number): string => new Date(seconds * 1000).toISOString();
+  const conditions = [
+    { type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded', lastTransitionTime: at(60) },
+  ] as const;
+  const late = {
+    ...deployment({ ...DONE, updatedReplicas: 1, conditions }),
+    spec: { replicas: 2, progressDeadlineSeconds: 60 },
+  };
+  const stateAt = (seconds: number, container: object, readyAt?: number): string => {
+    const pod = {
+      metadata: { name: 'web-9', labels: { [SERVICE_LABEL]: 'web' } },
+      spec: {},
+      status: {
+        conditions: [
+          { type: 'PodScheduled', status: 'True' },
+          { type: 'Initialized', status: 'True', lastTransitionTime: at(90) },
+          { type: 'Ready', status: readyAt ? 'True' : 'False', lastTransitionTime: at(readyAt ?? 0) },
+        ],
+        containerStatuses: [{ name: 'web', restartCount: 0, ...container }],
+      },
+    } as unknown as Pod;
+    const app = { services: [] } as unknown as App;
+    const instances = observeInstances({ app, pods: [pod], silent: new Set(), users: {} });
+    return observeRollout(late, instances, seconds * 1000).state;
+  };
+  assert.equal(stateAt(150, { state: { waiting: { reason: 'ContainerCreating' } } }), 'changing');
+  const running = { state: { running: { startedAt: at(200) } } };
+  assert.deepEqual(
+    [stateAt(201, running), stateAt(229, running), stateAt(230, running)],
+    ['changing', 'changing', 'stuck'],
+  );
+  const restarted = {
+    restartCount: 1,
+    state: { running: { startedAt: at(220) } },
+    lastState: { terminated: { exitCode: 1, startedAt: at(200) } },
+  };
+  assert.deepEqual([stateAt(229, restarted), stateAt(230, restarted)], ['changing', 'stuck']);
+  assert.equal(stateAt(231, running, 229), 'changing', 'the Deployment has not noticed yet that it is ready');
+  assert.equal(
+    stateAt(721, { state: { running: { startedAt: at(720) } } }),
+    'stuck',
+    'pods that are replaced again and again',
+  );
 });

@@ -2,6 +2,7 @@
 import type { InstanceObservation, RolloutObservation } from '../../observation.ts';
 import { hadTimeWithDatabase, isDatabaseDown, type DatabaseClock } from '../../time-with-database.ts';
 import { ANNOTATIONS } from '../objects/names.ts';
+import { RELEASE_MARGIN } from '../objects/service-objects.ts';
 import { conditionOf, time, type Deployment } from './kinds.ts';
 
 /** How long a release may wait for nodes and images after its progress deadline, in ms. */
@@ -59,8 +60,8 @@ export function withProgressDeadline(
 }
 
 /**
- * A release is only bad if it has run and failed, or cannot run. Waiting for a node or an image gets extra time, and
- * time without a database does not count.
+ * A release is only bad if it has run and failed, or cannot run. Waiting for a node or an image gets extra time, after which the
+ * instance still has its `health.start`. Time without a database does not count.
  */
 function isOverdue(
   deployment: Deployment,
@@ -72,8 +73,17 @@ function isOverdue(
   const late = instances.filter(({ state }) => state === 'starting' || state === 'unready');
   const allowance = (deployment.spec.progressDeadlineSeconds ?? 0) * 1000;
   if (![{}, ...late].every((one) => hadTimeWithDatabase(one, allowance, clock))) return false;
-  if (late.length === 0 || late.some(({ waitsForCluster }) => waitsForCluster !== true)) return true;
-  return clock.now - (time(progress.lastTransitionTime) ?? 0) > SCHEDULING_ALLOWANCE_MS;
+  const overdueFor = clock.now - (time(progress.lastTransitionTime) ?? 0);
+  if (overdueFor > SCHEDULING_ALLOWANCE_MS + allowance) return true;
+  // The Deployment's status is written a moment after a pod has become ready.
+  const hasProgressed = ({ state, since }: InstanceObservation): boolean =>
+    state === 'ready' && clock.now - since < RELEASE_MARGIN;
+  if (instances.some(hasProgressed)) return false;
+  const hasTime = ({ waitsForCluster, runsSince = -Infinity }: InstanceObservation): boolean =>
+    waitsForCluster === true
+      ? overdueFor <= SCHEDULING_ALLOWANCE_MS
+      : clock.now - runsSince < allowance - RELEASE_MARGIN;
+  return late.length === 0 || !late.every(hasTime);
 }
 
 type Counts = typeof NONE;

@@ -123,3 +123,17 @@ test('a node that the pods may not use is not suggested', () => {
   assert.deepEqual(sharedNodes(inZone, nodes.slice(0, 2)), []);
   assert.deepEqual(sharedNodes(placed({ affinity: { nodeAffinity: {} } }), nodes), []);
 });
+
+test('database servers that share a zone are named while another zone has none', () => {
+  const nodes = [node('a', { zone: 'x' }), node('b', { zone: 'x' }), node('c', { zone: 'y' })];
+  assert.deepEqual(sharedNodes(pods('database', 'abc'), nodes), []);
+  assert.deepEqual(
+    sharedNodes(pods('database', 'abc'), [...nodes, node('d', { zone: 'z', taint: 'gpu' })]),
+    [],
+  );
+  assert.match(
+    String(sharedNodes(pods('database', 'abc'), [...nodes, node('d', { zone: 'z' })])),
+    /^database: \S+ and \S+ run in zone x and would fail together, while z has none/,
+  );
+  assert.deepEqual(sharedNodes(pods('router', 'ab'), nodes), []);
+});

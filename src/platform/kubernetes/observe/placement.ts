@@ -17,7 +17,7 @@ function takesPods(node: Node): boolean {
 }
 
 /** Returns whether a node is initialized and not reserved, as a control plane node is. It may be temporarily down. */
-function isWorker(node: Node): boolean {
+export function isWorker(node: Node): boolean {
   return blockingTaints(node).every((key) => key.startsWith(TRANSIENT_TAINT));
 }
 
@@ -36,8 +36,8 @@ const PART_LABEL = 'app.kubernetes.io/name';
 const SPREAD_PARTS: ReadonlySet<string> = new Set(['router', 'ledger', 'database', 'holdfast']);
 
 /**
- * Returns a warning for each component whose pods all run on one node, and for any two database servers that share one,
- * if another node is free.
+ * Returns a warning for each component whose pods all run on one node, and for any two database servers that share a node
+ * or a zone, if another one is free.
  * @param pods the pods of one application, or of the controller
  * @returns undefined on a single-node cluster
  */
@@ -54,7 +54,8 @@ export function sharedNodes(pods: readonly Pod[], nodes: readonly Node[]): strin
         .filter((node) => own.every((pod) => nodeOf(pod) !== node.metadata.name && mayRunOn(pod, node)))
         .map(({ metadata }) => metadata.name)
         .toSorted();
-      return free.length === 0 || isRollingOut(own) ? [] : warningsOf(part, own, free);
+      const warnings = free.length === 0 || isRollingOut(own) ? [] : warningsOf(part, own, free);
+      return part === 'database' && warnings.length === 0 ? sharedZones(own, nodes) : warnings;
     })
     .toSorted();
 }
@@ -77,6 +78,22 @@ function warningsOf(part: string, pods: readonly Pod[], free: readonly string[])
       const none = `${listed(free)} ${free.length === 1 ? 'has' : 'have'} none`;
       return `${part}: ${who} run on node ${node} and would fail together, while ${none}. ${remedy(part, together[0], names)}`;
     });
+}
+
+function sharedZones(servers: readonly Pod[], nodes: readonly Node[]): string[] {
+  const zones = new Map(nodes.map(({ metadata }) => [metadata.name, metadata.labels?.[ZONE_LABEL]]));
+  const byZone = Map.groupBy(servers, (pod) => zones.get(nodeOf(pod)));
+  const usable = nodes.filter((node) => takesPods(node) && servers.every((pod) => mayRunOn(pod, node)));
+  const free = [...new Set(usable.flatMap(({ metadata }) => zones.get(metadata.name) ?? []))]
+    .filter((zone) => !byZone.has(zone))
+    .toSorted();
+  return [...byZone]
+    .filter(([zone, { length }]) => zone !== undefined && length > 1 && free.length > 0)
+    .map(
+      ([zone, together]) =>
+        `database: ${listed(together.map(({ metadata }) => metadata.name).toSorted())} run in zone ${zone} and would fail together, while ${listed(free)} ${free.length === 1 ? 'has' : 'have'} none. ` +
+        'A disk stays in its zone; see "Zones" in docs/clouds.md',
+    );
 }
 
 /** A restart also gives a service the spread constraints that fit the cluster now. */

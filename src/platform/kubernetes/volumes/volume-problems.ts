@@ -3,6 +3,8 @@ import type { App, Volume } from '../../../app/model.ts';
 import { isUsedByMany } from '../../../app/volumes.ts';
 import { UserError } from '../../../base/errors.ts';
 import { listed } from '../../../base/format.ts';
+import { valueAt } from '../../../base/raw-value.ts';
+import type { KubeObject } from '../../../kube/kube-object.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { impossibleChange, type StorageClass, type DesiredClaim } from '../observe/claim-change.ts';
 import type { PersistentVolumeClaim } from '../observe/kinds.ts';
@@ -35,6 +37,9 @@ const SINGLE_NODE_PROVISIONERS: ReadonlySet<string> = new Set([
 ]);
 /** Rook puts its namespace before this. */
 const CEPH_BLOCKS = 'rbd.csi.ceph.com';
+/** These make a new volume writable for any user. */
+const OPEN_PROVISIONERS: ReadonlySet<string> = new Set(['efs.csi.aws.com', 'file.csi.azure.com']);
+const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 const DEFAULT_CLASS = 'storageclass.kubernetes.io/is-default-class';
 
 export function storageIn(view: ClusterView, ref: AppRef): Storage {
@@ -43,7 +48,7 @@ export function storageIn(view: ClusterView, ref: AppRef): Storage {
 
 /** Of several default classes, Kubernetes takes the newest. */
 export function classOf(
-  { storageClass }: Volume,
+  { storageClass }: { readonly storageClass?: string | undefined },
   classes: readonly StorageClass[],
 ): StorageClass | undefined {
   if (storageClass !== undefined) return classes.find(({ metadata }) => metadata.name === storageClass);
@@ -54,6 +59,33 @@ export function classOf(
         Date.parse(a.metadata.creationTimestamp ?? '') - Date.parse(b.metadata.creationTimestamp ?? ''),
     )
     .at(-1);
+}
+
+/** Returns false where an administrator creates each volume by hand. */
+export function provisions(storageClass: string | undefined, classes: readonly StorageClass[]): boolean {
+  const { provisioner = NO_PROVISIONER } = classOf({ storageClass }, classes) ?? {};
+  return provisioner !== NO_PROVISIONER;
+}
+
+/**
+ * Returns a warning for each shared volume that the services could not write to. By default, Kubernetes applies `fsGroup` only to a
+ * driver's ReadWriteOnce volumes.
+ */
+export function ownershipWarnings(
+  app: App,
+  classes: readonly StorageClass[],
+  drivers: readonly KubeObject[],
+): string[] {
+  return (app.volumes ?? []).flatMap((volume) => {
+    const { provisioner = '' } = classOf(volume, classes) ?? {};
+    const driver = drivers.find(({ metadata }) => metadata.name === provisioner);
+    const isWritable =
+      valueAt(driver, 'spec', 'fsGroupPolicy') === 'File' || OPEN_PROVISIONERS.has(provisioner);
+    return driver === undefined || isWritable || !isUsedByMany(app, volume)
+      ? []
+      : `${keyOf(volume)}: the driver ${provisioner} does not apply fsGroup to shared volumes, so only root may be able to write there. ` +
+          "Set fsGroupPolicy: File in that CSIDriver, or give the folder to the service's user once";
+  });
 }
 
 export function keyOf({ name, services }: Volume): string {

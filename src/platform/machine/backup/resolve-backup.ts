@@ -4,13 +4,12 @@ import { isBucket } from '../../../app/backup-location.ts';
 import type { App } from '../../../app/model.ts';
 import { requireZstd } from '../../../backup/archive/sealing.ts';
 import { emptyStartRefusal } from '../../../backup/messages.ts';
+import { backupSettings, KEY_SEED_BYTES, type BackupSettings } from '../../../backup/settings.ts';
 import {
-  backupSettings,
-  CLOUD_VARIABLES,
-  CREDENTIAL_KEYS,
-  KEY_SEED_BYTES,
-  type BackupSettings,
-} from '../../../backup/settings.ts';
+  CONNECTION_VARIABLES,
+  cloudVariables,
+  credentialKeys,
+} from '../../../backup/store/store-variables.ts';
 import { OperationError, UserError } from '../../../base/errors.ts';
 import { readIfThere } from '../../../base/files.ts';
 import { requireProgram } from '../../../base/programs.ts';
@@ -82,13 +81,13 @@ export async function storeVariables(
 ): Promise<ResolvedBackup['env']> {
   if (!isBucket(to)) return {};
   const secret = backup?.secret;
-  const names = secret === undefined ? CLOUD_VARIABLES : ['AWS_REGION', 'NODE_EXTRA_CA_CERTS'];
+  const names = secret === undefined ? cloudVariables(to) : CONNECTION_VARIABLES;
   const passed = names.flatMap((name) => (shell[name] === undefined ? [] : [[name, shell[name]] as const]));
   const own =
     secret === undefined
       ? []
       : await Promise.all(
-          CREDENTIAL_KEYS.map(async (key) => [key, await userSecret(state, secret, key)] as const),
+          credentialKeys(to).map(async (key) => [key, await userSecret(state, secret, key)] as const),
         );
   return Object.fromEntries([...passed, ...own]);
 }

@@ -12,25 +12,29 @@ import { readIfThere, writeJson } from '../../../base/files.ts';
 import { printable } from '../../../base/format.ts';
 import { makeGroupCertificate } from '../../../database/cluster/group-certificate.ts';
 import { makeAccountKey } from '../../../routing/router/acme/account-key.ts';
-import { orderCertificate } from '../../../routing/router/acme/order-certificate.ts';
+import { orderCertificate, RateLimited } from '../../../routing/router/acme/order-certificate.ts';
 import {
   isOrderDue,
   needsCertificate,
   orderProblem,
   type AcmeHost,
+  type Issuance,
 } from '../../../routing/router/acme/renewal.ts';
+import { suggestedRenewal } from '../../../routing/router/acme/renewal-information.ts';
 import { readCertificate, type Certificate } from '../../../routing/router/certificate.ts';
 import type { RouterObservation } from '../../observation.ts';
 import { generatedValue } from '../state/secret-store.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 
 const ORDER_TIMEOUT_MS = 120_000;
+/** Let's Encrypt asks its clients to look for an earlier renewal this often. */
+const ASK_INTERVAL_MS = 6 * 3_600_000;
 /** The longest message of a certificate authority that is shown, in characters. */
 const LONGEST_REASON = 500;
 
 const storedCertificate = z.object({ directory: z.string(), chain: z.string(), key: z.string() });
 
-type Issued = Certificate & { readonly directory: string };
+type Issued = Certificate & Issuance;
 
 export interface AcmeObservation extends Pick<
   RouterObservation,
@@ -51,6 +55,7 @@ export class AcmeCertificates {
   readonly #closed = new AbortController();
   #order: Promise<void> | undefined;
   #placeholder: string | undefined;
+  readonly #asking = setInterval(() => void this.#askWhenToRenew(), ASK_INTERVAL_MS).unref();
 
   constructor(state: StateFolder) {
     this.#state = state;
@@ -90,7 +95,9 @@ export class AcmeCertificates {
       .catch((error: unknown) => {
         const count = (failures.get(host)?.count ?? 0) + 1;
         const reason = printable(messageOf(error).slice(0, LONGEST_REASON));
-        failures.set(host, { count, at: Date.now(), reason });
+        const wait =
+          error instanceof Error && error.cause instanceof RateLimited ? error.cause.wait : undefined;
+        failures.set(host, { count, at: Date.now(), reason, wait });
       })
       .finally(() => {
         this.#order = undefined;
@@ -103,8 +110,20 @@ export class AcmeCertificates {
   }
 
   async close(): Promise<void> {
+    clearInterval(this.#asking);
     this.#closed.abort();
     await this.#order;
+  }
+
+  /** Without a response, a certificate is renewed at its usual time. */
+  async #askWhenToRenew(): Promise<void> {
+    for (const [host, issued] of this.#issued) {
+      const limit = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(ORDER_TIMEOUT_MS)]);
+      const renewAt =
+        issued && (await suggestedRenewal(issued.directory, issued.pem, limit).catch(() => undefined));
+      if (issued !== undefined && this.#issued.get(host) === issued)
+        this.#issued.set(host, { ...issued, renewAt });
+    }
   }
 
   async #obtain(acme: Acme, host: string): Promise<void> {

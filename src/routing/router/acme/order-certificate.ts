@@ -19,6 +19,19 @@ export interface IssuedCertificate {
   readonly key: string;
 }
 
+/** The authority has said when to come back. */
+export class RateLimited extends OperationError {
+  /** In ms. */
+  readonly wait: number;
+
+  constructor(detail: string, retryAfter: string) {
+    super(detail);
+    this.wait = /^\d+$/.test(retryAfter)
+      ? Number(retryAfter) * 1_000
+      : Date.parse(retryAfter) - Date.now() || 0;
+  }
+}
+
 const REQUEST_TIMEOUT_MS = 30_000;
 const POLL_MS = 1_000;
 
@@ -34,6 +47,11 @@ export async function orderCertificate(
   // The library's interceptors retry for minutes and cannot be aborted. The caller has its own backoff.
   acme.axios.interceptors.request.clear();
   acme.axios.interceptors.response.clear();
+  acme.axios.interceptors.response.use((response) => {
+    const retryAfter: unknown = response.headers['retry-after'];
+    if (response.status < 429 || typeof retryAfter !== 'string') return response;
+    throw new RateLimited(detailOf(response.data), retryAfter);
+  });
   Object.assign(acme.axios.defaults, { signal, timeout: REQUEST_TIMEOUT_MS });
   const client = new acme.Client({ directoryUrl: directory, accountKey });
   const contact = email === undefined ? {} : { contact: [`mailto:${email}`] };

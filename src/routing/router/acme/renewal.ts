@@ -5,18 +5,35 @@ import type { Certificate } from '../certificate.ts';
 
 export interface AcmeHost {
   readonly host: string;
-  /** The certificate that it has, and the directory that it came from. */
-  readonly issued?: (Pick<Certificate, 'begins' | 'expires'> & { readonly directory: string }) | undefined;
-  /** The last of `count` orders that have failed in a row. */
-  readonly failure?: { readonly count: number; readonly at: number; readonly reason: string } | undefined;
+  readonly issued?: (Pick<Certificate, 'begins' | 'expires'> & Issuance) | undefined;
+  /** The last of `count` orders that have failed in a row, and how long the authority has asked to wait. */
+  readonly failure?:
+    | {
+        readonly count: number;
+        readonly at: number;
+        readonly reason: string;
+        readonly wait?: number | undefined;
+      }
+    | undefined;
+}
+
+export interface Issuance {
+  /** The directory that a certificate came from. */
+  readonly directory: string;
+  /** When that authority suggests to renew it. */
+  readonly renewAt?: number | undefined;
 }
 
 /** Let's Encrypt allows five failed validations of a host in an hour. */
 const ORDER_BACKOFF: Backoff = { first: 120_000, most: 7_200_000 };
+/** Its longest rate limit lasts a week. */
+const LONGEST_WAIT = 7 * 86_400_000;
 
-/** Returns whether the host needs a certificate. One is renewed after two thirds of its lifetime. */
+/** Returns whether the host needs a certificate. One is renewed after two thirds of its lifetime, or earlier on request. */
 export function needsCertificate({ issued }: AcmeHost, directory: string, now: number): boolean {
-  return issued?.directory !== directory || now >= issued.expires - (issued.expires - issued.begins) / 3;
+  if (issued?.directory !== directory) return true;
+  const { begins, expires, renewAt = Infinity } = issued;
+  return now >= Math.min(renewAt, expires - (expires - begins) / 3);
 }
 
 /** Returns whether an order is due. A clock that was set back ends the backoff. */
@@ -37,8 +54,8 @@ export function orderProblem({ host, issued, failure }: AcmeHost, now: number): 
   return `${state}. The ACME order failed: ${failure.reason}. ${next}`;
 }
 
-function retryTime({ at, count }: NonNullable<AcmeHost['failure']>): number {
-  return at + restartDelay(count, ORDER_BACKOFF);
+function retryTime({ at, count, wait = 0 }: NonNullable<AcmeHost['failure']>): number {
+  return at + Math.max(restartDelay(count, ORDER_BACKOFF), Math.min(wait, LONGEST_WAIT));
 }
 
 function toSecond(time: number): string {

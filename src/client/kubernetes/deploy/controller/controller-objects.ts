@@ -7,6 +7,7 @@ import { valueAt } from '../../../../base/raw-value.ts';
 import type { KubeObject } from '../../../../kube/kube-object.ts';
 import { appCustomResourceDefinition } from '../../../../platform/kubernetes/crd/app-definition.ts';
 import { PACKAGE_FOLDER } from '../../../../base/own-program.ts';
+import { ARCHITECTURE_LABEL } from '../../../../platform/kubernetes/objects/names.ts';
 import { INSTALLED_BY } from './controller-plan.ts';
 
 export const CONTROLLER = { namespace: 'holdfast-system', name: 'holdfast' } as const;
@@ -15,6 +16,8 @@ export interface ControllerSettings {
   /** The references of the images `holdfast` and `holdfast-database`. */
   readonly images: ReadonlyMap<string, string>;
   readonly pullSecret: string | undefined;
+  /** The only one that its image is built for. */
+  readonly architecture?: string;
 }
 
 const RELEASE = {
@@ -23,16 +26,16 @@ const RELEASE = {
 };
 
 /** The Deployment is last, so that its presence shows that the rest has been applied. */
-export function controllerObjects({ images, pullSecret }: ControllerSettings): KubeObject[] {
+export function controllerObjects({ images, pullSecret, architecture }: ControllerSettings): KubeObject[] {
   let text = readFileSync(join(PACKAGE_FOLDER, 'charts/controller.yaml'), 'utf8');
   for (const [name, image] of images) text = text.replaceAll(`localhost/${name}:${version()}`, image);
   const objects = parseAllDocuments(text).flatMap((document) => (document.toJS() as KubeObject | null) ?? []);
   const deployment = objects.find(({ kind }) => kind === 'Deployment');
   if (deployment === undefined) throw new Error('charts/controller.yaml has no Deployment');
-  if (pullSecret !== undefined)
-    Object.assign(valueAt(deployment, 'spec', 'template', 'spec') as object, {
-      imagePullSecrets: [{ name: pullSecret }],
-    });
+  Object.assign(valueAt(deployment, 'spec', 'template', 'spec') as object, {
+    ...(pullSecret === undefined ? {} : { imagePullSecrets: [{ name: pullSecret }] }),
+    ...(architecture === undefined ? {} : { nodeSelector: { [ARCHITECTURE_LABEL]: architecture } }),
+  });
   const definition = appCustomResourceDefinition() as KubeObject;
   const { labels = {} } = deployment.metadata;
   return [

@@ -2,7 +2,7 @@
 import { OperationError, UserError } from '../../../../base/errors.ts';
 import { pollUntil } from '../../../../base/poll.ts';
 import type { KubeClient } from '../../../../kube/kube-client.ts';
-import { apiError, isForbidden } from '../../../../kube/kube-error.ts';
+import { unlessForbidden, apiError, isForbidden } from '../../../../kube/kube-error.ts';
 import { objectPath, RESOURCE_TYPES, type KubeObject } from '../../../../kube/kube-object.ts';
 import { CONTROLLERS } from '../../../../platform/kubernetes/objects/names.ts';
 import type { Pod } from '../../../../platform/kubernetes/observe/kinds.ts';
@@ -21,12 +21,6 @@ import { hasHelm } from './helm-upgrade.ts';
 
 const READY_TIMEOUT_MS = 300_000;
 const POLL_INTERVAL_MS = 250;
-
-/** For `.catch`, where a user with permissions in one namespace can do without the response. */
-export function unlessForbidden(error: unknown): undefined {
-  if (isForbidden(error)) return undefined;
-  throw error;
-}
 
 /**
  * Plans the controller, and checks that the plan can be carried out. An application can be deployed without upgrading a

@@ -1,4 +1,9 @@
 /** Chooses between Docker, Podman and Buildah, and knows their command lines. */
+import { existsSync } from 'node:fs';
+import { mkdtemp } from 'node:fs/promises';
+import { homedir, tmpdir } from 'node:os';
+import { delimiter, join } from 'node:path';
+import type { Environment } from '../../../../base/environment.ts';
 import { UserError } from '../../../../base/errors.ts';
 import type { BuildInput } from './build-context.ts';
 import { runTool, type ToolContext } from './run-tool.ts';
@@ -8,27 +13,44 @@ export type Builder = (typeof BUILDERS)[number];
 
 const PROBE_TIMEOUT_MS = 20_000;
 
-/** Takes the first that responds, because a Docker client is often installed without a running engine. */
+/**
+ * Takes the first that responds, because a Docker client is often installed without a running engine. Docker's builder without buildx
+ * ignores the ignore file beside a Dockerfile, and could copy `.holdfast` into an image.
+ */
 export async function findBuilder({ env, interrupted }: ToolContext): Promise<Builder> {
   const chosen = env['HOLDFAST_BUILDER'];
   const candidates = BUILDERS.filter((name) => chosen === undefined || name === chosen);
   if (candidates.length === 0)
     throw new UserError(`HOLDFAST_BUILDER is docker, podman or buildah, not "${chosen}"`);
-  for (const name of candidates) {
+  const works = (...command: string[]): Promise<boolean> => {
     const limit = AbortSignal.any([interrupted, AbortSignal.timeout(PROBE_TIMEOUT_MS)]);
-    const probe = runTool([name, 'info'], { env, interrupted: limit, notify: () => undefined });
-    if (
-      await probe.then(
-        () => true,
-        () => false,
-      )
-    )
-      return name;
+    return runTool(command, { env, interrupted: limit, notify: () => undefined }).then(
+      () => true,
+      () => false,
+    );
+  };
+  let lacksBuildx = false;
+  for (const name of candidates) {
+    if (!(await works(name, 'info'))) continue;
+    if (name !== 'docker' || (await works(name, 'buildx', 'version'))) return name;
+    lacksBuildx = true;
   }
+  if (lacksBuildx)
+    throw new UserError(
+      'Docker lacks its buildx plugin. Install the package docker-buildx or docker-buildx-plugin, or else Podman or Buildah',
+    );
   const probes = candidates.map((name) => `\`${name} info\``).join(', ');
   throw new UserError(
     `no image builder works here (tried ${probes}); install or start Docker, Podman or Buildah`,
   );
+}
+
+/** Creates a temporary folder that the builder can read. Docker from Snap has its own /tmp, and no access to hidden folders. */
+export function builderFolder({ PATH = '', HOME = homedir() }: Environment): Promise<string> {
+  const isSnap = PATH.split(delimiter).some(
+    (folder) => folder.endsWith('/snap/bin') && existsSync(join(folder, 'docker')),
+  );
+  return mkdtemp(join(isSnap ? HOME : tmpdir(), 'holdfast-build-'));
 }
 
 export function buildCommand(builder: Builder, image: string, input: BuildInput): string[] {

@@ -1,11 +1,10 @@
 /** Where built images go: to a registry, or straight into the nodes of a local cluster. */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { OperationError } from '../../../../base/errors.ts';
 import { valueAt } from '../../../../base/raw-value.ts';
 import type { KubeObject } from '../../../../kube/kube-object.ts';
-import { pushCommand, saveCommand, type Builder } from './builder.ts';
+import { builderFolder, pushCommand, saveCommand, type Builder } from './builder.ts';
 import { digestOfTag, type Registry } from './registry.ts';
 import { runTool, type ToolContext } from './run-tool.ts';
 
@@ -75,7 +74,7 @@ export function nodeStore(
       return Promise.resolve(nodes.length > 0 && nodes.every(has) ? name : undefined);
     },
     async add(image, builder) {
-      const folder = await mkdtemp(join(tmpdir(), 'holdfast-image-'));
+      const folder = await builderFolder(context.env);
       try {
         const archive = join(folder, 'image.tar');
         await runTool(saveCommand(builder, taggedName(store, image), archive), context);

@@ -1,11 +1,11 @@
 /** The image of migrations that do not fit a ConfigMap. It has only the files that Holdfast reads, not the whole folder. */
-import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmod, mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sha256 } from '../../../../base/digest.ts';
 import type { Environment } from '../../../../base/environment.ts';
 import type { MigrationContents } from '../migration-files.ts';
 import { TAG_LENGTH, type BuildInput } from './build-context.ts';
+import { builderFolder } from './builder.ts';
 import type { DesiredImage } from './desired-images.ts';
 
 /** Holdfast's own images have the same base, so the nodes have its layer. It provides `cp`. */
@@ -26,7 +26,7 @@ export function migrationsImage(
     tag: sha256(JSON.stringify([DOCKERFILE, args, platform, digests.toSorted()])).slice(0, TAG_LENGTH),
     services: [],
     async withInput(build: (input: BuildInput) => Promise<void>): Promise<void> {
-      const context = await mkdtemp(join(tmpdir(), 'holdfast-migrations-'));
+      const context = await builderFolder(env);
       try {
         const dockerfile = join(context, 'Dockerfile');
         await writeFile(dockerfile, DOCKERFILE);

@@ -16,7 +16,7 @@ export interface Login {
 /** Docker stores the login of Docker Hub under this name. */
 const DOCKER_HUB = 'https://index.docker.io/v1/';
 /** Azure's registries accept an identity token as the password of this user. */
-const TOKEN_USER = '00000000-0000-0000-0000-000000000000';
+export const TOKEN_USER = '00000000-0000-0000-0000-000000000000';
 const HELPER_TIMEOUT_MS = 60_000;
 
 /** @param prefix the registry's host and path */

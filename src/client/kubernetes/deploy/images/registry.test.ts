@@ -65,3 +65,20 @@ test("a login comes from Docker's file or its helper, and only for its own regis
   ]);
   await assert.rejects(findLogin('three.example', env), /docker-credential-missing, which is not in PATH/);
 });
+
+test('a registry is reached through the proxy that the environment names', async () => {
+  const tunnels: unknown[] = [];
+  await using proxy = createServer().on('connect', ({ url }, client) => {
+    tunnels.push(url);
+    client.end('HTTP/1.1 403 Forbidden\r\n\r\n');
+  });
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  const env = { HTTPS_PROXY: `127.0.0.1:${(proxy.address() as AddressInfo).port}` };
+  const asking = digestOfTag(
+    { ...parseRegistry('registry.invalid/team'), env },
+    { name: 'web', tag: '1' },
+    new AbortController().signal,
+  );
+  await assert.rejects(asking, /The proxy \S+ does not connect to registry\.invalid:443/);
+  assert.deepEqual(tunnels, ['registry.invalid:443']);
+});

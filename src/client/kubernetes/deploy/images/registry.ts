@@ -1,7 +1,14 @@
 /** Asks a registry for the digest of a tag (github.com/opencontainers/distribution-spec). The builder does the pushing. */
+import { request as secureRequest } from 'node:https';
+import { buffer } from 'node:stream/consumers';
+import { urlToHttpOptions } from 'node:url';
 import { sha256 } from '../../../../base/digest.ts';
+import type { Environment } from '../../../../base/environment.ts';
 import { messageOf, OperationError, UserError } from '../../../../base/errors.ts';
+import { sendRequest } from '../../../../base/http-request.ts';
+import { proxyFor } from '../../../../base/proxy.ts';
 import { valueAt } from '../../../../base/raw-value.ts';
+import { connectionPool } from '../../../../base/tunnel.ts';
 import { basicAuth, type Login } from './registry-login.ts';
 
 export interface Registry {
@@ -10,6 +17,8 @@ export interface Registry {
   readonly prefix: string;
   readonly hasTls: boolean;
   readonly login?: Login | undefined;
+  /** It may name a proxy. */
+  readonly env?: Environment;
 }
 
 const ADDRESS = /^(?:(https?):\/\/)?(([A-Za-z0-9.-]+(?::\d{1,5})?)(?:\/[a-z0-9]+(?:[._-]+[a-z0-9]+)*)*)\/?$/;
@@ -27,7 +36,7 @@ export function parseRegistry(address: string): Registry {
   // The message does not repeat the address, which might have a password in it.
   if (!/[.:]|^localhost$/.test(host))
     throw new UserError(
-      '--registry is a host with an optional lowercase path, such as ghcr.io/team, docker.io/you or http://10.0.0.5:5000',
+      '--registry is a host with an optional lowercase path, such as ghcr.io/team or http://10.0.0.5:5000',
     );
   const isLocal = /^(localhost|127\.0\.0\.1)(:|$)/.test(host);
   return { host, prefix, hasTls: scheme === undefined ? !isLocal : scheme === 'https' };
@@ -42,10 +51,10 @@ export async function digestOfTag(
   const { host, prefix } = registry;
   const repository = `${prefix}/${name}`.slice(host.length + 1);
   const url = `${originOf(registry)}/v2/${repository}/manifests/${tag}`;
-  let response = await get(url, { accept: MANIFEST_TYPES }, signal);
+  let response = await get(registry, url, { accept: MANIFEST_TYPES }, signal);
   if (response.status === 401) {
     const authorization = await authorize(registry, response.challenge, repository, signal);
-    response = await get(url, { accept: MANIFEST_TYPES, authorization }, signal);
+    response = await get(registry, url, { accept: MANIFEST_TYPES, authorization }, signal);
   }
   const { status, body } = response;
   if (status === 200) return `sha256:${sha256(body)}`;
@@ -87,7 +96,7 @@ async function authorize(
     );
   url.searchParams.set('service', field('service'));
   url.searchParams.set('scope', `repository:${repository}:pull`);
-  return `Bearer ${await tokenFrom(registry, await get(url.href, basic === undefined ? {} : { authorization: basic }, signal))}`;
+  return `Bearer ${await tokenFrom(registry, await get(registry, url.href, basic === undefined ? {} : { authorization: basic }, signal))}`;
 }
 
 async function tokenFrom(registry: Registry, { status, body }: Reply): Promise<string> {
@@ -104,12 +113,33 @@ interface Reply {
   readonly body: Uint8Array<ArrayBuffer>;
 }
 
-async function get(url: string, headers: Record<string, string>, interrupted: AbortSignal): Promise<Reply> {
+/** It follows redirects. Another host gets no credentials. */
+async function get(
+  registry: Registry,
+  url: string,
+  headers: Record<string, string>,
+  interrupted: AbortSignal,
+): Promise<Reply> {
+  const signal = AbortSignal.any([interrupted, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]);
+  const { authorization: _, ...anonymous } = headers;
   try {
-    const signal = AbortSignal.any([interrupted, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]);
-    const response = await fetch(url, { headers, signal });
-    const challenge = response.headers.get('www-authenticate') ?? '';
-    return { status: response.status, challenge, body: new Uint8Array(await response.arrayBuffer()) };
+    for (let next = new URL(url); ;) {
+      const agent = connectionPool(next.origin, proxyFor(next.origin, registry.env ?? {}), {});
+      const options = {
+        ...urlToHttpOptions(next),
+        headers: url.startsWith(`${next.origin}/`) ? headers : anonymous,
+        agent,
+        signal,
+      };
+      const response = await sendRequest(options, next.protocol === 'https:' ? secureRequest : undefined);
+      const {
+        statusCode: status = 0,
+        headers: { location, 'www-authenticate': challenge = '' },
+      } = response;
+      const body = new Uint8Array(await buffer(response));
+      if (location === undefined || Math.floor(status / 100) !== 3) return { status, challenge, body };
+      next = new URL(location, next);
+    }
   } catch (error) {
     throw new OperationError(
       `cannot reach ${new URL(url).origin} (${messageOf(error).trim()}). Check --registry. ` +

@@ -1,14 +1,16 @@
-/** Connects to an API server through a proxy with CONNECT. The proxy only relays bytes, so it sees no credentials. */
+/** Connects to a server, directly or through a proxy with CONNECT. The proxy only relays bytes, so it sees no credentials. */
 import http from 'node:http';
 import https from 'node:https';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect as secure, type ConnectionOptions } from 'node:tls';
-import { hostAndPort, socketHost } from '../../base/host-and-port.ts';
-import { KubeUnreachable } from '../kube-error.ts';
+import { OperationError } from './errors.ts';
+import { hostAndPort, socketHost } from './host-and-port.ts';
 
 /** How long the proxy may take to reach the server, in ms. */
 const CONNECT_TIMEOUT = 20_000;
+
+export class ProxyFailure extends OperationError {}
 
 type Created = (error: Error | null, socket?: Duplex) => void;
 interface Target extends ConnectionOptions {
@@ -17,9 +19,14 @@ interface Target extends ConnectionOptions {
 }
 
 /** @param proxy the proxy's URL, optionally with a user and password */
-export function tunnelPool(server: string, proxy: string, options: http.AgentOptions): http.Agent {
+export function connectionPool(
+  server: string,
+  proxy: string | undefined,
+  options: https.AgentOptions,
+): http.Agent {
   const isSecure = server.startsWith('https:');
   const agent = isSecure ? new https.Agent(options) : new http.Agent(options);
+  if (proxy === undefined) return agent;
   // An Agent takes the connection from the callback if this function returns nothing.
   const createConnection = (target: Target, created: Created): undefined => {
     openTunnel(proxy, target).then(
@@ -47,8 +54,8 @@ function openTunnel(proxy: string, { host = '', port = 443 }: Target): Promise<S
     agent: false,
     timeout: CONNECT_TIMEOUT,
   });
-  const failed = (why: string, cause?: unknown): KubeUnreachable =>
-    new KubeUnreachable(`The proxy ${shown} does not connect to ${to}: ${why}`, { cause });
+  const failed = (why: string, cause?: unknown): ProxyFailure =>
+    new ProxyFailure(`The proxy ${shown} does not connect to ${to}: ${why}`, { cause });
   return new Promise((resolve, reject) => {
     request.once('connect', ({ statusCode = 0, statusMessage = '' }, socket) => {
       socket.setTimeout(0);

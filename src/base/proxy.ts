@@ -1,11 +1,11 @@
 /**
- * Selects the proxy for an API server from the environment variables that kubectl and most other programs use
+ * Selects the proxy for a server from the environment variables that kubectl and most other programs use
  * (https://pkg.go.dev/golang.org/x/net/http/httpproxy#Config). Pure.
  */
 import { BlockList, isIP } from 'node:net';
-import { socketHost } from '../../base/host-and-port.ts';
-import { UserError } from '../../base/errors.ts';
-import type { Environment } from '../config/connection.ts';
+import type { Environment } from './environment.ts';
+import { UserError } from './errors.ts';
+import { socketHost } from './host-and-port.ts';
 
 /**
  * @returns the proxy's URL, or undefined for a direct connection

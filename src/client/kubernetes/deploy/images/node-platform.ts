@@ -1,0 +1,72 @@
+/** Decides for which platform images are built, and keeps their pods on its nodes. Pure. */
+import type { App } from '../../../../app/model.ts';
+import type { Environment } from '../../../../base/environment.ts';
+import { UserError } from '../../../../base/errors.ts';
+import { entriesOf, isMap, valueAt } from '../../../../base/raw-value.ts';
+import { ARCHITECTURE_LABEL } from '../../../../platform/kubernetes/objects/names.ts';
+import type { Node } from '../../../../platform/kubernetes/observe/kinds.ts';
+import { isWorker } from '../../../../platform/kubernetes/observe/placement.ts';
+import type { ClusterFile } from '../cluster-file.ts';
+
+/** Returns the nodes that would take the application's pods. A cloud's system nodes are tainted, and may have another architecture. */
+export function usableNodes(nodes: readonly Node[], { placement }: Pick<App, 'placement'>): Node[] {
+  const { nodeSelector = {}, tolerations = [] } = placement ?? {};
+  const isTolerated = (taint: { readonly key: string }): boolean =>
+    tolerations.some(({ key = taint.key }) => key === taint.key);
+  return nodes.filter(
+    (node) =>
+      isWorker({
+        ...node,
+        spec: { taints: (node.spec?.taints ?? []).filter((taint) => !isTolerated(taint)) },
+      }) && Object.entries(nodeSelector).every(([key, value]) => node.metadata.labels?.[key] === value),
+  );
+}
+
+/** @throws UserError unless the nodes have one architecture, or the user has chosen one */
+export function platformOf(nodes: readonly Node[], env: Environment): string {
+  const chosen = env['HOLDFAST_PLATFORM'];
+  if (chosen !== undefined && /^linux\/\w+$/.test(chosen)) return chosen;
+  if (chosen !== undefined) throw new UserError(`HOLDFAST_PLATFORM is like linux/amd64, not "${chosen}"`);
+  const [only, ...others] = platformsOf(nodes);
+  if (only === undefined)
+    throw new UserError(
+      "you can see no node that would take the application's pods; name the platform, as in HOLDFAST_PLATFORM=linux/amd64",
+    );
+  if (others.length === 0) return only;
+  throw new UserError(
+    `the nodes are ${[only, ...others].join(' and ')}, and images are built for one platform. ` +
+      `Choose it in the file, as in nodeSelector: { ${ARCHITECTURE_LABEL}: amd64 }`,
+  );
+}
+
+export function platformsOf(nodes: readonly Node[]): string[] {
+  const info = (node: Node, key: string): string => String(valueAt(node, 'status', 'nodeInfo', key));
+  const all = nodes.map((node) => `${info(node, 'operatingSystem')}/${info(node, 'architecture')}`);
+  return [...new Set(all.filter((platform) => platform.startsWith('linux/')))];
+}
+
+/** Returns the architecture that the spec of an App or a pod selects. */
+export function architectureIn(spec: unknown): string | undefined {
+  const architecture = valueAt(spec, 'nodeSelector', ARCHITECTURE_LABEL);
+  return typeof architecture === 'string' ? architecture : undefined;
+}
+
+/**
+ * Selects an architecture for all pods of an application with `build`, because an autoscaler may add nodes of another one. A
+ * component's own `nodeSelector` replaces the App's, so each gets it too, unless it names an architecture itself.
+ */
+export function onArchitecture(file: ClusterFile, architecture: string | undefined): ClusterFile {
+  if (architecture === undefined || file.app.services.every(({ build }) => build === undefined)) return file;
+  const selecting = (owner: unknown): unknown =>
+    isMap(owner) && isMap(owner['nodeSelector'])
+      ? { ...owner, nodeSelector: { [ARCHITECTURE_LABEL]: architecture, ...owner['nodeSelector'] } }
+      : owner;
+  const { services, database } = file.spec;
+  const spec = selecting({
+    nodeSelector: {},
+    ...file.spec,
+    services: Object.fromEntries(entriesOf(services).map(([name, service]) => [name, selecting(service)])),
+    ...(database === undefined ? {} : { database: selecting(database) }),
+  });
+  return { ...file, spec: spec as ClusterFile['spec'] };
+}

@@ -1,0 +1,119 @@
+/**
+ * S3's API in memory, with the rules that a vendor documents:
+ * - R2 refuses an upload unless all parts but the last have one size (developers.cloudflare.com/r2/objects/multipart-objects).
+ * - B2 responds to `If-None-Match` with NotImplemented, and keeps every version (backblaze.com/docs/cloud-storage-s3-compatible-api).
+ */
+import { randomUUID } from 'node:crypto';
+import { element, textsOf } from '../../../src/backup/store/xml.ts';
+import { download, serve, type Loopback, type Received, type Response } from './loopback.ts';
+
+interface Version {
+  readonly id: string;
+  /** A delete marker has none. */
+  readonly content?: Buffer;
+  readonly write?: string;
+}
+
+export type Rules = 'R2' | 'B2' | 'neither conditions nor versions';
+
+const PAGE = 1_000;
+const WRITE = 'x-amz-meta-holdfast';
+const error = (status: number, code: string): Response => ({
+  status,
+  body: `<Error>${element('Code', code)}</Error>`,
+});
+
+class S3Mock {
+  readonly #rules: Rules;
+  /** The versions of each key, newest first. */
+  readonly #objects = new Map<string, Version[]>();
+  readonly #uploads = new Map<string, { readonly write: string; readonly parts: Buffer[] }>();
+
+  constructor(rules: Rules) {
+    this.#rules = rules;
+  }
+
+  respond(request: Received): Response {
+    const { method, url, headers, body } = request;
+    const key = decodeURIComponent(url.pathname.split('/').slice(2).join('/'));
+    if (this.#rules !== 'R2' && 'if-none-match' in headers) return error(501, 'NotImplemented');
+    if (key === '') return this.#ofBucket(request);
+    if (url.searchParams.has('uploads') || url.searchParams.has('uploadId'))
+      return this.#ofUpload(key, request);
+    if (method === 'PUT') return this.#store(key, body, String(headers[WRITE]), request);
+    const id = url.searchParams.get('versionId');
+    return method === 'DELETE' ? this.#remove(key, id) : this.#read(key, id, request);
+  }
+
+  #read(key: string, wanted: string | null, request: Received): Response {
+    const { id, content, write } = this.#objects.get(key)?.find((one) => one.id === (wanted ?? one.id)) ?? {};
+    return content === undefined
+      ? error(404, 'NoSuchKey')
+      : download(request, content, { etag: `"${id}"`, [WRITE]: write });
+  }
+
+  #store(key: string, content: Buffer, write: string, { headers }: Received): Response {
+    const [versions = [], id] = [this.#objects.get(key), randomUUID()];
+    if ('if-none-match' in headers && versions[0]?.content !== undefined)
+      return error(412, 'PreconditionFailed');
+    this.#objects.set(key, [{ id, content, write }, ...versions]);
+    return { headers: this.#rules === 'B2' ? { 'x-amz-version-id': id } : {} };
+  }
+
+  #remove(key: string, id: string | null): Response {
+    const versions = this.#objects.get(key) ?? [];
+    this.#objects.set(
+      key,
+      id === null ? [{ id: randomUUID() }, ...versions] : versions.filter((one) => one.id !== id),
+    );
+    return { status: 204 };
+  }
+
+  #ofUpload(key: string, request: Received): Response {
+    const { method, url, headers, body } = request;
+    const id = url.searchParams.get('uploadId') ?? randomUUID();
+    if (url.searchParams.has('uploads')) this.#uploads.set(id, { write: String(headers[WRITE]), parts: [] });
+    const upload = this.#uploads.get(id);
+    if (upload === undefined) return error(404, 'NoSuchUpload');
+    if (url.searchParams.has('uploads')) return { body: element('UploadId', id) };
+    const { parts, write } = upload;
+    if (method === 'PUT') parts[Number(url.searchParams.get('partNumber')) - 1] = body;
+    else this.#uploads.delete(id);
+    if (method !== 'POST') return { headers: { etag: '"part"' } };
+    const isEven = parts.every(
+      ({ length }, index) =>
+        length === parts[0]?.length || (index === parts.length - 1 && length < (parts[0]?.length ?? 0)),
+    );
+    return isEven ? this.#store(key, Buffer.concat(parts), write, request) : error(400, 'InvalidPart');
+  }
+
+  #ofBucket({ url: { searchParams: query }, body }: Received): Response {
+    if (query.has('delete')) {
+      for (const key of textsOf('Key', String(body))) this.#remove(key, null);
+      return { body: '<DeleteResult/>' };
+    }
+    const after = query.get('continuation-token') ?? query.get('start-after') ?? '';
+    const keys = [...this.#objects.keys()]
+      .filter((key) => key.startsWith(query.get('prefix') ?? '') && key > after)
+      .toSorted();
+    if (query.has('versions')) return { body: keys.map((key) => this.#versionsOf(key)).join('') };
+    const page = keys.filter((key) => this.#objects.get(key)?.[0]?.content !== undefined).slice(0, PAGE);
+    const next = page.length === PAGE ? element('NextContinuationToken', page.at(-1) ?? '') : '';
+    return {
+      body: `<ListBucketResult>${page.map((key) => element('Key', key)).join('')}${next}</ListBucketResult>`,
+    };
+  }
+
+  #versionsOf(key: string): string {
+    const xmlOf = ({ id, content }: Version): string => {
+      const tag = content === undefined ? 'DeleteMarker' : 'Version';
+      return `<${tag}>${element('Key', key)}${element('VersionId', id)}</${tag}>`;
+    };
+    return (this.#objects.get(key) ?? []).map(xmlOf).join('');
+  }
+}
+
+export function s3Mock(rules: Rules): Promise<Loopback> {
+  const mock = new S3Mock(rules);
+  return serve((request) => mock.respond(request));
+}
