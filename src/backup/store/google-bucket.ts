@@ -80,7 +80,9 @@ export class GoogleBucket implements Bucket {
       signal,
     });
     if (session === undefined) return false;
-    const request = { method: 'PUT', url: session.headers.location ?? '', expected: TAKEN, signal };
+    // A session that is gone has expired, or has stored the object and lost its response. The object's write id tells which.
+    const expected = [...TAKEN, ...MISSING, 'status 410'];
+    const request = { method: 'PUT', url: session.headers.location ?? '', expected, signal };
     const hash = createHash('md5');
     let offset = 0;
     let last: Buffer | undefined;

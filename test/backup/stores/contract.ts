@@ -18,10 +18,13 @@ export interface Place {
   readonly env: Record<string, string>;
   /** Without conditional writes, writers that race may all give way. */
   readonly mayAllLose?: true;
+  /** The emulator appends a part that is sent twice, which the service itself ignores. */
+  readonly appendsRepeatedParts?: true;
 }
 
 const SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 const MEBIBYTE = randomBytes(1024 ** 2);
+const BEFORE_THE_STORE = ['throttled', 'unreachable'] as const;
 const X = Buffer.from('x');
 const { signal } = new AbortController();
 
@@ -165,7 +168,10 @@ function survivesFaults(place: Place & { readonly endpoint: string }): void {
   soak(`stores, lists, reads and removes while every third request fails (seed ${SEED})`, async () => {
     const random = randomFrom(SEED);
     await withFaults(
-      () => (random.next() < 1 / 3 ? random.pick(FAULTS) : undefined),
+      ({ method }) => {
+        const faults = method === 'PUT' && place.appendsRepeatedParts ? BEFORE_THE_STORE : FAULTS;
+        return random.next() < 1 / 3 ? random.pick<Fault>(faults) : undefined;
+      },
       async (store) => {
         const names = Array.from({ length: 40 }, (_, index) => `random/${100 + index}`);
         const contentFor = (name: string): AsyncIterable<Buffer> =>

@@ -106,7 +106,8 @@ assert.ok(
 describe('MinIO', () => keepsTheContract({ to: 's3://plain/a/b', ...s3 }));
 describe('MinIO with versions and Object Lock', () => keepsTheContract({ to: 's3://locked/a/b', ...s3 }));
 describe('Azurite', () => keepsTheContract({ to: 'azure://shop/backups/a/b', ...azure }));
-describe('fake-gcs-server', () => keepsTheContract({ to: 'gs://backups/a/b', ...google }));
+describe('fake-gcs-server', () =>
+  keepsTheContract({ to: 'gs://backups/a/b', ...google, appendsRepeatedParts: true }));
 
 for (const [to, { endpoint, env }] of [
   ['azure://shop/backups/shop', azure],
