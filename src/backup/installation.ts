@@ -7,7 +7,7 @@ import type { ApplicationState } from './archive/application-state.ts';
 import { identityOf } from './archive/keys.ts';
 import type { ClaimStore } from './archive/writer-claim.ts';
 import { requireZstd } from './archive/sealing.ts';
-import type { BackupSettings } from './settings.ts';
+import { settingsAt, type BackupSettings } from './settings.ts';
 import { readOnly } from './store/object-store.ts';
 import { openStore } from './store/open-store.ts';
 import type { ClientOptions } from './store/store-client.ts';
@@ -56,7 +56,7 @@ export async function openArchive(
   const { from: to = settings.to, identities = [], isReadOnly = false } = source;
   requireZstd();
   const [store, seed] = await Promise.all([
-    openStore({ ...settings, to }, env, { work }),
+    openStore(settingsAt(settings, to), env, { work }),
     installation.seed(),
   ]);
   const former = ((await installation.formerSeeds?.()) ?? []).map(identityOf);

@@ -57,6 +57,9 @@ export function isStagingCopy(problem: string): boolean {
   return problem.startsWith('this is a staging copy');
 }
 
+/** How a problem begins that may pass by itself, such as the wait for a node. */
+export const POD_IS_WAITING = 'its pod is waiting';
+
 /** The hold on the migrations of an App that was deployed for a restore. */
 export const NOT_RESTORED_YET =
   'the database is empty until a restore has finished. If none is running: holdfast restore --from LOCATION. To start empty instead, remove the annotation holdfast.dev/hold from the App';

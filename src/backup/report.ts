@@ -53,11 +53,13 @@ export interface ProcessFacts {
   readonly startedAt: number | undefined;
   /** Why it is not running. */
   readonly problem: string | undefined;
+  /** The process that wrote the last report has ended, and its successor may have other settings. */
+  readonly isGone?: boolean;
 }
 
 /** Combines the last report with the state of the process, because a dead or hung one reports nothing. */
 export function observedBackup(text: string | undefined, process: ProcessFacts, now: number): BackupStatus {
-  const { to, startedAt = now, problem } = process;
+  const { to, startedAt = now, problem, isGone = false } = process;
   const { at = 0, ...reported } = parseReport(text) ?? {};
   const known = { state: 'starting', ...reported, to };
   if (problem !== undefined) return { ...known, state: 'failed', problem };
@@ -69,7 +71,8 @@ export function observedBackup(text: string | undefined, process: ProcessFacts, 
       state: 'failed',
       problem: `the backup process has stopped reporting, or its clock differs from the controller's. See: holdfast logs backup`,
     };
-  return isRecent(at) && (at >= startedAt || !isRecent(startedAt)) ? known : { state: 'starting', to };
+  const isCurrent = !isGone && isRecent(at) && (at >= startedAt || !isRecent(startedAt));
+  return isCurrent ? known : { state: 'starting', to };
 }
 
 function parseReport(

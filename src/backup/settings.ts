@@ -1,4 +1,5 @@
 /** Derives the settings of the backup process from an application. Pure. */
+import { vendorOf } from '../app/backup-location.ts';
 import type { DatabaseSettings } from '../app/database-settings.ts';
 import type { App, Backup } from '../app/model.ts';
 import { stopsForRestore } from '../app/volumes.ts';
@@ -67,4 +68,11 @@ export function volumeSettings({
       stops: owners.filter((owner) => users.includes(owner)),
     }));
   return volumes.length === 0 ? {} : { volumes, snapshots: backup?.snapshots };
+}
+
+/** Returns the settings for another location. A vendor's token must not be sent to the endpoint of another vendor. */
+export function settingsAt<Settings extends StoreSettings>(settings: Settings, to: string): Settings {
+  const { endpoint: _, region: __, ...others } = settings;
+  const isSame = [undefined, vendorOf(to)].includes(vendorOf(settings.to));
+  return { ...(isSame ? settings : (others as Settings)), to };
 }

@@ -12,6 +12,7 @@ import {
   type RenderContext,
 } from '../../src/platform/kubernetes/objects/application-objects.ts';
 import * as commands from '../../src/platform/kubernetes/objects/command-job.ts';
+import { NOT_CONSOLIDATED } from '../../src/platform/kubernetes/objects/container-settings.ts';
 import { serverAnnotation } from '../../src/platform/kubernetes/objects/database-members.ts';
 import type { Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
 import { appliedHash, withHashAnnotation } from '../../src/platform/kubernetes/objects/resolved-app.ts';
@@ -119,7 +120,11 @@ for (const [commit, specs] of [
       const after = current.rendered(spec, asDeployed(before));
       const [was, is] = [current.podTemplates(before), current.podTemplates(after)];
       const kept = commit === ORDERED ? [...was.keys()] : ['Deployment shop-login', 'Deployment shop-pages'];
-      for (const name of kept) assert.deepEqual(asSent(is.get(name)), asSent(was.get(name) ?? name), name);
+      // The backup pod has gained a volume for restores.
+      for (const name of kept.filter((one) => one !== 'Deployment shop-backup')) {
+        const now = name.startsWith('Deployment') ? is.get(name) : evictable(is.get(name));
+        assert.deepEqual(asSent(now), asSent(was.get(name) ?? name), name);
+      }
       assert.deepEqual(jobNames(after), jobNames(before));
     }
   });
@@ -150,6 +155,13 @@ test(`after an upgrade from ${ORDERED}, a migration command does not run again a
     );
   }
 });
+
+/** A single server, whose image changes in an upgrade anyway, and new Jobs have gained the annotations for node autoscalers. */
+function evictable(template: unknown): unknown {
+  return JSON.parse(JSON.stringify(template), (key, value: unknown) =>
+    key in NOT_CONSOLIDATED || (key === 'annotations' && JSON.stringify(value) === '{}') ? undefined : value,
+  );
+}
 
 function asSent(value: unknown): unknown {
   return JSON.parse(JSON.stringify(value));

@@ -193,6 +193,7 @@ export class BackupService {
     const { archiver, maintenance } = this.#session ?? {};
     const time = this.#clock.now();
     if (archiver === undefined || maintenance === undefined) return;
+    archiver.hurry(time);
     await pollUntil(() => archiver.archivedUntil >= time, { interval: TIMING.poll, timeout: TIMING.check });
     await Promise.race([maintenance.readOmitted(), sleep(TIMING.check, undefined, { ref: false })]);
   }

@@ -42,6 +42,7 @@ export class LogArchiver {
   #unsent: ReturnType<typeof nextEntry>;
   #sentAt = 0;
   #requestedUntil = 0;
+  #awaitedUntil = 0;
   #onPolled: (() => void) | undefined;
   #token: string | undefined;
   #tokenAt = -Infinity;
@@ -77,6 +78,11 @@ export class LogArchiver {
   /** Has an entry written as soon as everything up to `time` has been read, even if the application is idle. */
   flush(time: number): void {
     this.#requestedUntil = Math.max(this.#requestedUntil, time);
+  }
+
+  /** Has the writes up to `time` stored without waiting for `backup.interval`. Unlike `flush`, it adds no entry to an idle log. */
+  hurry(time: number): void {
+    this.#awaitedUntil = Math.max(this.#awaitedUntil, time);
   }
 
   /**
@@ -142,9 +148,11 @@ export class LogArchiver {
     signal.removeEventListener('abort', wake);
   }
 
-  /** A flush does not wait for `backup.interval`. */
+  /** Neither a new state nor a write that somebody waits for is held back for `backup.interval`. */
   get #interval(): number | undefined {
-    return (this.head?.time ?? 0) < this.#requestedUntil ? undefined : this.#deps.interval;
+    const { time = 0, state } = this.head ?? {};
+    const isAwaited = time < Math.max(this.#requestedUntil, this.#awaitedUntil);
+    return isAwaited || (this.state ?? state) !== state ? undefined : this.#deps.interval;
   }
 
   #isDue(): boolean {

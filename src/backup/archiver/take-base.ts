@@ -27,6 +27,7 @@ export async function takeBase(request: BaseRequest): Promise<Base> {
   const { archive, archiver, database, now, signal } = request;
   const { follower } = archiver;
   const startedAt = now();
+  archiver.hurry(startedAt);
   await catchUp(request, () => archiver.archivedUntil >= startedAt);
   const [{ head }, { primary, source }] = [archiver, follower];
   if (head === undefined || primary === undefined)

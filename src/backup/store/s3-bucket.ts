@@ -123,10 +123,11 @@ export class S3Bucket implements Bucket {
       this.#hasConditions = false;
     }
     for (const retry = this.client.retries(write.signal); ;) {
-      if ((await this.writeOf(write.key, write.signal)) !== undefined) return false;
-      const stored = await this.client.call(plain);
-      if (stored === undefined) return false;
-      if (await this.#staysAlone(write, stored)) return true;
+      if ((await this.writeOf(write.key, write.signal)) === undefined) {
+        const stored = await this.client.call(plain);
+        if (stored === undefined) return false;
+        if (await this.#staysAlone(write, stored)) return true;
+      } else if (await this.#hasOneWriter(write)) return false;
       await retry(new TransientFailure(`another process writes ${write.key} in ${this.client.location}`));
     }
   }
@@ -149,6 +150,13 @@ export class S3Bucket implements Bucket {
     for (const versionId of versions.filter((_, index) => ids[index] === id))
       await this.client.call({ method: 'DELETE', url: urlOf(this.#url, key, { versionId }), signal });
     return false;
+  }
+
+  /** A loser that could not withdraw its version must not find it later, and take it for the only one. */
+  async #hasOneWriter({ key, signal }: Write): Promise<boolean> {
+    const versions = await this.#versionsOf(key, signal);
+    const ids = await Promise.all(versions.map((one) => this.writeOf(key, signal, one)));
+    return new Set(ids.filter((id) => id !== undefined)).size <= 1;
   }
 
   /** Returns the versions since the object was last deleted. They are listed newest first. */

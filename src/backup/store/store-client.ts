@@ -59,11 +59,13 @@ const IDLE_CONNECTION_MS = 5_000;
 const BACKOFF = { first: 400, most: 20_000 };
 /** Other work has two retries. Long work has this many, which take about ten minutes. */
 const RETRIES = { short: 2, long: 45 };
-/** Google responds with this to each part of an upload but the last. */
+/** Google responds with this to each part of an upload but the last. To any other request, it is a redirect. */
 export const INCOMPLETE = 308;
 /** S3 responds with 400 to a body that has stalled, or was damaged on its way. */
 const TRANSIENT_CODES =
   /^(RequestTimeout|BadDigest|IncompleteBody|Md5Mismatch|OperationAborted|ConditionalRequestConflict)$/;
+
+const REDIRECT = [/^status 30/, 'that is a redirect, so set backup.endpoint to where it leads'] as const;
 
 /** The same request may succeed a moment later. */
 export class TransientFailure extends OperationError {}
@@ -175,9 +177,9 @@ export class StoreClient {
     return { status: response.statusCode ?? 0, headers: response.headers, text };
   }
 
-  #judge({ expected = [] }: StoreRequest, reply: Reply): Reply | undefined {
+  #judge({ expected = [], headers = {} }: StoreRequest, reply: Reply): Reply | undefined {
     const { status } = reply;
-    const isSuccess = status < 300 || status === INCOMPLETE;
+    const isSuccess = status < 300 || (status === INCOMPLETE && 'content-range' in headers);
     const code = this.#protocol.errorIn(reply) ?? (isSuccess ? undefined : `status ${status}`);
     if (code === undefined) return reply;
     if (expected.includes(code)) return undefined;
@@ -187,7 +189,7 @@ export class StoreClient {
 
   /** The store's own message is left out, because some repeat the signed request in it. */
   #describe(code: string): string {
-    const advice = this.#protocol.advice.find(([codes]) => codes.test(code))?.[1];
+    const advice = [...this.#protocol.advice, REDIRECT].find(([codes]) => codes.test(code))?.[1];
     return `${this.location} refused a request with ${code}${advice === undefined ? '' : `: ${advice}`}`;
   }
 }
@@ -201,8 +203,9 @@ export class Refusal extends OperationError {
   }
 }
 
-/** S3 responds with 409 to conditional writes that race, and Azure to writes that a retention policy forbids. */
+/** S3 responds with 409 to conditional writes that race, and Azure to writes that a retention policy forbids. 507 is a full store. */
 function isTransient(status: number, code: string): boolean {
   if (status === 409) return !/Immutable|LegalHold/.test(code);
-  return (status >= 500 && status !== 501) || status === 408 || status === 429 || TRANSIENT_CODES.test(code);
+  if (status >= 500) return status !== 501 && status !== 507;
+  return status === 408 || status === 429 || TRANSIENT_CODES.test(code);
 }

@@ -1,5 +1,5 @@
 /** Lets a `deploy` that names a new object store end only once the backup pod has written to it, from inside the cluster. */
-import { isStagingCopy } from '../../backup/messages.ts';
+import { isStagingCopy, POD_IS_WAITING } from '../../backup/messages.ts';
 import { EXIT_FAILED } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll.ts';
 import type { Rollout } from '../../client/rollout.ts';
@@ -14,16 +14,19 @@ const START_TIMEOUT = 600_000;
  * @returns the exit code
  */
 export async function checkStore(rollout: Rollout, context: CommandContext): Promise<number> {
-  let isFirst = true;
-  const reported = async (): Promise<{ readonly state: string; readonly problem?: string } | false> => {
-    const { backup = { state: 'none' } } = (await rollout.status()) ?? {};
-    if (isFirst && backup.state === 'starting')
-      print(context, 'backup: waiting for its pod to reach the store', 'stderr');
-    isFirst = false;
-    return backup.state !== 'starting' && backup;
+  let [problem, shown]: (string | undefined)[] = [];
+  const hasReported = async (): Promise<boolean> => {
+    const backup = (await rollout.status())?.backup;
+    problem = backup?.state === 'starting' ? `${POD_IS_WAITING} to reach the store` : backup?.problem;
+    if (problem?.startsWith(POD_IS_WAITING) !== true) return true;
+    if (problem !== shown) print(context, `backup: ${(shown = problem)}`, 'stderr');
+    return false;
   };
-  const polling = { interval: rollout.pace, timeout: START_TIMEOUT, signal: context.interrupted };
-  const { problem } = (await pollUntil(reported, polling)) ?? { problem: 'the backup pod has not started' };
+  await pollUntil(hasReported, {
+    interval: rollout.pace,
+    timeout: START_TIMEOUT,
+    signal: context.interrupted,
+  });
   if (problem === undefined || isStagingCopy(problem) || context.interrupted.aborted) return 0;
   print(context, `The release is live, but it is not backed up: ${problem}`, 'stderr');
   return EXIT_FAILED;

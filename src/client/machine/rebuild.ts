@@ -8,7 +8,7 @@ import type { App } from '../../app/model.ts';
 import type { ApplicationState } from '../../backup/archive/application-state.ts';
 import { compactTime } from '../../backup/archive/format.ts';
 import { identityOf } from '../../backup/archive/keys.ts';
-import { KEY_SEED_BYTES, volumeSettings, type BackupSettings } from '../../backup/settings.ts';
+import { KEY_SEED_BYTES, settingsAt, volumeSettings, type BackupSettings } from '../../backup/settings.ts';
 import { cloudVariables, credentialKeys } from '../../backup/store/store-variables.ts';
 import { defined } from '../../base/defined.ts';
 import { messageOf, UserError } from '../../base/errors.ts';
@@ -225,7 +225,7 @@ async function sourceOf(
     app: app.name,
     database: database.name,
     ...volumeSettings(app),
-    ...configured,
+    ...(configured && settingsAt(configured, to)),
     to,
     ...defined({ endpoint, region }),
   };

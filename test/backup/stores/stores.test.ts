@@ -14,6 +14,7 @@ import { BUCKET, S3Server } from '../s3-server.ts';
 import { contentOf, keepsTheContract, large } from './contract.ts';
 import { faultyProxy } from './faulty-proxy.ts';
 import { googleMock } from './google-mock.ts';
+import { serve } from './loopback.ts';
 import { s3Mock } from './s3-mock.ts';
 
 const s3 = await S3Server.start();
@@ -57,6 +58,27 @@ test('a store with neither conditional writes nor versions is refused', async ()
   await using mock = await s3Mock('neither conditions nor versions');
   const store = await openStore({ to: 's3://backups', endpoint: mock.endpoint }, env);
   await assert.rejects(store.create('x', Buffer.from('x')), /Turn on versioning, or use another store/);
+});
+
+test('on B2, a version that hides that of another writer is never taken for the only one', async () => {
+  const store = await openStore({ to: 's3://backups/hidden', endpoint: b2.endpoint }, env, {
+    sleep: async () => {},
+  });
+  assert.equal(await store.create('x', Buffer.from('first')), true);
+  await fetch(`${b2.endpoint}/backups/hidden/x`, { method: 'PUT', body: 'second' });
+  await assert.rejects(store.create('x', Buffer.from('second')), /another process writes hidden\/x/);
+});
+
+test('a redirect is no success, and a full store is not asked again', async () => {
+  for (const [status, message] of [
+    [308, /status 308: that is a redirect/],
+    [507, /status 507/],
+  ] as const) {
+    await using server = await serve(() => ({ status }));
+    const store = await openStore({ to: 's3://backups', endpoint: server.endpoint }, env);
+    await assert.rejects(store.create('x', Buffer.from('x')), message);
+    assert.equal(store.requestCount, 1);
+  }
 });
 
 test('a wrong bucket or wrong credentials get advice, and no secret is shown', async () => {

@@ -32,6 +32,7 @@ import {
   onArchitecture,
   platformOf,
   platformsOf,
+  requireControllerNode,
   usableNodes,
 } from './images/node-platform.ts';
 import { isCloudToken, publicationWarning } from './images/registry-exposure.ts';
@@ -90,12 +91,13 @@ async function nodeChoice(
 ): Promise<Omit<Destination, 'store' | 'registry'>> {
   const usable = usableNodes(nodes, app);
   const live = await findApp(client, { namespace, name: app.name }).catch(unlessForbidden);
+  const untainted = usableNodes(nodes, {});
   return {
     platform: platformOf(usable, target.env),
-    isMixed: platformsOf(usableNodes(nodes, {})).length > 1,
+    ofController: target.env['HOLDFAST_PLATFORM'] === undefined ? platformsOf(untainted) : [],
+    isMixed: platformsOf([...untainted, ...usable]).length > 1,
     // A new selector would replace the pods of an App that runs well without it.
-    selectsNodes:
-      live === undefined || architectureIn(live.spec) !== undefined || platformsOf(usable).length > 1,
+    selectsNodes: live === undefined || architectureIn(live.spec) !== undefined,
   };
 }
 
@@ -107,6 +109,8 @@ interface Destination {
   readonly store: ImageStore;
   readonly registry: Registry | undefined;
   readonly platform: string;
+  /** The platforms of the nodes that would take the controller, unless the user has chosen one. */
+  readonly ofController: readonly string[];
   /** Whether the nodes have several architectures. */
   readonly isMixed: boolean;
   /** Whether the App is kept on the nodes of that platform. */
@@ -162,13 +166,14 @@ async function planSteps(inputs: Inputs, destination: Destination): Promise<Prep
 /** Plans the controller, and lists the images of Holdfast itself that it needs. */
 async function planOwn(
   { cluster, target }: Inputs,
-  { store: { prefix }, platform, isMixed }: Destination,
+  { store: { prefix }, platform, ofController, isMixed }: Destination,
 ): Promise<{ controller: ControllerPlan; own: DesiredImage[] }> {
   const helmBlocker = isMixed
     ? 'Helm manages it, and the nodes need multi-platform images; push those, then run helm upgrade'
     : undefined;
   const offer = { version: version(), prefix, tag: ownTag(platform), helmBlocker };
   const controller = await checkedControllerPlan(cluster.client, offer, target);
+  if (controller.needsImages) requireControllerNode(platform, ofController);
   // The chart's default tag must exist, or the user's next `helm upgrade` with their own values would break the controller.
   const tag = controller.release === undefined ? offer.tag : offer.version;
   return { controller, own: controller.needsImages ? ownImages(tag, platform, target.env) : [] };

@@ -10,7 +10,7 @@ import { jobObjects } from '../jobs/cron-jobs.ts';
 import type { Secret } from '../observe/kinds.ts';
 import { volumeObjects } from '../volumes/volume-claims.ts';
 import type { MigrationFiles } from './injected-containers.ts';
-import { backupObjects } from './backup-objects.ts';
+import { backupObjects, type Provisioning } from './backup-objects.ts';
 import { databaseObjects } from './database-objects.ts';
 import { ledgerObjects } from './ledger-objects.ts';
 import { digest, type DesiredObject } from './manifest.ts';
@@ -34,8 +34,8 @@ export interface RenderContext extends PolicyContext {
   readonly ipv6?: boolean;
   /** Whether some node has no zone label. */
   readonly lacksZones?: boolean;
-  /** Whether the cluster creates volumes of a class on demand. */
-  readonly provisions?: (storageClass: string | undefined) => boolean;
+  /** Where the cluster creates volumes of a class. */
+  readonly provisions?: (storageClass: string | undefined) => Provisioning;
   readonly deleteData: boolean;
   /** The App's annotations `hold` and `copyOf`. */
   readonly restore?: { readonly hold: string | undefined; readonly copyOf: string | undefined };

@@ -31,14 +31,16 @@ import { ANNOTATIONS, databaseServers, labelsOf, namesOf, SECRET_LABEL, selector
 import { podMetadata, podSpec } from './pod.ts';
 import { databaseUrl, MIGRATOR_KEY } from './service-environment.ts';
 
+export type Provisioning = 'near the pod' | 'anywhere' | 'never';
+
 export interface BackupInput {
   readonly app: App;
   readonly images: Images;
   readonly namespace: string;
   readonly owner: ManifestMeta['owner'];
   readonly secret: (name: string) => Secret | undefined;
-  /** Whether the cluster creates volumes of a class on demand. Without a cluster, that is assumed. */
-  readonly provisions?: (storageClass: string | undefined) => boolean;
+  /** Where the cluster creates volumes of a class. Without a cluster, that is assumed to be near the pod. */
+  readonly provisions?: (storageClass: string | undefined) => Provisioning;
   readonly restore?: { readonly hold: string | undefined; readonly copyOf: string | undefined };
 }
 
@@ -169,13 +171,15 @@ function backedUpSecrets({ app, secret, restore }: BackupInput, backup: Backup):
  * The claim is deleted with the pod.
  */
 function scratchVolume(
-  { app: { database }, provisions = () => true }: BackupInput,
-  { scratch }: Backup,
+  { app: { database }, provisions = () => 'near the pod' }: BackupInput,
+  { scratch, to }: Backup,
 ): Omit<Volume, 'name'> {
   if (scratch === 'node' || database === undefined || database.topology === 'external')
     return { emptyDir: {} };
   const { storage, storageClass: storageClassName } = database;
-  if (scratch === undefined && !provisions(storageClassName)) return { emptyDir: {} };
+  // A disk that is created anywhere might not be in the zone of the archive's own disk.
+  const usable = isBucket(to) ? ['near the pod', 'anywhere'] : ['near the pod'];
+  if (scratch === undefined && !usable.includes(provisions(storageClassName))) return { emptyDir: {} };
   const requests = { storage: binarySize(storage) };
   const spec = { accessModes: ['ReadWriteOnce'], ...defined({ storageClassName }), resources: { requests } };
   return { ephemeral: { volumeClaimTemplate: { spec } } };

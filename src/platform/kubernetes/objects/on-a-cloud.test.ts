@@ -54,6 +54,7 @@ test("restores get a volume like the database's where the cluster provisions tho
   assert.deepEqual(scratch('pd.csi.storage.gke.io'), claim);
   assert.equal(scratch('pd.csi.storage.gke.io', { scratch: 'node' }), undefined);
   assert.equal(scratch('kubernetes.io/no-provisioner'), undefined);
+  assert.equal(scratch('pd.csi.storage.gke.io', { to: './backups' }), undefined);
   assert.deepEqual(scratch('kubernetes.io/no-provisioner', { scratch: 'volume' }), claim);
 });
 

@@ -1,5 +1,6 @@
 /** Converts the backup pod and its report into an observation. Pure. */
 import type { App } from '../../../app/model.ts';
+import { POD_IS_WAITING } from '../../../backup/messages.ts';
 import { observedBackup } from '../../../backup/report.ts';
 import { defined } from '../../../base/defined.ts';
 import { shortDigest } from '../../../base/digest.ts';
@@ -30,7 +31,12 @@ export function observeBackup(
         metadata.labels?.['app.kubernetes.io/name'] === 'backup' && metadata.deletionTimestamp === undefined,
     );
   const createdAt = time((pod ?? map)?.metadata.creationTimestamp);
-  const facts = { to: backup.to, startedAt: createdAt, problem: problemOf(pod, now - (createdAt ?? now)) };
+  const facts = {
+    to: backup.to,
+    startedAt: createdAt,
+    problem: problemOf(pod, now - (createdAt ?? now)),
+    isGone: pod === undefined,
+  };
   // A pod that is about to be replaced says nothing about the new settings.
   const observed = isOutdated(pod, view, ref)
     ? { state: 'starting', to: backup.to }
@@ -65,7 +71,6 @@ export function isKeyExported(secret: Secret): boolean {
 
 function problemOf(pod: Pod | undefined, age: number): string | undefined {
   const problem = pod && podProblem(pod, new Set());
-  return problem !== undefined && (problem.failed || age > START_TIMEOUT)
-    ? `its pod: ${problem.text}`
-    : undefined;
+  if (problem?.failed === true) return `its pod: ${problem.text}`;
+  return problem !== undefined && age > START_TIMEOUT ? `${POD_IS_WAITING}: ${problem.text}` : undefined;
 }

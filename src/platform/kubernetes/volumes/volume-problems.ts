@@ -6,6 +6,7 @@ import { listed } from '../../../base/format.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import type { KubeObject } from '../../../kube/kube-object.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
+import type { Provisioning } from '../objects/backup-objects.ts';
 import { impossibleChange, type StorageClass, type DesiredClaim } from '../observe/claim-change.ts';
 import type { PersistentVolumeClaim } from '../observe/kinds.ts';
 import { SHARED, volumeClaims } from './volume-claims.ts';
@@ -61,10 +62,11 @@ export function classOf(
     .at(-1);
 }
 
-/** Returns false where an administrator creates each volume by hand. */
-export function provisions(storageClass: string | undefined, classes: readonly StorageClass[]): boolean {
-  const { provisioner = NO_PROVISIONER } = classOf({ storageClass }, classes) ?? {};
-  return provisioner !== NO_PROVISIONER;
+/** Returns whether a class creates a volume before its pod has a node, afterwards, or never, because an administrator does. */
+export function provisions(storageClass: string | undefined, classes: readonly StorageClass[]): Provisioning {
+  const found = classOf({ storageClass }, classes);
+  if ((found?.provisioner ?? NO_PROVISIONER) === NO_PROVISIONER) return 'never';
+  return valueAt(found, 'volumeBindingMode') === 'WaitForFirstConsumer' ? 'near the pod' : 'anywhere';
 }
 
 /**

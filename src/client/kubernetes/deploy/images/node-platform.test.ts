@@ -4,7 +4,7 @@ import { appFromData } from '../../../../app/parse.ts';
 import type { Node } from '../../../../platform/kubernetes/observe/kinds.ts';
 import { withDeployedAdditions } from '../built-images.ts';
 import type { ClusterFile } from '../cluster-file.ts';
-import { onArchitecture, platformOf, usableNodes } from './node-platform.ts';
+import { onArchitecture, platformOf, requireControllerNode, usableNodes } from './node-platform.ts';
 
 const ARCH = 'kubernetes.io/arch';
 
@@ -56,6 +56,17 @@ test('every pod of an application with `build` selects the architecture, also af
       .toSorted(),
   );
   assert.deepEqual(withDeployedAdditions(file, spec).spec, spec);
+  const chosen = fileOf({
+    nodeSelector: { [ARCH]: 'amd64' },
+    database: { topology: 'single', nodeSelector: { pool: 'storage' } },
+  });
+  assert.equal(onArchitecture(chosen, 'amd64'), chosen);
   const unbuilt = fileOf({ services: { web: { image: 'web' } } });
   assert.equal(withDeployedAdditions(unbuilt, spec), unbuilt);
+});
+
+test('the controller is not installed for a platform that only tainted nodes have', () => {
+  assert.throws(() => requireControllerNode('linux/arm64', ['linux/amd64']), /need both platforms/);
+  for (const untainted of [[], ['linux/amd64', 'linux/arm64']])
+    requireControllerNode('linux/arm64', untainted);
 });

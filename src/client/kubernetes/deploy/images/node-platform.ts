@@ -39,6 +39,15 @@ export function platformOf(nodes: readonly Node[], env: Environment): string {
   );
 }
 
+/** @throws UserError if the application runs on tainted nodes of a platform that the controller would find no node of */
+export function requireControllerNode(platform: string, untainted: readonly string[]): void {
+  if (untainted.length > 0 && !untainted.includes(platform))
+    throw new UserError(
+      `the application's nodes are ${platform}, and the controller's ${untainted.join(' and ')}, so Holdfast's own images need both platforms. ` +
+        'Push multi-platform images, and install the controller with Helm',
+    );
+}
+
 export function platformsOf(nodes: readonly Node[]): string[] {
   const info = (node: Node, key: string): string => String(valueAt(node, 'status', 'nodeInfo', key));
   const all = nodes.map((node) => `${info(node, 'operatingSystem')}/${info(node, 'architecture')}`);
@@ -53,10 +62,12 @@ export function architectureIn(spec: unknown): string | undefined {
 
 /**
  * Selects an architecture for all pods of an application with `build`, because an autoscaler may add nodes of another one. A
- * component's own `nodeSelector` replaces the App's, so each gets it too, unless it names an architecture itself.
+ * component's own `nodeSelector` replaces the App's, so each gets it too, unless it names an architecture itself. A file that
+ * names one at the top is left as it is.
  */
 export function onArchitecture(file: ClusterFile, architecture: string | undefined): ClusterFile {
   if (architecture === undefined || file.app.services.every(({ build }) => build === undefined)) return file;
+  if (architectureIn(file.spec) !== undefined) return file;
   const selecting = (owner: unknown): unknown =>
     isMap(owner) && isMap(owner['nodeSelector'])
       ? { ...owner, nodeSelector: { [ARCHITECTURE_LABEL]: architecture, ...owner['nodeSelector'] } }
