@@ -59,20 +59,20 @@ export interface ProcessFacts {
 
 /** Combines the last report with the state of the process, because a dead or hung one reports nothing. */
 export function observedBackup(text: string | undefined, process: ProcessFacts, now: number): BackupStatus {
-  const { to, startedAt = now, problem, isGone = false } = process;
+  const { to, startedAt = now, problem, isGone } = process;
   const { at = 0, ...reported } = parseReport(text) ?? {};
   const known = { state: 'starting', ...reported, to };
   if (problem !== undefined) return { ...known, state: 'failed', problem };
   // A time in the future was taken before a clock jumped back, and must not pass for recent until that clock has caught up.
   const isRecent = (time: number): boolean => Math.abs(now - time) <= 3 * REPORT_INTERVAL;
-  if (!isRecent(at) && !isRecent(startedAt))
+  if (![at, startedAt].some(isRecent))
     return {
       ...known,
       state: 'failed',
       problem: `the backup process has stopped reporting, or its clock differs from the controller's. See: holdfast logs backup`,
     };
-  const isCurrent = !isGone && isRecent(at) && (at >= startedAt || !isRecent(startedAt));
-  return isCurrent ? known : { state: 'starting', to };
+  const isFromEarlier = isGone === true || (at < startedAt && isRecent(startedAt));
+  return isFromEarlier || !isRecent(at) ? { state: 'starting', to } : known;
 }
 
 function parseReport(

@@ -177,12 +177,12 @@ export class StoreClient {
     return { status: response.statusCode ?? 0, headers: response.headers, text };
   }
 
-  #judge({ expected = [], headers = {} }: StoreRequest, reply: Reply): Reply | undefined {
+  #judge(request: StoreRequest, reply: Reply): Reply | undefined {
     const { status } = reply;
-    const isSuccess = status < 300 || (status === INCOMPLETE && 'content-range' in headers);
+    const isSuccess = isSuccessOf(request, status);
     const code = this.#protocol.errorIn(reply) ?? (isSuccess ? undefined : `status ${status}`);
     if (code === undefined) return reply;
-    if (expected.includes(code)) return undefined;
+    if (request.expected?.includes(code) === true) return undefined;
     const message = this.#describe(code);
     throw isSuccess || isTransient(status, code) ? new TransientFailure(message) : new Refusal(message, code);
   }
@@ -201,6 +201,10 @@ export class Refusal extends OperationError {
     super(message);
     this.code = code;
   }
+}
+
+function isSuccessOf({ headers = {} }: StoreRequest, status: number): boolean {
+  return status < 300 || (status === INCOMPLETE && 'content-range' in headers);
 }
 
 /** S3 responds with 409 to conditional writes that race, and Azure to writes that a retention policy forbids. 507 is a full store. */

@@ -14,19 +14,21 @@ const START_TIMEOUT = 600_000;
  * @returns the exit code
  */
 export async function checkStore(rollout: Rollout, context: CommandContext): Promise<number> {
-  let [problem, shown]: (string | undefined)[] = [];
+  const problems: (string | undefined)[] = [];
   const hasReported = async (): Promise<boolean> => {
     const backup = (await rollout.status())?.backup;
-    problem = backup?.state === 'starting' ? `${POD_IS_WAITING} to reach the store` : backup?.problem;
-    if (problem?.startsWith(POD_IS_WAITING) !== true) return true;
-    if (problem !== shown) print(context, `backup: ${(shown = problem)}`, 'stderr');
-    return false;
+    const problem = backup?.state === 'starting' ? `${POD_IS_WAITING} to reach the store` : backup?.problem;
+    const isWaiting = problem?.startsWith(POD_IS_WAITING) === true;
+    if (isWaiting && problem !== problems.at(-1)) print(context, `backup: ${problem}`, 'stderr');
+    problems.push(problem);
+    return !isWaiting;
   };
   await pollUntil(hasReported, {
     interval: rollout.pace,
     timeout: START_TIMEOUT,
     signal: context.interrupted,
   });
+  const problem = problems.at(-1);
   if (problem === undefined || isStagingCopy(problem) || context.interrupted.aborted) return 0;
   print(context, `The release is live, but it is not backed up: ${problem}`, 'stderr');
   return EXIT_FAILED;
