@@ -9,8 +9,10 @@ const MOST_COMMANDS = 5;
 /** Returns the first command that the output recommends, as a line for the shell. */
 export function adviceIn(output: string, asked: string): string | undefined {
   if (/\badd --yes\b/i.test(output) && !asked.includes('--yes')) return `${asked} --yes`;
+  // Helm quotes the output of a hook, with its line breaks.
+  const lines = output.replaceAll('\\n', '\n');
   return [
-    ...output.matchAll(/(?:`|: |^ +|\b[Rr]un )(holdfast [a-z](?:[^`"\n,;.]|\.(?=\S)|(?<=--context )\.)*)/gm),
+    ...lines.matchAll(/(?:`|: |^ +|\b[Rr]un )(holdfast [a-z](?:[^`"\n,;.]|\.(?=\S)|(?<=--context )\.)*)/gm),
   ]
     .map(([, line = '']) => line.trim())
     .find((line) => !CHANGES_NOTHING.test(line));

@@ -152,6 +152,7 @@ test('advice that is missing or leads in a circle is caught', async () => {
   );
   const onCluster = 'holdfast migrate resume --context . --namespace bank';
   assert.equal(adviceIn(`To go on: ${onCluster}. Or wait.`, ''), onCluster);
+  assert.equal(adviceIn(`error="To go on: ${onCluster}\\nholdfast: more"`, ''), onCluster);
   await assert.rejects(followAdvice('holdfast up', stop('no'), circle), /no advice/);
   await assert.rejects(followAdvice('holdfast up', await circle('up'), circle), /circle/);
 });

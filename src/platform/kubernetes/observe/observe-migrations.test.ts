@@ -62,6 +62,8 @@ test('a failed set is held, with the message of the newest pod that has one', ()
   const held = seen([job(SET, 'Failed', 'Job has reached the limit')], pods);
   assert.deepEqual([held.state, held.problem], ['held', 'V2__x.sql: statement 1 failed']);
   assert.equal(seen([job(SET, 'Failed', 'Job has reached the limit')]).problem, 'Job has reached the limit');
+  const log = pod('waiting for another migrator\nholdfast: V2 is held.\nResume it.', '2026-01-01T00:00:00Z');
+  assert.equal(seen([job(SET, 'Failed')], [log]).problem, 'holdfast: V2 is held.\nResume it.');
 });
 
 test('while another set is being applied, that set is reported as running', () => {

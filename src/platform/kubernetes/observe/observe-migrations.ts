@@ -185,8 +185,10 @@ function newestFirst(pods: readonly Pod[]): Pod[] {
   return pods.toSorted((a, b) => created(b) - created(a));
 }
 
+/** The message is the end of the log, where the migrator's error follows its progress. */
 function messageOfPod(pod: Pod): string | undefined {
-  return terminationOf(pod)?.message?.trim() ?? podProblem(pod, new Set())?.text;
+  const log = terminationOf(pod)?.message?.trim();
+  return log?.replace(/^.*\n(?=holdfast: )/s, '') ?? podProblem(pod, new Set())?.text;
 }
 
 function terminationOf(pod: Pod): { readonly message?: string } | undefined {
