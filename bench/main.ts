@@ -27,6 +27,7 @@ import { overload } from './overload.ts';
 import { pods } from './pods.ts';
 import { reported, type Measurement } from './measurement.ts';
 import { describeMachine, measureNoise } from './noise.ts';
+import { replay } from './replay.ts';
 import { renderTable } from './report.ts';
 import { router } from './router.ts';
 import { routing } from './routing.ts';
@@ -64,6 +65,7 @@ const benches: Readonly<Record<string, Bench>> = {
   import: importBench,
   verify,
   backup,
+  replay,
   volumes,
   overload,
   'database-cluster': databaseCluster,

@@ -18,7 +18,7 @@ async function roundTrips(count: number, bytes: number, concurrency?: number): P
   return trips;
 }
 
-test('a long read of a bucket has enough requests open for a busy day in two minutes, and a short one has few', async () => {
+test('a long read of a bucket has many requests open, and a short one has few', async () => {
   const tenth = await roundTrips(21_600, 2_000, 128);
   assert.ok(10 * tenth.length * 50 <= 120_000, `${tenth.length} round trips`);
   assert.ok(Math.max(...tenth.slice(0, 3)) <= 12);

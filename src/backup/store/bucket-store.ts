@@ -33,7 +33,7 @@ export interface Bucket {
 
 const MEBIBYTE = 1024 ** 2;
 const LEAST_PART_BYTES = 8 * MEBIBYTE;
-/** At 50 ms each, this many requests at once read the log of a busy day in a minute and a half. */
+/** This many requests at once hide most of a store's latency, because a busy day's log has 216,000 objects. */
 const CONCURRENCY = 128;
 /** A download is long work, which only its reader ends. */
 const UNTIL_READ = new AbortController().signal;

@@ -113,7 +113,11 @@ class S3Mock {
   }
 }
 
-export function s3Mock(rules: Rules): Promise<Loopback> {
+/** @param pause stands for the time that a request takes */
+export function s3Mock(rules: Rules, pause?: () => Promise<void>): Promise<Loopback> {
   const mock = new S3Mock(rules);
-  return serve((request) => mock.respond(request));
+  return serve(async (request) => {
+    await pause?.();
+    return mock.respond(request);
+  });
 }
