@@ -168,3 +168,12 @@ export function filesBelow(folder: string): string[] {
     .filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile() === true)
     .toSorted();
 }
+
+export interface Listing {
+  readonly windows: { from: number; until: number; gap?: string }[];
+  readonly bases: { id: string }[];
+}
+
+export const listing = (app: AppFolder): Promise<Listing> => json(app, 'backup', 'list');
+export const recover = (app: AppFolder, to: string, as: string): ReturnType<AppFolder['run']> =>
+  app.run(['restore', '--to', to, '--table', 'orders', '--as', as]);

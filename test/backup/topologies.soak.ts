@@ -23,7 +23,7 @@ async function windowsOf(app: AppFolder): Promise<unknown[]> {
   return (await json<{ windows: unknown[] }>(app, 'backup', 'list')).windows;
 }
 
-for (const database of ['topology: replication', 'topology: galera', 'topology: galera, writers: all'])
+for (const database of ['topology: replication', 'topology: galera'])
   test(`${database}: every server follows a restore, its undoing, and the loss of the machine`, async () => {
     await using app = await createShop({ database });
     await start(app);

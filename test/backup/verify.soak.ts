@@ -47,12 +47,7 @@ async function untilBaseAfter(app: AppFolder, time: number): Promise<void> {
   );
 }
 
-for (const database of [
-  'topology: single',
-  'topology: replication',
-  'topology: galera',
-  'topology: galera, writers: all',
-])
+for (const database of ['topology: single', 'topology: replication', 'topology: galera, writers: all'])
   test(`${database}: a restore equals the live database under writes, until a row is changed silently`, async () => {
     const isSingle = database.endsWith('single');
     await using app = await createShop({ database });

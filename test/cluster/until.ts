@@ -1,4 +1,4 @@
-import { setTimeout as delay } from 'node:timers/promises';
+import { Looks } from '../support/looks.ts';
 
 /** The polling interval, in ms. Most polls are requests to an API server that is already busy. */
 const PAUSE = 150;
@@ -10,8 +10,9 @@ export async function until(
   condition: () => Promise<boolean>,
 ): Promise<void> {
   const end = Date.now() + timeoutMs;
+  const looks = new Looks(PAUSE);
   while (!(await condition())) {
     if (Date.now() > end) throw new Error(`not within ${timeoutMs} ms: ${what}`);
-    await delay(PAUSE);
+    await looks.next();
   }
 }

@@ -1,8 +1,8 @@
 /** Runs Holdfast commands as processes, with only the environment that a test gives them. */
 import { spawn } from 'node:child_process';
 import { tmpdir } from 'node:os';
-import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { Looks } from '../support/looks.ts';
 import { program } from '../support/programs.ts';
 
 export interface Verb extends AsyncDisposable {
@@ -72,8 +72,9 @@ const conditionTimeoutMs = 120_000;
 /** Waits for a condition. `what` describes it in the timeout error. */
 export async function until(what: () => string, isSo: () => Promise<boolean> | boolean): Promise<void> {
   const giveUp = AbortSignal.timeout(conditionTimeoutMs);
+  const looks = new Looks(20);
   while (!(await isSo())) {
     if (giveUp.aborted) throw new Error(`not so in ${conditionTimeoutMs} ms: ${what()}`);
-    await delay(20);
+    await looks.next();
   }
 }

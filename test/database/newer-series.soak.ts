@@ -9,23 +9,22 @@ import { requireProgram } from '../../src/base/programs.ts';
 import { passWith } from '../support/other-programs.ts';
 import { newerMariadb, secondMariadb } from '../support/second-mariadb.ts';
 
-const FILES = [
-  'faults.soak.ts',
-  'galera.soak.ts',
-  'power-cut.soak.ts',
-  'encryption.test.ts',
-  'topology-change.soak.ts',
-  'shrink-after-crash.test.ts',
-];
-
 const { server, tools } = await newerMariadb();
 const SERIES = { '11.4': [...(await secondMariadb()), tools], '11.8': [server, tools] };
 
-describe('the replication and Galera guarantees', { concurrency: true }, () => {
-  for (const [series, folders] of Object.entries(SERIES))
-    it(`hold on MariaDB ${series}`, async (t) => {
+/** The newest series has every change of the one before it, so that one only gets the tests that start both topologies. */
+const RUNS = [
+  ['11.8', ['faults.soak.ts', 'encryption.test.ts', 'shrink-after-crash.test.ts']],
+  ['11.8', ['galera.soak.ts', 'power-cut.soak.ts', 'topology-change.soak.ts']],
+  ['11.4', ['topology-change.soak.ts', 'encryption.test.ts']],
+] as const;
+
+describe('the replication and Galera guarantees', { concurrency: 2 }, () => {
+  for (const [series, files] of RUNS)
+    it(`hold on MariaDB ${series}: ${files.join(', ')}`, async (t) => {
+      const folders = SERIES[series];
       const version = await programVersion(requireProgram('mariadbd', folders.join(':')));
       assert.ok(version.startsWith(`${series}.`), version);
-      t.diagnostic(await passWith(folders, FILES, { cwd: import.meta.dirname, env: {}, signal: t.signal }));
+      t.diagnostic(await passWith(folders, files, { cwd: import.meta.dirname, env: {}, signal: t.signal }));
     });
 });

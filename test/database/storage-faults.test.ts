@@ -1,51 +1,19 @@
 /** Volumes and leases that come back empty, older, foreign or corrupt, with real servers under writes. */
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import type { DatabaseLease } from '../../src/database/cluster/lease.ts';
 import { soak } from '../support/soak.ts';
 import { endAgent } from './by-topology.ts';
 import { connected } from './connected.ts';
 import { assertKept, contradictionsIn } from './kept-writes.ts';
-import type { ReplicatedDatabase } from './replicated.ts';
+import { ALL, blocked, rolesOf } from './roles.ts';
 import { underWrites } from './under-writes.ts';
 import { until } from './command.ts';
-import {
-  prepareForeign,
-  redundant,
-  spoilLease,
-  spoilVolume,
-  takeSnapshot,
-  VOLUME_FAULTS,
-  whileDown,
-} from './volumes.ts';
+import { redundant, spoilLease, spoilVolume, takeSnapshot, whileDown } from './volumes.ts';
 
-const ALL = ['db-1', 'db-2', 'db-3'];
 const BELIEVING = fileURLToPath(new URL('variants/believing-agent.ts', import.meta.url));
-const TOPOLOGIES = [
-  ['replication', {}],
-  ['galera', { isGalera: true }],
-] as const;
-
-async function rolesOf(
-  database: ReplicatedDatabase,
-): Promise<{ primary: string; standby: string; third: string }> {
-  await redundant(database);
-  const lease = await database.healthy();
-  const [primary, standby] = [lease.primary ?? '', lease.standby?.id ?? ''];
-  return { primary, standby, third: ALL.find((id) => id !== primary && id !== standby) ?? '' };
-}
-
-async function blocked(database: ReplicatedDatabase, why: RegExp): Promise<DatabaseLease> {
-  await until(
-    () => `the members stop and ask: ${database.logs()}`,
-    async () => why.test((await database.lease()).blocked ?? ''),
-  );
-  return database.lease();
-}
 
 test('no acknowledged write is lost when all members crash and the volume of the primary comes back empty', () =>
   underWrites(async (database, writers) => {
@@ -92,78 +60,6 @@ soak('the checker catches members that trust an older volume', () =>
     { variant: BELIEVING },
   ),
 );
-
-for (const [topology, differences] of TOPOLOGIES) {
-  soak(`${topology} recovers from each bad volume of the primary when the standby crashes with it`, () =>
-    underWrites(async (database, writers) => {
-      await prepareForeign(database);
-      await redundant(database);
-      for (const id of ALL) {
-        await whileDown(database, [id], () => takeSnapshot(database, id));
-        await redundant(database);
-      }
-      for (const fault of VOLUME_FAULTS) {
-        const { primary, standby } = await rolesOf(database);
-        await whileDown(database, [primary, standby], () => spoilVolume(database, primary, fault));
-        await writers.goOn();
-      }
-      await writers[Symbol.asyncDispose]();
-      await assertKept(database, writers.writes);
-    }, differences),
-  );
-
-  soak(`${topology} survives a lost, older or corrupt lease, and stops when a volume is lost with it`, () =>
-    underWrites(async (database, writers) => {
-      const { standby } = await rolesOf(database);
-      await whileDown(database, ALL, () => takeSnapshot(database, 'lease'));
-      await writers.goOn();
-      await database.want(standby);
-      for (const fault of ['empty', 'older', 'corrupt'] as const)
-        for (const crashed of [[], ALL]) {
-          await redundant(database);
-          await whileDown(database, crashed, () => spoilLease(database, fault));
-          await writers.goOn();
-        }
-      await writers[Symbol.asyncDispose]();
-      await redundant(database);
-      await whileDown(database, ALL, () =>
-        Promise.all([spoilLease(database, 'empty'), spoilVolume(database, 'db-1', 'empty')]),
-      );
-      await blocked(database, /db-1: empty; db-2: \S+\d; db-3: \S+\d/);
-      await database.want('db-2');
-      await assertKept(database, writers.writes);
-    }, differences),
-  );
-
-  soak(`${topology} re-clones a member whose volume is emptied while its server runs`, () =>
-    underWrites(async (database, writers) => {
-      for (const role of ['standby', 'primary'] as const) {
-        const id = (await rolesOf(database))[role];
-        await spoilVolume(database, id, 'empty');
-        await until(
-          () => `${id} has data again: ${database.logs()}`,
-          () => existsSync(join(database.folder, id, 'data', 'ibdata1')),
-        );
-        await writers.goOn();
-      }
-      await writers[Symbol.asyncDispose]();
-      await assertKept(database, writers.writes);
-    }, differences),
-  );
-
-  soak(`${topology} keeps the data that each clone has replaced`, () =>
-    underWrites(async (database) => {
-      await prepareForeign(database);
-      const { third } = await rolesOf(database);
-      for (const fault of ['foreign', 'corrupt'] as const) {
-        await whileDown(database, [third], () => spoilVolume(database, third, fault));
-        await redundant(database);
-      }
-      const kept = (await readdir(join(database.folder, third))).filter((name) => name.startsWith('data.'));
-      assert.deepEqual(kept.toSorted(), ['data.replaced', 'data.replaced-2']);
-    }, differences),
-  );
-}
 
 soak('a replica with acknowledged writes that the primary lacks stops the database and keeps its data', () =>
   underWrites(async (database, writers) => {

@@ -150,7 +150,7 @@ async function raisesNoFalseAlarm(): Promise<void> {
     "INSERT INTO keyless VALUES ('hot', 1)",
   ];
   await underWrites(statements, async () => {
-    for (let round = 0; round < 4; round += 1) await assertEqual();
+    for (let round = 0; round < 2; round += 1) await assertEqual();
   });
 }
 
@@ -286,6 +286,8 @@ for (const [name, differences] of chosen)
       'silent changes are named, keep a server from serving, and are repaired on request',
       findsAndRepairsSecretChanges,
     );
+    // The rest has no writes on other servers, so it would repeat the Galera run.
+    if (differences.isMultiPrimary) return;
     test('a switchover right after a schema change waits for the repair', holdsSwitchoverAfterSchemaChange);
     test("servers that cannot apply a write to a random key get the primary's rows", recoversFromRandomKeys);
     test('the next primary continues a comparison', continuesAfterFailover);

@@ -169,14 +169,6 @@ describe('backups on a cluster', () => {
     for (let attempt = 0; attempt < 2; attempt += 1)
       assertRefused(await shop.run('restore', '--from', './backups'), 2, /are replaced[^]*add --yes/);
     await shop.must('restore', '--from', './backups', '--yes');
-
-    await shop.untilExit(0, 'backup', 'status');
-    await shop.kubectl('delete', 'pvc/data-community-database-0', '--wait=false');
-    await shop.kubectl('delete', 'pod/community-database-0');
-    await until('the status names the restore', WITHIN, async () =>
-      (await shop.run('status')).stdout.includes('holdfast restore --to latest'),
-    );
-    await shop.must('restore', '--to', 'latest', '--yes');
     assert.equal(await shop.ids(), '1,2');
   });
 

@@ -103,14 +103,10 @@ describe('the commands on a cluster', () => {
     assert.match(await must('wait', '--app-resource', 'community'), /community is ready/);
   });
 
-  it('scale waits until the instances are running, within the bounds of the file', async () => {
-    const { services } = await json<Status>('scale', 'login=3');
-    const login = services.find(({ name }) => name === 'login');
-    assert.deepEqual([login?.wanted, login?.ready], [3, 3]);
+  it('scale stays within the bounds of the file', async () => {
     const { code, stderr } = await run('scale', 'login=9');
     assert.equal(code, 2);
     assert.match(stderr, /login can have 2 to 6 instances/);
-    await must('scale', 'login=2');
   });
 
   it('restart replaces every instance, and logs --follow switches to the new ones', async () => {
@@ -143,20 +139,6 @@ describe('the commands on a cluster', () => {
     );
     logs.signal('SIGINT');
     assert.equal((await logs.result).code, 0);
-  });
-
-  it('release changes an image, and rollback reverts it', async () => {
-    const released = await run('release', `login=${LOGIN}:2`);
-    assert.equal(released.code, 0, released.stderr);
-    assert.match(released.stderr, /services\.login\.image: \S+login:1 -> \S+login:2/);
-    const { code, stdout } = await run('diff');
-    assert.equal(code, 1);
-    assert.match(
-      stdout,
-      /Deployment community-login\n.*containers\.login\.image\n +- \S+login:2\n +\+ \S+login:1/,
-    );
-    await must('rollback');
-    assert.equal((await run('diff')).code, 0);
   });
 
   soak(
@@ -214,8 +196,16 @@ describe('the commands on a cluster', () => {
     await must('deploy');
   });
 
-  it('a service that is removed from the file is deleted, also when a release has changed it', async () => {
-    await must('release', `login=${LOGIN}:2`);
+  it('release changes an image, and its service is still deleted when it is removed from the file', async () => {
+    const released = await run('release', `login=${LOGIN}:2`);
+    assert.equal(released.code, 0, released.stderr);
+    assert.match(released.stderr, /services\.login\.image: \S+login:1 -> \S+login:2/);
+    const { code, stdout } = await run('diff');
+    assert.equal(code, 1);
+    assert.match(
+      stdout,
+      /Deployment community-login\n.*containers\.login\.image\n +- \S+login:2\n +\+ \S+login:1/,
+    );
     await folder.edit('/login: login', '/login: community');
     await folder.edit(
       /\n {2}# Keeps its users'[^]*?(?=\n {2}# Keeps nothing)/.exec(

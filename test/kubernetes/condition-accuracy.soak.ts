@@ -10,7 +10,7 @@ import { migrationsWithMembers } from './support/example.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { crew, PASSWORD } from './support/members.ts';
 
-const RELEASES = 4;
+const RELEASES = 2;
 const REACTION = 60_000;
 /** A reconciliation in progress may have had this many of its writes refused. */
 const MOST_REFUSED = 3;

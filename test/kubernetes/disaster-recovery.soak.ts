@@ -70,20 +70,6 @@ describe('a lost cluster', () => {
     await user.follow('Afterwards');
   });
 
-  it('names a pod that cannot pull, and takes the corrected file when it is run again', async () => {
-    await user.untilBackedUp();
-    await user.loseClusterAndRegistry();
-    await user.app.write('wrong.yaml', 'imagePullSecrets: [{ name: missing }]\n');
-    const wrong = user
-      .commandsOf(LOST_CLUSTER)
-      .replace('--yes', '--yes --values wrong.yaml > ~/output 2>&1 &');
-    await user.must(
-      `${wrong}\nuntil grep -qs 'waiting for the backup pod: pod .*Pull' ~/output; do kill -0 $!; sleep 1; done; kill -KILL $!`,
-    );
-    await user.follow(LOST_CLUSTER);
-    assert.deepEqual(await user.content(), content);
-  });
-
   describe('an installation that loses', () => {
     const untilStatus = (pattern: RegExp): Promise<void> =>
       until(`the status says ${pattern.source}`, WITHIN, async () =>

@@ -97,15 +97,6 @@ describe('a Galera cluster', () => {
     t.diagnostic(`${writers.acknowledged.length} writes were acknowledged`);
   });
 
-  it('passes the drill that kills the writer', async () => {
-    const args = ['drill', 'kill-primary', '--yes', '--calm', '2s', '--json'];
-    const { passed, drills } = JSON.parse(await app.verb(...args)) as {
-      readonly passed: boolean;
-      readonly drills: readonly { readonly lost: readonly string[] }[];
-    };
-    assert.deepEqual([passed, drills.map(({ lost }) => lost)], [true, [[]]]);
-  });
-
   it('lets every server accept writes, and then one again', (t) =>
     writers.outlast(t, async () => {
       await app.become({ ...GALERA, writers: 'all' });

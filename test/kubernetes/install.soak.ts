@@ -152,9 +152,9 @@ describe('an installation with Helm', () => {
 
   // They share nothing but the controllers, and wait for most of the time.
   describe('concurrently', { concurrency: true }, () => {
-    it('Helm 4 installs, tests, upgrades, rolls back and removes an application, and finds its data again', async () => {
+    it('Helm 4 installs, upgrades, rolls back and removes an application, and finds its data again', async () => {
       await using app = await Community.in(holdfast, 'install-helm4');
-      await assertInstalls('helm4', app);
+      await must('helm4', installation(app), values());
       await must('helm4', upgrade('helm4', app), withLogin('localhost/community/login:2'));
       await assertReady(app);
       assert.deepEqual(await loginImages(app), [

@@ -33,10 +33,17 @@ describe('a lost machine', () => {
     await user.follow('Afterwards');
   });
 
-  it('is restored with one command on an empty cluster and an empty registry', async () => {
+  it('is restored on an empty cluster and an empty registry, after a first attempt has named a pod that cannot pull', async () => {
     await user.write('c');
     await loseMachine(user.app);
     user.place = 'cluster';
+    await user.app.write('wrong.yaml', 'imagePullSecrets: [{ name: missing }]\n');
+    const wrong = user
+      .commandsOf('The cluster or the namespace is lost')
+      .replace('--yes', '--yes --values wrong.yaml > ~/output 2>&1 &');
+    await user.must(
+      `${wrong}\nuntil grep -qs 'waiting for the backup pod: pod .*Pull' ~/output; do kill -0 $!; sleep 1; done; kill -KILL $!`,
+    );
     await user.follow('The cluster or the namespace is lost');
     assert.deepEqual(await user.content(), { ...content, pages: pagesOf('a', 'b', 'c') });
     await user.untilBackedUp();

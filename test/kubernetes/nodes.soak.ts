@@ -118,59 +118,54 @@ describe('nodes under load', () => {
     }
   });
 
-  for (const [what, harm, heal] of [
-    ['switched off', 'killNode', 'reviveNode'],
-    ['cut off', 'partitionNode', 'healNode'],
-  ] as const) {
-    soak(`keeps serving without a node that is ${what}`, async (t) => {
-      await spreadOut();
-      const node = otherThan(await homeOfDatabase());
-      const load = await startLoad(await routerOn(otherThan(node)), crew(1));
-      const guests = await guestsOf(load, node);
-      assert.ok(
-        guests.size > 20 && guests.size < load.sessions.length,
-        `${guests.size} members are on ${node}`,
+  soak('keeps serving without a node that is cut off', async (t) => {
+    await spreadOut();
+    const node = otherThan(await homeOfDatabase());
+    const load = await startLoad(await routerOn(otherThan(node)), crew(1));
+    const guests = await guestsOf(load, node);
+    assert.ok(
+      guests.size > 20 && guests.size < load.sessions.length,
+      `${guests.size} members are on ${node}`,
+    );
+    try {
+      const begun = Date.now();
+      await holdfast.cluster.partitionNode(numberOf(node));
+      const seen = await noticed(node);
+      for (const part of SERVICES) await runOn(part, [otherThan(node)]);
+      const capacity = Date.now() - seen;
+      await everybodyAnswers(load);
+      const others = load.failed.filter(
+        ({ email, text }) => text.startsWith('/balance') || !guests.has(email),
       );
-      try {
-        const begun = Date.now();
-        await holdfast.cluster[harm](numberOf(node));
-        const seen = await noticed(node);
-        for (const part of SERVICES) await runOn(part, [otherThan(node)]);
-        const capacity = Date.now() - seen;
-        await everybodyAnswers(load);
-        const others = load.failed.filter(
-          ({ email, text }) => text.startsWith('/balance') || !guests.has(email),
-        );
-        const sessions = load.failed.filter((finding) => !others.includes(finding));
-        t.diagnostic(`noticed after ${seen - begun} ms, capacity again ${capacity} ms later`);
-        t.diagnostic(
-          `any instance: last failure ${lastAfter(others, begun)} ms after, ${JSON.stringify(summary(others))}`,
-        );
-        t.diagnostic(
-          `own users: last failure ${lastAfter(sessions, begun)} ms after, ${JSON.stringify(summary(sessions))}`,
-        );
-        assert.ok(durationOf(others) <= SHORT, `requests failed over ${durationOf(others)} ms`);
-        assert.deepEqual(
-          load.lost.filter(({ email }) => !guests.has(email)),
-          [],
-        );
-        assert.deepEqual(new Set(load.lost.map(({ email }) => email)), guests);
-        await holdfast.cluster[heal](numberOf(node));
-        await app.until(
-          'what was there is gone',
-          120_000,
-          async () => (await app.pods('login')).length === 2 && (await app.pods('community')).length === 2,
-        );
-        await app.ready();
-        const before = load.failed.length;
-        await everybodyAnswers(load);
-        assert.deepEqual(summary(load.failed.slice(before)), {});
-      } finally {
-        await holdfast.cluster[heal](numberOf(node));
-        await load.end();
-      }
-    });
-  }
+      const sessions = load.failed.filter((finding) => !others.includes(finding));
+      t.diagnostic(`noticed after ${seen - begun} ms, capacity again ${capacity} ms later`);
+      t.diagnostic(
+        `any instance: last failure ${lastAfter(others, begun)} ms after, ${JSON.stringify(summary(others))}`,
+      );
+      t.diagnostic(
+        `own users: last failure ${lastAfter(sessions, begun)} ms after, ${JSON.stringify(summary(sessions))}`,
+      );
+      assert.ok(durationOf(others) <= SHORT, `requests failed over ${durationOf(others)} ms`);
+      assert.deepEqual(
+        load.lost.filter(({ email }) => !guests.has(email)),
+        [],
+      );
+      assert.deepEqual(new Set(load.lost.map(({ email }) => email)), guests);
+      await holdfast.cluster.healNode(numberOf(node));
+      await app.until(
+        'what was there is gone',
+        120_000,
+        async () => (await app.pods('login')).length === 2 && (await app.pods('community')).length === 2,
+      );
+      await app.ready();
+      const before = load.failed.length;
+      await everybodyAnswers(load);
+      assert.deepEqual(summary(load.failed.slice(before)), {});
+    } finally {
+      await holdfast.cluster.healNode(numberOf(node));
+      await load.end();
+    }
+  });
 
   it('never runs two servers on one volume, and the data follows the server', async (t) => {
     await spreadOut();

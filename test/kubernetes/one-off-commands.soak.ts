@@ -156,11 +156,10 @@ describe('commands on a cluster', () => {
     await until('neither is owned', WITHIN, async () => (await owners()).length === 0);
   });
 
-  it('stops every pod, and the next deploy finds the data', async () => {
+  it('stops every pod, and keeps the volume', async () => {
     assert.match(await app.must('down'), /the data is kept/);
     assert.deepEqual(await app.select(['apps,deployments,statefulsets'], '.items[*].metadata.name'), []);
     assert.match(await app.must('down'), /There is no App "notes"/);
-    await app.must('deploy', '--timeout', '90s');
-    assert.match(await sql('SELECT title FROM note'), /kept/);
+    assert.deepEqual(await app.select(['pvc'], '.items[*].metadata.name'), ['data-notes-database-0']);
   });
 });

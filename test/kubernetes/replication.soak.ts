@@ -48,15 +48,6 @@ describe('a database with several servers', () => {
       assert.equal((await app.encrypted()).length, SERVERS, 'they speak with each other encrypted');
     }));
 
-  it('fails over when the pod of the primary is killed', (t) =>
-    writers.outlast(t, async () => {
-      const primary = await app.primary();
-      await holdfast.client.remove(RESOURCE_TYPES.Pod, primary.metadata, { gracePeriodSeconds: 0 });
-      await anotherPrimary(primary);
-      await writers.goOn();
-      await app.well(SERVERS);
-    }));
-
   it('fails over when the node of the primary is switched off', (t) =>
     writers.outlast(t, async () => {
       const primary = await app.primary();

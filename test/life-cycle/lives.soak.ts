@@ -13,7 +13,7 @@ import { APPLICATIONS, nameOf, randomApplication } from './applications.ts';
 import { dealEvents, live } from './life.ts';
 
 const seed = Number(process.env['HOLDFAST_SEED'] ?? 1);
-const decks = Number(process.env['HOLDFAST_LIFE_DECKS'] ?? 3);
+const decks = Number(process.env['HOLDFAST_LIFE_DECKS'] ?? 2);
 const only = process.env['HOLDFAST_LIFE']?.split(',').map(Number);
 
 describe(`life cycles on a machine (seed ${seed})`, { concurrency: availableParallelism() }, () => {

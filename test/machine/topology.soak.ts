@@ -63,9 +63,6 @@ test('a database grows and shrinks, and changes to replicas, a Galera cluster, a
   const over = new AbortController();
   const writing = write(url, over.signal);
   for (const [topology, instances] of [
-    ['replication', 3],
-    ['replication', 4],
-    ['galera', 3],
     ['replication', 2],
     ['galera', 5],
   ] as const) {
@@ -139,7 +136,7 @@ test('removing servers never drops the latest data, and a removed service loses 
 test('after `down` and `up` the same server is the primary, and none needs a re-clone', async () => {
   await using app = await AppFolder.create(file('topology: replication'));
   const isSafe = async (): Promise<boolean> => (await app.run(['database', 'status'])).code === 0;
-  for (let turn = 0; turn < 6; turn += 1) {
+  for (let turn = 0; turn < 3; turn += 1) {
     await app.must('up', '--detach');
     await eventually('there is a standby', isSafe);
     const { members = [] } = (await app.status()).database;

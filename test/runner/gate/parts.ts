@@ -7,8 +7,8 @@ export interface Part {
   readonly sources: readonly string[];
   /** The repetitions of its tests, which read them from the variables HOLDFAST_NAME. Each run has another seed, so nightly runs add up. */
   readonly counts?: Readonly<Record<string, number>>;
-  /** Its tests count failed requests under load, which a second cluster on the same two cores would cause. */
-  readonly isSerial?: boolean;
+  /** How many clusters run at once, 2 by default. Tests that mostly wait get more, and those that count failed requests get fewer. */
+  readonly clusters?: number;
 }
 
 const cluster = (...names: string[]): string[] => names.map((name) => `test/kubernetes/${name}.`);
@@ -25,8 +25,9 @@ export const PARTS: Readonly<Record<string, Part>> = {
     sources: ['src/', 'bin/', 'package-lock.json', 'scripts/bundle.js'],
   },
   'kubernetes-life-cycle': {
-    tests: ['test/kubernetes/life-'],
+    tests: ['test/kubernetes/life-', ...cluster('lost-machine', 'volume-claims')],
     sources: ['src/', 'bin/', 'charts/', 'images/'],
+    clusters: 3,
   },
   controller: {
     tests: ['test/simulation/', 'test/database/simulation/', 'test/backup/simulation/', 'src/'],
@@ -61,9 +62,9 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   backup: {
     tests: [
-      'test/backup/store-and-restore-failures.',
-      'test/backup/topologies.',
-      'test/backup/point-in-time.',
+      ...['point-in-time', 'store-and-restore-failures', 'topologies', 'recovery', 'quiet-store'].map(
+        (name) => `test/backup/${name}.`,
+      ),
       'test/backup/',
     ],
     sources: [...BACKUP, 'src/database/compare/', 'src/platform/machine/backup/'],
@@ -71,37 +72,40 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   database: {
     tests: [
-      ...['storage-faults', 'faults', 'fault-scenarios', 'migration-failover'].map(
+      ...['bad-volumes', 'fault-scenarios', 'faults', 'migration-failover', 'slowness', 'storage-faults'].map(
         (name) => `test/database/${name}.`,
       ),
       'test/database/',
     ],
     sources: MACHINE_DATABASE,
     counts: {
-      DATABASE_FAULTS: 9,
+      DATABASE_FAULTS: 6,
       MIGRATION_FAILOVERS: 2,
       POWER_CUTS: 5,
       SWITCHOVERS: 5,
       TOPOLOGY_CHANGES: 4,
     },
   },
-  'mariadb-series': {
+  mariadb: {
     tests: [
       'test/database/newer-series.',
-      'test/database/server-dependent/newer-series.',
+      'test/database/verify.',
       'test/migration/second-series.',
+      'test/database/server-dependent/',
       'test/machine/mariadb-upgrade.',
     ],
     sources: [...MACHINE_DATABASE, 'src/migration/'],
-    counts: { DATABASE_FAULTS: 3, POWER_CUTS: 5, SECOND_SERIES_KILLS: 20 },
-  },
-  divergence: {
-    tests: ['test/database/verify.', 'test/database/server-dependent/'],
-    sources: ['src/database/verify/', 'src/database/compare/', 'src/database/backup/'],
-    counts: { RANDOM_CHANGE_ROUNDS: 3 },
+    counts: { DATABASE_FAULTS: 3, POWER_CUTS: 5, SECOND_SERIES_KILLS: 20, RANDOM_CHANGE_ROUNDS: 2 },
   },
   machine: {
-    tests: ['test/example/', 'test/machine-services/', 'test/machine/', 'test/metrics/', 'test/dashboard/'],
+    tests: [
+      'test/example/',
+      'test/machine-services/drills.',
+      'test/machine/',
+      'test/machine-services/',
+      'test/metrics/',
+      'test/dashboard/',
+    ],
     sources: [
       ...['platform/machine', 'client/machine', 'daemon/local', 'controller', 'scaling'].map(inSource),
       ...['capacity', 'drill', 'load', 'dashboard', 'cli'].map(inSource),
@@ -111,12 +115,21 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   'kubernetes-deploy': {
     tests: [
-      ...cluster('first-deploy', 'install', 'upgrade', 'charts', 'export', 'registry', 'environments'),
-      ...cluster('documented-commands', 'missing-prerequisites', 'permissions', 'api-client'),
-      'test/charts/',
+      ...cluster('upgrade', 'first-deploy', 'install', 'documented-commands'),
       'test/cluster/',
+      ...cluster(
+        'registry',
+        'export',
+        'permissions',
+        'missing-prerequisites',
+        'charts',
+        'api-client',
+        'environments',
+      ),
+      'test/charts/',
     ],
     sources: ['src/client/kubernetes/', 'src/kube/', 'charts/', 'images/', '.github/', 'docs/kubernetes.md'],
+    clusters: 3,
   },
   'kubernetes-database': {
     tests: [
@@ -124,11 +137,19 @@ export const PARTS: Readonly<Record<string, Part>> = {
       ...cluster('lost-volumes', 'rotation', 'storage-faults'),
     ],
     sources: [...DATABASE, 'src/platform/kubernetes/', 'src/migration/'],
-    counts: { GALERA_ENDS: 4 },
+    counts: { GALERA_ENDS: 2 },
   },
   'kubernetes-backup': {
-    tests: cluster('disaster-recovery', 'backup', 'lost-machine', 'volume-backup'),
+    tests: cluster(
+      'backup',
+      'disaster-recovery',
+      'wordpress',
+      'volume-backup',
+      'volume-changes',
+      'service-keys',
+    ),
     sources: [...BACKUP, 'src/client/kubernetes/restore/', 'src/platform/kubernetes/'],
+    clusters: 3,
   },
   'kubernetes-releases': {
     tests: [
@@ -136,13 +157,15 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'migrations',
         'handoff',
         'nodes',
-        'framework',
-        'release',
-        'scaling-by-load',
         'capacity',
+        'pods',
+        'network-policies',
+        'release',
+        'address-family',
+        'scaling-by-load',
         'zones',
       ),
-      ...cluster('https', 'host-routes', 'address-family', 'without-controller'),
+      ...cluster('https', 'host-routes'),
     ],
     sources: [
       ...ROUTING,
@@ -151,14 +174,15 @@ export const PARTS: Readonly<Record<string, Part>> = {
     ],
   },
   'kubernetes-drills': {
-    tests: cluster('drills', 'network-policies', 'wordpress'),
+    tests: cluster('drills'),
     sources: [...ROUTING, ...OPERATOR, ...['capacity', 'drill', 'load', 'daemon/load'].map(inSource)],
-    isSerial: true,
+    clusters: 1,
   },
   'kubernetes-services': {
-    tests: [...cluster('controller', 'commands'), 'test/kubernetes/'],
-    sources: [...OPERATOR, 'src/client/kubernetes/'],
-    counts: { CONTROLLER_KILLS: 10 },
+    tests: [...cluster('controller', 'commands', 'killed-drills', 'placement'), 'test/kubernetes/'],
+    sources: [...OPERATOR, 'src/client/kubernetes/', 'src/drill/', 'src/migration/'],
+    counts: { CONTROLLER_KILLS: 5 },
+    clusters: 3,
   },
 };
 

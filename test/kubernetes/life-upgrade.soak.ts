@@ -1,3 +1,3 @@
 import { testLivesOnCluster } from '../life-cycle/cluster-life.ts';
 
-testLivesOnCluster('build');
+testLivesOnCluster('upgrade');

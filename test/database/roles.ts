@@ -1,0 +1,24 @@
+/** Waits for the states of three members that the tests of storage faults start from or expect. */
+import type { DatabaseLease } from '../../src/database/cluster/lease.ts';
+import { until } from './command.ts';
+import type { ReplicatedDatabase } from './replicated.ts';
+import { redundant } from './volumes.ts';
+
+export const ALL = ['db-1', 'db-2', 'db-3'];
+
+export async function rolesOf(
+  database: ReplicatedDatabase,
+): Promise<{ primary: string; standby: string; third: string }> {
+  await redundant(database);
+  const lease = await database.healthy();
+  const [primary, standby] = [lease.primary ?? '', lease.standby?.id ?? ''];
+  return { primary, standby, third: ALL.find((id) => id !== primary && id !== standby) ?? '' };
+}
+
+export async function blocked(database: ReplicatedDatabase, why: RegExp): Promise<DatabaseLease> {
+  await until(
+    () => `the members stop and ask: ${database.logs()}`,
+    async () => why.test((await database.lease()).blocked ?? ''),
+  );
+  return database.lease();
+}

@@ -1,0 +1,3 @@
+import { testLivesOnCluster } from '../life-cycle/cluster-life.ts';
+
+testLivesOnCluster('helm');

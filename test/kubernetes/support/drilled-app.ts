@@ -1,0 +1,77 @@
+/** The example on a cluster, with a scenario for `capacity` and `drill`. */
+import { readFile } from 'node:fs/promises';
+import { after, before } from 'node:test';
+import { valueAt } from '../../../src/base/raw-value.ts';
+import { RESOURCE_TYPES } from '../../../src/kube/kube-object.ts';
+import type { AppObject } from '../../../src/platform/kubernetes/observe/kinds.ts';
+import type { AppFolder, Result } from '../../support/app-folder.ts';
+import { Community } from './community.ts';
+import { query } from './database-access.ts';
+import { startHoldfast, type Holdfast } from './holdfast.ts';
+import { shopFolder } from './shop-folder.ts';
+
+const SCENARIO = new URL('../../../examples/community/capacity.yaml', import.meta.url);
+/** Members that the scenario adds. */
+export const USERS = 300;
+/** This allows for starting a pod on a busy machine, in ms. */
+export const VERB_TIMEOUT = 400_000;
+
+interface Shop {
+  holdfast: Holdfast;
+  app: Community;
+  folder: AppFolder;
+}
+
+export interface DrilledApp {
+  /** It is filled before the first test. */
+  readonly shop: Shop;
+  readonly onCluster: (args: readonly string[]) => string[];
+  readonly run: (...args: string[]) => Promise<Result>;
+  /** Counts the virtual users in the database. */
+  readonly added: () => Promise<number>;
+  /** Counts the Jobs that generate load. */
+  readonly jobs: () => Promise<number>;
+  /** Of services with the same `health.start`, `bad-release` takes the first by name. */
+  readonly releasedImage: () => Promise<unknown>;
+}
+
+/** Deploys it before the tests of the enclosing group, and removes it after them. */
+export function drilledApp(namespace: string): DrilledApp {
+  const resources = new AsyncDisposableStack();
+  const shop = {} as Shop;
+  before(async () => {
+    shop.holdfast = resources.use(await startHoldfast());
+    shop.app = resources.use(await Community.in(shop.holdfast, namespace));
+    await shop.app.apply(({ services }) => (services.community.instances = { min: 2, max: 3 }));
+    shop.folder = resources.use(await shopFolder(shop.holdfast.cluster));
+    const scenario = await readFile(SCENARIO, 'utf8');
+    await shop.folder.write('capacity.yaml', scenario.replaceAll('5000', String(USERS)));
+    await shop.app.ready();
+  });
+  after(() => resources.disposeAsync());
+
+  const onCluster = (args: readonly string[]): string[] => [
+    ...args,
+    '--context',
+    '.',
+    '--namespace',
+    namespace,
+  ];
+  return {
+    shop,
+    onCluster,
+    run: (...args) => shop.folder.run(onCluster(args), VERB_TIMEOUT),
+    added: async () =>
+      Number(
+        (await query(shop.app, "SELECT COUNT(*) AS n FROM members WHERE email LIKE 'load-%'"))[0]?.['n'],
+      ),
+    async jobs() {
+      const selector = { namespace, labelSelector: 'app.kubernetes.io/name=load' };
+      return (await shop.holdfast.client.list(RESOURCE_TYPES.Job, selector)).items.length;
+    },
+    async releasedImage() {
+      const object = await shop.app.get<AppObject>(RESOURCE_TYPES.App, 'community');
+      return valueAt(object?.spec, 'services', 'community', 'image');
+    },
+  };
+}
