@@ -120,10 +120,10 @@ for (const [commit, specs] of [
       const after = current.rendered(spec, asDeployed(before));
       const [was, is] = [current.podTemplates(before), current.podTemplates(after)];
       const kept = commit === ORDERED ? [...was.keys()] : ['Deployment shop-login', 'Deployment shop-pages'];
-      // The backup pod has gained a volume for restores.
-      for (const name of kept.filter((one) => one !== 'Deployment shop-backup')) {
-        const now = name.startsWith('Deployment') ? is.get(name) : evictable(is.get(name));
-        assert.deepEqual(asSent(now), asSent(was.get(name) ?? name), name);
+      for (const name of kept) {
+        const [old, now] = [was.get(name) ?? name, is.get(name)];
+        if (name === 'Deployment shop-backup') assert.deepEqual(withoutScratch(now), withoutScratch(old));
+        else assert.deepEqual(asSent(name.startsWith('Deployment') ? now : evictable(now)), asSent(old), name);
       }
       assert.deepEqual(jobNames(after), jobNames(before));
     }
@@ -161,6 +161,14 @@ function evictable(template: unknown): unknown {
   return JSON.parse(JSON.stringify(template), (key, value: unknown) =>
     key in NOT_CONSOLIDATED || (key === 'annotations' && JSON.stringify(value) === '{}') ? undefined : value,
   );
+}
+
+/** The backup pod has got another kind of volume for restores, and other annotations for node autoscalers. */
+function withoutScratch(template: unknown): unknown {
+  return JSON.parse(JSON.stringify(template), (key, value: unknown) => {
+    if (key === 'volumes') return (value as { name: string }[]).filter(({ name }) => name !== 'scratch');
+    return key in NOT_CONSOLIDATED || key.endsWith('/safe-to-evict-local-volumes') ? undefined : value;
+  });
 }
 
 function asSent(value: unknown): unknown {

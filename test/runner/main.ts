@@ -18,7 +18,7 @@ import { runJob, type Job } from './process-run.ts';
 import { makeServerData } from './server-data.ts';
 import { fetchPrometheus } from '../metrics/prometheus.ts';
 import { newerMariadb, secondMariadb } from '../support/second-mariadb.ts';
-import { matching, needOf, needOfAll, testFiles } from './test-files.ts';
+import { inStartOrder, matching, needOf, needOfAll, testFiles } from './test-files.ts';
 
 const IS_SOAK = process.env['HOLDFAST_SOAK'] !== undefined;
 /** Only root can create network and process namespaces. Without them, a file needs the machine to itself. */
@@ -84,17 +84,12 @@ async function runTheOthers(): Promise<void> {
   ]);
   const env = { HOLDFAST_TEST_COMPILED: compiled, HOLDFAST_TEST_DATA: data };
   const onMachine = files.filter((file) => ['programs', 'helm'].includes(needOf(file)));
-  const jobs = onMachine.toSorted((a, b) => Number(polls(a)) - Number(polls(b))).map(IS_ROOT ? alone : here);
+  const jobs = (IS_SOAK ? onMachine : inStartOrder(onMachine)).map(IS_ROOT ? alone : here);
   // Servers and pods poll, so the longer they wait for a CPU, the more of it they use. Beside the cluster, further
-  // files therefore start only when a CPU is idle, and those that poll least go first.
+  // files therefore start only when a CPU is idle.
   const lanes = { ...LANES, least: 1 };
   const onClusters = runOnClusters(env).finally(() => (lanes.least = LANES.least));
   await Promise.all([inLanes(jobs, lanes, (job) => runHere(job, env), tell), onClusters]);
-}
-
-/** Whether a file runs controllers, agents or routers, which use CPU time even while they wait. */
-function polls(file: string): boolean {
-  return !/\/(simulation|charts|migration|kubernetes-api)\//.test(file);
 }
 
 async function runOnClusters(env: Readonly<Record<string, string>>): Promise<void> {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isTestFile, matching, needOf, needOfAll } from './test-files.ts';
+import { inStartOrder, isTestFile, matching, needOf, needOfAll } from './test-files.ts';
 
 test('a partial path selects a file, also as a shell completes it', () => {
   const files = ['src/app/parse.test.ts', 'test/migration/lease.test.ts', 'test/migration/run.test.ts'];
@@ -23,4 +23,10 @@ test('soak files run only in the soak, and the files of packages are ignored', (
   assert.equal(isTestFile('test/handoff/handoff.test.ts', true), true);
   assert.equal(isTestFile('examples/community/node_modules/a/a.test.ts', true), false);
   assert.equal(isTestFile('test/handoff/notes-app.ts', true), false);
+});
+
+test('files without polling start first, and those that mostly wait are spread among the rest', () => {
+  const order = ['migration/a', 'machine/a', 'routing/a', 'machine/b', 'machine/c', 'session/a', 'machine/d'];
+  const files = order.map((name) => `test/${name}.test.ts`);
+  assert.deepEqual(inStartOrder(files.toSorted()), files);
 });

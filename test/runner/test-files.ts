@@ -46,3 +46,19 @@ export function matching(files: readonly string[], parts: readonly string[]): st
   const of = (part: string): string[] => files.filter((file) => file.includes(part.replace(/^\.\//, '')));
   return [...new Set(parts.length === 0 ? files : parts.flatMap(of))];
 }
+
+/** These run no controllers, agents or routers, which use CPU time even while they wait. */
+const WITHOUT_POLLING = /\/(simulation|charts|migration|kubernetes-api)\//;
+const MOSTLY_WAITING = /^test\/(routing|routing-cluster|session)\//;
+
+/**
+ * The files that poll least go first, because they run beside the cluster. Those that mostly wait are then spread among the
+ * others, because together they would leave the CPUs idle.
+ */
+export function inStartOrder(files: readonly string[]): string[] {
+  const first = files.filter((file) => WITHOUT_POLLING.test(file));
+  const rest = files.filter((file) => !first.includes(file));
+  const kinds = Object.values(Object.groupBy(rest, (file) => String(MOSTLY_WAITING.test(file))));
+  const spread = kinds.flatMap((kind = []) => kind.map((file, at) => ({ file, place: at / kind.length })));
+  return [...first, ...spread.toSorted((a, b) => a.place - b.place).map(({ file }) => file)];
+}

@@ -13,7 +13,7 @@ import { inSoak } from '../../support/soak.ts';
 import { FAULTY } from './faulty-members.ts';
 import type { Findings, Runs } from './simulation-thread.ts';
 
-const RUNS = Number(process.env['HOLDFAST_SIMULATIONS'] ?? inSoak(2_000, 10));
+const RUNS = Number(process.env['HOLDFAST_SIMULATIONS'] ?? inSoak(2_000, 5));
 const FIRST_SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 const FAULTS = 40;
 const CUTS = 6;

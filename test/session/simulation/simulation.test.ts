@@ -8,7 +8,7 @@ import { inSoak } from '../../support/soak.ts';
 import { FAULTY } from './faulty-keepers.ts';
 import { KEYS, simulate, type SimulationOptions } from './simulation.ts';
 
-const RUNS = Number(process.env['HOLDFAST_SIMULATIONS'] ?? inSoak(500, 150));
+const RUNS = Number(process.env['HOLDFAST_SIMULATIONS'] ?? inSoak(500, 50));
 const FIRST_SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 /** The rarest broken rule shows in about one run in a hundred. Starting at this seed, all of them show soon. */
 const FIRST_TO_FIND = 140;

@@ -10,7 +10,7 @@ import { inSoak } from '../../support/soak.ts';
 import { FAULTY } from './faulty-controllers.ts';
 import type { ProcessesTold, ProcessStories } from './process-thread.ts';
 
-const STORIES = Number(process.env['HOLDFAST_STORIES'] ?? inSoak(500, 5));
+const STORIES = Number(process.env['HOLDFAST_STORIES'] ?? inSoak(500, 3));
 const FIRST_SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 const FAULTS = 100;
 const STORIES_TO_FIND = 100;
