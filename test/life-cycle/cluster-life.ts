@@ -1,5 +1,5 @@
 /**
- * Seeded lives on a cluster, which three files in `test/kubernetes/` share, so that they run at once. By default the lives together
+ * Seeded lives on a cluster, which three files in `test/kubernetes/` share, so that two can run at once. By default the lives together
  * have every event once. To repeat a single life, add the number from its name as HOLDFAST_LIFE.
  */
 import { test } from 'node:test';

@@ -17,7 +17,7 @@ export interface HeldClusters extends AsyncDisposable {
   readonly env: Settings;
 }
 
-/** The first cluster uses the environment's settings, and the others have their own. See test/cluster/README.md. */
+/** The first cluster uses the environment's settings, and the second has its own. See test/cluster/README.md. */
 const CLUSTERS: readonly Settings[] = [
   {},
   {
@@ -26,13 +26,6 @@ const CLUSTERS: readonly Settings[] = [
     HOLDFAST_CLUSTER_NET: '10.77.0',
     HOLDFAST_CLUSTER_PODS: '10.248',
     HOLDFAST_CLUSTER_SERVICES: '10.93',
-  },
-  {
-    HOLDFAST_CLUSTER_NAME: 'holdfast3',
-    HOLDFAST_CLUSTER_RUN: '/run/holdfast-cluster3',
-    HOLDFAST_CLUSTER_NET: '10.78.0',
-    HOLDFAST_CLUSTER_PODS: '10.249',
-    HOLDFAST_CLUSTER_SERVICES: '10.96',
   },
 ];
 

@@ -27,7 +27,7 @@ const IS_ROOT = process.getuid?.() === 0;
 const CPUS = availableParallelism();
 const LANES: Lanes = !IS_ROOT
   ? { least: 1 }
-  : { least: IS_SOAK ? CPUS : CPUS + 1, most: IS_SOAK ? 2 * CPUS + 1 : 4 * CPUS, untilRoom: untilIdle };
+  : { least: IS_SOAK ? CPUS : CPUS + 1, most: (IS_SOAK ? 2 : 4) * CPUS, untilRoom: untilIdle };
 /** Processes for the tests that only compute. */
 const COMPUTING = 2;
 const CLUSTERS = Number(process.env['HOLDFAST_CLUSTERS'] ?? (IS_SOAK ? 2 : 1));

@@ -97,8 +97,8 @@ function runPart(part: string): Run {
 }
 
 function variablesOf(part: string): Record<string, number> {
-  const { counts, clusters = 2 } = PARTS[part] ?? {};
-  return { ...counts, SOAK: 1, NO_SKIPS: 1, CLUSTERS: clusters };
+  const { counts, isSerial } = PARTS[part] ?? {};
+  return { ...counts, SOAK: 1, NO_SKIPS: 1, ...(isSerial === true && { CLUSTERS: 1 }) };
 }
 
 function lineOf(part: string, run: Run | undefined): string {

@@ -7,8 +7,8 @@ export interface Part {
   readonly sources: readonly string[];
   /** The repetitions of its tests, which read them from the variables HOLDFAST_NAME. Each run has another seed, so nightly runs add up. */
   readonly counts?: Readonly<Record<string, number>>;
-  /** How many clusters run at once, 2 by default. Tests that mostly wait get more, and those that count failed requests get fewer. */
-  readonly clusters?: number;
+  /** Its tests count failed requests under load, which a second cluster on the same two cores would cause. */
+  readonly isSerial?: boolean;
 }
 
 const cluster = (...names: string[]): string[] => names.map((name) => `test/kubernetes/${name}.`);
@@ -25,9 +25,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
     sources: ['src/', 'bin/', 'package-lock.json', 'scripts/bundle.js'],
   },
   'kubernetes-life-cycle': {
-    tests: ['test/kubernetes/life-', ...cluster('lost-machine', 'volume-claims')],
+    tests: cluster('life-upgrade', 'life-deploy', 'life-helm', 'lost-machine', 'volume-claims'),
     sources: ['src/', 'bin/', 'charts/', 'images/'],
-    clusters: 3,
   },
   controller: {
     tests: ['test/simulation/', 'test/database/simulation/', 'test/backup/simulation/', 'src/'],
@@ -129,7 +128,6 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'test/charts/',
     ],
     sources: ['src/client/kubernetes/', 'src/kube/', 'charts/', 'images/', '.github/', 'docs/kubernetes.md'],
-    clusters: 3,
   },
   'kubernetes-database': {
     tests: [
@@ -149,7 +147,6 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'service-keys',
     ),
     sources: [...BACKUP, 'src/client/kubernetes/restore/', 'src/platform/kubernetes/'],
-    clusters: 3,
   },
   'kubernetes-releases': {
     tests: [
@@ -176,13 +173,12 @@ export const PARTS: Readonly<Record<string, Part>> = {
   'kubernetes-drills': {
     tests: cluster('drills'),
     sources: [...ROUTING, ...OPERATOR, ...['capacity', 'drill', 'load', 'daemon/load'].map(inSource)],
-    clusters: 1,
+    isSerial: true,
   },
   'kubernetes-services': {
     tests: [...cluster('controller', 'commands', 'killed-drills', 'placement'), 'test/kubernetes/'],
     sources: [...OPERATOR, 'src/client/kubernetes/', 'src/drill/', 'src/migration/'],
     counts: { CONTROLLER_KILLS: 5 },
-    clusters: 3,
   },
 };
 
