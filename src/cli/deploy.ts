@@ -19,14 +19,14 @@ export async function deploy(options: DeployOptions, context: CommandContext): P
   if (options.dryRun === true) return preview(options, context);
   // A mistake in this option must not surface only after the builds.
   durationOf('--timeout', options.timeout);
-  const { rollout, isPrepared, hasSmokeRequests, hasNewStore } = await deployApp(
+  const { rollout, isPrepared, hasSmokeRequests, store } = await deployApp(
     targetOf(options, context),
     options,
   );
   const code = await followRollout(rollout, options, context);
   const isReady = code === 0 && options.wait && !context.interrupted.aborted;
   if (!isReady) return code;
-  const ofStore = hasNewStore ? await checkStore(rollout, context) : 0;
+  const ofStore = await checkStore(store, rollout, context);
   return Math.max(ofStore, isPrepared && hasSmokeRequests ? await smokeTest(options, context) : 0);
 }
 

@@ -54,8 +54,8 @@ export interface Deployed {
   /** Whether this deploy took care of the images and the cluster, and did not just apply the file. */
   readonly isPrepared: boolean;
   readonly hasSmokeRequests: boolean;
-  /** Whether backups go to a bucket, in another way than before. */
-  readonly hasNewStore: boolean;
+  /** If backups go to a bucket: whether they do so in another way than before. */
+  readonly store: 'new' | 'unchanged' | undefined;
 }
 
 interface DeployPlan {
@@ -168,12 +168,12 @@ export async function deployApp(target: Target, request: DeployRequest): Promise
   await removeOldFiles(client, object, files);
   const rollout = rolloutOf({ client, ref }, object);
   target.notify(`${ref.name} is deployed to ${namespace}, generation ${rollout.generation}`);
+  const store = isDeepStrictEqual(spec['backup'], valueAt(deployed, 'backup')) ? 'unchanged' : 'new';
   return {
     rollout,
     isPrepared: plan.preparation !== undefined,
     hasSmokeRequests: file.app.smoke.length > 0,
-    hasNewStore:
-      isBucket(file.app.backup?.to ?? '') && !isDeepStrictEqual(spec['backup'], valueAt(deployed, 'backup')),
+    store: isBucket(file.app.backup?.to ?? '') ? store : undefined,
   };
 }
 

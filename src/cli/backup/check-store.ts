@@ -2,6 +2,7 @@
 import { isStagingCopy, POD_IS_WAITING } from '../../backup/messages.ts';
 import { EXIT_FAILED } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll.ts';
+import type { Deployed } from '../../client/deploy.ts';
 import type { Rollout } from '../../client/rollout.ts';
 import type { CommandContext } from '../command.ts';
 import { print } from '../display/output.ts';
@@ -13,7 +14,12 @@ const START_TIMEOUT = 600_000;
  * The backup process writes to the archive before it reports anything but `starting`.
  * @returns the exit code
  */
-export async function checkStore(rollout: Rollout, context: CommandContext): Promise<number> {
+export async function checkStore(
+  store: Deployed['store'],
+  rollout: Rollout,
+  context: CommandContext,
+): Promise<number> {
+  if (store === undefined || (store === 'unchanged' && !(await hasOnlyFailed(rollout)))) return 0;
   const problems: (string | undefined)[] = [];
   const hasReported = async (): Promise<boolean> => {
     const backup = (await rollout.status())?.backup;
@@ -32,4 +38,10 @@ export async function checkStore(rollout: Rollout, context: CommandContext): Pro
   if (problem === undefined || isStagingCopy(problem) || context.interrupted.aborted) return 0;
   print(context, `The release is live, but it is not backed up: ${problem}`, 'stderr');
   return EXIT_FAILED;
+}
+
+/** Repeating a failed `deploy` must fail again, while an outage of a store that has worked must not fail a release. */
+async function hasOnlyFailed(rollout: Rollout): Promise<boolean> {
+  const { state, until } = (await rollout.status())?.backup ?? {};
+  return state === 'failed' && until === undefined;
 }

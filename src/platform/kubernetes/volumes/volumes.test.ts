@@ -165,6 +165,16 @@ test('a volume that only its agent has mounted is reported as unused', () => {
   assert.deepEqual([unused(), unused(instanceOn('node-1'))], [['files'], []]);
 });
 
+test("a full node's rejection of an agent is the reason that the backup pod gets", () => {
+  const status = { phase: 'Failed', reason: 'OutOfcpu', message: "Node didn't have enough resource: cpu" };
+  const rejected = { ...AGENT_POD, status };
+  const { responses } = planFor(blog(), viewOf({}, jobWith('first'), rejected));
+  assert.deepEqual(responses.requests['request.a'], {
+    isReady: false,
+    problem: `pod agent: OutOfcpu: ${status.message}`,
+  });
+});
+
 test('an agent on a lost node is replaced', () => {
   const { remove, responses } = planFor(blog(), viewOf({}, object('Node', 'node-1'), ...RUNNING));
   assert.deepEqual([remove.length, responses.requests['request.a']?.isReady], [1, false]);
