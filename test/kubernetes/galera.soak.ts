@@ -16,6 +16,7 @@ import { ReplicatedApp } from './support/replicated-app.ts';
 
 const SERVERS = 3;
 const GALERA = { topology: 'galera', instances: SERVERS };
+const ALL_WRITE = { ...GALERA, writers: 'all' };
 const ENDS = Number(process.env['HOLDFAST_GALERA_ENDS'] ?? 20);
 const SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 /** The time between the first and the last kill, in ms. */
@@ -37,10 +38,29 @@ describe('a Galera cluster', () => {
 
   const clusterOf = async (): Promise<string | undefined> => (await app.lease()).position?.split(':')[0];
 
-  it('is created from a single server, whose data it keeps', (t) =>
+  it('leaves a single server running until its tables are fixed, which the shell can still do', async () => {
+    await app.verb('database', 'shell', '-e', 'CREATE TABLE old (id INT PRIMARY KEY) ENGINE = MyISAM');
+    await app.apply(ALL_WRITE);
+    await app.until('the table is named', async () =>
+      (await app.conditions()).some(({ message = '' }) => /\bold\b.*MyISAM/s.test(message)),
+    );
+    await app.verb('database', 'shell', '-e', 'DROP TABLE old');
+    await writers.goOn();
+  });
+
+  it('is created from that server, whose data it keeps, and lets every server accept writes', (t) =>
+    writers.outlast(t, async () => {
+      await app.become(ALL_WRITE);
+      assert.match((await clusterOf()) ?? '', /^[0-9a-f-]{36}$/);
+      await app.reaches(writers, PORTS.database, SERVERS);
+      await app.reaches(writers, PORTS.databasePrimary, 1);
+      assert.match(await app.url(), /:3309\//);
+    }));
+
+  it('changes to one writer', (t) =>
     writers.outlast(t, async () => {
       await app.become(GALERA);
-      assert.match((await clusterOf()) ?? '', /^[0-9a-f-]{36}$/);
+      await app.reaches(writers, PORTS.database, 1);
     }));
 
   it('is reported by the commands', async () => {
@@ -96,16 +116,6 @@ describe('a Galera cluster', () => {
       });
     t.diagnostic(`${writers.acknowledged.length} writes were acknowledged`);
   });
-
-  it('lets every server accept writes, and then one again', (t) =>
-    writers.outlast(t, async () => {
-      await app.become({ ...GALERA, writers: 'all' });
-      await app.reaches(writers, PORTS.database, SERVERS);
-      await app.reaches(writers, PORTS.databasePrimary, 1);
-      assert.match(await app.url(), /:3309\//);
-      await app.become(GALERA);
-      await app.reaches(writers, PORTS.database, 1);
-    }));
 
   it('gets two more members, which serve reads, and forgets them again', (t) =>
     writers.outlast(t, async () => {

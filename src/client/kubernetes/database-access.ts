@@ -59,7 +59,7 @@ export async function clusterAccess(
       )
       .catch(requireExec);
   // Each pod's proxy leads to the primary or to a replica, and listens only on the pod's own address.
-  const [host, port] = [pod.status?.podIP ?? '', String(portOf(app, read))];
+  const [host, port] = [pod.status?.podIP ?? '', String(portOf(app, pod, read))];
   const password = await readPassword(exec, pod);
   const relay = await listen(async (socket, signal) => {
     const streams = { stdin: socket, stdout: socket, stderr: new PassThrough().resume(), signal };
@@ -101,8 +101,11 @@ export async function clusterAccess(
   };
 }
 
-function portOf(app: App, read: boolean): number {
-  return read && hasSeveralServers(app.database) ? PORTS.databaseReads : writePort(app, migratorUser);
+/** The pod may still be a single server, whose tables have to be fixed before it can become what the App asks for. */
+function portOf(app: App, { spec }: Pod, read: boolean): number {
+  const port = read && hasSeveralServers(app.database) ? PORTS.databaseReads : writePort(app, migratorUser);
+  const ports = spec.containers?.flatMap((container) => container.ports ?? []) ?? [];
+  return ports.some(({ containerPort }) => containerPort === port) ? port : PORTS.database;
 }
 
 /** Prefers the primary's pod, because then no other pod's restart can break the connection. */

@@ -39,7 +39,7 @@ import { isIsolatedByDefault } from './state/config-map-state-store.ts';
 import { stoppedServices } from './volumes/plan-agents.ts';
 import { provisions, requireSharing, storageIn } from './volumes/volume-problems.ts';
 import { observeApplication } from './observe/observe-application.ts';
-import { databaseNameIn, leaseOf, presentMembers } from './observe/observe-members.ts';
+import { databaseNameIn, leaseOf, presentMembers, runsSingleServer } from './observe/observe-members.ts';
 import { lacksZones } from './observe/placement.ts';
 import type { ReconcileCache } from './reconcile-cache.ts';
 import type { ConnectRouters } from './routers/router-states.ts';
@@ -270,6 +270,7 @@ export class ClusterPlatform {
       random,
       certificate: makeGroupCertificate,
       members: presentMembers(view, { namespace, name: this.#name }),
+      isSingleServer: runsSingleServer(view, this.#ref()),
       lease: leaseOf(view, this.#ref()),
       restore: { hold: this.#hold, copyOf: object.metadata.annotations?.[ANNOTATIONS.copyOf] },
       deleteData: object.metadata.annotations?.[ANNOTATIONS.deleteData] === 'true',

@@ -57,6 +57,8 @@ export interface RenderContext extends PolicyContext {
   readonly certificate: () => string;
   /** The names of the existing member pods of a database with several servers. */
   readonly members: readonly string[];
+  /** Whether the database runs as a single server, whatever the spec asks for. */
+  readonly isSingleServer?: boolean;
   /** The lease, which holds the members' current roles. */
   readonly lease?: DatabaseLease | undefined;
 }

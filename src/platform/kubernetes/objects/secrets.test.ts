@@ -221,3 +221,12 @@ test('servers that are being removed keep their accounts and certificate until t
     [],
   );
 });
+
+test('the migrator reaches a single server until that has become a cluster in which all members write', () => {
+  const app = appFromData({ ...FULL, database: { topology: 'galera', writers: 'all' } });
+  const portWhile = (isSingleServer: boolean): string => {
+    const objects = foundationLayer(app, surroundings({ isSingleServer })).map(({ manifest }) => manifest);
+    return new URL(secretsIn(objects).get('shop-urls')?.['migrator'] ?? '').port;
+  };
+  assert.deepEqual([portWhile(true), portWhile(false)], ['3306', '3309']);
+});

@@ -44,6 +44,8 @@ export interface SecretsInput {
   readonly certificate: () => string;
   /** The names of the existing member pods, which need their accounts until they have terminated. */
   readonly members: readonly string[];
+  /** A single server has only one port, and must stay reachable while a change of its topology is being checked. */
+  readonly isSingleServer?: boolean;
 }
 
 /** Plain-text values by key. */
@@ -64,7 +66,7 @@ export function secretObjects(input: SecretsInput): DesiredObject[] {
     ...(own ? [secretOf(input, names.database, passwords, input.deleteData)] : []),
     ...(app.database === undefined
       ? []
-      : [secretOf(input, names.urls, { ...databaseUrls(app, passwords), ...replicaUrls(app) }, true)]),
+      : [secretOf(input, names.urls, { ...databaseUrls(input, passwords), ...replicaUrls(app) }, true)]),
     ...(Object.keys(generated).length === 0
       ? []
       : [secretOf(input, names.generated, generated, input.deleteData)]),
@@ -154,7 +156,7 @@ function runsDatabase({ database }: App): boolean {
 }
 
 /** Returns the DATABASE_URL of every service and of the migrator, and their DATABASE_READ_URL if there are replicas. */
-function databaseUrls(app: App, passwords: Values): Values {
+function databaseUrls({ app, isSingleServer }: SecretsInput, passwords: Values): Values {
   const { database } = app;
   if (database === undefined) return {};
   const users = [[MIGRATOR_KEY, migratorUser], ...app.services.map(({ name }) => [name, serviceUser(name)])];
@@ -185,7 +187,7 @@ function databaseUrls(app: App, passwords: Values): Values {
   return {
     ...urls(
       (key) => key,
-      (user) => writePort(app, user),
+      (user) => (isSingleServer === true ? PORTS.database : writePort(app, user)),
     ),
     ...forReads,
   };

@@ -57,6 +57,12 @@ export function presentMembers(view: ClusterView, ref: AppRef): string[] {
     .map(({ metadata }) => metadata.name);
 }
 
+/** Returns false for several servers, and for a database that does not exist yet. */
+export function runsSingleServer(view: ClusterView, ref: AppRef): boolean {
+  const set = setOf(view, ref);
+  return set !== undefined && !areMembers(set);
+}
+
 /** Returns the database name that the servers currently use. */
 export function databaseNameIn(view: ClusterView, ref: AppRef): string | undefined {
   return variableIn(setOf(view, ref)?.spec.template?.spec, 'HOLDFAST_DATABASE_NAME');
