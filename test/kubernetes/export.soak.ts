@@ -16,7 +16,7 @@ const shop = (host: string): string => `name: shop
 imagePullSecrets: [{ name: registry }]
 services:
   web:
-    image: ${host}/web:1
+    image: ${host}/login:1
     command: node -e "require('http').createServer((_, r) => r.end(require('fs').readFileSync('/etc/motd'))).listen(8080)"
     files: { /etc/motd: { file: ./motd } }
     instances: { min: 1 }
@@ -33,7 +33,8 @@ describe('an exported chart on a cluster', () => {
   before(async () => {
     holdfast = resources.use(await startHoldfast());
     const { login, holdfast: program } = await buildImages();
-    const registry = resources.use(await startRegistry(holdfast.cluster, { web: login, holdfast: program }));
+    // A node reports an image under one of the names that it was pulled by, so other tests must use the same.
+    const registry = resources.use(await startRegistry(holdfast.cluster, { login, holdfast: program }));
     resources.defer(() => install(holdfast));
     resources.use(await holdfast.namespace(NAMESPACE));
     for (const namespace of [CONTROLLER_NAMESPACE, NAMESPACE])
@@ -70,7 +71,7 @@ describe('an exported chart on a cluster', () => {
   it('takes over the deployed App, with its images pinned', async () => {
     const { images } = await exportAndInstall('--take-ownership', '--force-conflicts');
     assert.match(images['global.holdfast.image'] ?? '', /\/holdfast:1@sha256:[0-9a-f]{64}$/);
-    assert.match(images['services.web.image'] ?? '', /\/web:1@sha256:[0-9a-f]{64}$/);
+    assert.match(images['services.web.image'] ?? '', /\/login:1@sha256:[0-9a-f]{64}$/);
     assert.deepEqual(await app.select(['app', 'shop'], '.spec.services.web.image'), [
       images['services.web.image'],
     ]);
