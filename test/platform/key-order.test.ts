@@ -123,7 +123,8 @@ for (const [commit, specs] of [
       for (const name of kept) {
         const [old, now] = [was.get(name) ?? name, is.get(name)];
         if (name === 'Deployment shop-backup') assert.deepEqual(withoutScratch(now), withoutScratch(old));
-        else assert.deepEqual(asSent(name.startsWith('Deployment') ? now : evictable(now)), asSent(old), name);
+        else
+          assert.deepEqual(asSent(name.startsWith('Deployment') ? now : evictable(now)), asSent(old), name);
       }
       assert.deepEqual(jobNames(after), jobNames(before));
     }
