@@ -11,7 +11,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { sequenceOf } from '../../src/database/replication/gtid.ts';
 import type { DatabaseLease } from '../../src/database/cluster/lease.ts';
 import { begin, deafenReplicas } from './by-topology.ts';
-import { connected } from './connected.ts';
+import { connected, isAnybody } from './connected.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { SmallDisk } from './small-disk.ts';
 import { keepsWrites, type WorkUnderWrites } from './under-writes.ts';
@@ -287,4 +287,22 @@ test('long reads, open transactions and idle connections do not delay a switchov
     assert.deepEqual(rows, []);
     next.destroy();
     assert.ok((await pause) < LONG, 'writes go on meanwhile');
+  }));
+
+test('a session that waits for a position on a replica does not keep it from following the next primary', () =>
+  keepsWrites(async (database, writers) => {
+    const lease = await database.healthy();
+    const id = others(database, lease).find((other) => other !== lease.standby?.id) ?? '';
+    const [waiting, admin] = [await connected(database, id), await connected(database, id, 'holdfast')];
+    void waiting.query("SELECT MASTER_GTID_WAIT('0-1-1000000000')").catch(() => undefined);
+    await until(
+      () => 'the session waits',
+      () => isAnybody(admin, 'Waiting in MASTER_GTID_WAIT'),
+    );
+    database.killServer(lease.primary ?? '');
+    await database.changed(lease.epoch);
+    await writers.goOn();
+    await database.complete();
+    assert.ok(await isAnybody(admin, 'Waiting in MASTER_GTID_WAIT'));
+    for (const connection of [waiting, admin]) connection.destroy();
   }));

@@ -46,9 +46,12 @@ export async function changeUpstream(server: ServerSession, upstream: Upstream):
     ? `MASTER_SSL = 1, ${certificate.join(', ')}, MASTER_SSL_VERIFY_SERVER_CERT = 0`
     : 'MASTER_SSL = 0';
   await server.run('STOP SLAVE');
+  // A demotion hangs for as long as any session is in MASTER_GTID_WAIT, which nothing can end while replication is stopped.
+  const hasOwnWrites = (await appliedPosition(server)) !== (await server.text('@@GLOBAL.gtid_slave_pos'));
+  const demotion = hasOwnWrites ? 'MASTER_DEMOTE_TO_SLAVE = 1,' : '';
   await server.rows(
     `CHANGE MASTER TO MASTER_HOST = ?, MASTER_PORT = ?, MASTER_USER = ?, MASTER_PASSWORD = ?,
-     MASTER_USE_GTID = SLAVE_POS, MASTER_DEMOTE_TO_SLAVE = 1, MASTER_CONNECT_RETRY = 1, MASTER_HEARTBEAT_PERIOD = 0.2,
+     MASTER_USE_GTID = SLAVE_POS, ${demotion} MASTER_CONNECT_RETRY = 1, MASTER_HEARTBEAT_PERIOD = 0.2,
      ${encryption}`,
     [host, port, user, password],
   );
