@@ -5,7 +5,7 @@ import { mkdtempDisposable, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { test } from 'node:test';
-import { evsTimeouts } from '../../src/database/galera/options.ts';
+import { evictionTimeout, evsTimeouts } from '../../src/database/galera/options.ts';
 import { requireProgram } from '../../src/base/programs.ts';
 import { asMigrator, begin } from './by-topology.ts';
 import { connected } from './connected.ts';
@@ -91,4 +91,21 @@ test('running servers take longer and shorter timeouts, and stay in the cluster'
   }
   await database.complete();
   assert.deepEqual(servers(), before);
+});
+
+test('two servers keep quorum without a frozen third, although only one of them is overloaded', async () => {
+  await using database = await ReplicatedDatabase.create(3, { isGalera: true });
+  await begin(database);
+  await database.complete();
+  const lease = await database.healthy();
+  const survivors = database.members.map(({ id }) => id).filter((id) => id !== lease.primary);
+  const admin = await connected(database, survivors.find((id) => id !== lease.standby?.id) ?? '', 'holdfast');
+  await admin.query('SET GLOBAL wsrep_provider_options = ?', [evsTimeouts(evictionTimeout(32_000, lease))]);
+  admin.destroy();
+  const outputs = (): string[] => survivors.map((id) => database.agents.get(id)?.output() ?? '');
+  const before = outputs();
+  process.kill(database.serverOf(lease.primary ?? ''), 'SIGSTOP');
+  await database.changed(lease.epoch);
+  for (const [n, output] of outputs().entries())
+    assert.doesNotMatch(output.slice(before[n]?.length), /NON_PRIM/);
 });

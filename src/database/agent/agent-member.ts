@@ -271,6 +271,7 @@ export class AgentMember {
       ...start,
       provider,
       failoverTimeout,
+      currentTimeout: this.#lifecycle.keeper.lease?.timeouts?.current,
       isMultiPrimary,
       id,
       address: hostAndPort(host, port),

@@ -17,7 +17,7 @@ import { DEFAULT_TIMEOUT } from '../cluster/timeouts.ts';
 import { CoWriterRole } from './co-writer-role.ts';
 import type { GaleraDependencies } from './dependencies.ts';
 import { JoinerRole } from './joiner-role.ts';
-import { evsTimeouts } from './options.ts';
+import { evictionTimeout, evsTimeouts } from './options.ts';
 import { positionText } from './position.ts';
 import { RecentProblems, type TimedStatus } from './recent-problems.ts';
 import { WriterRole } from './writer-role.ts';
@@ -174,12 +174,12 @@ export class GaleraMember implements ClusterMember {
   }
 
   /** Galera evicts a slow server by timeouts of its own, which have to grow under overload as the agents' do. */
-  async #followTimeout({ state }: DatabaseLease, { session, runId }: RunningServer): Promise<void> {
+  async #followTimeout(lease: DatabaseLease, { session, runId }: RunningServer): Promise<void> {
     const { keeper, others, hasExited } = this.#deps;
     // The next writer waits until the previous one is evicted, so eviction must be quick when that server has certainly
     // stopped.
-    const isDead = state !== 'active' && (await Promise.all(others.map(hasExited))).includes(true);
-    const timeout = isDead ? DEFAULT_TIMEOUT : keeper.timeout;
+    const isDead = lease.state !== 'active' && (await Promise.all(others.map(hasExited))).includes(true);
+    const timeout = isDead ? DEFAULT_TIMEOUT : evictionTimeout(keeper.timeout, lease);
     if (this.#timeout === `${timeout} ${runId}`) return;
     this.#timeout = `${timeout} ${runId}`;
     await session.run(`SET GLOBAL wsrep_provider_options = '${evsTimeouts(timeout)}'`);

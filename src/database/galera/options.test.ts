@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { evsTimeouts, galeraLines } from './options.ts';
+import { evictionTimeout, evsTimeouts, galeraLines } from './options.ts';
 
 const options = {
   provider: '/galera.so',
@@ -42,6 +42,20 @@ test('timeouts grow with the failover timeout, and keepalives stay as frequent a
   );
 });
 
+test('a server that starts under overload has the timeouts that the others have', () => {
+  assert.ok(galeraLines({ ...options, currentTimeout: 16_000 }, 1).includes(evsTimeouts(16_000)));
+});
+
 test('a very short failover timeout gives the shortest values that Galera accepts', () => {
   assert.deepEqual(evsOf(100), evsOf(1_000));
+});
+
+test("a member's own load raises its timeout to twice the lease's at most, while a primary publishes that", () => {
+  const timeouts = { base: 2_000, current: 4_000, failovers: 0 };
+  for (const state of ['active', 'promoting'] as const) {
+    assert.equal(evictionTimeout(4_000, { state, timeouts }), 4_000);
+    assert.equal(evictionTimeout(32_000, { state, timeouts }), 8_000);
+  }
+  assert.equal(evictionTimeout(32_000, { state: 'released', timeouts }), 32_000);
+  assert.equal(evictionTimeout(32_000, { state: 'promoting', timeouts: null }), 32_000);
 });

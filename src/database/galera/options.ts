@@ -2,6 +2,7 @@
 import { hostAndPort } from '../../base/host-and-port.ts';
 import { ALL_STATEMENTS } from '../causal-reads.ts';
 import { GROUP_CERTIFICATE } from '../cluster/group-certificate.ts';
+import type { DatabaseLease } from '../cluster/lease.ts';
 import { DEFAULT_TIMEOUT } from '../cluster/timeouts.ts';
 import { quotedOption } from '../server/option-file.ts';
 import { positionText, type GaleraPosition } from './position.ts';
@@ -30,6 +31,8 @@ export interface GaleraOptions {
   readonly position: GaleraPosition | undefined;
   /** How long a member may be unresponsive before a failover, in ms. The default is 2000. */
   readonly failoverTimeout?: number;
+  /** What that has grown to. The agent can set it only once the server has caught up, which is too late under overload. */
+  readonly currentTimeout?: number | undefined;
   /** Whether other servers may accept writes at the same time. */
   readonly isMultiPrimary?: boolean;
 }
@@ -62,6 +65,19 @@ wsrep-retry-autocommit = 4`;
 
 /** Below this many ms, the derived periods would be shorter than Galera allows. */
 const SHORTEST_FAILOVER_TIMEOUT = 1_000;
+
+/**
+ * Returns the timeout from which a member derives Galera's, in ms. It grows with the member's own load, but only to twice the
+ * lease's. Beyond that, the other members would give up on a new view before this one suspects an unresponsive server, and
+ * all of them would lose quorum.
+ */
+export function evictionTimeout(
+  own: number,
+  { state, timeouts }: Pick<DatabaseLease, 'state' | 'timeouts'>,
+): number {
+  // Without a primary, nobody makes the lease's timeout grow.
+  return timeouts === null || state === 'released' ? own : Math.min(own, 2 * timeouts.current);
+}
 
 /**
  * Converts a failover timeout in ms to Galera's membership timeouts, as a value for `SET GLOBAL
@@ -116,7 +132,7 @@ export function galeraLines(options: GaleraOptions, gcacheSize: number): string 
     ...evsPeriods(failoverTimeout),
     'gcache.size': gcacheSize,
   };
-  const settings = `${providerOptions(provided)};${evsTimeouts(failoverTimeout)}`;
+  const settings = `${providerOptions(provided)};${evsTimeouts(options.currentTimeout ?? failoverTimeout)}`;
   const cluster = members.map((member) => hostAndPort(member.host, member.groupPort));
   return `
 read-only = ON
