@@ -23,6 +23,7 @@ export class ChildServer implements ServerProcess {
   readonly #deps: ChildServerDependencies;
   readonly #events = new EventEmitter().setMaxListeners(0);
   #child: ChildProcess | undefined;
+  #killed: ChildProcess | undefined;
   #run: ServerRun | undefined;
   /** The server's log message about a corrupt page. It is kept until the data has been replaced. */
   corruption: string | undefined;
@@ -75,7 +76,7 @@ export class ChildServer implements ServerProcess {
       child.once('close', (code, signal) => {
         const run = { failures, ...this.#run };
         const exitedAt = clock();
-        const exit = diagnose({ code, signal, log });
+        const exit = diagnose({ code, signal, log, wasKilled: this.#killed === child });
         this.#run = { ...run, exitedAt, exit, failures: failuresAfter(run, exitedAt) };
         resolve();
         this.#events.emit('exit');
@@ -89,6 +90,7 @@ export class ChildServer implements ServerProcess {
   }
 
   signal(signal: 'SIGTERM' | 'SIGKILL'): void {
+    if (signal === 'SIGKILL') this.#killed = this.#child;
     this.#child?.kill(signal);
   }
 

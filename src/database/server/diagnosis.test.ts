@@ -68,6 +68,7 @@ test('an unknown cause is reported with its own log line, or with the exit statu
     'MariaDB exited with code 7 (error log: Something new)',
   );
   assert.match(diagnose({ code: null, signal: 'SIGKILL', log: '' }), /SIGKILL.*memory limit/);
+  assert.doesNotMatch(diagnose({ code: null, signal: 'SIGKILL', log: '', wasKilled: true }), /memory/);
   assert.equal(diagnose({ code: null, signal: 'SIGSEGV', log: '' }), 'MariaDB was killed by SIGSEGV');
 });
 

@@ -5,6 +5,8 @@ export interface ServerExit {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
   readonly log: string;
+  /** The agent itself has sent SIGKILL. */
+  readonly wasKilled?: boolean;
 }
 
 /** This happens to a former primary that crashed in the middle of a migration. */
@@ -45,7 +47,7 @@ const consequences =
   /^(?:Aborting|Plugin '\w+' registration as|Unknown\/unsupported storage engine|Could not open mysql\.plugin|Failed to initialize plugins|\S+: Error on close of)/;
 
 /** Explains an unexpected exit, and quotes the most relevant line of the log. */
-export function diagnose({ code, signal, log }: ServerExit): string {
+export function diagnose({ code, signal, log, wasKilled }: ServerExit): string {
   const how = signal === null ? `MariaDB exited with code ${code ?? 0}` : `MariaDB was killed by ${signal}`;
   const errors = errorsOf(log);
   for (const [pattern, sentence] of causes) {
@@ -54,6 +56,7 @@ export function diagnose({ code, signal, log }: ServerExit): string {
   }
   if (errors[0] !== undefined) return `${how} (error log: ${errors[0]})`;
   if (signal !== 'SIGKILL') return how;
+  if (wasKilled === true) return 'MariaDB was killed by its agent';
   return `${how}: the usual cause is the container's memory limit; give the database more memory`;
 }
 
