@@ -44,6 +44,9 @@ describe('a Galera cluster', () => {
     await app.until('the table is named', async () =>
       (await app.conditions()).some(({ message = '' }) => /\bold\b.*MyISAM/s.test(message)),
     );
+    const status = await app.conditions();
+    assert.equal(status.find(({ type }) => type === 'DatabaseReady')?.status, 'True', JSON.stringify(status));
+    assert.match(await app.url(), /:3306\//);
     await app.verb('database', 'shell', '-e', 'DROP TABLE old');
     await writers.goOn();
   });

@@ -11,7 +11,8 @@ import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { ConfigMapLease } from '../../platform/kubernetes/database/config-map-lease.ts';
 import { accountsSecret, RECORD_KEY } from '../../platform/kubernetes/objects/database-objects.ts';
 import { ANNOTATIONS, namesOf, PORTS, writePort } from '../../platform/kubernetes/objects/names.ts';
-import type { Secret } from '../../platform/kubernetes/observe/kinds.ts';
+import type { Secret, StatefulSet } from '../../platform/kubernetes/observe/kinds.ts';
+import { areMembers } from '../../platform/kubernetes/observe/observe-members.ts';
 import type { DatabaseClient, Target, UrlRequest } from '../app-client.ts';
 import { withAgentReports } from './agent-reports.ts';
 import { changeApp, readApp, type AppRef } from './app-access.ts';
@@ -51,9 +52,10 @@ async function urlOf(request: UrlRequest, { client, ref }: ClusterApp): Promise<
     throw new UserError('this application has no database that Holdfast runs');
   const isForReads = request.read === true && hasSeveralServers(database);
   const user = request.login === 'migrator' ? migratorUser : serviceUser(request.login ?? '');
+  const port = isForReads ? PORTS.databaseReads : writePort(app, user);
   const address = {
     host: `${namesOf(app.name).database}.${ref.namespace}.svc`,
-    port: isForReads ? PORTS.databaseReads : writePort(app, user),
+    port: (await runsAlone(client, ref)) ? PORTS.database : port,
     database: database.name,
   };
   if (request.login === undefined) return connectionUrl({ user: '', password: '', ...address });
@@ -62,6 +64,15 @@ async function urlOf(request: UrlRequest, { client, ref }: ClusterApp): Promise<
   if (typeof password !== 'string')
     throw new UserError(`--login is a service or migrator, not "${request.login}"`);
   return connectionUrl({ user, password: Buffer.from(password, 'base64').toString(), ...address });
+}
+
+/** A single server has only one port, also while its change to several is held back. */
+async function runsAlone(client: KubeClient, { namespace, name }: AppRef): Promise<boolean> {
+  const set = await client.get<StatefulSet>(RESOURCE_TYPES.StatefulSet, {
+    namespace,
+    name: namesOf(name).database,
+  });
+  return set !== undefined && !areMembers(set);
 }
 
 /** The Jobs record what was applied to the former data. The controller recreates them once the database is ready. */

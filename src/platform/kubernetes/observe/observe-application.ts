@@ -52,7 +52,7 @@ import { observeLedger } from './observe-ledger.ts';
 import { observeLoad } from './observe-load.ts';
 import { observeMigrations } from './observe-migrations.ts';
 import { observeObjects } from './observe-objects.ts';
-import { leaseOf, membersChange, failoverReadinessOf } from './observe-members.ts';
+import { leaseOf, membersChange, failoverReadinessOf, runsSingleServer } from './observe-members.ts';
 import { observeRedundancy } from './observe-redundancy.ts';
 import { observeRollout, withProgressDeadline } from './observe-rollout.ts';
 import { observeRouter } from './observe-router.ts';
@@ -233,24 +233,26 @@ function databaseObservation(
   if (database.topology === 'external') return { state: 'ready', ...externalAddress(database) };
   const address = `${namesOf(name).database}:${PORTS.database}`;
   const lease = leaseOf(view, input);
-  const isPrimary = (id: string): boolean =>
-    database.topology === 'single' || (lease?.primary === id && lease.state === 'active');
+  const trial = observePreflight(input, silent);
+  const isSingle = servesAlone(input, trial);
+  const isPrimary = (id: string): boolean => isSingle || (lease?.primary === id && lease.state === 'active');
   const hasDefaultStorage = database.storageClass !== undefined || hasDefaultClass(view);
-  const servers = databaseServers(desired.app).map(({ pod: id, claim }) => ({
-    id,
-    role: isPrimary(id) ? ('primary' as const) : ('replica' as const),
-    pod: pods.find(({ metadata }) => metadata.name === id),
-    claim: view.get<PersistentVolumeClaim>('PersistentVolumeClaim', { namespace, name: claim }),
-  }));
+  const servers = databaseServers(desired.app)
+    .slice(0, isSingle ? 1 : undefined)
+    .map(({ pod: id, claim }) => ({
+      id,
+      role: isPrimary(id) ? ('primary' as const) : ('replica' as const),
+      pod: pods.find(({ metadata }) => metadata.name === id),
+      claim: view.get<PersistentVolumeClaim>('PersistentVolumeClaim', { namespace, name: claim }),
+    }));
   const members = servers.map((one) => {
-    const ip = database.topology === 'single' ? undefined : one.pod?.status?.podIP;
+    const ip = isSingle ? undefined : one.pod?.status?.podIP;
     const own = ip === undefined ? address : hostAndPort(ip, PORTS.member);
     return observeDatabase({ ...one, address: own, silent, hasDefaultStorage, agent: input.agent });
   });
   const problems = servers.map(({ claim }) =>
     impossibleChange(databaseClaim(database), claim, view.all('StorageClass')),
   );
-  const trial = observePreflight(input, silent);
   const primary = servers.find(({ role }) => role === 'primary');
   return {
     ...databaseOf(members),
@@ -268,6 +270,12 @@ function databaseObservation(
       outlook: failoverReadinessOf(desired.app, view, input),
     }),
   };
+}
+
+/** A single server keeps serving for as long as a failed check holds back its change to several. */
+function servesAlone(input: ApplicationInput, trial: DatabaseObservation['trial']): boolean {
+  if (input.desired.app.database?.topology === 'single') return true;
+  return trial?.problem !== undefined && runsSingleServer(input.view, input);
 }
 
 function noPrimary(members: readonly DatabaseMember[]): string {

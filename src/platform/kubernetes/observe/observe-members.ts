@@ -76,7 +76,8 @@ function setOf(view: ClusterView, { namespace, name }: AppRef): StatefulSet | un
   return view.get<StatefulSet>('StatefulSet', { namespace, name: namesOf(name).database });
 }
 
-function areMembers({ spec }: StatefulSet): boolean {
+/** Returns whether the set runs several servers. */
+export function areMembers({ spec }: StatefulSet): boolean {
   return spec.updateStrategy?.type === 'OnDelete';
 }
 
