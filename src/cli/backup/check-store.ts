@@ -40,7 +40,10 @@ export async function checkStore(
   return EXIT_FAILED;
 }
 
-/** Repeating a failed `deploy` must fail again, while an outage of a store that has worked must not fail a release. */
+/**
+ * Repeating a failed `deploy` must fail again. An outage does not count once the running backup pod has reached the store,
+ * but a pod that has started during the outage cannot tell it from a wrong setting.
+ */
 async function hasOnlyFailed(rollout: Rollout): Promise<boolean> {
   const { state, until } = (await rollout.status())?.backup ?? {};
   return state === 'failed' && until === undefined;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { appendFileSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
@@ -32,6 +32,16 @@ test('the parts name only tests and sources that exist', () => {
   );
   assert.deepEqual(
     parts.flatMap(({ sources }) => sources).filter((path) => !existsSync(path)),
+    [],
+  );
+});
+
+test('the manual names only parts that exist', () => {
+  const pages = globSync(['*.md', 'docs/**/*.md']).map(textOf).join('\n');
+  const named = [...pages.matchAll(/npm run soak -- ([a-z][\w-]*)/g)].map(([, part = '']) => part);
+  assert.ok(named.length > 0);
+  assert.deepEqual(
+    named.filter((part) => !Object.hasOwn(PARTS, part)),
     [],
   );
 });

@@ -69,21 +69,18 @@ export const PARTS: Readonly<Record<string, Part>> = {
     sources: [...BACKUP, 'src/database/compare/', 'src/platform/machine/backup/'],
     counts: { RESTORES: 8 },
   },
-  database: {
+  failover: {
     tests: [
-      ...['bad-volumes', 'fault-scenarios', 'faults', 'migration-failover', 'slowness', 'storage-faults'].map(
-        (name) => `test/database/${name}.`,
-      ),
-      'test/database/',
+      ...['bad-volumes', 'fault-scenarios', 'faults', 'migration-failover', 'slowness'].map(inDatabase),
+      ...['storage-faults', 'negative-controls', 'clock-jumps', 'impaired-servers'].map(inDatabase),
     ],
     sources: MACHINE_DATABASE,
-    counts: {
-      DATABASE_FAULTS: 6,
-      MIGRATION_FAILOVERS: 2,
-      POWER_CUTS: 5,
-      SWITCHOVERS: 5,
-      TOPOLOGY_CHANGES: 4,
-    },
+    counts: { DATABASE_FAULTS: 6, MIGRATION_FAILOVERS: 2 },
+  },
+  database: {
+    tests: [...['galera', 'topology', 'partitions', 'tables', 'power-cut'].map(inDatabase), 'test/database/'],
+    sources: MACHINE_DATABASE,
+    counts: { POWER_CUTS: 5, SWITCHOVERS: 5, TOPOLOGY_CHANGES: 4 },
   },
   mariadb: {
     tests: [
@@ -146,7 +143,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'volume-changes',
       'service-keys',
     ),
-    sources: [...BACKUP, 'src/client/kubernetes/restore/', 'src/platform/kubernetes/'],
+    sources: [...BACKUP, ...ROUTING, 'src/client/kubernetes/restore/', 'src/platform/kubernetes/'],
   },
   'kubernetes-releases': {
     tests: [
@@ -184,4 +181,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
 
 function inSource(folder: string): string {
   return `src/${folder}/`;
+}
+
+function inDatabase(name: string): string {
+  return `test/database/${name}.`;
 }
