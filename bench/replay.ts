@@ -2,7 +2,8 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Archive } from '../src/backup/archive/archive.ts';
-import { entryName } from '../src/backup/archive/format.ts';
+import { entryName, RANGE_ENTRIES, rangeOf } from '../src/backup/archive/format.ts';
+import { mergeRange } from '../src/backup/archive/merge-log.ts';
 import { chainOf } from '../src/backup/archive/read-log.ts';
 import { openStore } from '../src/backup/store/open-store.ts';
 import { s3Mock } from '../test/backup/stores/s3-mock.ts';
@@ -26,9 +27,22 @@ export const replay: Bench = {
     const archive = new Archive(store, { identities: [], recipients: [] });
     progress(`writing ${ENTRIES} entries`);
     await fill(archive);
-    const peer = await secondsForADay(() => read(archive));
+    const timed = async (work: () => Promise<void>): Promise<Record<'peer' | 'value', number>> => {
+      const peer = await secondsForADay(work);
+      latency = LATENCY_MS;
+      const value = await secondsForADay(work).finally(() => (latency = 0));
+      return { peer, value };
+    };
+    const unmerged = await timed(() => read(archive));
+    progress('merging them');
+    for (let first = 1; first < ENTRIES; first += RANGE_ENTRIES)
+      await mergeRange(archive, rangeOf(first), new AbortController().signal);
+    const merged = await timed(() => read(archive));
+    // The entries of a day's last hour are not merged yet.
+    const [peer = 0, value = 0] = (['peer', 'value'] as const).map(
+      (key) => (23 * merged[key] + unmerged[key]) / 24,
+    );
     latency = LATENCY_MS;
-    const value = await secondsForADay(() => read(archive));
     const names = Array.from({ length: ENTRIES }, (_, index) => entryName(index + 1));
     const deleting = await secondsForADay(async () => {
       while (names.length > 0) await store.removeAll?.(names.splice(0, BATCH));
@@ -36,6 +50,7 @@ export const replay: Bench = {
     const about = `scaled from ${ENTRIES} entries of 2 kB; the peer is the same mock without a delay`;
     return [
       { name: 'replay.read', value, unit: 's', peer, goal: peer + GOAL_SECONDS, about },
+      { name: 'replay.unmerged', ...unmerged, unit: 's', about: 'the same, if no entry were merged' },
       { name: 'replay.delete', value: deleting, unit: 's', about: 'in the batches of retention' },
     ];
   },

@@ -19,12 +19,15 @@ import {
   headerSchema,
   MANIFEST,
   manifestSchema,
+  mergedName,
   numberIn,
+  rangeOf,
   type Base,
   type EntryHeader,
 } from './format.ts';
 import type { ArchiveKeys } from './keys.ts';
 import { compressed, damageBehind, decompressed, decrypted, encrypted, WrongKey } from './sealing.ts';
+import { StoredEntries } from './stored-entries.ts';
 
 export type Entry = EntryHeader & { readonly digest: string };
 
@@ -62,9 +65,11 @@ export class Archive {
   readonly seenHolds: Map<string, number> = new Map();
   /** Notes never change, so each is read once. */
   readonly #bases = new Map<string, Base | void>();
+  readonly #entries: StoredEntries;
 
   constructor(store: ObjectStore, keys: ArchiveKeys, clock: ArchiveClock = new ArchiveClock()) {
     [this.store, this.keys, this.clock] = [store, keys, clock];
+    this.#entries = new StoredEntries(store);
   }
 
   /**
@@ -73,7 +78,7 @@ export class Archive {
    */
   async app(): Promise<string | undefined> {
     const manifest = await this.note(MANIFEST, manifestSchema).catch(unlessDamaged);
-    if (manifest === undefined || manifest.format === FORMAT_VERSION) return manifest?.app;
+    if (manifest === undefined || manifest.format <= FORMAT_VERSION) return manifest?.app;
     throw new UserError(
       `${this.store.location} has format version ${manifest.format}, and this Holdfast knows ${FORMAT_VERSION}. Upgrade Holdfast`,
     );
@@ -99,6 +104,14 @@ export class Archive {
       throw new UserError(
         `${location} ignores conditional writes (If-None-Match), so two installations could overwrite each other's backups. Use a store that supports them, or gs:// for Google Cloud Storage`,
       );
+  }
+
+  /** Keeps an older Holdfast from opening the archive, because it would take merged entries for missing ones. */
+  async upgradeFormat(): Promise<void> {
+    const manifest = await this.note(MANIFEST, manifestSchema).catch(unlessDamaged);
+    if (manifest === undefined || manifest.format >= FORMAT_VERSION) return;
+    await this.store.remove(MANIFEST);
+    await this.createNote(MANIFEST, { format: FORMAT_VERSION, app: manifest.app });
   }
 
   createNote(name: string, value: object, signal?: AbortSignal): Promise<boolean> {
@@ -133,14 +146,22 @@ export class Archive {
 
   /** Returns the number of the oldest entry that retention has left. */
   async firstNumber(): Promise<number | undefined> {
-    for await (const name of this.store.list('log')) if (numberIn(name) > 0) return numberIn(name);
-    return undefined;
+    const firstIn = async (folder: string): Promise<number[]> => {
+      for await (const name of this.store.list(folder)) if (numberIn(name) > 0) return [numberIn(name)];
+      return [];
+    };
+    // In this order, a merge that runs meanwhile hides nothing.
+    const found = [...(await firstIn('log')), ...(await firstIn('merged'))];
+    return found.length === 0 ? undefined : Math.min(...found);
   }
 
   /** Returns the number of the last entry, or 0. It lists only the entries since the last base backup. */
   async lastNumber(): Promise<number> {
     let last = (await this.bases()).at(-1)?.entry ?? 0;
     for await (const name of this.store.list('log', entryName(last))) last = numberIn(name) || last;
+    // The entries after the merged ones may be lost.
+    for await (const name of this.store.list('merged', mergedName(last).replace(/\..*/, '')))
+      last = Math.max(last, rangeOf(numberIn(name)).last || 0);
     return last;
   }
 
@@ -214,8 +235,14 @@ export class Archive {
       if (header.log !== undefined) yield* compressed(log);
     };
     const entry = decodeNote(note, headerSchema);
-    if (await this.store.create(entryName(header.number), this.sealed(content()))) return entry;
-    return (await this.header(header.number)).digest === entry?.digest ? entry : undefined;
+    const { number, opens } = header;
+    const isCreated = await this.store.create(entryName(number), this.sealed(content()));
+    // A merge frees names, but of those only a process's first entry can have one. See merge-log.ts.
+    if (opens === true && (await this.store.has(mergedName(number)))) {
+      if (isCreated) await this.store.remove(entryName(number));
+      return undefined;
+    }
+    return isCreated || (await this.header(number)).digest === entry?.digest ? entry : undefined;
   }
 
   /** Encrypts data if the user has asked for that. */
@@ -229,8 +256,9 @@ export class Archive {
    * @throws DamagedArchive or WrongKey
    */
   async *opened(name: string, onStored?: (chunk: Uint8Array) => void): AsyncGenerator<Uint8Array, void> {
-    const stored = await this.store.read(name);
-    if (stored === undefined) throw this.damaged(name, 'is missing');
+    const isEntry = name.startsWith('log/');
+    const stored = await (isEntry ? this.#entries.read(numberIn(name)) : this.store.read(name));
+    if (stored === undefined) throw await this.#missing(name, isEntry);
     let readFailure: unknown;
     const read = async function* (): AsyncGenerator<Uint8Array, void> {
       try {
@@ -252,6 +280,12 @@ export class Archive {
     } finally {
       void source.return().catch(() => undefined);
     }
+  }
+
+  async #missing(name: string, isEntry: boolean): Promise<DamagedArchive> {
+    const merged = mergedName(numberIn(name));
+    const isMerged = isEntry && (await this.store.has(merged));
+    return this.damaged(name, isMerged ? `is missing, because ${merged} is damaged` : 'is missing');
   }
 
   async writeState(name: string, state: ApplicationState): Promise<void> {

@@ -3,10 +3,13 @@ import * as z from 'zod';
 import { orUndefined } from '../../base/or-undefined.ts';
 import { sha256 } from '../../base/digest.ts';
 
-export const FORMAT_VERSION = 1;
+export const FORMAT_VERSION = 2;
 export const MANIFEST = 'archive.json';
 /** A folder gets this many entries, because file systems slow down with millions. */
 const ENTRIES_PER_FOLDER = 10_000;
+
+/** A merged object has this many entries. */
+export const RANGE_ENTRIES = 500;
 
 export const manifestSchema = z.object({ format: z.int(), app: z.string() });
 
@@ -77,6 +80,8 @@ export const headerSchema = z.object({
   /** Only in a segment's first entry: the point that a restore went back to, or why transactions are missing before it. */
   from: pointSchema.optional(),
   gap: z.string().optional(),
+  /** It is the first entry that a process has written since it opened the archive. */
+  opens: z.boolean().optional(),
 });
 export type EntryHeader = z.infer<typeof headerSchema>;
 
@@ -117,6 +122,19 @@ export type Verification = z.infer<typeof verificationSchema>;
 
 export function entryName(number: number): string {
   return `log/${padded(Math.floor(number / ENTRIES_PER_FOLDER), 6)}/${padded(number, 10)}`;
+}
+
+/** The numbers of the entries that are merged into one object. */
+export type Range = Readonly<Record<'first' | 'last', number>>;
+
+export function rangeOf(number: number): Range {
+  const last = RANGE_ENTRIES * Math.max(1, Math.ceil(number / RANGE_ENTRIES));
+  return { first: last - RANGE_ENTRIES + 1, last };
+}
+
+/** Returns the name of the merged object that would have an entry. */
+export function mergedName(number: number): string {
+  return `merged/${padded(rangeOf(number).first, 10)}.tar.zst`;
 }
 
 export function stateName(entry: number, digest: string): string {

@@ -216,6 +216,6 @@ test("another application's archive and an unknown format are refused", async ()
   const { archive, store } = await Story.of([]);
   await assert.rejects(archive.prepare('other'), /has the backups of the application "shop"/);
   await store.remove('archive.json');
-  await archive.createNote('archive.json', { format: 2, app: 'shop' });
-  await assert.rejects(History.read(archive), /format version 2.*Upgrade Holdfast/);
+  await archive.createNote('archive.json', { format: 3, app: 'shop' });
+  await assert.rejects(History.read(archive), /format version 3.*Upgrade Holdfast/);
 });

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { DamagedArchive, unlessDamaged, type Archive } from './archive.ts';
-import { baseNames, entryName, numberIn, type Base } from './format.ts';
+import { baseNames, entryName, numberIn, rangeOf, type Base, type Range } from './format.ts';
 import type { History, Route } from './history.ts';
 import { holeName, type Hole } from './hole-names.ts';
 import { chainOf } from './read-log.ts';
@@ -48,14 +48,26 @@ export async function findMissing(history: History, since: Base | undefined): Pr
   for (const { id } of bases.slice(bases.indexOf(since)))
     if (!(await archive.store.has(baseNames(id).data))) holes.push({ kind: 'base', id });
   let expected = since.entry + 1;
-  for await (const name of archive.store.list('log', entryName(since.entry))) {
+  for (const { first, last } of await storedRanges(archive, since.entry)) {
     // A listing need not show what is written while it runs.
-    if (numberIn(name) > head.number) break;
-    if (numberIn(name) > expected) holes.push({ kind: 'log', first: expected, last: numberIn(name) - 1 });
-    expected = numberIn(name) + 1 || expected;
+    if (first > head.number) break;
+    if (first > expected) holes.push({ kind: 'log', first: expected, last: first - 1 });
+    expected = Math.max(expected, last + 1);
   }
   for (const hole of holes) await recordHole(archive, hole);
   return holes;
+}
+
+/** Returns the runs of entries that the listings show, in order. The merged ones are listed last, so that a merge hides none. */
+async function storedRanges({ store }: Archive, after: number): Promise<Range[]> {
+  const ranges: { first: number; last: number }[] = [];
+  for await (const name of store.list('log', entryName(after))) {
+    const [number, run] = [numberIn(name), ranges.at(-1)];
+    if (run?.last === number - 1) run.last = number;
+    else if (number > 0) ranges.push({ first: number, last: number });
+  }
+  for await (const name of store.list('merged')) if (numberIn(name) > 0) ranges.push(rangeOf(numberIn(name)));
+  return ranges.toSorted((one, other) => one.first - other.first);
 }
 
 /** Forgets the holes whose objects have been put back. */

@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { Archive } from './archive.ts';
-import { baseNames, compactTime, numberIn, type Base } from './format.ts';
+import { baseNames, compactTime, numberIn, rangeOf, type Base } from './format.ts';
 import type { History } from './history.ts';
 import { holeName } from './hole-names.ts';
 import { isIntact } from './holes.ts';
@@ -90,6 +90,7 @@ async function* expired(history: History, keep: number): AsyncGenerator<string, 
   yield* expiredBases(archive, bases.slice(0, bases.length - kept.length));
   if (oldest === undefined) return;
   yield* numberedBelow(archive, 'log', oldest.entry);
+  yield* numberedBelow(archive, 'merged', rangeOf(oldest.entry).first);
   yield* await expiredStates(history, oldest);
   for await (const name of archive.store.list('verified'))
     if (name < `verified/${compactTime(oldest.startedAt)}`) yield name;

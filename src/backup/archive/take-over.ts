@@ -41,7 +41,7 @@ export async function takeOver(archive: Archive, own: Writer, isForced: boolean)
       volumes,
       ...place,
     };
-    if (await archive.append({ ...header, ...(isForced ? { forced: true } : {}) })) return;
+    if (await archive.append({ ...header, ...(isForced ? { forced: true } : {}), opens: true })) return;
   }
 }
 

@@ -41,6 +41,7 @@ export class LogArchiver {
   /** An entry whose request has failed is sent again unchanged, because it may have been stored. */
   #unsent: ReturnType<typeof nextEntry>;
   #sentAt = 0;
+  #hasWritten = false;
   #requestedUntil = 0;
   #awaitedUntil = 0;
   #onPolled: (() => void) | undefined;
@@ -193,7 +194,7 @@ export class LogArchiver {
       volumes: this.volumes,
     });
     if (next === undefined) throw new OperationError('the archive has not begun');
-    return next;
+    return this.#hasWritten ? next : { ...next, header: { ...next.header, opens: true } };
   }
 
   async #write(): Promise<void> {
@@ -206,7 +207,7 @@ export class LogArchiver {
     else if (entry.gap !== undefined)
       log(`the archive has a gap, which a new base backup ends: ${entry.gap}`, 'warn');
     this.#pending.splice(0, items.length);
-    this.failedWrites = 0;
+    [this.failedWrites, this.#hasWritten] = [0, true];
     // A backlog is written without pauses.
     const hasBacklog = (this.#pending[0]?.time ?? Infinity) < startedAt;
     [this.head, this.#unsent, this.#sentAt, this.#problems.write] = [

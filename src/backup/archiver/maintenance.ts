@@ -1,4 +1,4 @@
-/** Takes base backups, applies retention and verifies restores, one at a time. */
+/** Takes base backups, applies retention, merges old entries and verifies restores, one at a time. */
 import { Cron } from 'croner';
 import { restartDelay } from '../../base/backoff.ts';
 import { messageOf } from '../../base/errors.ts';
@@ -11,6 +11,7 @@ import type { Archive } from '../archive/archive.ts';
 import { baseNames, type Base, type Verification } from '../archive/format.ts';
 import { History } from '../archive/history.ts';
 import { findMissing } from '../archive/holes.ts';
+import { LogMerger } from '../archive/merge-log.ts';
 import { applyRetention } from '../archive/retention.ts';
 import { describeLastGap, restorableWindows, type RestorableWindow } from '../archive/windows.ts';
 import { authorOf, readClaim } from '../archive/writer-claim.ts';
@@ -45,7 +46,7 @@ interface Known {
 }
 
 /** All values are in ms. */
-const TIMING = { poll: 500, retention: 6 * 3_600_000, omitted: 30_000 } as const;
+const TIMING = { poll: 500, retention: 6 * 3_600_000, omitted: 30_000, mergeRetry: 600_000 } as const;
 /** The last base backup is looked for after this many entries and ms, which costs an idle application little. */
 const CHECK_AFTER = { entries: 10, time: 30_000 } as const;
 const BASE_BACKOFF = { first: 2_000, most: 600_000 };
@@ -57,6 +58,8 @@ export class Maintenance {
   #failures = 0;
   #retryAt = 0;
   #retainedAt = 0;
+  readonly #merger: LogMerger;
+  #mergeFailedAt = -Infinity;
   #verifiedAt = 0;
   /** The base backup's two objects take turns. */
   #checksData = true;
@@ -73,6 +76,7 @@ export class Maintenance {
 
   constructor(deps: MaintenanceDependencies) {
     this.#deps = deps;
+    this.#merger = new LogMerger(deps.archive);
   }
 
   /** The present can be restored. */
@@ -158,7 +162,22 @@ export class Maintenance {
   async #routine(known: Known, signal: AbortSignal): Promise<void> {
     if (this.#deps.now() - this.#retainedAt > TIMING.retention) await this.#retain();
     else if (this.#isVerificationDue(known)) await this.#verify(signal);
-    else await this.#checkBase(known);
+    else if (!(await this.#merge(known, signal))) await this.#checkBase(known);
+  }
+
+  /**
+   * A failure here endangers no backup either. Entries before the last base backup but one are rarely read.
+   * @returns whether there was something to do
+   */
+  async #merge({ bases }: Known, signal: AbortSignal): Promise<boolean> {
+    const { archiver, now, log } = this.#deps;
+    if (archiver.head === undefined || now() - this.#mergeFailedAt < TIMING.mergeRetry) return false;
+    const since = (bases.at(-2) ?? bases.at(-1))?.entry ?? 1;
+    return this.#merger.step(archiver.head, since, now(), signal).catch((error: unknown) => {
+      if (!signal.aborted) log(`old entries are merged later: ${messageOf(error)}`, 'warn');
+      this.#mergeFailedAt = now();
+      return false;
+    });
   }
 
   async #mayBegin({ bases }: Known): Promise<boolean> {

@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { Archive } from '../../src/backup/archive/archive.ts';
+import { entryName, mergedName, RANGE_ENTRIES } from '../../src/backup/archive/format.ts';
+import { MERGE_AFTER } from '../../src/backup/archive/merge-log.ts';
+import { FolderStore } from '../../src/backup/store/folder-store.ts';
+import { until } from '../database/command.ts';
+import { inSoak } from '../support/soak.ts';
+import { createShop, idsIn, mark, must, order, restoreByHand, start } from './shop.ts';
+
+/** Adds the entries of an idle application, until the first range is full and old enough to be merged. */
+async function age(archive: Archive): Promise<void> {
+  for (let head = (await archive.head()) ?? assert.fail(); head.number < RANGE_ENTRIES + 2;) {
+    const {
+      number,
+      digest: previous,
+      writer,
+      token,
+      segment,
+      position,
+      totals,
+      state,
+      server,
+      settings,
+    } = head;
+    const time = head.time + (number === RANGE_ENTRIES ? MERGE_AFTER : 0);
+    const same = { writer, token, segment, position, totals, state, server, settings };
+    head = (await archive.append({ number: number + 1, previous, time, ...same })) ?? assert.fail();
+  }
+}
+
+test('the backup process merges old entries, and a restore reads them', async () => {
+  await using app = await createShop();
+  const folder = join(app.path, '../backups');
+  const archive = new Archive(new FolderStore(folder), { identities: [], recipients: [] });
+  await start(app);
+  await order(app, 1);
+  const time = await mark(app);
+  await order(app, 2);
+  await mark(app);
+  await must(app, 'down');
+  await age(archive);
+  await start(app);
+  await until(
+    () => 'the first entries are merged',
+    () => existsSync(join(folder, mergedName(1))) && !existsSync(join(folder, entryName(RANGE_ENTRIES))),
+  );
+  await must(app, 'restore', '--to', time, '--table', 'orders');
+  assert.equal(await idsIn(app, 'orders_restored'), '1');
+  if (inSoak(false, true)) return;
+  const check = "sql -Ne 'SELECT GROUP_CONCAT(id) FROM shop.orders; SHUTDOWN'";
+  assert.equal(await restoreByHand(app, { ARCHIVE: folder, KEY: '' }, check), '1,2');
+  await must(app, 'backup', 'verify');
+});
