@@ -1,8 +1,11 @@
 /** Stores small state in files. A reader sees either the old or the new content, even after a power cut. */
 import { randomBytes } from 'node:crypto';
-import { open, readFile, rename, rm } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { open, readdir, readFile, rename, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { errorCode } from './errors.ts';
+
+/** Node has four threads for files, and other work needs one. */
+const SYNCS_AT_ONCE = 3;
 
 /** Replaces a file's content atomically and durably. Only its owner can read the file. */
 export async function writeFileSafely(path: string, content: string): Promise<void> {
@@ -30,6 +33,17 @@ export async function replaceFile(path: string, content: string): Promise<void> 
 export async function syncFolder(path: string): Promise<void> {
   await using folder = await open(path);
   await folder.sync();
+}
+
+/** Makes a folder's whole content durable. Other programs do not flush everything that they write. */
+export async function syncTree(folder: string): Promise<void> {
+  const entries = await readdir(folder, { recursive: true, withFileTypes: true });
+  const paths = entries
+    .filter((one) => one.isFile() || one.isDirectory())
+    .map((one) => join(one.parentPath, one.name));
+  paths.push(folder);
+  // Requests that wait together share a commit of the file system's journal.
+  while (paths.length > 0) await Promise.all(paths.splice(0, SYNCS_AT_ONCE).map(syncFolder));
 }
 
 /** Writes a value as JSON, atomically and durably. */

@@ -8,6 +8,7 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { withoutGarbage } from '../../base/buffer-garbage.ts';
 import { OperationError } from '../../base/errors.ts';
+import { syncFolder, syncTree } from '../../base/files.ts';
 import { requireProgram } from '../../base/programs.ts';
 import type { Account } from '../accounts.ts';
 import { unfinishedFolder } from '../server/data-folder.ts';
@@ -82,6 +83,7 @@ export async function receiveClone<T>(
     const seen = await inspect(unfinished);
     if (existsSync(data)) await rename(data, `${data}${REPLACING}`);
     await rename(unfinished, data);
+    await syncFolder(target.folder);
     await settleSwap(target.folder, { isRedundant });
     return seen;
   } finally {
@@ -117,6 +119,7 @@ export async function stageClone(
     const version = await programVersion(requireProgram('mariadbd', target.searchPath));
     refuseDowngrade(`the data of ${member.id}`, dataVersion(unfinished), version);
     await startTool(['mariadb-backup', '--prepare', `--target-dir=${unfinished}`], target, signal).done;
+    await syncTree(unfinished);
     return unfinished;
   } catch (error) {
     await rm(unfinished, { recursive: true, force: true });

@@ -1,6 +1,6 @@
 /**
  * Initializes a server's data directory. It is built under a temporary name and renamed when it is complete, so a
- * directory with the final name is always complete, even after a crash.
+ * directory with the final name is always complete, even after a power cut.
  */
 
 import { spawn } from 'node:child_process';
@@ -9,7 +9,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, realpath, rename, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { errorCode, OperationError } from '../../base/errors.ts';
-import { syncFolder } from '../../base/files.ts';
+import { syncFolder, syncTree } from '../../base/files.ts';
 import { requireProgram } from '../../base/programs.ts';
 import { installedZones } from '../time-zones/installed-zones.ts';
 import { timeZoneTables } from '../time-zones/zone-tables.ts';
@@ -49,6 +49,7 @@ export async function initialiseDataFolder(options: DataFolderOptions): Promise<
   try {
     const zones = await writeTimeZones(temporary);
     await install(installer, installerArguments(unfinished, zones), { ...options, temporary });
+    await syncTree(unfinished);
     return await moveIntoPlace(unfinished, folder);
   } finally {
     for (const made of [unfinished, temporary]) await rm(made, { recursive: true, force: true });

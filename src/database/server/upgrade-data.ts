@@ -6,7 +6,7 @@ import { createWriteStream, existsSync, readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { OperationError, UserError } from '../../base/errors.ts';
-import { writeFileSafely } from '../../base/files.ts';
+import { syncTree, writeFileSafely } from '../../base/files.ts';
 import {
   compareSeries,
   dataVersion,
@@ -81,5 +81,6 @@ export async function upgradeData(
       });
     });
   });
+  await syncTree(data);
   await rm(join(data, UNFINISHED));
 }
