@@ -144,6 +144,18 @@ describe('an application on a cluster that enforces NetworkPolicies', () => {
     assertReaches(monitoring ?? [], ...services, 'cache:9121', 'database:8081', 'ledger:8082', 'router:8081');
   });
 
+  it('lets a trial Job ask the database servers for their version', async () => {
+    await app.kubectl(
+      'label',
+      'pod/stranger',
+      'holdfast.dev/app=community',
+      'app.kubernetes.io/name=database-trial',
+    );
+    const reached = await reachedFrom('isolated', 'stranger');
+    await app.kubectl('label', 'pod/stranger', 'holdfast.dev/app-', 'app.kubernetes.io/name-');
+    assertReaches(reached, ...SQL, 'database:8081');
+  });
+
   it('allows the commands that connect to pods', async () => {
     assert.match(await app.must('status', '--json'), /"gtid"/);
     assert.doesNotMatch(
@@ -169,7 +181,12 @@ describe('an application on a cluster that enforces NetworkPolicies', () => {
         '100',
       ),
     );
-    for (const drill of ['kill-instance', 'kill-primary']) await app.must('drill', drill, '--calm', '2s');
+    for (const drill of ['kill-instance', 'kill-primary']) {
+      // A drill waits longer than other commands before it says what has not recovered.
+      const args = ['drill', drill, '--calm', '2s', '--context', '.', '--namespace', 'isolated'];
+      const { code, stdout, stderr } = await app.folder.run(args, 2 * WITHIN);
+      assert.equal(code, 0, stdout + stderr);
+    }
     await app.must('ledger', 'verify', 'transfers');
   });
 

@@ -116,7 +116,10 @@ function ofComponents({ name, database, ledger, backup }: App, peers: Peers): Po
       [PORTS.database, PORTS.databaseReads, PORTS.databasePrimary],
     ),
     allow(components('database'), [PORTS.member, PORTS.group, PORTS.transfer]),
-    allow([...components('database', 'backup'), ...controller, ...monitoring], [PORTS.state]),
+    allow(
+      [...components('database', 'backup', PREFLIGHT_COMPONENT), ...controller, ...monitoring],
+      [PORTS.state],
+    ),
   );
   const ofLedger = policy(
     'ledger',
