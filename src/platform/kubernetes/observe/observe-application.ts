@@ -23,7 +23,7 @@ import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { observeJobs } from '../jobs/observe-jobs.ts';
 import { migrationSource } from '../objects/application-objects.ts';
 import { migrationCommand } from '../objects/command-job.ts';
-import { ANNOTATIONS, databaseServers, namesOf, PORTS } from '../objects/names.ts';
+import { ANNOTATIONS, databaseServers, namesOf, PORTS, SERVICE_LABEL } from '../objects/names.ts';
 import type { ClusterResolvedApp } from '../objects/resolved-app.ts';
 import { progressDeadline, workloadKind } from '../objects/service-objects.ts';
 import { missingUserObject, type FindUserObject } from '../objects/user-objects.ts';
@@ -45,6 +45,7 @@ import {
   type Pod,
   type Secret,
 } from './kinds.ts';
+import { heldVolume } from './lost-node.ts';
 import { observeBackup } from './observe-backup.ts';
 import { observeDatabase, readySince } from './observe-database.ts';
 import { observeInstances } from './observe-instances.ts';
@@ -178,7 +179,11 @@ function rolloutOf(
       ? own
       : own.map((instance) => defined({ ...instance, waitsForCluster: undefined }) as InstanceObservation);
   const rollout = observeRollout(workload, waiting, now, database);
-  return rollout.state === 'complete' ? rollout : { ...rollout, ...defined({ problem: missing }) };
+  if (rollout.state === 'complete') return rollout;
+  const pods = view
+    .of<Pod>('Pod', { namespace, name })
+    .filter(({ metadata }) => metadata.labels?.[SERVICE_LABEL] === service.name);
+  return { ...rollout, ...defined({ problem: missing ?? heldVolume(pods, view) }) };
 }
 
 function ledgerObservation(

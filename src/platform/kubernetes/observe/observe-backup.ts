@@ -9,6 +9,7 @@ import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { REPORT_KEY, SECRETS_LOST_KEY } from '../objects/backup-objects.ts';
 import { ANNOTATIONS, namesOf } from '../objects/names.ts';
 import { time, type ConfigMap, type Deployment, type Pod, type Secret } from './kinds.ts';
+import { heldVolume } from './lost-node.ts';
 import { podProblem } from './pod-problem.ts';
 
 /** How long a pod may wait for a node, a volume or its image before that counts as a failure, in ms. */
@@ -24,17 +25,15 @@ export function observeBackup(
 ): BackupObservation | undefined {
   if (backup === undefined) return undefined;
   const map = view.get<ConfigMap>('ConfigMap', { ...ref, name: namesOf(ref.name).backup });
-  const pod = view
+  const pods = view
     .of<Pod>('Pod', ref)
-    .find(
-      ({ metadata }) =>
-        metadata.labels?.['app.kubernetes.io/name'] === 'backup' && metadata.deletionTimestamp === undefined,
-    );
+    .filter(({ metadata }) => metadata.labels?.['app.kubernetes.io/name'] === 'backup');
+  const pod = pods.find(({ metadata }) => metadata.deletionTimestamp === undefined);
   const createdAt = time((pod ?? map)?.metadata.creationTimestamp);
   const facts = {
     to: backup.to,
     startedAt: createdAt,
-    problem: problemOf(pod, now - (createdAt ?? now)),
+    problem: problemOf(pod, now - (createdAt ?? now), heldVolume(pods, view)),
     isGone: pod === undefined,
   };
   // A pod that is about to be replaced says nothing about the new settings.
@@ -69,7 +68,8 @@ export function isKeyExported(secret: Secret): boolean {
   return secret.metadata.annotations?.[ANNOTATIONS.keyExported] === exportMark(secret);
 }
 
-function problemOf(pod: Pod | undefined, age: number): string | undefined {
+function problemOf(pod: Pod | undefined, age: number, held: string | undefined): string | undefined {
+  if (held !== undefined) return held;
   const problem = pod && podProblem(pod, new Set());
   if (problem?.failed === true) return `its pod: ${problem.text}`;
   return problem !== undefined && age > START_TIMEOUT ? `${POD_IS_WAITING}: ${problem.text}` : undefined;

@@ -12,6 +12,7 @@ import {
   type PersistentVolumeClaim,
   type Pod,
 } from './kinds.ts';
+import { notMoved } from './lost-node.ts';
 import { podProblem } from './pod-problem.ts';
 
 export interface DatabasePodInput {
@@ -70,14 +71,10 @@ function hasStarted(pod: Pod): boolean {
   return pod.status?.containerStatuses?.[0]?.started === true;
 }
 
-/** Two servers must never write to one volume, so Kubernetes waits until an operator confirms that the node is off. */
-function lost(pod: Pod, isLeaving: boolean): string {
-  const { nodeName: node = '' } = pod.spec;
-  if (!isLeaving) return `node ${node} does not answer`;
-  return (
-    `node ${node} does not answer. The database is not moved while it may still run there. ` +
-    `If the machine is certainly off: kubectl taint nodes ${node} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`
-  );
+function lost({ spec: { nodeName = '' } }: Pod, isLeaving: boolean): string {
+  return isLeaving
+    ? notMoved('The database is not moved while it may still run there', nodeName)
+    : `node ${nodeName} does not answer`;
 }
 
 function noStorage({ claim, hasDefaultStorage }: DatabasePodInput): string | undefined {
