@@ -26,6 +26,7 @@ import { objectChanges, type ObjectChange } from './kubernetes/deploy/object-cha
 import type { Preparation } from './kubernetes/deploy/preparation.ts';
 import { sharedAddresses, withoutKeys } from './kubernetes/deploy/staging-copy.ts';
 import { removeOldFiles, tieToApp, uploadFiles } from './kubernetes/deploy/upload-files.ts';
+import { warnOfBalancer } from './kubernetes/doctor/balancer-check.ts';
 import { requireVolumes } from './kubernetes/doctor/volume-checks.ts';
 import { checkSecrets } from './kubernetes/deploy/check-secrets.ts';
 import { rolloutOf, type Rollout } from './rollout.ts';
@@ -162,6 +163,7 @@ export async function deployApp(target: Target, request: DeployRequest): Promise
   if (request.createNamespace === true) await createNamespace(cluster);
   await tryApply(client, application);
   await requireVolumes({ client, namespace, app: file.app }, target.notify);
+  warnOfBalancer(file.app, target.notify);
   for (const upload of files) await uploadFiles(client, upload);
   const object = await applyApp(client, application);
   for (const upload of files) await tieToApp(client, upload, object);

@@ -22,6 +22,7 @@ import type { Finding } from '../../finding.ts';
 import { readVersions } from '../cluster-versions.ts';
 import { checkMetrics, checkPermissions, checkPods, checkStorage } from './application-checks.ts';
 import type { CheckInput } from './check.ts';
+import { balancerFinding } from './balancer-check.ts';
 import { checkVolumes } from './volume-checks.ts';
 
 type Check = (input: CheckInput) => Promise<Finding | undefined>;
@@ -72,6 +73,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   metrics: checkMetrics,
   'storage class': checkStorage,
   volumes: checkVolumes,
+  'load balancer': ({ app }) => Promise.resolve(app && balancerFinding(app)),
   rights: checkPermissions,
   pods: checkPods,
   placement: checkPlacement,
