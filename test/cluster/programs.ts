@@ -15,7 +15,18 @@ const NEEDED_BY = {
   'fake-gcs-server': /^test\/backup\/stores\/real-servers\./,
   versitygw: /^test\/.*backup/,
   'httproutes.yaml': /^test\/kubernetes\/host-routes\./,
-  'kube-network-policies': /^test\/kubernetes\/network-policies\./,
+  traefik: /^test\/kubernetes\/traefik\./,
+  'gateway-crds': /^test\/kubernetes\/traefik\./,
+  'cert-manager': /^test\/kubernetes\/traefik\./,
+  'prometheus-operator': /^test\/kubernetes\/prometheus-operator\./,
+  prometheus2: /^test\/kubernetes\/prometheus-operator\./,
+  docker: /^test\/kubernetes\/builders\./,
+  'docker-buildx': /^test\/kubernetes\/builders\./,
+  podman: /^test\/kubernetes\/builders\./,
+  nspawn: /^test\/machine-services\/systemd\./,
+  qemu: /^test\/cluster\/arm64\./,
+  buildkitd: /^test\/kubernetes\/builders\./,
+  'kube-network-policies': /^test\/kubernetes\/(network-policies|drills|cloud-\w+)\./,
 } as const;
 
 /** Returns a program's path in the cache, and fetches it the first time. */

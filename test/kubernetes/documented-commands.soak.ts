@@ -97,7 +97,7 @@ describe('the commands of the Kubernetes page', () => {
 
   before(async () => {
     // The page runs doctor, which fails with a single node.
-    const bare = await newUser(resources, 'shop', PROGRAMS, 2);
+    const bare = await newUser(resources, 'shop', PROGRAMS, { nodes: 2 });
     resources.use(await startDistribution(bare.host, bare.folder, { hasLogin: false }));
     // Both of the page's contexts lead to the test cluster.
     const config = parse(await readFile(bare.cluster.kubeconfig, 'utf8')) as { contexts: object[] };

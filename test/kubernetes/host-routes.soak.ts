@@ -1,6 +1,6 @@
 /**
  * Host routes on a cluster, behind an Ingress and an HTTPRoute. The API server validates the HTTPRoute with the Gateway
- * API's own CRD. The cluster has no ingress controller, gateway controller or cert-manager.
+ * API's own CRD. traefik.soak.ts has the controllers that this cluster lacks.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';

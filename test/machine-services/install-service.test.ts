@@ -1,6 +1,6 @@
 /**
- * `holdfast install-service`. systemd's own parser checks the unit. No systemd runs in the tests, so they start and restart
- * the unit's command themselves.
+ * `holdfast install-service`. systemd's own parser checks the unit. These tests start and restart the unit's command
+ * themselves, and systemd.soak.ts has a real systemd.
  */
 import assert from 'node:assert/strict';
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';

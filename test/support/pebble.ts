@@ -1,5 +1,5 @@
 /**
- * Pebble, the ACME test server, on loopback. Its own DNS server resolves every name to 127.0.0.1, so no order and no
+ * Pebble, the ACME test server, on loopback. Its own DNS server resolves every name to this machine, so no order and no
  * challenge leaves this machine.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
@@ -20,6 +20,8 @@ export interface Pebble extends AsyncDisposable {
   /** The certificate of Pebble's API and its root certificate, for NODE_EXTRA_CA_CERTS. */
   readonly trustFile: string;
   readonly root: string;
+  /** The address of its DNS server. */
+  readonly dns: string;
   /** Returns how many certificates it has issued. */
   issued(): number;
   /** Stops the certificate authority. */
@@ -31,9 +33,15 @@ export interface PebbleOptions {
   readonly httpPort: number;
   /** The lifetime of its certificates. */
   readonly seconds: number;
+  /** The address of this machine that every name resolves to. */
+  readonly address?: string;
 }
 
-export async function startPebble({ httpPort, seconds }: PebbleOptions): Promise<Pebble> {
+export async function startPebble({
+  httpPort,
+  seconds,
+  address = '127.0.0.1',
+}: PebbleOptions): Promise<Pebble> {
   await using starting = new AsyncDisposableStack();
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-pebble-'));
   starting.defer(() => rm(folder, { recursive: true, force: true }));
@@ -59,7 +67,12 @@ export async function startPebble({ httpPort, seconds }: PebbleOptions): Promise
     return child;
   };
   const off = ['-http01=', '-https01=', '-tlsalpn01=', '-defaultIPv6='];
-  run('pebble-challtestsrv', [...off, `-dns01=${dns}`, `-management=${dnsManagement}`]);
+  run('pebble-challtestsrv', [
+    ...off,
+    `-defaultIPv4=${address}`,
+    `-dns01=${dns}`,
+    `-management=${dnsManagement}`,
+  ]);
   const authority = run('pebble', ['-config', config, '-dnsserver', dns]);
   let root = '';
   await eventually('Pebble responds', async () => {
@@ -73,6 +86,7 @@ export async function startPebble({ httpPort, seconds }: PebbleOptions): Promise
     directory: `https://${api}/dir`,
     trustFile,
     root,
+    dns,
     issued: () => log.split('Issued certificate serial').length - 1,
     stop: () => stop(authority),
     [Symbol.asyncDispose]: () => resources.disposeAsync(),

@@ -23,6 +23,8 @@ export interface ClusterOptions {
   readonly nodes: number;
   /** What every node has when the cluster is up. */
   readonly images?: ImageArchives;
+  /** It behaves like a cloud's, as test/cluster/README.md describes. */
+  readonly isCloud?: boolean | undefined;
   /** HOLDFAST_CLUSTER_… settings, see test/cluster/README.md. */
   readonly env?: Settings;
 }
@@ -40,6 +42,10 @@ export interface TestCluster extends AsyncDisposable {
   killNode(node: number): Promise<void>;
   /** Power on; returns when the node is Ready. */
   reviveNode(node: number): Promise<void>;
+  /** Powers the node off if it is on, and deletes it. */
+  removeNode(node: number): Promise<void>;
+  /** Runs a command in the node's namespaces. */
+  enter(node: number, command: readonly string[]): Promise<void>;
   /** Unplugs the network cable. */
   partitionNode(node: number): Promise<void>;
   healNode(node: number): Promise<void>;
@@ -78,11 +84,22 @@ export async function startCluster(options: ClusterOptions): Promise<TestCluster
   if (context !== undefined) return foreignCluster(context);
   const { bases = '', ...images } = options.images ?? {};
   const { settings, keeper } = await place(options.env ?? {});
-  const env = { ...process.env, HOLDFAST_CLUSTER_IMAGES: bases, ...options.env, ...settings };
+  // A node that a cloud adds later needs the images too.
+  const cloud = {
+    HOLDFAST_CLUSTER_CLOUD: '1',
+    HOLDFAST_CLUSTER_IMAGES: [bases, ...Object.values(images)].join(' '),
+  };
+  const env = {
+    ...process.env,
+    HOLDFAST_CLUSTER_IMAGES: bases,
+    ...(options.isCloud && cloud),
+    ...options.env,
+    ...settings,
+  };
   const cluster = ownCluster(env, keeper);
   try {
     await run(env, ['up', '--nodes', String(options.nodes)]);
-    await cluster.load(Object.values(images));
+    if (!options.isCloud) await cluster.load(Object.values(images));
     return cluster;
   } catch (error) {
     await cluster.end();
@@ -167,6 +184,8 @@ function ownCluster(env: NodeJS.ProcessEnv, keeper: ChildProcess | undefined): T
     load: async (archives) => void (await run(env, ['load', ...archives])),
     killNode: node('kill-node'),
     reviveNode: node('revive-node'),
+    removeNode: node('remove-node'),
+    enter: async (node, command) => void (await run(env, ['enter', String(node), ...command])),
     partitionNode: node('partition-node'),
     healNode: node('heal-node'),
     freezeNode: node('freeze-node'),
@@ -209,6 +228,8 @@ async function foreignCluster(context: string): Promise<TestCluster> {
     load: () => Promise.resolve(),
     killNode: refuse,
     reviveNode: refuse,
+    removeNode: refuse,
+    enter: refuse,
     partitionNode: refuse,
     healNode: refuse,
     freezeNode: refuse,

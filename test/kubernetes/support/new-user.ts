@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { version } from '../../../src/base/own-build.ts';
 import { cacheFolder, clusterFolder, repository } from '../../cluster/run-script.ts';
-import { buildImages, startCluster, type TestCluster } from './cluster.ts';
+import { buildImages, startCluster, type ClusterOptions, type TestCluster } from './cluster.ts';
 import { removeNamespace } from './remove-namespace.ts';
 
 export const BASE = 'localhost/holdfast-test/debian:12';
@@ -16,7 +16,7 @@ export const NODE = 'localhost/holdfast-test/node:24';
 export const CACHE = cacheFolder(process.env);
 
 /** Programs that stand in for the user's: Buildah with this machine's package sources, and the loading of kind. */
-const FILES = {
+export const HOME_FILES = {
   'package.json': '{}',
   'auth.json': '{}',
   'bin/buildah': `#!/bin/bash
@@ -79,16 +79,16 @@ export async function newUser(
   resources: AsyncDisposableStack,
   namespace: string,
   files: Readonly<Record<string, string>>,
-  nodes = 1,
+  { nodes = 1, isCloud }: Partial<ClusterOptions> = {},
 ): Promise<NewUser> {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-first-'));
   resources.defer(() => rm(folder, { recursive: true, force: true }));
-  for (const [path, content] of Object.entries({ ...FILES, ...files })) {
+  for (const [path, content] of Object.entries({ ...HOME_FILES, ...files })) {
     await mkdir(dirname(join(folder, path)), { recursive: true });
     await writeFile(join(folder, path), content, { mode: 0o755 });
   }
   const start = async (): Promise<TestCluster> =>
-    resources.use(await startCluster({ nodes, images: await buildImages() }));
+    resources.use(await startCluster({ nodes, isCloud, images: await buildImages() }));
   const [cluster] = await Promise.all([start(), installPackage(folder)]);
   assert.ok(cluster.isOwn, 'this test removes Holdfast from the cluster, so it needs one of its own');
   await removeHoldfast(cluster, namespace);
