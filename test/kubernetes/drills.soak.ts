@@ -1,16 +1,17 @@
-/** Tests `capacity` and `drill` with `--context`: their reports and their refusals. */
+/** Tests `capacity` and `drill` on a cluster that behaves like a cloud's: their reports and their refusals. */
 import assert from 'node:assert/strict';
-import { before, beforeEach, describe, it } from 'node:test';
+import { before, beforeEach, describe, it, type TestContext } from 'node:test';
 import { until } from '../cluster/until.ts';
 import type { Drilled } from '../machine-services/drill-command.ts';
 import { drilledApp, USERS, VERB_TIMEOUT } from './support/drilled-app.ts';
 
 /** What each drill moves, as `kindsOf` tells it. */
-const MOVED = {
+const MOVED: Readonly<Record<string, RegExp>> = {
   'kill-instance': /^has stopped, is new$/,
   restart: /^has stopped, is new$/,
   'kill-migrator': /^migrator was killed$/,
   'kill-ledger': /^$/,
+  'bad-release': /^the release of community was rolled back after \d+ s/,
   'kill-database': /^$/,
   'kill-controller': /^$/,
   // Kubernetes chooses the pod that goes.
@@ -21,7 +22,7 @@ const MOVED = {
   'fill-disk': /^$/,
   'kill-servers': /^(is the primary)?$/,
   'lose-disk': /^is the primary, re-cloned$/,
-} as const;
+};
 
 /** Without names and figures, and without instances that only have another share of the users. */
 function kindsOf(moved: readonly string[]): string {
@@ -32,7 +33,10 @@ function kindsOf(moved: readonly string[]): string {
 }
 
 describe('capacity and drill on a cluster', () => {
-  const { shop, run, added, jobs, releasedImage } = drilledApp('proving');
+  const { shop, run, onCluster, added, jobs, releasedImage } = drilledApp('proving', {
+    isCloud: true,
+    nodes: 3,
+  });
 
   it('capacity reports how many users are served, and removes its virtual users', async () => {
     const { code, stdout, stderr } = await run('capacity', '--for', '10s', '--json');
@@ -43,46 +47,41 @@ describe('capacity and drill on a cluster', () => {
     assert.deepEqual([await added(), await jobs()], [0, 0]);
   });
 
-  const losesNothing = (name: keyof typeof MOVED): void =>
-    void it(`drill ${name} loses nothing`, async (t) => {
-      const { code, stdout, stderr } = await run('drill', name, '--calm', '2s', '--json');
-      const { drills } = JSON.parse(stdout) as { readonly drills: Drilled[] };
-      const [drilled = assert.fail(stdout + stderr)] = drills;
-      const { lost, wrong, lostSessions, notBack, failed, moved, requests } = drilled;
-      const said = stdout.slice(0, 2_000) + stderr;
+  /** @returns the names of the drills that have run */
+  async function losesNothing(t: TestContext, chosen: string): Promise<string[]> {
+    const { code, stdout, stderr } = await shop.folder.run(
+      onCluster(['drill', chosen, '--calm', '2s', '--json']),
+      3 * VERB_TIMEOUT,
+    );
+    assert.notEqual(stdout, '', stderr);
+    const { drills } = JSON.parse(stdout) as { readonly drills: Drilled[] };
+    for (const drilled of drills) {
+      const { name, lost, wrong, lostSessions, notBack, failed, moved, requests } = drilled;
+      const said = JSON.stringify(drilled).slice(0, 2_000) + stderr;
       // Answers that take too long are a failure, too, but on a busy machine they are the machine's.
       const notLate = failed.filter(({ what }) => !what.includes('no response within'));
       assert.deepEqual([lost, wrong, lostSessions, notLate, notBack], [[], [], [], [], undefined], said);
-      assert.equal(code, failed.length === 0 ? 0 : 1, said);
-      assert.match(kindsOf(moved), MOVED[name], said);
+      assert.match(kindsOf(moved), MOVED[name] ?? assert.fail(name), said);
       assert.ok(requests > 100, said);
-      assert.equal(await jobs(), 0);
-      if (failed.length > 0) t.diagnostic(`${failed.length} answers were too late`);
-    });
+      if (failed.length > 0) t.diagnostic(`${name}: ${failed.length} answers were too late`);
+    }
+    assert.equal(code, drills.every(({ failed }) => failed.length === 0) ? 0 : 1, stderr);
+    assert.equal(await jobs(), 0);
+    return drills.map(({ name }) => name);
+  }
 
-  const ofOneServer = [
-    'kill-instance',
-    'restart',
-    'kill-migrator',
-    'kill-ledger',
-    'kill-database',
-    'kill-controller',
-    'scale',
-    'drain-node',
-  ] as const;
-  ofOneServer.forEach(losesNothing);
-
-  it('drill bad-release sees the release rolled back, and leaves the App as it was', async () => {
-    const before = await releasedImage();
-    const { code, stdout, stderr } = await run('drill', 'bad-release', '--calm', '2s');
-    assert.equal(code, 0, stdout + stderr);
-    assert.match(stdout, /the release of community was rolled back after \d+ s/);
-    assert.doesNotMatch(stdout, /is new/, 'no pod of it is left');
-    assert.equal(await releasedImage(), before);
+  it('drill kill-database loses nothing', async (t) => {
+    assert.deepEqual(await losesNothing(t, 'kill-database'), ['kill-database']);
   });
 
   describe('with several servers', () => {
     before(async () => {
+      // A node that boots within seconds would take the CPUs from the requests during drain-node.
+      await shop.holdfast.cluster.kubectl([
+        'annotate',
+        'namespace/kube-system',
+        'cloud.test/boot-seconds=120',
+      ]);
       await shop.app.apply(({ database }) => (database['topology'] = 'replication'));
       await shop.app.quiet();
     });
@@ -100,9 +99,15 @@ describe('capacity and drill on a cluster', () => {
       assert.match(stdout, /differs from the primary in the rows of holdfast_drill\.diverging, id /);
       assert.doesNotMatch((await run('database', 'status')).stdout, /differs/);
     });
-    (['kill-primary', 'freeze-primary', 'fill-disk', 'kill-servers', 'lose-disk'] as const).forEach(
-      losesNothing,
-    );
+    it('drill all loses nothing, and leaves the App as it was', async (t) => {
+      const before = await releasedImage();
+      const expected = Object.keys(MOVED).filter((name) => !['kill-database', 'lose-disk'].includes(name));
+      assert.deepEqual((await losesNothing(t, 'all')).toSorted(), expected.toSorted());
+      assert.equal(await releasedImage(), before);
+    });
+    it('drill lose-disk loses nothing', async (t) => {
+      assert.deepEqual(await losesNothing(t, 'lose-disk'), ['lose-disk']);
+    });
   });
 
   it('both refuse an App that is not meant for testing', async () => {

@@ -1,3 +1,3 @@
-import { testLivesOnCluster } from '../life-cycle/cluster-life.ts';
+import { testLifeOnCluster } from '../life-cycle/cluster-life.ts';
 
-testLivesOnCluster('deploy');
+testLifeOnCluster(1);

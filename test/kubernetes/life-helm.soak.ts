@@ -1,3 +1,3 @@
-import { testLivesOnCluster } from '../life-cycle/cluster-life.ts';
+import { testLifeOnCluster } from '../life-cycle/cluster-life.ts';
 
-testLivesOnCluster('helm');
+testLifeOnCluster(6);

@@ -1,3 +1,4 @@
-import { testLivesOnCluster } from '../life-cycle/cluster-life.ts';
+import { testLifeOnCluster } from '../life-cycle/cluster-life.ts';
 
-testLivesOnCluster('upgrade');
+testLifeOnCluster(2);
+testLifeOnCluster(5);

@@ -24,6 +24,8 @@ export interface Application extends Omit<Features, 'store'> {
   /** Without these, it runs on a machine. */
   readonly platform?: 'deploy' | 'helm';
   readonly source?: 'build' | 'image';
+  /** Its cluster behaves like a cloud's. */
+  readonly isOnCloud?: true;
 }
 
 /** Each pair of values of two features is in one of these. A digit is the index of a value, in the order of `FEATURES`. */
@@ -40,11 +42,11 @@ export const APPLICATIONS: readonly Application[] = [
 
 /** These pair each value of a feature with `deploy`, Helm, `build` and `image`. Helm cannot build. */
 export const CLUSTER_APPLICATIONS: readonly Application[] = [
-  { ...fromDigits('1110000001'), platform: 'deploy', source: 'build' },
+  { ...fromDigits('1110000001'), platform: 'deploy', source: 'build', isOnCloud: true },
   { ...fromDigits('2001111111'), platform: 'deploy', source: 'build' },
   { ...fromDigits('0010101010'), platform: 'deploy', source: 'build' },
-  { ...fromDigits('0001010111'), platform: 'deploy', source: 'image' },
-  { ...fromDigits('0110001101'), platform: 'helm', source: 'image' },
+  { ...fromDigits('0001010111'), platform: 'deploy', source: 'image', isOnCloud: true },
+  { ...fromDigits('0110001101'), platform: 'helm', source: 'image', isOnCloud: true },
   { ...fromDigits('1011110010'), platform: 'helm', source: 'image' },
   { ...fromDigits('2101111111'), platform: 'helm', source: 'image' },
 ];
@@ -75,6 +77,8 @@ export interface Release {
   /** One statement for each migration. */
   readonly schema: readonly string[];
   readonly rowFormat: 'dynamic' | 'compact';
+  readonly storage?: string;
+  readonly routerCpu?: string;
 }
 
 /** The addresses of the S3 server and of a cluster's registry. */
@@ -96,7 +100,7 @@ export function fileOf(application: Application, release: Release, surroundings:
       ...(hasCache(application) && { cache: cacheOf(application, surroundings) }),
     },
     routes: { '/': 'web', '/api': 'web' },
-    router: routerOf(application),
+    router: routerOf(application, release),
     database: databaseOf(application, release),
     migrations: migrationsOf(application, release),
     backup: backupOf(application, surroundings),
@@ -119,9 +123,13 @@ function migrationsOf({ migrations, platform }: Application, { schema }: Release
   return { path: './migrations', ...(platform === 'helm' && { configMap }) };
 }
 
-function databaseOnCluster({ settings, upgrade, platform }: Application): object {
+function databaseOnCluster(
+  { settings, upgrade, platform, isOnCloud }: Application,
+  { topology }: Release,
+): object {
   return {
     ...PLACEMENT,
+    ...(isOnCloud && topology !== 'single' && { zones: 3 }),
     serviceAccount: 'default',
     resources: { cpu: '50m' },
     ...(settings && !upgrade && { image: 'localhost/holdfast-database:test' }),
@@ -131,13 +139,13 @@ function databaseOnCluster({ settings, upgrade, platform }: Application): object
 
 function databaseOf(application: Application, release: Release): object {
   const { migrations, settings, upgrade, platform } = application;
-  const { topology, rowFormat } = release;
+  const { topology, rowFormat, storage = '1Gi' } = release;
   return {
     topology,
     name: 'payments',
     memory: '32Mi',
-    storage: '1Gi',
-    ...(platform && databaseOnCluster(application)),
+    storage,
+    ...(platform && databaseOnCluster(application, release)),
     ...(topology === 'galera' && migrations === 'command' && { writers: 'all' }),
     ...(settings && { settings: { innodb_default_row_format: rowFormat, max_connections: 90 } }),
     ...(topology !== 'single' && {
@@ -160,16 +168,17 @@ const PLACEMENT = {
   podAnnotations: { 'example.org/owner': 'bank' },
 };
 
-function routerOf({ platform, upgrade }: Application): object {
+function routerOf({ platform, upgrade, isOnCloud }: Application, { routerCpu = '20m' }: Release): object {
   const onCluster = {
     instances: 1,
     service: 'NodePort',
     nodePort: 30_482,
     externalTrafficPolicy: 'Cluster',
     annotations: { 'example.org/owner': 'bank' },
-    resources: { cpu: '20m' },
+    resources: { cpu: routerCpu },
     ipFamilyPolicy: 'PreferDualStack',
     ...(!upgrade && { grace: '2s', minReady: '1s' }),
+    ...(isOnCloud && { service: 'LoadBalancer', grace: '45s', minReady: '35s' }),
     ...(platform === 'deploy' && { ingress: { host: 'bank.example' } }),
   };
   return {
@@ -234,8 +243,25 @@ function serviceOf(application: Application, release: Release, surroundings: Sur
     resources: { cpu: '50m', memory: '128Mi' },
     env: variablesOf(application, release),
     ...(platform === 'deploy' && { files: { '/etc/motd': { file: './Dockerfile' } } }),
-    ...(volume && { volumes: { receipts: { path: '/receipts' } } }),
+    ...(volume && volumeKeys(application)),
   };
+}
+
+/** Its only instance has a volume that only one node can use, and keeps no sessions. */
+export function hasDisk({ isOnCloud, volume, handoff }: Application): boolean {
+  return isOnCloud === true && volume && !handoff;
+}
+
+function volumeKeys(application: Application): object {
+  const receipts = { path: '/receipts' };
+  if (hasDisk(application))
+    return {
+      volumes: { receipts },
+      instances: { min: 1, max: 1 },
+      strategy: 'recreate',
+      stateful: undefined,
+    };
+  return { volumes: { receipts: { ...receipts, ...(application.isOnCloud && { storageClass: 'shared' }) } } };
 }
 
 function variablesOf({ migrations, secrets }: Application, { version, schema }: Release): object {
@@ -246,11 +272,11 @@ function variablesOf({ migrations, secrets }: Application, { version, schema }: 
   };
 }
 
-function recentBackupKeys({ settings, platform, job }: Application): object {
+function recentBackupKeys({ settings, platform, isOnCloud }: Application): object {
   return {
     userSecrets: true,
     ...(settings && { interval: '2s' }),
-    ...(platform && job && { scratch: 'node' }),
+    ...(platform && !isOnCloud && { scratch: 'node' }),
   };
 }
 

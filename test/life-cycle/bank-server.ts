@@ -25,14 +25,15 @@ async function migrate(): Promise<void> {
 }
 
 async function pay(id: string): Promise<object> {
-  if (receipts !== undefined) await writeFile(join(receipts, id), `receipt ${id}`);
+  if (receipts !== undefined) await writeFile(join(receipts, id), `receipt ${id}`, { flush: true });
   return query('INSERT INTO payments (id) VALUES (?)', [id]);
 }
 
 async function contents(): Promise<object> {
   const files: Record<string, string> = {};
   for (const name of receipts === undefined ? [] : await readdir(receipts))
-    if (!name.startsWith('.')) files[name] = await readFile(join(receipts ?? '', name), 'utf8');
+    if (!name.startsWith('.') && name !== 'lost+found')
+      files[name] = await readFile(join(receipts ?? '', name), 'utf8');
   return { rows: await query('SELECT * FROM payments'), files, version: VERSION, token: TOKEN, mail: MAIL };
 }
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { until } from '../cluster/until.ts';
 import type { Random } from '../support/random.ts';
-import { backupLocation, FEATURES, type Application, type Release } from './applications.ts';
+import { backupLocation, FEATURES, hasDisk, type Application, type Release } from './applications.ts';
 import type { Owner } from './owner.ts';
 
 type Event = (owner: Owner, random: Random) => Promise<void>;
@@ -198,7 +198,9 @@ export const EVENTS = {
 
 export type EventName = keyof typeof EVENTS;
 
-export function canHappen(event: EventName, { secrets, job, platform, store }: Application): boolean {
+export function canHappen(event: EventName, application: Application): boolean {
+  const { secrets, job, platform, store } = application;
+  if (event === 'scaling') return !hasDisk(application);
   if (event === 'changed secret') return secrets;
   if (event === 'job') return job;
   // On a cluster, a folder is a volume, which another namespace cannot mount, and which is lost with its own.

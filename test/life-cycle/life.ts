@@ -3,13 +3,14 @@ import assert from 'node:assert/strict';
 import { randomFrom, type Random } from '../support/random.ts';
 import { checkOut, PREVIOUS } from '../support/released.ts';
 import type { Application } from './applications.ts';
+import { CLOUD_EVENTS, type CloudEventName } from './cloud-events.ts';
 import { canHappen, EVENTS, type EventName } from './events.ts';
 import { Owner } from './owner.ts';
 import { onCluster, onMachine } from './places.ts';
 
 export interface Life {
   readonly application: Application;
-  readonly events: readonly EventName[];
+  readonly events: readonly (EventName | CloudEventName)[];
   readonly seed: number;
   /** The previous release runs the whole life, which is expected to fail. */
   readonly staysOld?: true;
@@ -64,15 +65,20 @@ export async function live({ application, events, seed, staysOld }: Life, progra
     await step('first start', () => start(owner));
     if (staysOld) owner.patience = 30_000;
     else if (application.upgrade) await step('upgrade', () => place.upgrade().then(() => owner.up()));
-    for (const name of events) await step(name, () => EVENTS[name](owner, random));
+    for (const name of events) await step(name, () => ({ ...EVENTS, ...CLOUD_EVENTS })[name](owner, random));
     await step('audit', () => audit(owner));
     return owner.history.filter((line) => !line.startsWith(' '));
   } catch (cause) {
-    const status = await owner.run('holdfast status');
-    throw new Error(`${owner.history.join('\n')}\n${String(cause)}\n${status.stdout}${status.stderr}`, {
-      cause,
-    });
+    throw new Error(await report(owner, cause), { cause });
   }
+}
+
+async function report(owner: Owner, cause: unknown): Promise<string> {
+  const { stdout, stderr } = await owner.run('holdfast status');
+  const warnings = await owner.place.cluster
+    ?.kubectl(['events', '--all-namespaces', '--types=Warning'])
+    .catch(String);
+  return [...owner.history, String(cause), stdout + stderr, warnings?.slice(-5_000)].join('\n');
 }
 
 async function start(owner: Owner): Promise<void> {
@@ -82,7 +88,21 @@ async function start(owner: Owner): Promise<void> {
     owner.model.mail = 'the first password';
     await owner.exits(0, 'holdfast secret set mail password', owner.model.mail);
   }
+  if (owner.application.isOnCloud) await heedDoctor(owner);
   await owner.up();
+}
+
+/** The services could not write to a shared volume otherwise. */
+async function heedDoctor(owner: Owner): Promise<void> {
+  const { stdout } = await owner.run('holdfast doctor');
+  const driver = /the driver (\S+) does not apply fsGroup/.exec(stdout)?.[1];
+  if (driver !== undefined)
+    await owner.place.cluster?.kubectl([
+      'patch',
+      'csidriver',
+      driver,
+      '--patch={"spec":{"fsGroupPolicy":"File"}}',
+    ]);
 }
 
 async function audit(owner: Owner): Promise<void> {

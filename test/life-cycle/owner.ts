@@ -8,7 +8,7 @@ import { until } from '../cluster/until.ts';
 import { runProgram } from '../kubernetes/support/new-user.ts';
 import type { Result } from '../support/app-folder.ts';
 import { followAdvice } from './advice.ts';
-import { fileOf, type Application, type Release } from './applications.ts';
+import { fileOf, hasDisk, type Application, type Release } from './applications.ts';
 import { Model, type Contents } from './model.ts';
 import type { Place, Staging } from './places.ts';
 
@@ -157,7 +157,8 @@ export class Owner {
     const id = `payment-${++this.#payments}`;
     await request(`/api/pay/${id}`);
     this.model.paid(id, this.application.volume);
-    for (const user of USERS) this.model.visited(user, Number(await request('/visit', user)));
+    for (const user of hasDisk(this.application) ? [] : USERS)
+      this.model.visited(user, Number(await request('/visit', user)));
     if (!this.application.ledger) return;
     await this.exits(0, `holdfast ledger append payments --key ${id}`);
     this.model.data.entries.push(id);

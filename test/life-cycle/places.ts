@@ -3,6 +3,7 @@ import { cp, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { S3Server } from '../backup/s3-server.ts';
 import { googleMock } from '../backup/stores/google-mock.ts';
+import type { TestCluster } from '../kubernetes/support/cluster.ts';
 import { startDistribution } from '../kubernetes/support/distribution.ts';
 import { loadReleasedImages } from '../kubernetes/support/more-tags.ts';
 import { CACHE, newUser, NODE, runProgram, succeeded } from '../kubernetes/support/new-user.ts';
@@ -16,6 +17,7 @@ import type { Application, Surroundings } from './applications.ts';
 export interface Place extends Surroundings {
   readonly folder: AppFolder;
   readonly env: NodeJS.ProcessEnv;
+  readonly cluster?: TestCluster;
   /** The `bin/holdfast.js` that is installed. */
   readonly program: string;
   /** Replaces the previous release of Holdfast with this one. */
@@ -87,13 +89,32 @@ const IMAGES = {
   databaseImage: 'localhost/holdfast-database',
 };
 
+/** On a cloud, users come through a load balancer, which first has to learn where the routers are. */
+async function routerUrl(
+  cluster: TestCluster,
+  namespace: string,
+  { isOnCloud }: Application,
+): Promise<string> {
+  const service = ['service/bank-router', `--namespace=${namespace}`];
+  if (isOnCloud)
+    await cluster.kubectl(['wait', ...service, '--for=condition=TargetsCurrent', '--timeout=240s']);
+  const address = isOnCloud ? '.status.loadBalancer.ingress[0].ip' : '.spec.clusterIP';
+  return `http://${await cluster.kubectl(['get', ...service, `-o=jsonpath={${address}}`])}`;
+}
+
 /** The controller is installed from the images that the nodes have, which spares `deploy` two builds. */
 export async function onCluster(
   application: Application,
   previous: CheckedOut | undefined,
   resources: AsyncDisposableStack,
 ): Promise<Place> {
-  const { cluster, folder: home, host, env } = await newUser(resources, 'bank', {});
+  const { isOnCloud: isCloud } = application;
+  const {
+    cluster,
+    folder: home,
+    host,
+    env,
+  } = await newUser(resources, 'bank', {}, { isCloud, nodes: isCloud ? 2 : 1 });
   const s3 = resources.use(await S3Server.start(host.replace(/:.*/, '')));
   resources.use(await startDistribution(host, home, { hasLogin: false }));
   const files = {
@@ -116,8 +137,7 @@ export async function onCluster(
     await loadReleasedImages(cluster, previous.folder, PREVIOUS, ['holdfast', 'holdfast-database']);
   await installController();
   const kubectl = (...args: string[]): Promise<string> => cluster.kubectl(['--namespace=bank', ...args]);
-  const urlIn = async (namespace: string): Promise<string> =>
-    `http://${await cluster.kubectl(['get', 'service/bank-router', `--namespace=${namespace}`, '-o=jsonpath={.spec.clusterIP}'])}`;
+  const urlIn = (namespace: string): Promise<string> => routerUrl(cluster, namespace, application);
   const image = `${host}/team/bank:1`;
   const configMap = `$(grep -o 'migrations-[0-9]*' holdfast.yaml) --from-file=migrations`;
   const upload = ['namespace bank', `configmap ${configMap} --namespace=bank`]
@@ -144,6 +164,7 @@ export async function onCluster(
   ].join(' && ');
   return {
     folder,
+    cluster,
     get program() {
       return join(installed.root, 'bin/holdfast.js');
     },
@@ -171,8 +192,10 @@ export async function onCluster(
       );
     },
     async killAll() {
-      await cluster.killNode(1);
-      await cluster.reviveNode(1);
+      const names = await cluster.kubectl(['get', 'nodes', '-o=name']);
+      const nodes = [...names.matchAll(/node(\d)/g)].map(([, number]) => Number(number));
+      await Promise.all(nodes.map((node) => cluster.killNode(node)));
+      await Promise.all(nodes.map((node) => cluster.reviveNode(node)));
     },
     lose: () => removeNamespace(cluster, 'bank'),
     async staging() {

@@ -1,7 +1,6 @@
 /** The keys of `holdfast.yaml` that no application here has, by a test that has them. A new key belongs in `applications.ts`. */
 export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
   'backup/restore.test.ts': ['backup.encrypt'],
-  '../src/platform/kubernetes/objects/on-a-cloud.test.ts': ['database.zones'],
   'backup/stores/identity.test.ts': ['backup.ca', 'backup.proxy'],
   'backup/volumes.soak.ts': ['backup.snapshots'],
   'database/without-replicas.soak.ts': ['database.withoutReplicas'],

@@ -40,7 +40,8 @@ forget_cluster() {
   rm -rf "$SHARED"
 }
 start_apiserver() {
-  local advertised=$HOST services=$SERVICES.0.0/16
+  local advertised=$HOST services=$SERVICES.0.0/16 admission=()
+  [ "$CLOUD" = 0 ] || { cloud_admission > "$RUN/admission.yaml"; admission=(--admission-control-config-file="$RUN/admission.yaml"); }
   if [ "$IPV6" != 0 ]; then
     advertised=$HOST6 services=$V6:5::/112$([ "$IPV6" = only ] || echo ",$services")
     ensure control apiserver-ipv6 socat "TCP6-LISTEN:6443,bind=[$HOST6],fork,reuseaddr" "TCP4:$HOST:6443"
@@ -64,7 +65,7 @@ start_apiserver() {
     --proxy-client-cert-file="$PKI/front-proxy.crt" --proxy-client-key-file="$PKI/front-proxy.key" --enable-aggregator-routing=true \
     --default-not-ready-toleration-seconds="$TOLERATION" --default-unreachable-toleration-seconds="$TOLERATION" \
     --audit-policy-file="$RUN/audit-policy.yaml" --audit-log-path="$RUN/log/audit.log" \
-    --allow-privileged=true --profiling=false
+    --allow-privileged=true --profiling=false "${admission[@]}"
 }
 # What pods ask of the API server, for the tests that compare it with the rights that pods have.
 audit_policy() {
@@ -95,7 +96,7 @@ start_controllers() {
     --kubeconfig="$PKI/scheduler.conf" --authentication-kubeconfig="$PKI/scheduler.conf" --authorization-kubeconfig="$PKI/scheduler.conf"
   # Real storage honours fsGroup; hostpath volumes are root's, 0750. So each new one is opened to every group;
   # the setgid bit says that it has been done. Only shell builtins: this runs five times a second.
-  ensure control volumes bash -c 'shopt -s nullglob; exec {idle}<> <(:)
+  [ "$CLOUD" = 1 ] || ensure control volumes bash -c 'shopt -s nullglob; exec {idle}<> <(:)
     while :; do for folder in "$1"/*/; do [ -g "$folder" ] || chmod 2777 "$folder"; done; read -rt 0.2 -u "$idle"; done' - "$RUN/volumes"
 }
 start_addons() {

@@ -28,8 +28,8 @@ disabled_plugins = ["io.containerd.snapshotter.v1.aufs", "io.containerd.snapshot
     bin_dir = "/usr/lib/cni"
     conf_dir = "/var/lib/cni/net.d"
 EOF
-  # A registry of a test, on this machine, without TLS.
-  mkdir -p "$k/registries/$HOST:5000"; echo "[host.'http://$HOST:5000']" > "$k/registries/$HOST:5000/hosts.toml"
+  # A registry of a test, on this machine, without TLS. A cloud has a slow proxy on the next port.
+  mkdir -p "$k/registries/$HOST:5000"; echo "[host.'http://$HOST:$((5000 + CLOUD))']" > "$k/registries/$HOST:5000/hosts.toml"
   cat > "$RUN/node$n/lib/cni/net.d/10-pods.conflist" <<EOF
 {"cniVersion": "1.0.0", "name": "pods", "plugins": [
   {"type": "bridge", "bridge": "cni0", "isGateway": true, "hairpinMode": true, "ipMasq": false,
@@ -124,9 +124,10 @@ boot_node() { # N
   # A dead connection to the API server is found within 5 s, so that a healed partition is noticed at once (stock: 45 s).
   [ "$TIMING" = stock ] || export HTTP2_READ_IDLE_TIMEOUT_SECONDS=3 HTTP2_PING_TIMEOUT_SECONDS=2
   # As an init system would, it starts them again when they end.
-  local always='while :; do "$@"; sleep 1; done'
+  local always='while :; do "$@"; sleep 1; done' zone=()
+  [ "$CLOUD" = 0 ] || { start_node_plugin "$n"; zone=(--node-labels="topology.kubernetes.io/zone=$(zone_of "$n")"); }
   ensure "$g" "kubelet$n" nsenter -t "$(pid_of "node$n")" --mount --net --uts -- bash -c "$always" - "$CACHE/kubelet" --config=/var/lib/kubelet/config.yaml \
-    --kubeconfig=/var/lib/kubelet/kubeconfig --hostname-override="node$n" --node-ip="$(both "$ip" "$(node_ip6 "$n")")" --root-dir=/var/lib/kubelet --cert-dir=/var/lib/kubelet
+    --kubeconfig=/var/lib/kubelet/kubeconfig --hostname-override="node$n" --node-ip="$(both "$ip" "$(node_ip6 "$n")")" --root-dir=/var/lib/kubelet --cert-dir=/var/lib/kubelet "${zone[@]}"
   ensure "$g" "kube-proxy$n" nsenter -t "$(pid_of "node$n")" --mount --net --uts -- bash -c "$always" - "$CACHE/kube-proxy" --config=/var/lib/kubelet/proxy.yaml
 }
 # The process below the loop that starts it.

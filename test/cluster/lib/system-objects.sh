@@ -31,9 +31,13 @@ subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: "$1"}]
 EOF
 }
 system_objects() {
-  local default=true; [ "$DEFAULT_CLASS" != 0 ] || default=false
   rights system:coredns '[{apiGroups: [""], resources: [services, pods, namespaces], verbs: [list, watch]}, {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list, watch]}]'
   host_service kube-dns "$DNS" '[{name: dns, protocol: UDP, port: 53, targetPort: 53}, {name: dns-tcp, protocol: TCP, port: 53, targetPort: 53}]'
+  if [ "$CLOUD" = 1 ]; then cloud_storage; else folder_storage; fi
+  [ "$METRICS" = 0 ] || metrics_objects
+}
+folder_storage() {
+  local default=true; [ "$DEFAULT_CLASS" != 0 ] || default=false
   cat <<EOF
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
@@ -43,7 +47,6 @@ reclaimPolicy: Delete
 volumeBindingMode: WaitForFirstConsumer
 ---
 EOF
-  [ "$METRICS" = 0 ] || metrics_objects
 }
 metrics_objects() {
   rights system:metrics-server '[{apiGroups: [""], resources: [nodes/metrics], verbs: [get]}, {apiGroups: [""], resources: [pods, nodes, namespaces], verbs: [get, list, watch]}, {apiGroups: [authentication.k8s.io], resources: [tokenreviews], verbs: [create]}, {apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create]}]'

@@ -6,8 +6,7 @@ import { RESOURCE_TYPES } from '../../../src/kube/kube-object.ts';
 import type { AppObject } from '../../../src/platform/kubernetes/observe/kinds.ts';
 import type { AppFolder, Result } from '../../support/app-folder.ts';
 import { Community } from './community.ts';
-import { query } from './database-access.ts';
-import { startHoldfast, type Holdfast } from './holdfast.ts';
+import { startHoldfast, type Holdfast, type HoldfastOptions } from './holdfast.ts';
 import { shopFolder } from './shop-folder.ts';
 
 const SCENARIO = new URL('../../../examples/community/capacity.yaml', import.meta.url);
@@ -36,11 +35,11 @@ export interface DrilledApp {
 }
 
 /** Deploys it before the tests of the enclosing group, and removes it after them. */
-export function drilledApp(namespace: string): DrilledApp {
+export function drilledApp(namespace: string, cluster: HoldfastOptions = {}): DrilledApp {
   const resources = new AsyncDisposableStack();
   const shop = {} as Shop;
   before(async () => {
-    shop.holdfast = resources.use(await startHoldfast());
+    shop.holdfast = resources.use(await startHoldfast(cluster));
     shop.app = resources.use(await Community.in(shop.holdfast, namespace));
     await shop.app.apply(({ services }) => (services.community.instances = { min: 2, max: 3 }));
     shop.folder = resources.use(await shopFolder(shop.holdfast.cluster));
@@ -61,10 +60,12 @@ export function drilledApp(namespace: string): DrilledApp {
     shop,
     onCluster,
     run: (...args) => shop.folder.run(onCluster(args), VERB_TIMEOUT),
-    added: async () =>
-      Number(
-        (await query(shop.app, "SELECT COUNT(*) AS n FROM members WHERE email LIKE 'load-%'"))[0]?.['n'],
-      ),
+    async added() {
+      // NetworkPolicies may keep this process from the database.
+      const sql = "SELECT COUNT(*) FROM members WHERE email LIKE 'load-%'";
+      const { stdout } = await shop.folder.must(...onCluster(['database', 'shell', '-e', sql]));
+      return Number(/\d+/.exec(stdout)?.[0]);
+    },
     async jobs() {
       const selector = { namespace, labelSelector: 'app.kubernetes.io/name=load' };
       return (await shop.holdfast.client.list(RESOURCE_TYPES.Job, selector)).items.length;

@@ -52,14 +52,15 @@ export interface HelmResult {
 
 export interface HoldfastOptions {
   readonly nodes?: number;
+  readonly isCloud?: boolean;
   /** HOLDFAST_CLUSTER_… settings, for a cluster of the test's own. */
   readonly env?: Readonly<Record<string, string>>;
 }
 
 /** The test cluster with Holdfast on it; both are taken as they are if they are there. */
-export async function startHoldfast({ nodes = 2, env }: HoldfastOptions = {}): Promise<Holdfast> {
+export async function startHoldfast({ nodes = 2, isCloud, env }: HoldfastOptions = {}): Promise<Holdfast> {
   const images = await buildImages();
-  const cluster = await startCluster({ nodes, images, ...(env === undefined ? {} : { env }) });
+  const cluster = await startCluster({ nodes, images, isCloud, ...(env === undefined ? {} : { env }) });
   try {
     const connection = await kubeconfigConnection({ env: { KUBECONFIG: cluster.kubeconfig } });
     const client = new KubeClient(connection, { userAgent: 'holdfast-tests', manager: 'holdfast-tests' });

@@ -48,7 +48,12 @@ test('the manual names only parts that exist', () => {
 
 test('a change touches the parts that test its code or use its helper, and no others', () => {
   assert.deepEqual(touched('CHANGELOG.md'), []);
-  assert.deepEqual(touched('src/ledger/guard.ts'), ['life-cycle', 'kubernetes-life-cycle', 'migration']);
+  assert.deepEqual(touched('src/ledger/guard.ts'), [
+    'life-cycle',
+    'kubernetes-life-cycle',
+    'kubernetes-cloud',
+    'migration',
+  ]);
   assert.deepEqual(touched('src/ledger/guard.test.ts'), ['controller']);
   assert.deepEqual(touched('test/migration/cutting-proxy.ts'), ['migration']);
 });

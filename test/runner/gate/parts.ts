@@ -25,8 +25,29 @@ export const PARTS: Readonly<Record<string, Part>> = {
     sources: ['src/', 'bin/', 'package-lock.json', 'scripts/bundle.js'],
   },
   'kubernetes-life-cycle': {
-    tests: cluster('life-upgrade', 'life-deploy', 'life-helm', 'lost-machine', 'volume-claims'),
+    tests: cluster(
+      'cloud-lost-node',
+      'life-upgrade',
+      'life-deploy',
+      'life-helm',
+      'lost-machine',
+      'volume-claims',
+    ),
     sources: ['src/', 'bin/', 'charts/', 'images/'],
+  },
+  'kubernetes-cloud': {
+    tests: cluster('cloud-autoscaler', 'cloud-new-node'),
+    sources: ['src/', 'bin/', 'charts/', 'images/', 'test/cluster/'],
+  },
+  'kubernetes-counterparts': {
+    tests: ['test/cluster/arm64.', ...cluster('builders', 'traefik', 'prometheus-operator')],
+    sources: [
+      'src/client/kubernetes/deploy/',
+      'src/platform/kubernetes/objects/',
+      'src/routing/router/',
+      'charts/',
+      'images/',
+    ],
   },
   controller: {
     tests: ['test/simulation/', 'test/database/simulation/', 'test/backup/simulation/', 'src/'],

@@ -1,0 +1,3 @@
+import { testLifeOnCluster } from '../life-cycle/cluster-life.ts';
+
+testLifeOnCluster(0, ['consolidation', 'replaced routers']);
