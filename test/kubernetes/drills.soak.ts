@@ -18,7 +18,7 @@ const MOVED: Readonly<Record<string, RegExp>> = {
   scale: /^(has stopped, is new)?$/,
   'drain-node': /^has stopped, is new$/,
   'kill-primary': /^is the primary$/,
-  'freeze-primary': /^is the primary$/,
+  'freeze-primary': /^is the primary$|stays the primary, because/,
   'fill-disk': /^$/,
   'kill-servers': /^(is the primary)?$/,
   'lose-disk': /^is the primary, re-cloned$/,
@@ -55,6 +55,7 @@ describe('capacity and drill on a cluster', () => {
     );
     assert.notEqual(stdout, '', stderr);
     const { drills } = JSON.parse(stdout) as { readonly drills: Drilled[] };
+    t.diagnostic(drills.map(({ name, failed }) => `${name}: ${failed.length} failed`).join(', '));
     for (const drilled of drills) {
       const { name, lost, wrong, lostSessions, notBack, failed, moved, requests } = drilled;
       const said = JSON.stringify(drilled).slice(0, 2_000) + stderr;
@@ -63,7 +64,6 @@ describe('capacity and drill on a cluster', () => {
       assert.deepEqual([lost, wrong, lostSessions, notLate, notBack], [[], [], [], [], undefined], said);
       assert.match(kindsOf(moved), MOVED[name] ?? assert.fail(name), said);
       assert.ok(requests > 100, said);
-      if (failed.length > 0) t.diagnostic(`${name}: ${failed.length} answers were too late`);
     }
     assert.equal(code, drills.every(({ failed }) => failed.length === 0) ? 0 : 1, stderr);
     assert.equal(await jobs(), 0);

@@ -1,12 +1,13 @@
 /** The database faults. Each platform only supplies a way to reach a server's processes. */
 import { isDeepStrictEqual } from 'node:util';
+import { hasSeveralServers } from '../../app/several-servers.ts';
 import { counted } from '../../base/format.ts';
 import { ownProgram } from '../../base/own-program.ts';
 import type { Target } from '../../client/app-client.ts';
 import type { MemberStatus, Status } from '../../platform/status.ts';
 import type { DrillName } from '../drills.ts';
 import { killMigrator, type KilledMigrator } from '../killed-migrator.ts';
-import { freeze, fullDisk, type TemporaryFault } from './temporary-faults.ts';
+import { FAULT_SECONDS, freeze, fullDisk, type TemporaryFault } from './temporary-faults.ts';
 import { DrillNotApplicable, untilWritten, type ActiveDrill, type Fault } from './fault.ts';
 
 const DATABASE_DRILLS = [
@@ -39,11 +40,7 @@ export async function databaseFault(
   const { members = [] } = status.database;
   const primary = primaryOf(status);
   if (primary === undefined) throw new DrillNotApplicable('there is no primary');
-  if (name === 'freeze-primary')
-    return {
-      act: () => untilWritten([suffer(primary, freeze)], drilled),
-      isNoticed: (now) => primaryOf(now)?.id !== primary.id,
-    };
+  if (name === 'freeze-primary') return freezePrimary(() => suffer(primary, freeze), primary.id, drilled);
   if (name === 'fill-disk') {
     const { standby } = await lease();
     const copy = members.find(({ id }) => id === standby?.id);
@@ -56,11 +53,46 @@ export async function databaseFault(
           : undefined),
     };
   }
-  const victims = name === 'kill-servers' ? members : [primary];
+  return killServers(name === 'kill-servers' ? members : [primary], kill, drilled);
+}
+
+function killServers(
+  victims: readonly MemberStatus[],
+  kill: ServerProcesses['kill'],
+  drilled: ActiveDrill,
+): Fault {
   const killed = new Set<number | undefined>(victims.flatMap(({ pid }) => pid ?? []));
+  const former = primaryOf(drilled.status)?.id;
+  let isReplaced = false;
   return {
-    act: () => untilWritten(victims.map(kill), drilled),
-    isNoticed: ({ database }) => (database.members ?? []).every(({ pid }) => !killed.has(pid)),
+    async act() {
+      const problem = await untilWritten(victims.map(kill), drilled);
+      isReplaced = hasSeveralServers(drilled.status.database) && (await drilled.lease()).primary !== former;
+      return problem;
+    },
+    // On a cluster the status has no pids, and lags behind the lease.
+    isNoticed: (now) =>
+      (now.database.members ?? []).every(({ pid }) => !killed.has(pid)) &&
+      !(isReplaced && primaryOf(now)?.id === former),
+  };
+}
+
+/** A failover timeout that is configured to be long, or has grown under load, outlasts the freeze. */
+function freezePrimary(pause: () => Promise<string | undefined>, id: string, drilled: ActiveDrill): Fault {
+  const found = { moved: [] as string[], lost: [] };
+  return {
+    async act() {
+      const problem = await untilWritten([pause()], drilled);
+      const { primary, timeouts } = await drilled.lease();
+      if (problem !== undefined || primary !== id) return problem;
+      const seconds = (timeouts?.current ?? 0) / 1_000;
+      if (seconds < FAULT_SECONDS - 1)
+        return `no server took over from ${id}, although the failover timeout is ${seconds} s`;
+      found.moved.push(`${id} stays the primary, because the failover timeout is ${seconds} s`);
+      return undefined;
+    },
+    isNoticed: (now) => found.moved.length > 0 || primaryOf(now)?.id !== id,
+    found,
   };
 }
 
