@@ -36,7 +36,7 @@ export const replay: Bench = {
     const unmerged = await timed(() => read(archive));
     progress('merging them');
     for (let first = 1; first < ENTRIES; first += RANGE_ENTRIES)
-      await mergeRange(archive, rangeOf(first), new AbortController().signal);
+      await mergeRange(archive, 'bench', rangeOf(first), new AbortController().signal);
     const merged = await timed(() => read(archive));
     // The entries of a day's last hour are not merged yet.
     const [peer = 0, value = 0] = (['peer', 'value'] as const).map(

@@ -4,11 +4,12 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { Archive } from '../../src/backup/archive/archive.ts';
 import { entryName, mergedName, RANGE_ENTRIES } from '../../src/backup/archive/format.ts';
+import { identitiesIn } from '../../src/backup/archive/keys.ts';
 import { MERGE_AFTER } from '../../src/backup/archive/merge-log.ts';
 import { FolderStore } from '../../src/backup/store/folder-store.ts';
 import { until } from '../database/command.ts';
 import { inSoak } from '../support/soak.ts';
-import { createShop, idsIn, mark, must, order, restoreByHand, start } from './shop.ts';
+import { ageKey, createShop, idsIn, IN_FOLDER, mark, must, order, restoreByHand, start } from './shop.ts';
 
 /** Adds the entries of an idle application, until the first range is full and old enough to be merged. */
 async function age(archive: Archive): Promise<void> {
@@ -32,9 +33,18 @@ async function age(archive: Archive): Promise<void> {
 }
 
 test('the backup process merges old entries, and a restore reads them', async () => {
-  await using app = await createShop();
+  const { identity, recipient } = ageKey();
+  // Encrypting and checking a whole range takes seconds of CPU.
+  const recipients = inSoak([recipient], []);
+  await using app = await createShop({
+    backup: `${IN_FOLDER}${recipients.map((key) => `, encrypt: [${key}]`).join('')}`,
+    files: { 'key.txt': identity },
+  });
   const folder = join(app.path, '../backups');
-  const archive = new Archive(new FolderStore(folder), { identities: [], recipients: [] });
+  const archive = new Archive(new FolderStore(folder), {
+    identities: identitiesIn(identity, 'key.txt'),
+    recipients,
+  });
   await start(app);
   await order(app, 1);
   const time = await mark(app);
@@ -51,6 +61,6 @@ test('the backup process merges old entries, and a restore reads them', async ()
   assert.equal(await idsIn(app, 'orders_restored'), '1');
   if (inSoak(false, true)) return;
   const check = "sql -Ne 'SELECT GROUP_CONCAT(id) FROM shop.orders; SHUTDOWN'";
-  assert.equal(await restoreByHand(app, { ARCHIVE: folder, KEY: '' }, check), '1,2');
+  assert.equal(await restoreByHand(app, { ARCHIVE: folder, KEY: '../key.txt' }, check), '1,2');
   await must(app, 'backup', 'verify');
 });

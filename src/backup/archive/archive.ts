@@ -106,12 +106,16 @@ export class Archive {
       );
   }
 
-  /** Keeps an older Holdfast from opening the archive, because it would take merged entries for missing ones. */
-  async upgradeFormat(): Promise<void> {
+  /**
+   * Keeps an older Holdfast from opening the archive, because it would take merged entries for missing ones. A store cannot replace
+   * an object, so an interrupted call may leave no manifest, which the next call creates.
+   */
+  async upgradeFormat(app: string): Promise<void> {
     const manifest = await this.note(MANIFEST, manifestSchema).catch(unlessDamaged);
-    if (manifest === undefined || manifest.format >= FORMAT_VERSION) return;
+    if (manifest !== undefined && manifest.format >= FORMAT_VERSION) return;
     await this.store.remove(MANIFEST);
-    await this.createNote(MANIFEST, { format: FORMAT_VERSION, app: manifest.app });
+    if (!(await this.createNote(MANIFEST, { format: FORMAT_VERSION, app })))
+      throw new OperationError(`another process has created ${MANIFEST} meanwhile`);
   }
 
   createNote(name: string, value: object, signal?: AbortSignal): Promise<boolean> {

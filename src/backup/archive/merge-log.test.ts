@@ -60,7 +60,7 @@ function copyOf({ objects }: MemoryStore): MemoryStore {
 }
 
 async function merge(store: MemoryStore, until: Entry = head ?? assert.fail()): Promise<MemoryStore> {
-  for (const merger = new LogMerger(archiveOn(store)); await merger.step(until, 1, 0, signal););
+  for (const merger = new LogMerger(archiveOn(store), 'shop'); await merger.step(until, 1, 0, signal););
   return store;
 }
 
@@ -100,10 +100,10 @@ test('recent entries stay, and so does everything while a restore reads the arch
   assert.deepEqual(namesIn(store, 'merged'), []);
 });
 
-test('a merge that is interrupted at any request loses nothing, and the next process finishes it', async (t) => {
+test('a merge that is interrupted at any request loses nothing, and the next attempt finishes it', async (t) => {
   const until = { ...(head ?? assert.fail()), number: RANGE_ENTRIES + 2 };
   const finished = await merge(copyOf(original), until);
-  for (const allowed of inSoak([0, 1, 2, 3, 250], [250])) {
+  for (const allowed of inSoak([0, 1, 2, 3, 250], [1, 250])) {
     const store = copyOf(original);
     let left = allowed;
     for (const method of ['create', 'remove'] as const)
@@ -114,9 +114,7 @@ test('a merge that is interrupted at any request loses nothing, and the next pro
       );
     await assert.rejects(merge(store, until), /away/);
     await requireWhole(store, [240, 260]);
-    const next = copyOf(store);
-    await archiveOn(next).prepare('shop');
-    assert.deepEqual((await merge(next, until)).objects, finished.objects, `after ${allowed}`);
+    assert.deepEqual((await merge(copyOf(store), until)).objects, finished.objects, `after ${allowed}`);
   }
 });
 
@@ -131,7 +129,7 @@ test('nothing is deleted of a range that is damaged or too large, or whose copy 
     await store.remove(name);
     if (content !== undefined) await store.create(name, content);
     const before = new Map(store.objects);
-    await mergeRange(archiveOn(store), rangeOf(1), signal);
+    await mergeRange(archiveOn(store), 'shop', rangeOf(1), signal);
     assert.deepEqual([...store.objects.keys()], [...before.keys()]);
   }
   const store = copyOf(original);
@@ -139,7 +137,7 @@ test('nothing is deleted of a range that is damaged or too large, or whose copy 
   t.mock.method(store, 'create', (to: string, content: Buffer) =>
     MemoryStore.prototype.create.call(store, to, to === mergedName(1) ? cut : content),
   );
-  await mergeRange(archiveOn(store), rangeOf(1), signal);
+  await mergeRange(archiveOn(store), 'shop', rangeOf(1), signal);
   assert.equal(namesIn(store, 'log').length, LAST);
   await requireWhole(store, [1, RANGE_ENTRIES]);
 });

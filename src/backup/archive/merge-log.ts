@@ -17,12 +17,13 @@ const READS_AT_ONCE = 10;
 
 export class LogMerger {
   readonly #archive: Archive;
+  readonly #app: string;
   /** The next range to merge, and the time of its last entry. */
   #next: Range | undefined;
   #time: number | undefined;
 
-  constructor(archive: Archive) {
-    this.#archive = archive;
+  constructor(archive: Archive, app: string) {
+    [this.#archive, this.#app] = [archive, app];
   }
 
   /**
@@ -38,7 +39,7 @@ export class LogMerger {
     this.#time ??= (await archive.header(range.last).catch(unlessUnreadable))?.time ?? 0;
     if (head.time - this.#time < MERGE_AFTER) return false;
     if (await isHeld(archive, now)) throw new OperationError('a restore is reading the archive');
-    await mergeRange(archive, range, signal);
+    await mergeRange(archive, this.#app, range, signal);
     [this.#next, this.#time] = [rangeOf(range.last + 1), undefined];
     return true;
   }
@@ -59,12 +60,17 @@ function unlessUnreadable(error: unknown): undefined {
  * Leaves a range as it is if it is too large, incomplete or damaged. An entry is deleted only after its copy has been read back
  * from the store and checked.
  */
-export async function mergeRange(archive: Archive, range: Range, signal: AbortSignal): Promise<void> {
+export async function mergeRange(
+  archive: Archive,
+  app: string,
+  range: Range,
+  signal: AbortSignal,
+): Promise<void> {
   const { store } = archive;
   if (!(await store.has(mergedName(range.first)))) {
     const files = await download(store, range, signal);
     if (files === undefined || (await checked(archive, files, range, signal)) === undefined) return;
-    await archive.upgradeFormat();
+    await archive.upgradeFormat(app);
     await store.create(mergedName(range.first), compressed(toTar(files)), { signal });
   }
   const entries = await checked(archive, (await readMerged(store, range.first)) ?? new Map(), range, signal);

@@ -76,7 +76,7 @@ export class Maintenance {
 
   constructor(deps: MaintenanceDependencies) {
     this.#deps = deps;
-    this.#merger = new LogMerger(deps.archive);
+    this.#merger = new LogMerger(deps.archive, deps.installation.settings.app);
   }
 
   /** The present can be restored. */

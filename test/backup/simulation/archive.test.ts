@@ -5,6 +5,8 @@ import { ArchiveClock } from '../../../src/backup/archive/archive-clock.ts';
 import { Archive } from '../../../src/backup/archive/archive.ts';
 import type { EntryHeader } from '../../../src/backup/archive/format.ts';
 import { LogFollower } from '../../../src/backup/archiver/log-follower.ts';
+import { randomFrom } from '../../support/random.ts';
+import { soak } from '../../support/soak.ts';
 import { MemoryStore } from '../made-up-log.ts';
 import { SimulatedDatabase } from './simulated-database.ts';
 import { compressSynchronously } from './simulated-store.ts';
@@ -24,6 +26,16 @@ test('every restore has the rows of its time or is refused for a reason, whateve
   }
   t.diagnostic(JSON.stringify(total));
   assert.ok(total.exact > 2 * total.refused, JSON.stringify(total));
+});
+
+soak('that holds too after a merge of old entries, which may be killed', async () => {
+  let merged = 0;
+  for (let index = 0; index < STORIES / 4; index += 1) {
+    const random = randomFrom(SEED + index);
+    const faults = Array.from({ length: 4 }, () => random.pick(FAULTS));
+    merged += (await Story.run(SEED + index, ['merge', ...faults])).counts.merged;
+  }
+  assert.ok(merged > 0);
 });
 
 /** Has every entry written with a changed header. */

@@ -4,8 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { DamagedArchive } from '../../../src/backup/archive/archive.ts';
+import { mergedName, RANGE_ENTRIES, rangeOf } from '../../../src/backup/archive/format.ts';
 import { History } from '../../../src/backup/archive/history.ts';
 import { findMissing } from '../../../src/backup/archive/holes.ts';
+import { mergeRange } from '../../../src/backup/archive/merge-log.ts';
+import { holdArchive } from '../../../src/backup/archive/retention.ts';
 import { takeOver, takeOverLater } from '../../../src/backup/archive/take-over.ts';
 import { shownWindows } from '../../../src/backup/archive/windows.ts';
 import {
@@ -40,7 +43,8 @@ export const FAULTS = [
   'restore',
   'loss',
 ] as const;
-export type Fault = (typeof FAULTS)[number];
+/** A merge needs a whole range of entries, which takes too long to be drawn at random. */
+export type Fault = (typeof FAULTS)[number] | 'merge';
 
 /** A time that a user has noted, well apart from any write. */
 interface Mark {
@@ -54,8 +58,8 @@ interface Mark {
 
 export class Story {
   readonly events: string[] = [];
-  /** How many restores were compared with the expected rows, and how many were refused for a good reason. */
-  readonly counts = { exact: 0, refused: 0 };
+  /** How many restores were compared with the expected rows, how many were refused for a good reason, and how many ranges were merged. */
+  readonly counts = { exact: 0, refused: 0, merged: 0 };
   readonly #time: VirtualTime;
   readonly #random: Random;
   readonly #objects = new MemoryStore();
@@ -251,6 +255,26 @@ export class Story {
     (await this.#work()).isLost = true;
     this.#machine.database.purge();
     this.#machine.start();
+  }
+
+  /** A range of entries is merged beside the writer, by a process that may be killed. Stories are too short for it to be due. */
+  async merge(): Promise<void> {
+    const archive = this.#machine.open(this.#objects);
+    const range = rangeOf(await archive.lastNumber());
+    await using _ = await holdArchive(archive, () => this.#machine.clocks.wall());
+    while ((await archive.lastNumber()) <= range.last + 1) {
+      this.#write();
+      await this.#machine.ask('flush');
+    }
+    const merger = new SimulatedProcess();
+    let steps = this.#random.pick([Infinity, this.#between(1, 4), this.#between(5, RANGE_ENTRIES)]);
+    this.#store.onChange = () => void (merger.isAlive &&= (steps -= 1) > 0);
+    const { signal } = this.#machine.work;
+    const merge = (): Promise<void> => mergeRange(this.#machine.open(), 'shop', range, signal);
+    this.#time.after(0, () => merge().finally(() => (merger.isAlive = false)), merger);
+    while (merger.isAlive) await this.#work();
+    this.#store.onChange = () => undefined;
+    if (this.#objects.objects.has(mergedName(range.first))) this.counts.merged += 1;
   }
 
   /** Any one object is deleted or altered. */
