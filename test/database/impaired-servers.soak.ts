@@ -33,6 +33,8 @@ for (const [how, statements] of Object.entries(STOPS))
         () => `${id} resigns: ${database.logs()}`,
         () => database.agents.get(id)?.output().includes("can't be the standby") === true,
       );
+      // A stopped thread is started again at once, and then the same server may get its role back.
+      if (how === 'fails') assert.notEqual((await database.healthy()).standby?.id, id, database.logs());
       await writers.goOn();
       await database.complete();
       const { primary, epoch } = await database.healthy();

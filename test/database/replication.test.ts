@@ -65,8 +65,22 @@ async function erasesWithoutLogging(database: ReplicatedDatabase, primary: strin
   assert.deepEqual(await copiesOnceItIs(null), before);
 }
 
-test('a primary whose server or agent is killed fails over and loses nothing', async () => {
+/** Writes would wait for a new standby if the server stopped first. */
+async function passesRoleOn(database: ReplicatedDatabase): Promise<void> {
+  await database.complete();
+  const { id } = (await database.healthy()).standby ?? assert.fail();
+  const agent = database.agents.get(id) ?? assert.fail();
+  agent.kill('SIGTERM');
+  await agent.ended;
+  assert.match(agent.output(), /resigns as the standby[^]*has the role now/);
+  assert.notEqual((await database.healthy()).standby?.id, id);
+  database.start(id);
+}
+
+test('a standby that stops passes its role on, and a primary that is killed fails over and loses nothing', async () => {
   await keepsWrites(async (database, writers) => {
+    await passesRoleOn(database);
+    await database.complete();
     const first = await database.healthy();
     await erasesWithoutLogging(database, first.primary ?? '');
     process.kill(database.serverOf(first.primary ?? ''), 'SIGKILL');

@@ -13,6 +13,7 @@ import { mayDiffer } from '../verify/comparison-record.ts';
 import {
   allDesire,
   CHANGE_POLL,
+  hasSuccessor,
   isSuperseded,
   nextPhase,
   type MemberPhase,
@@ -29,6 +30,8 @@ const TIMING = {
   switchover: 10_000,
   repair: 35_000,
   poll: 10,
+  /** The interval at which a standby that has resigned asks the other members. */
+  successor: 100,
 } as const;
 
 export interface LifecycleDependencies extends Pick<
@@ -76,9 +79,14 @@ export class MemberLifecycle {
   }
 
   /** The part of the member's state by which the others follow changes. */
-  get report(): Pick<MemberState, 'topology' | 'wanted' | 'restore'> {
-    const { topology, restore } = this.generation;
-    return { topology, wanted: this.#deps.desired, restore: restore || undefined };
+  get report(): Pick<MemberState, 'topology' | 'wanted' | 'restore' | 'isStopping'> {
+    const [{ topology, restore }, { desired, signal }] = [this.generation, this.#deps];
+    return {
+      topology,
+      wanted: desired,
+      restore: restore || undefined,
+      isStopping: signal.aborted || undefined,
+    };
   }
 
   /** A member that has yet to follow a restore still has the former database, so it counts as unresponsive. */
@@ -91,7 +99,7 @@ export class MemberLifecycle {
     return Promise.all(this.#deps.others.map((member) => this.stateOf(member)));
   }
 
-  /** Runs until the agent stops, and leaves the server running. A primary first switches over, if there is a standby. */
+  /** Runs until the agent stops, and leaves the server running. A primary or a standby first passes its role on. */
   async run(): Promise<void> {
     const { self, desired, isArchived, repair, signal, log } = this.#deps;
     this.#runMember();
@@ -113,6 +121,7 @@ export class MemberLifecycle {
       if (this.generation.topology !== topology) log(`switches to the ${this.generation.topology} topology`);
     }
     if (this.member.acceptsWrites) await this.#switchOver();
+    else if (this.generation.topology === 'replication') await this.#resign();
     await this.#stopMember();
     await this.member.prepareStop?.().catch((error: unknown) => log(messageOf(error), 'warn'));
   }
@@ -223,6 +232,23 @@ export class MemberLifecycle {
     // Servers of the former Galera cluster would try to reconnect to the new one.
     const haveFollowed = async (): Promise<boolean> => !(await this.otherStates()).includes(undefined);
     await pollUntil(haveFollowed, { interval: CHANGE_POLL, timeout: TIMING.follow, signal });
+  }
+
+  /** A standby keeps acknowledging writes until another replica has its role, because they would wait for that otherwise. */
+  async #resign(): Promise<void> {
+    const [{ self, log }, { keeper }] = [this.#deps, this];
+    const isStandby = ({ standby, state, wanted: target }: DatabaseLease): boolean =>
+      standby?.id === self && state === 'active' && target === null;
+    if (keeper.lease === undefined || !isStandby(keeper.lease) || !hasSuccessor(await this.otherStates()))
+      return;
+    const { lease } = keeper;
+    if (!isStandby(lease) || !(await keeper.change({ standby: null }, lease))) return;
+    log('resigns as the standby before it stops');
+    const isOver = async (): Promise<boolean> =>
+      keeper.lease?.standby !== null || !hasSuccessor(await this.otherStates());
+    await pollUntil(isOver, { interval: TIMING.successor, timeout: TIMING.switchover });
+    const { standby } = keeper.lease ?? lease;
+    if (standby !== null && standby.id !== self) log(`${standby.id} has the role now`);
   }
 
   /** Switches over before a primary stops, so that writes barely pause. Resolves when that is done or impossible. */

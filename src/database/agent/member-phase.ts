@@ -98,3 +98,9 @@ function pauseFor({ topology }: Generation, facts: PhaseFacts): number {
 export function allDesire(topology: SeveralServers, others: readonly (MemberState | undefined)[]): boolean {
   return others.every((state) => state?.wanted === topology && state.galera?.isSynced !== false);
 }
+
+/** Returns whether the other members have a primary and a replica that stay, so that a standby can pass its role on. */
+export function hasSuccessor(others: readonly (MemberState | undefined)[]): boolean {
+  const roles = new Set(others.filter((state) => state?.isStopping !== true).map((state) => state?.role));
+  return roles.has('primary') && roles.has('replica');
+}

@@ -64,6 +64,8 @@ export interface MemberState {
   readonly wanted?: SeveralServers;
   /** The last restore that it has followed, if there was one. */
   readonly restore?: number | undefined;
+  /** Its agent is shutting down. */
+  readonly isStopping?: boolean | undefined;
   /** The ids of the members that it knows. */
   readonly knows?: readonly string[];
   /** It serves the primary's comparison requests, which a member of an earlier release does not. */

@@ -77,6 +77,8 @@ export class PrimaryRole {
   #expectedSince: number | undefined;
   /** When a standby that differs was last dismissed. */
   #replacedAt = -Infinity;
+  /** The accounts of all replicas but one are locked. */
+  #hasLockedOut = false;
 
   constructor(deps: ReplicationDependencies, pace: ReconcilePace) {
     this.#deps = deps;
@@ -167,7 +169,7 @@ export class PrimaryRole {
     // Kill client connections last, so that every client has already been told whether its write committed.
     await killConnections(session, await connectionsExcept(session, this.#ownAccounts()));
     await session.run('SET GLOBAL rpl_semi_sync_master_enabled = 0');
-    await allowOnly(session, this.#accounts(), this.#accounts());
+    await this.#admitAll(session);
     log(`switches over to ${member.id}`);
     return true;
   }
@@ -252,7 +254,7 @@ export class PrimaryRole {
     if (await this.#killIfDiskFull()) return;
     await allowOnly(session, this.#accounts(), [replicaUser(id)]);
     if (!(await keeper.change({ standby: null }, lease))) return;
-    await allowOnly(session, this.#accounts(), this.#accounts());
+    await this.#admitAll(session);
     this.#progressedAt = clock();
     log(`${id} is no longer the standby: ${why}`);
   }
@@ -260,6 +262,9 @@ export class PrimaryRole {
   async #chooseStandby(lease: DatabaseLease, running: RunningServer): Promise<void> {
     const { session } = running;
     const best = await this.#bestReplica(session);
+    // A standby that has resigned leaves the others locked out, and one of them has to replace it.
+    if (best === undefined && this.#hasLockedOut && !this.#deps.keeper.hasStandby)
+      await this.#admitAll(session);
     if (best === undefined) return;
     if (sequenceOf(best.state.received) < (await binlogSequence(session)) - MAX_STANDBY_LAG) return;
     if (lease.alone) {
@@ -270,7 +275,12 @@ export class PrimaryRole {
     await this.#lockOutOthers(best.member, session);
     if (await this.#hasEverything(best, await binlogSequence(session)))
       await this.#appoint(best, lease.epoch);
-    else await allowOnly(session, this.#accounts(), this.#accounts());
+    else await this.#admitAll(session);
+  }
+
+  async #admitAll(session: RunningServer['session']): Promise<void> {
+    await allowOnly(session, this.#accounts(), this.#accounts());
+    this.#hasLockedOut = false;
   }
 
   /**
@@ -293,6 +303,7 @@ export class PrimaryRole {
   /** Disconnects and locks out all other replicas, so that only this one acknowledges writes. */
   async #lockOutOthers({ id }: MemberAddress, session: RunningServer['session']): Promise<void> {
     const chosen = replicaUser(id);
+    this.#hasLockedOut = true;
     await allowOnly(session, this.#accounts(), [chosen]);
     const others = this.#accounts().filter((user) => user !== chosen);
     for (;;) {
@@ -383,5 +394,6 @@ export class PrimaryRole {
 
 /** Returns whether a replica could be the standby. */
 function isFit(state: MemberState | undefined): state is MemberState {
-  return state?.receives === true && state.applies === true && state.data?.damage === undefined;
+  const isReplicating = state?.receives === true && state.applies === true;
+  return isReplicating && state.data?.damage === undefined && state.isStopping !== true;
 }
