@@ -7,6 +7,7 @@ import { migratorUser, serviceUser } from '../../database/accounts.ts';
 import { connectionUrl } from '../../database/connection-url.ts';
 import type { DataStamp } from '../../database/data-stamp.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
+import { unlessForbidden } from '../../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { ConfigMapLease } from '../../platform/kubernetes/database/config-map-lease.ts';
 import { accountsSecret, RECORD_KEY } from '../../platform/kubernetes/objects/database-objects.ts';
@@ -66,12 +67,14 @@ async function urlOf(request: UrlRequest, { client, ref }: ClusterApp): Promise<
   return connectionUrl({ user, password: Buffer.from(password, 'base64').toString(), ...address });
 }
 
-/** A single server has only one port, also while its change to several is held back. */
+/**
+ * A single server has only one port, also while its change to several is held back. A role that may not read the StatefulSet
+ * gets the port of the desired topology.
+ */
 async function runsAlone(client: KubeClient, { namespace, name }: AppRef): Promise<boolean> {
-  const set = await client.get<StatefulSet>(RESOURCE_TYPES.StatefulSet, {
-    namespace,
-    name: namesOf(name).database,
-  });
+  const set = await client
+    .get<StatefulSet>(RESOURCE_TYPES.StatefulSet, { namespace, name: namesOf(name).database })
+    .catch(unlessForbidden);
   return set !== undefined && !areMembers(set);
 }
 
