@@ -11,6 +11,7 @@ const MOVED: Readonly<Record<string, RegExp>> = {
   restart: /^has stopped, is new$/,
   'kill-migrator': /^migrator was killed$/,
   'kill-ledger': /^$/,
+  // A pod that is left over would come first.
   'bad-release': /^the release of community was rolled back after \d+ s/,
   'kill-database': /^$/,
   'kill-controller': /^$/,
@@ -47,8 +48,11 @@ describe('capacity and drill on a cluster', () => {
     assert.deepEqual([await added(), await jobs()], [0, 0]);
   });
 
-  /** @returns the names of the drills that have run */
-  async function losesNothing(t: TestContext, chosen: string): Promise<string[]> {
+  const untilFast = (): Promise<unknown> =>
+    until('a failover would be fast', VERB_TIMEOUT, async () => (await run('database', 'status')).code === 0);
+
+  /** @returns what each drill has moved, by its name */
+  async function losesNothing(t: TestContext, chosen: string): Promise<Record<string, string>> {
     const { code, stdout, stderr } = await shop.folder.run(
       onCluster(['drill', chosen, '--calm', '2s', '--json']),
       3 * VERB_TIMEOUT,
@@ -67,11 +71,11 @@ describe('capacity and drill on a cluster', () => {
     }
     assert.equal(code, drills.every(({ failed }) => failed.length === 0) ? 0 : 1, stderr);
     assert.equal(await jobs(), 0);
-    return drills.map(({ name }) => name);
+    return Object.fromEntries(drills.map(({ name, moved }) => [name, kindsOf(moved)]));
   }
 
   it('drill kill-database loses nothing', async (t) => {
-    assert.deepEqual(await losesNothing(t, 'kill-database'), ['kill-database']);
+    assert.deepEqual(Object.keys(await losesNothing(t, 'kill-database')), ['kill-database']);
   });
 
   describe('with several servers', () => {
@@ -86,13 +90,7 @@ describe('capacity and drill on a cluster', () => {
       await shop.app.quiet();
     });
     // The drills refuse to start while a busy machine keeps the failover timeout long.
-    beforeEach(() =>
-      until(
-        'a failover would be fast',
-        VERB_TIMEOUT,
-        async () => (await run('database', 'status')).code === 0,
-      ),
-    );
+    beforeEach(untilFast);
     it('a row that is changed on one server is found, and then forgotten', async () => {
       const { code, stdout, stderr } = await run('drill', 'divergence');
       assert.equal(code, 0, stdout + stderr);
@@ -102,11 +100,16 @@ describe('capacity and drill on a cluster', () => {
     it('drill all loses nothing, and leaves the App as it was', async (t) => {
       const before = await releasedImage();
       const expected = Object.keys(MOVED).filter((name) => !['kill-database', 'lose-disk'].includes(name));
-      assert.deepEqual((await losesNothing(t, 'all')).toSorted(), expected.toSorted());
+      const moved = await losesNothing(t, 'all');
+      assert.deepEqual(Object.keys(moved).toSorted(), expected.toSorted());
       assert.equal(await releasedImage(), before);
+      if (moved['freeze-primary'] === 'is the primary') return;
+      // The drills before it have made the failover timeout outlast the freeze.
+      await untilFast();
+      assert.deepEqual(await losesNothing(t, 'freeze-primary'), { 'freeze-primary': 'is the primary' });
     });
     it('drill lose-disk loses nothing', async (t) => {
-      assert.deepEqual(await losesNothing(t, 'lose-disk'), ['lose-disk']);
+      assert.deepEqual(Object.keys(await losesNothing(t, 'lose-disk')), ['lose-disk']);
     });
   });
 

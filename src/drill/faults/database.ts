@@ -86,7 +86,7 @@ function freezePrimary(pause: () => Promise<string | undefined>, id: string, dri
       const { primary, timeouts } = await drilled.lease();
       if (problem !== undefined || primary !== id) return problem;
       const seconds = (timeouts?.current ?? 0) / 1_000;
-      if (seconds < FAULT_SECONDS - 1)
+      if (seconds < FAULT_SECONDS)
         return `no server took over from ${id}, although the failover timeout is ${seconds} s`;
       found.moved.push(`${id} stays the primary, because the failover timeout is ${seconds} s`);
       return undefined;

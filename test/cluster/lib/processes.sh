@@ -41,7 +41,8 @@ cgroup_remove() { wait_for 60 "cgroups $NAME/$1 to go" cgroup_rmdir "$1"; }
 spawn() {
   local group=$1 daemon=$2; shift 2
   mkdir -p "$RUN/log" "$RUN/pid"
-  ( exec 7<&- 8<&- 9<&-; cgroup_enter "$group"; exec setsid "$@" ) </dev/null >>"$RUN/log/$daemon.log" 2>&1 &
+  # Most daemons are Go programs, and memory is less scarce here than CPU time for their garbage collectors.
+  ( exec 7<&- 8<&- 9<&-; cgroup_enter "$group"; GOGC=400 exec setsid "$@" ) </dev/null >>"$RUN/log/$daemon.log" 2>&1 &
   echo "$! $(start_time $!)" > "$RUN/pid/$daemon"
 }
 pid_of() { local pid; read -r pid _ < "$RUN/pid/$1" && echo "$pid"; }
