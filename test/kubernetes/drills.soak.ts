@@ -80,7 +80,7 @@ describe('capacity and drill on a cluster', () => {
 
   describe('with several servers', () => {
     before(async () => {
-      // A node that boots within seconds would take the CPUs from the requests during drain-node.
+      // The server that drain-node evicts returns to its node before the autoscaler has another, as on a real cloud.
       await shop.holdfast.cluster.kubectl([
         'annotate',
         'namespace/kube-system',

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Node, Pod } from '../../platform/kubernetes/observe/kinds.ts';
-import { mostUsed } from './drain-node.ts';
+import { isMoving, mostUsed } from './drain-node.ts';
 
 const node = (name: string, more: object = {}): Node => ({
   apiVersion: 'v1',
@@ -32,4 +32,19 @@ test('no node is drained if its pods could not be rescheduled', () => {
   const silent = node('c', { status: { conditions: [] } });
   assert.equal(mostUsed([node('a'), closed, silent], pods('a', 2), undefined), undefined);
   assert.equal(mostUsed([node('a'), node('d')], pods('b', 2), undefined), undefined, 'no instance is there');
+});
+
+test('the drain waits for every pod, except one that fits nowhere with its disk', () => {
+  const pod = (spec: Pod['spec'], type: string, status: string, reason = ''): Pod => ({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'a' },
+    spec,
+    status: { conditions: [{ type, status, reason }] },
+  });
+  const disk = { volumes: [{ persistentVolumeClaim: { claimName: 'data' } }] };
+  assert.equal(isMoving(pod(disk, 'PodScheduled', 'False', 'Unschedulable')), false);
+  assert.equal(isMoving(pod({}, 'PodScheduled', 'False', 'Unschedulable')), true);
+  assert.equal(isMoving(pod(disk, 'Ready', 'False')), true);
+  assert.equal(isMoving(pod({}, 'Ready', 'True')), false);
 });

@@ -6,7 +6,13 @@ import { listPods } from '../../client/kubernetes/app-pods.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { SERVICE_LABEL } from '../../platform/kubernetes/objects/names.ts';
-import { unreachableNodes, type Node, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import {
+  conditionOf,
+  isConditionTrue,
+  unreachableNodes,
+  type Node,
+  type Pod,
+} from '../../platform/kubernetes/observe/kinds.ts';
 
 export interface FaultTarget {
   readonly client: KubeClient;
@@ -62,8 +68,8 @@ export async function setSchedulable(
 }
 
 /**
- * Evicts the pods until none is left.
- * @returns a problem if there was no pod, or if some remain when `signal` is aborted
+ * Evicts the pods until none is left, and waits for their replacements.
+ * @returns a problem if there was no pod, or if some are not done when `signal` is aborted
  */
 export async function evictFrom(
   { client, app, namespace }: FaultTarget,
@@ -71,16 +77,26 @@ export async function evictFrom(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   for (let attempts = 1; ; attempts += 1) {
-    const left = (await listPods(client, { namespace, name: app.name })).filter(
-      (pod) => pod.spec.nodeName === node && leavesWithNode(pod, app),
+    const pods = (await listPods(client, { namespace, name: app.name })).filter((pod) =>
+      leavesWithNode(pod, app),
     );
-    if (left.length === 0) return attempts === 1 ? `no pod was on ${node} any more` : undefined;
-    if (signal.aborted)
-      return `${left.map(({ metadata }) => metadata.name).join(', ')} did not leave ${node}`;
+    const left = pods.filter(({ spec }) => spec.nodeName === node);
+    if (left.length === 0 && attempts === 1) return `no pod was on ${node} any more`;
+    const [waiting, what] =
+      left.length > 0 ? [left, `did not leave ${node}`] : [pods.filter(isMoving), 'did not become ready'];
+    if (waiting.length === 0) return undefined;
+    if (signal.aborted) return `${waiting.map(({ metadata }) => metadata.name).join(', ')} ${what}`;
     for (const { metadata } of left)
       if (metadata.deletionTimestamp === undefined) await client.evict({ namespace, name: metadata.name });
     await sleep(PAUSE, signal);
   }
+}
+
+/** A disk can bind a pod to the drained node or to its zone, and then it may have to wait for the end of the drain. Pure. */
+export function isMoving(pod: Pod): boolean {
+  const hasDisk = pod.spec.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim) === true;
+  const fitsNowhere = conditionOf(pod, 'PodScheduled')?.reason === 'Unschedulable';
+  return !isConditionTrue(pod, 'Ready') && !(hasDisk && fitsNowhere);
 }
 
 /** Finished pods and the load pod may stay. So may a single database server, without which nothing would work. */

@@ -20,7 +20,6 @@ import {
 import { loseDisk } from '../faults/lose-disk.ts';
 import { scale } from '../faults/scale.ts';
 import { registerUndo, withUndo } from '../faults/undo.ts';
-import { untilHealthy } from '../health.ts';
 import { badRelease } from './bad-release.ts';
 import { clusterDisk } from './disk.ts';
 import { drainedNode, evictFrom, setSchedulable } from './drain-node.ts';
@@ -126,7 +125,7 @@ async function drainNode(cluster: DrilledCluster, drilled: ActiveDrill): Promise
   const drained = async (): Promise<string | undefined> => {
     await setSchedulable(client, node, false);
     const limit = AbortSignal.any([drilled.interrupted, AbortSignal.timeout(drilled.patience)]);
-    return (await evictFrom(place, node, limit)) ?? (await untilHealthy(drilled)).problem;
+    return evictFrom(place, node, limit);
   };
   return {
     act: () =>
