@@ -27,6 +27,8 @@ export interface DrillOptions extends CommonOptions, LoadTestOptions {
   readonly list?: boolean;
   /** How long the load runs before the fault and after the recovery, such as `5s`. */
   readonly calm: string;
+  /** The virtual users' requests per second. */
+  readonly rate?: number;
 }
 
 /** This name runs every drill that applies to the application. */

@@ -10,6 +10,8 @@ import { recoveryTimeout } from './health.ts';
 export interface DrillSettings extends LoadTestOptions {
   /** How long the load runs before the fault and after the recovery, in ms. */
   readonly calm: number;
+  /** The virtual users' requests per second. */
+  readonly rate?: number;
 }
 
 interface DrilledApp {

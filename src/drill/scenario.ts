@@ -5,13 +5,19 @@ import { USERS } from './one-drill.ts';
 /** Completes the refusal to run on an installation without `testing: true`. */
 export const DRILL_WARNING = 'a drill crashes parts of it under load';
 
-/** The think time is short so that even a brief outage hits some requests, in ms. */
-const THINK = 400;
+/** The default number of requests per second. It is high enough that even a brief outage hits some. */
+const RATE = 100;
 
-export function forDrills(scenario: Scenario): Scenario {
+/** Without a rate, a scenario whose users are faster than the default keeps its pace. */
+export function forDrills(scenario: Scenario, rate: number | undefined): Scenario {
   const { count, think, ...users } = scenario.users;
+  const paced = (1_000 * USERS) / (rate ?? RATE);
   return {
     ...scenario,
-    users: { ...users, count: Math.max(count, USERS), think: Math.min(think, THINK) },
+    users: {
+      ...users,
+      count: Math.max(count, USERS),
+      think: rate === undefined ? Math.min(think, paced) : paced,
+    },
   };
 }

@@ -5,6 +5,9 @@ import { until } from '../cluster/until.ts';
 import type { Drilled } from '../machine-services/drill-command.ts';
 import { drilledApp, USERS, VERB_TIMEOUT } from './support/drilled-app.ts';
 
+/** Three nodes and the load share two cores. On slow ones, the default of 100 requests a second leaves no CPU to start a pod. */
+const RATE = 30;
+
 /** What each drill moves, as `kindsOf` tells it. */
 const MOVED: Readonly<Record<string, RegExp>> = {
   'kill-instance': /^has stopped, is new$/,
@@ -54,7 +57,7 @@ describe('capacity and drill on a cluster', () => {
   /** @returns what each drill has moved, by its name */
   async function losesNothing(t: TestContext, chosen: string): Promise<Record<string, string>> {
     const { code, stdout, stderr } = await shop.folder.run(
-      onCluster(['drill', chosen, '--calm', '2s', '--json']),
+      onCluster(['drill', chosen, '--calm', '2s', '--rate', String(RATE), '--json']),
       3 * VERB_TIMEOUT,
     );
     assert.notEqual(stdout, '', stderr);

@@ -53,6 +53,11 @@ export function addTests(add: AddCommand): void {
     .option('--scenario <file>', 'what users do (default: as for capacity)')
     .addOption(recordedHost())
     .option('--calm <time>', 'how long the load runs before the fault and after the recovery', '5s')
+    .option(
+      '--rate <requests>',
+      'the requests per second of all virtual users together (default: 100)',
+      rateOf,
+    )
     .option('--yes', YES)
     .option('--clean-up', 'with divergence: only remove what an earlier run has left')
     .addOption(new Option('--release-node <name>', 'undo the drain of a node').hideHelp())
@@ -90,5 +95,11 @@ function recordedHost(): Option {
 function userCount(text: string): number {
   if (!/^[1-9]\d{0,6}$/.test(text) || Number(text) > MOST_USERS)
     throw new InvalidArgumentError(`a whole number from 1 to ${MOST_USERS} is expected`);
+  return Number(text);
+}
+
+function rateOf(text: string): number {
+  if (!/^[1-9]\d{0,3}$/.test(text))
+    throw new InvalidArgumentError('a whole number from 1 to 9999 is expected');
   return Number(text);
 }

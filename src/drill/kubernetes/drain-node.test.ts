@@ -35,7 +35,7 @@ test('no node is drained if its pods could not be rescheduled', () => {
 });
 
 test('the drain waits for every pod, except one that fits nowhere with its disk', () => {
-  const pod = (spec: Pod['spec'], type: string, status: string, reason = ''): Pod => ({
+  const pod = (spec: Pod['spec'], type: string, status: 'True' | 'False', reason = ''): Pod => ({
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'a' },

@@ -26,7 +26,7 @@ export async function withEnvironment<Result>(
   const target = await withExplicitContext(given);
   const { appClient, users } = await prepareClusterTest(target, options, DRILL_WARNING);
   const { client, object, app } = users;
-  return withClusterLoad({ ...users, scenario: forDrills(users.scenario) }, target, (load) => {
+  return withClusterLoad({ ...users, scenario: forDrills(users.scenario, options.rate) }, target, (load) => {
     const { ask, scenario } = load;
     const cluster = { client, app, namespace: object.metadata.namespace ?? client.namespace, load };
     return work({

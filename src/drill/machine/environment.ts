@@ -20,7 +20,7 @@ export async function withEnvironment<Result>(
   const { database } = tested;
   const { location } = client;
   const control = controlClient(controlSocket(location.state));
-  return withUsers({ ...target, tested, scenario: forDrills(scenario) }, (load) =>
+  return withUsers({ ...target, tested, scenario: forDrills(scenario, options.rate) }, (load) =>
     work({
       ...commonEnvironment({ client, app, scenario, target }, options),
       load,
