@@ -41,17 +41,14 @@ test('the backup process merges old entries, and a restore reads them', async ()
     files: { 'key.txt': identity },
   });
   const folder = join(app.path, '../backups');
-  const archive = new Archive(new FolderStore(folder), {
-    identities: identitiesIn(identity, 'key.txt'),
-    recipients,
-  });
   await start(app);
   await order(app, 1);
   const time = await mark(app);
   await order(app, 2);
   await mark(app);
+  const identities = identitiesIn(await must(app, 'backup', 'key'), 'its key');
   await must(app, 'down');
-  await age(archive);
+  await age(new Archive(new FolderStore(folder), { identities, recipients }));
   await start(app);
   await until(
     () => 'the first entries are merged',

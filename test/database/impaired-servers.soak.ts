@@ -34,7 +34,10 @@ for (const [how, statements] of Object.entries(STOPS))
         () => database.agents.get(id)?.output().includes("can't be the standby") === true,
       );
       // A stopped thread is started again at once, and then the same server may get its role back.
-      if (how === 'fails') assert.notEqual((await database.healthy()).standby?.id, id, database.logs());
+      await until(
+        () => `the other replica is the standby: ${database.logs()}`,
+        async () => how !== 'fails' || (await database.healthy()).standby?.id !== id,
+      );
       await writers.goOn();
       await database.complete();
       const { primary, epoch } = await database.healthy();
