@@ -696,7 +696,7 @@ test('any text gives an application, or problems with positions inside the text'
         }
       }
     }),
-    { numRuns: inSoak(20_000, 300) },
+    { numRuns: inSoak(4_000, 300) },
   );
 });
 

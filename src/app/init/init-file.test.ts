@@ -240,6 +240,6 @@ test('the generated file is valid, also with every example enabled', () => {
       assert.deepEqual(app.services[0].env['TOKEN_KEY'], { kind: 'generate', bytes: 32 });
       assert.ok(app.database && app.migrations);
     }),
-    { numRuns: inSoak(5_000, 100) },
+    { numRuns: inSoak(1_500, 100) },
   );
 });

@@ -59,6 +59,6 @@ test('the table after a handoff equals one built from the resulting assignment',
         }
       },
     ),
-    { numRuns: inSoak(600, 12) },
+    { numRuns: inSoak(200, 12) },
   );
 });

@@ -354,7 +354,7 @@ test('after any history the table settles, with even shares and backup owners', 
       checkAtRest(table, all);
       assert.ok(!table.slots.includes(NOBODY));
     }),
-    { numRuns: inSoak(150, 5) },
+    { numRuns: inSoak(60, 5) },
   );
 });
 

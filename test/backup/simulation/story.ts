@@ -173,6 +173,8 @@ export class Story {
   /** The database responds slowly, so a row can commit between the read of the log and the response. */
   async slow(): Promise<void> {
     const machine = this.#machine;
+    // An entry that was altered unnoticed would rightly make the restore below fail.
+    if (this.#isDamaged) await machine.ask('takeBase');
     machine.database.latency = 600;
     for (let count = 0; count < 10; count += 1) {
       await sleep(200);

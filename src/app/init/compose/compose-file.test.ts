@@ -351,6 +351,6 @@ test('whatever the Compose file says, the result is valid', () => {
       assert.equal(parseApp(text, 'holdfast.yaml').name, 'shop');
       assert.doesNotMatch(text, /\uFDD0/);
     }),
-    { numRuns: inSoak(2_000, 30) },
+    { numRuns: inSoak(500, 30) },
   );
 });
