@@ -9,6 +9,8 @@ import { environment, installPrograms, installWordpress, root, run } from '../..
 import { fetchPrograms } from '../cluster/programs.ts';
 import { queuePackages } from '../example/downloads.ts';
 import { compile } from './compiled.ts';
+import { downloadsOf } from './downloads.ts';
+import { textOf } from './gate/records.ts';
 import { holdClusters } from './held-clusters.ts';
 import { untilIdle } from './idle-cpus.ts';
 import { alone, here, lint, together } from './jobs.ts';
@@ -67,9 +69,8 @@ async function runAll(): Promise<void> {
 async function runTheOthers(): Promise<void> {
   const need = needOfAll(files);
   if (need === 'packages') return;
-  // The newer server is fetched beforehand, because the sandboxes have no network.
-  const isOnNewer = files.some((file) => file.endsWith('newer-series.soak.ts'));
-  const isOnTwo = isOnNewer || files.some((file) => file.endsWith('second-series.test.ts'));
+  const { programs, calls } = downloadsOf(files, (file) => textOf(join(root, file)));
+  const isOnTwo = calls('secondMariadb');
   installPrograms(true, isOnTwo);
   if (files.includes('test/machine/import-wordpress.soak.ts')) installWordpress();
   if (need !== 'programs') run(join(root, 'test', 'cluster', 'prepare'), []);
@@ -77,10 +78,10 @@ async function runTheOthers(): Promise<void> {
     compile(root),
     makeServerData(root, stop.signal),
     isOnTwo && secondMariadb(),
-    isOnNewer && newerMariadb(),
-    files.includes('test/example/queue.soak.ts') && queuePackages(),
+    calls('newerMariadb') && newerMariadb(),
+    calls('queuePackages') && queuePackages(),
     fetchPrometheus(files),
-    fetchPrograms(files),
+    fetchPrograms(programs),
   ]);
   const env = { HOLDFAST_TEST_COMPILED: compiled, HOLDFAST_TEST_DATA: data };
   const onMachine = files.filter((file) => ['programs', 'helm'].includes(needOf(file)));

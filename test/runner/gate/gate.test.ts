@@ -3,6 +3,7 @@ import { appendFileSync, existsSync, globSync, mkdtempSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
+import { downloadsOf, type Downloads } from '../downloads.ts';
 import { testFiles } from '../test-files.ts';
 import { PARTS } from './parts.ts';
 import { git, latestRuns, record, sourceOf, textOf } from './records.ts';
@@ -86,4 +87,11 @@ test('the latest run of a part on the same source counts, also after an interrup
   appendFileSync(file, '\n{"part":"a","sou');
   record(file, { ...run, hasPassed: false });
   assert.deepEqual([...latestRuns(file, 'one')], [['a', { ...run, hasPassed: false }]]);
+});
+
+test('what a test downloads through a helper is fetched before it starts, and nothing else', () => {
+  const of = (file: string): Downloads => downloadsOf([`test/${file}`], textOf);
+  assert.ok(of('database/settings-catalog.soak.ts').calls('newerMariadb'));
+  assert.ok(!of('migration/second-series.test.ts').calls('newerMariadb'));
+  assert.deepEqual(of('life-cycle/life.test.ts').programs, ['versitygw']);
 });

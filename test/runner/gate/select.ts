@@ -45,7 +45,7 @@ export function touchedParts(
 }
 
 /** Imports are not followed into `src/`, where nearly everything would lead to everything. */
-function withHelpers(tests: readonly string[], read: Read): Set<string> {
+export function withHelpers(tests: readonly string[], read: Read): Set<string> {
   const found = new Set(tests);
   for (const file of found)
     for (const [, path = ''] of read(file).matchAll(/ from '(\.[^']+)'/g)) {
