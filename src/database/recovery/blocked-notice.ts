@@ -36,15 +36,21 @@ export class BlockedNotice {
     lease: DatabaseLease,
     more: LeaseChange = {},
   ): Promise<void> {
-    const [keeper, kind] = [this.#keeper, undecided.awaited ?? ('final' as const)];
+    const keeper = this.#keeper;
+    if (!this.#hasLasted(undecided.awaited ?? 'final')) return;
+    const text = blockedText(undecided, members, lease.history);
+    // Since `lease` was read, another member may have published a notice, and the operator may have answered it.
+    const isFirst = keeper.lease?.blocked === null;
+    if (text === this.text && !isFirst) return;
+    // A switchover that was requested earlier must not count as the operator's answer.
+    const first = isFirst ? { wanted: null } : {};
+    if (await keeper.change({ blocked: text, ...first, ...more }, lease)) this.text = text;
+  }
+
+  #hasLasted(kind: keyof typeof PATIENCE): boolean {
     if (this.#since?.kind !== kind) this.#since = { kind, at: this.#clock() };
     // A primary that still updates the lease is alive, and only unreachable from this member.
-    const waited = Math.min(this.#clock() - this.#since.at, keeper.unresponsiveFor);
-    if (waited < keeper.stretch(PATIENCE[kind])) return;
-    const text = blockedText(undecided, members, lease.history);
-    if (text === this.text && lease.blocked !== null) return;
-    // A switchover that was requested earlier must not count as the operator's answer.
-    const first = lease.blocked === null ? { wanted: null } : {};
-    if (await keeper.change({ blocked: text, ...first, ...more }, lease)) this.text = text;
+    const waited = Math.min(this.#clock() - this.#since.at, this.#keeper.unresponsiveFor);
+    return waited >= this.#keeper.stretch(PATIENCE[kind]);
   }
 }
