@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MemberState } from '../cluster/member.ts';
-import { allDesire } from './member-phase.ts';
+import { allDesire, hasSuccessor } from './member-phase.ts';
 
 test('a Galera cluster does not change its topology while a server joins', () => {
   const member = (isSynced: boolean): MemberState => ({
@@ -12,4 +12,14 @@ test('a Galera cluster does not change its topology while a server joins', () =>
   assert.equal(allDesire('replication', [member(true), member(false)]), false);
   assert.equal(allDesire('replication', [member(true), member(true)]), true);
   assert.equal(allDesire('galera', [{ role: 'replica', wanted: 'galera' }]), true);
+});
+
+test('a standby passes its role on only to a replica that stays and can apply writes', () => {
+  const beside = (replica: Partial<MemberState>): boolean =>
+    hasSuccessor([{ role: 'primary' }, { role: 'replica', applies: true, ...replica }]);
+  assert.equal(beside({}), true);
+  assert.equal(beside({ applies: false }), true);
+  assert.equal(beside({ applies: false, problem: 'error 1032' }), false);
+  assert.equal(beside({ isStopping: true }), false);
+  assert.equal(hasSuccessor([undefined, { role: 'replica' }]), false);
 });

@@ -101,6 +101,12 @@ export function allDesire(topology: SeveralServers, others: readonly (MemberStat
 
 /** Returns whether the other members have a primary and a replica that stay, so that a standby can pass its role on. */
 export function hasSuccessor(others: readonly (MemberState | undefined)[]): boolean {
-  const roles = new Set(others.filter((state) => state?.isStopping !== true).map((state) => state?.role));
+  const roles = new Set(others.filter(isUsable).map((state) => state?.role));
   return roles.has('primary') && roles.has('replica');
+}
+
+/** A replica also stops applying while it reconnects during the handover, so that only counts together with a problem. */
+function isUsable(state: MemberState | undefined): boolean {
+  const cannotApply = state?.applies === false && state.problem !== undefined;
+  return !cannotApply && state?.data?.damage === undefined && state?.isStopping !== true;
 }
