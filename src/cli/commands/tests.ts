@@ -10,6 +10,7 @@ import { onCluster } from './define.ts';
 import { withoutCluster } from './without-cluster.ts';
 
 const YES = 'also run on an installation without `testing: true`';
+const MOST_RATE = 9_999;
 
 export function addTests(add: AddCommand): void {
   onCluster(
@@ -35,7 +36,7 @@ export function addTests(add: AddCommand): void {
     .option(
       '--users <number>',
       "the maximum number of virtual users (default: the scenario's users.count)",
-      userCount,
+      countUpTo(MOST_USERS),
     )
     .option('--for <time>', 'the approximate duration', '4m')
     .option('--yes', YES)
@@ -56,7 +57,7 @@ export function addTests(add: AddCommand): void {
     .option(
       '--rate <requests>',
       'the requests per second of all virtual users together (default: 100)',
-      rateOf,
+      countUpTo(MOST_RATE),
     )
     .option('--yes', YES)
     .option('--clean-up', 'with divergence: only remove what an earlier run has left')
@@ -92,14 +93,9 @@ function recordedHost(): Option {
   ).argParser((host, others: string[] | undefined) => [...(others ?? []), host]);
 }
 
-function userCount(text: string): number {
-  if (!/^[1-9]\d{0,6}$/.test(text) || Number(text) > MOST_USERS)
-    throw new InvalidArgumentError(`a whole number from 1 to ${MOST_USERS} is expected`);
-  return Number(text);
-}
-
-function rateOf(text: string): number {
-  if (!/^[1-9]\d{0,3}$/.test(text))
-    throw new InvalidArgumentError('a whole number from 1 to 9999 is expected');
-  return Number(text);
+function countUpTo(most: number): (text: string) => number {
+  return (text) => {
+    if (/^[1-9]\d*$/.test(text) && Number(text) <= most) return Number(text);
+    throw new InvalidArgumentError(`a whole number from 1 to ${most} is expected`);
+  };
 }
