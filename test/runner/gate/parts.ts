@@ -50,7 +50,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     ],
   },
   controller: {
-    tests: ['test/simulation/', 'test/database/simulation/', 'test/backup/simulation/', 'src/'],
+    tests: ['test/database/simulation/', 'test/simulation/', 'test/backup/simulation/', 'src/'],
     sources: [...OPERATOR, 'src/scaling/', 'src/app/', 'src/base/', ...DATABASE, ...BACKUP],
     counts: {
       RUNS: 200,
@@ -67,7 +67,13 @@ export const PARTS: Readonly<Record<string, Part>> = {
     counts: { KEYS: 20_000, SIMULATIONS: 500, CUTS: 8, SESSIONS: 5_000, LIES: 1, AWAY_SECONDS: 30 },
   },
   migration: {
-    tests: ['test/migration/', 'test/ledger/'],
+    tests: [
+      ...['migration/recorded-corpus', 'ledger/several-servers', 'migration/galera'].map(
+        (name) => `test/${name}.`,
+      ),
+      'test/migration/',
+      'test/ledger/',
+    ],
     sources: ['src/migration/', 'src/ledger/', 'src/database/sql/', 'src/daemon/ledger.ts'],
     counts: {
       KILLS: 60,
@@ -92,8 +98,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   failover: {
     tests: [
-      ...['bad-volumes', 'fault-scenarios', 'faults', 'migration-failover', 'slowness'].map(inDatabase),
-      ...['storage-faults', 'negative-controls', 'clock-jumps', 'impaired-servers'].map(inDatabase),
+      ...['bad-volumes', 'fault-scenarios', 'faults', 'storage-faults', 'migration-failover'].map(inDatabase),
+      ...['slowness', 'negative-controls', 'clock-jumps', 'impaired-servers'].map(inDatabase),
     ],
     sources: MACHINE_DATABASE,
     counts: { DATABASE_FAULTS: 6, MIGRATION_FAILOVERS: 2 },
