@@ -113,7 +113,8 @@ soak('a run is stopped at its timeout, by down, and with its job', async () => {
   await app.edit('"1s"', '"1h"');
   await app.must('up', '--detach');
   const following = app.start(['job', 'run', 'report']);
-  await eventually('the second run has started', async () => (await runs(app)).length === 2);
+  // The run starts before the controller has responded, so only its output shows that the command follows it.
+  await eventually('the second run is followed', () => following.output().includes('hello'));
   await app.killController();
   await app.must('down');
   assert.match((await following.result).stderr, /report failed \(the application was stopped\)/);
