@@ -181,7 +181,12 @@ describe('an application on a cluster that enforces NetworkPolicies', () => {
         '100',
       ),
     );
-    for (const drill of ['kill-instance', 'kill-primary']) await app.must('drill', drill, '--calm', '2s');
+    for (const drill of ['kill-instance', 'kill-primary']) {
+      // A drill waits longer than other commands before it says what has not recovered.
+      const args = ['drill', drill, '--calm', '2s', '--context', '.', '--namespace', 'isolated'];
+      const { code, stdout, stderr } = await app.folder.run(args, 2 * WITHIN);
+      assert.equal(code, 0, stdout + stderr);
+    }
     await app.must('ledger', 'verify', 'transfers');
   });
 

@@ -5,8 +5,8 @@ import type { TestCluster } from './cluster.ts';
 
 const example = new URL('../../../examples/community/', import.meta.url);
 
-/** This outlasts the default `--timeout` of `deploy`, so that a slow command gets to its own verdict. */
-const COMMAND_TIMEOUT_MS = 660_000;
+/** The longest that a command may take, which is a release whose instances never become ready, in ms. */
+const VERB_TIMEOUT_MS = 180_000;
 
 /** Returns a folder in which commands act on the cluster. */
 export async function shopFolder({ kubeconfig }: TestCluster): Promise<AppFolder> {
@@ -33,5 +33,5 @@ export async function onCluster(
   namespace: string,
   args: readonly string[],
 ): Promise<Result> {
-  return folder.run([...args, '--context', '.', '--namespace', namespace], COMMAND_TIMEOUT_MS);
+  return folder.run([...args, '--context', '.', '--namespace', namespace], VERB_TIMEOUT_MS);
 }

@@ -180,7 +180,6 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'nodes',
         'capacity',
         'pods',
-        'network-policies',
         'release',
         'address-family',
         'scaling-by-load',
@@ -195,7 +194,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     ],
   },
   'kubernetes-drills': {
-    tests: cluster('drills'),
+    tests: cluster('drills', 'network-policies'),
     sources: [...ROUTING, ...OPERATOR, ...['capacity', 'drill', 'load', 'daemon/load'].map(inSource)],
     isSerial: true,
   },
