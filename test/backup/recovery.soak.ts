@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { tryLock } from '../../src/platform/machine/state/lock.ts';
 import { until } from '../database/command.ts';
 import type { AppFolder, Result } from '../support/app-folder.ts';
 import { write } from '../support/database-sql.ts';
@@ -232,6 +233,16 @@ test('a rebuild that is killed at any step resumes when it is run again', async 
     assert.deepEqual([await idsIn(app), await greetingOf(app)], ['1', greeting], step);
     await untilBackup(app);
   }
+
+  // The controller of a killed restore may only just have taken the lock.
+  await must(app, 'down');
+  const lock = await tryLock(app.state.lock, process.env['PATH'] ?? '');
+  const restoring = app.start([...FROM, ...WITH_KEY], 300_000);
+  await until(
+    () => restoring.output(),
+    () => restoring.output().includes('stopping the application'),
+  ).finally(() => lock?.release());
+  assert.deepEqual([(await restoring.result).code, await idsIn(app)], [0, '1']);
 });
 
 test('a migration command is held only if the restore has undone what it wrote', async () => {

@@ -87,11 +87,14 @@ function changesOf(
   const { folder, state, isRunning, isCopy, continues } = destination;
   const aside = join(state.root, `before-restore-${compactTime(Date.now())}`);
   const lock = async (progress: ShowProgress): Promise<AsyncDisposable> => {
-    if (isRunning) {
+    const setup = { folder, state, shell: target.env };
+    let machine = isRunning ? undefined : await lockMachine(setup);
+    // A controller that is just starting, such as that of a killed restore, has the lock before it has any process.
+    if (machine === undefined && request.into === undefined) {
       progress('stopping the application');
       await stopOnMachine(target);
+      machine = await lockMachine(setup);
     }
-    const machine = await lockMachine({ folder, state, shell: target.env });
     if (machine === undefined) throw stillRunning(state);
     return { [Symbol.asyncDispose]: () => machine.release() };
   };
