@@ -1,4 +1,5 @@
 /** Classifies query errors. An error from the server has a number, and a lost connection has none. */
+import { messageOf } from '../base/errors.ts';
 
 /** Returns MariaDB's error number, or undefined if the error did not come from the server. */
 export function errorNumber(error: unknown): number | undefined {
@@ -15,6 +16,11 @@ export function refusalNumber(error: unknown): number {
   const number = errorNumber(error);
   if (number === undefined || isFatal(error)) throw error;
   return number;
+}
+
+/** Recognizes a schema change that Galera rejected at the end of a clone or base backup. A server without quorum has the same number. */
+export function isPausedByCopy(error: unknown): boolean {
+  return errorNumber(error) === 1047 && messageOf(error).includes('Replication paused');
 }
 
 /** Returns whether the driver reports a lost connection. Its other errors leave the connection usable. */

@@ -12,6 +12,7 @@ import type { MigrationProgress } from '../../src/migration/progress.ts';
 import { recordStatements } from '../../src/migration/record/record-statements.ts';
 import { runMigrations } from '../../src/migration/run/run.ts';
 import { readMigrations } from '../../src/migration/files/source.ts';
+import { until } from '../database/command.ts';
 import { allOrNone } from './all-or-none.ts';
 import { mixedFiles, mixedStatements, requireMixedOnce } from './counting-set.ts';
 import { countOf, seeded, tellCount } from './counts.ts';
@@ -135,6 +136,21 @@ async function bringBackFirst(): Promise<void> {
   await cluster.start(0);
   other = await connectToFirst();
 }
+
+test('a first run waits for a node that has paused for a clone', async () => {
+  const attempts = async (): Promise<number> =>
+    Number((await rows("SHOW GLOBAL STATUS LIKE 'Com_create_table'"))[0]?.[1]);
+  const before = await attempts();
+  await admin.query('FLUSH TABLES WITH READ LOCK');
+  const running = run(1, new AbortController().signal, () => undefined);
+  const retried = until(
+    () => 'the migrator tries again to create its table',
+    async () => (await attempts()) > before + 1,
+  );
+  await Promise.race([running, retried]).finally(() => admin.query('UNLOCK TABLES'));
+  await running;
+  await requireMixedOnce(rows);
+});
 
 test('a recording on one node changes nothing on the others', async () => {
   const state = (): Promise<unknown[][]> =>

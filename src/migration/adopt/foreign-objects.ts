@@ -5,6 +5,7 @@
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { quotedName } from '../../database/accounts.ts';
+import { changeOwnTable } from '../connection/change-own-table.ts';
 import { lacksTable } from '../journal/journal-table.ts';
 import { othersTable, ownTables } from '../own-tables.ts';
 
@@ -43,7 +44,8 @@ export interface ForeignObjects {
 
 /** Creates their table, which commits implicitly. */
 export async function prepareForeignObjects(connection: Connection, database: string): Promise<void> {
-  await connection.query(
+  await changeOwnTable(
+    connection,
     `CREATE TABLE IF NOT EXISTS ${tableIn(database)} (
        object VARCHAR(150) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin NOT NULL PRIMARY KEY COMMENT 'such as: table member',
        reason TEXT NOT NULL,

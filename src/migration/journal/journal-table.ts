@@ -6,6 +6,7 @@
 import type { Connection } from 'mysql2/promise';
 import { quotedName } from '../../database/accounts.ts';
 import { errorNumber } from '../../database/server-error.ts';
+import { changeOwnTable } from '../connection/change-own-table.ts';
 import { journalTable } from '../own-tables.ts';
 
 /** The connection and table through which a journal is accessed. */
@@ -29,7 +30,7 @@ export async function prepareJournal({ connection, table }: JournalLocation): Pr
     await connection.execute(probeJournal(table));
   } catch (error) {
     if (!lacksTable(error) && !lacksColumn(error)) throw error;
-    await connection.query(lacksTable(error) ? createJournal(table) : upgradeJournal(table));
+    await changeOwnTable(connection, lacksTable(error) ? createJournal(table) : upgradeJournal(table));
   }
 }
 

@@ -17,6 +17,7 @@ import { quotedName } from '../../database/accounts.ts';
 import { OperationError } from '../../base/errors.ts';
 import { sleep, sleepOrThrow } from '../../base/sleep.ts';
 import { errorNumber } from '../../database/server-error.ts';
+import { changeOwnTable } from '../connection/change-own-table.ts';
 import { writeAtOnce, type JournalWrite } from '../journal/combined-writes.ts';
 import { leaseTable } from '../own-tables.ts';
 import { ServerClock } from '../journal/server-clock.ts';
@@ -122,7 +123,7 @@ export async function prepareLease(connection: Connection, database: string): Pr
 async function makeRow(connection: Connection, database: string): Promise<void> {
   const table = tableOf(database);
   try {
-    await connection.query(createTable(table));
+    await changeOwnTable(connection, createTable(table));
     await connection.execute(
       `INSERT IGNORE INTO ${table} (id, epoch, beats, server, seen, since) VALUES (1, 0, 0, '', UTC_TIMESTAMP(3), UTC_TIMESTAMP(3))`,
     );

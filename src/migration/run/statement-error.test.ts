@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { blockedTime, explained } from './statement-error.ts';
+import { blockedTime, explained, isBlocked } from './statement-error.ts';
 
 function serverError(errno: number, message: string): Error {
   return Object.assign(new Error(message), { errno });
@@ -34,4 +34,10 @@ test('of an attempt that was blocked after hours of work, only the lock wait cou
   assert.equal(blockedTime('ALTER TABLE t ADD INDEX (n)', hours), 1_000);
   assert.equal(blockedTime('UPDATE t SET n = 1', hours), 50_000);
   assert.equal(blockedTime('ALTER TABLE t ADD n INT', 400), 400);
+});
+
+test('a schema change that meets the end of a clone is retried, but not one on a server without quorum', () => {
+  const paused = 'Aborting TOI: Replication paused on node for FTWRL/BACKUP STAGE.';
+  assert.equal(isBlocked(serverError(1047, paused)), true);
+  assert.equal(isBlocked(serverError(1047, 'WSREP has not yet prepared node for application use')), false);
 });

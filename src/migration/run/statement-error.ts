@@ -2,7 +2,7 @@
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { OperationError } from '../../base/errors.ts';
-import { errorNumber } from '../../database/server-error.ts';
+import { errorNumber, isPausedByCopy } from '../../database/server-error.ts';
 import { GALERA_REFUSAL } from '../../database/tables/table-safety.ts';
 import { isDataChange } from '../sql/allowed-statement.ts';
 import { reasonOf } from '../connection/connect.ts';
@@ -25,7 +25,7 @@ const refusedByGalera = 4165;
 
 /** Returns whether the statement was blocked by other sessions, so that it can be retried. */
 export function isBlocked(error: unknown): boolean {
-  return blockedErrors.has(errorNumber(error) ?? 0);
+  return blockedErrors.has(errorNumber(error) ?? 0) || isPausedByCopy(error);
 }
 
 /**
