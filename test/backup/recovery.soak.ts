@@ -241,7 +241,8 @@ test('a rebuild that is killed at any step resumes when it is run again', async 
   await until(
     () => restoring.output(),
     () => restoring.output().includes('stopping the application'),
-  ).finally(() => lock?.release());
+  );
+  await lock?.release();
   assert.deepEqual([(await restoring.result).code, await idsIn(app)], [0, '1']);
 });
 

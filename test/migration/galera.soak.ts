@@ -147,7 +147,11 @@ test('a first run waits for a node that has paused for a clone', async () => {
     () => 'the migrator tries again to create its table',
     async () => (await attempts()) > before + 1,
   );
-  await Promise.race([running, retried]).finally(() => admin.query('UNLOCK TABLES'));
+  try {
+    await Promise.race([running, retried]);
+  } finally {
+    await admin.query('UNLOCK TABLES');
+  }
   await running;
   await requireMixedOnce(rows);
 });
