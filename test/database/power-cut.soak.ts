@@ -3,9 +3,12 @@
  * every acknowledged write. HOLDFAST_POWER_CUTS sets how often, for all topologies together, and HOLDFAST_SEED the order and the pauses.
  */
 import assert from 'node:assert/strict';
+import { readdir, truncate } from 'node:fs/promises';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { needsOperator } from '../../src/database/recovery/data-report.ts';
+import { serverPaths } from '../../src/database/server/server-config.ts';
 import { randomFrom, type Random } from '../support/random.ts';
 import { until } from './command.ts';
 import { contradictions, rowsAt } from './kept-writes.ts';
@@ -53,6 +56,24 @@ for (const [topology, share, differences] of TOPOLOGIES) {
       t.diagnostic(`${writers.acknowledged} writes were acknowledged`);
     }, differences));
 }
+
+test('replicas whose unsynced files a power cut has emptied continue without a clone', () =>
+  keepsWrites(async (database, writers) => {
+    const { standby } = await database.healthy();
+    const agents = [...database.agents.values()];
+    for (const agent of agents) agent.kill('SIGKILL');
+    await Promise.all(agents.map(({ ended }) => ended));
+    for (const { id } of database.members) {
+      database.killServer(id);
+      const { data } = serverPaths(join(database.folder, id));
+      const lost = id === standby?.id ? /^relay\.\d+$/ : /^(master\.info|relay-log\.info|relay\.index)$/;
+      for (const name of await readdir(data)) if (lost.test(name)) await truncate(join(data, name));
+    }
+    database.keepStarting();
+    await recovery(database, writers);
+    await database.complete();
+    assert.doesNotMatch(database.logs(), /clones the data/);
+  }));
 
 /** @returns a description of the kills */
 async function killAll(database: ReplicatedDatabase, random: Random): Promise<string> {

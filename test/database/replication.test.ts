@@ -3,7 +3,7 @@
  * primary acknowledges anything.
  */
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
+import { readFile, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
@@ -74,6 +74,8 @@ async function passesRoleOn(database: ReplicatedDatabase): Promise<void> {
   await agent.ended;
   assert.match(agent.output(), /resigns as the standby[^]*has the role now/);
   assert.notEqual((await database.healthy()).standby?.id, id);
+  // A power cut can leave the file like this.
+  await truncate(join(serverPaths(join(database.folder, id)).data, 'master.info'));
   database.start(id);
 }
 

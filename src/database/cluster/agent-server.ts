@@ -1,6 +1,6 @@
 /** A member's server, which runs as a child of its agent on its own data or on a clone. */
 import { existsSync } from 'node:fs';
-import { readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { OperationError } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
@@ -295,7 +295,7 @@ export class AgentServer implements MemberServer {
     };
     const position = await receiveClone(member, target, { inspect, ...choice }, signal);
     this.acceptDamage();
-    await writeFile(this.#clonePosition, position, { mode: 0o600 });
+    await writeFileSafely(this.#clonePosition, position);
   }
 
   /** Sets the replication position of a fresh clone, which its server does not know. */

@@ -4,7 +4,11 @@ import { GROUP_CERTIFICATE } from '../cluster/group-certificate.ts';
 import { processList } from '../cluster/connections.ts';
 import { sequenceOf } from './gtid.ts';
 import { addressKey, type Upstream } from '../cluster/member.ts';
+import { errorNumber } from '../server-error.ts';
 import type { ServerSession } from '../server/server-session.ts';
+
+/** MariaDB does not sync `master.info`, `relay-log.info` and the relay logs, so a power cut can leave any of them empty or missing. */
+const UNREADABLE_REPLICA_FILES = 1201;
 
 export interface ReplicaStatus {
   /** Its upstream, in the format of `addressKey`. */
@@ -49,12 +53,19 @@ export async function changeUpstream(server: ServerSession, upstream: Upstream):
   // A demotion hangs for as long as any session is in MASTER_GTID_WAIT, which nothing can end while replication is stopped.
   const hasOwnWrites = (await appliedPosition(server)) !== (await server.text('@@GLOBAL.gtid_slave_pos'));
   const demotion = hasOwnWrites ? 'MASTER_DEMOTE_TO_SLAVE = 1,' : '';
-  await server.rows(
-    `CHANGE MASTER TO MASTER_HOST = ?, MASTER_PORT = ?, MASTER_USER = ?, MASTER_PASSWORD = ?,
-     MASTER_USE_GTID = SLAVE_POS, ${demotion} MASTER_CONNECT_RETRY = 1, MASTER_HEARTBEAT_PERIOD = 0.2,
-     ${encryption}`,
-    [host, port, user, password],
-  );
+  const change = (): Promise<unknown> =>
+    server.rows(
+      `CHANGE MASTER TO MASTER_HOST = ?, MASTER_PORT = ?, MASTER_USER = ?, MASTER_PASSWORD = ?,
+       MASTER_USE_GTID = SLAVE_POS, ${demotion} MASTER_CONNECT_RETRY = 1, MASTER_HEARTBEAT_PERIOD = 0.2,
+       ${encryption}`,
+      [host, port, user, password],
+    );
+  await change().catch(async (error: unknown) => {
+    if (errorNumber(error) !== UNREADABLE_REPLICA_FILES) throw error;
+    // The position is in a table, and CHANGE MASTER would delete the relay log anyway.
+    await server.run('RESET SLAVE ALL');
+    await change();
+  });
 }
 
 /** A replica's position and its count of replication heartbeats when it began to probe an upstream. */
