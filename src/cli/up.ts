@@ -8,6 +8,7 @@ import { describeProblems } from '../client/problems.ts';
 import { isDecided } from '../client/readiness.ts';
 import { schemaHint } from '../client/schema-hint.ts';
 import type { RunningApplication } from '../daemon/local/running-application.ts';
+import { AWAITS_RESTART } from '../database/cluster/restart-order.ts';
 import type { Status } from '../platform/status.ts';
 import { settleBackup } from './backup/settle-backup.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
@@ -134,13 +135,20 @@ function dashboardHint({ app }: UpOptions): string {
   return `To watch it in a browser: holdfast dashboard${app === undefined ? '' : ` --app ${shellWord(app)}`}`;
 }
 
+function restartNotice({ database }: Status): string {
+  return database.members?.some(({ warnings }) => warnings?.includes(AWAITS_RESTART)) === true
+    ? "The database's servers are still restarting, one at a time, which closes open connections. To follow it: holdfast status\n"
+    : '';
+}
+
 async function report(found: Status | undefined, { local, options, context }: UpCall): Promise<number> {
   if (found === undefined)
     throw new OperationError('the controller has not reported a status; see .holdfast/logs/controller.log');
   const status = await settleBackup(found, options, context);
   if (options.json === true) printJson(context, status);
   else print(context, `\n${painter(context.stdout)('bold', status.url ?? 'no routes')}\n`);
-  if (options.json !== true && status.state === 'ready') print(context, dashboardHint(options), 'stderr');
+  if (options.json !== true && status.state === 'ready')
+    print(context, restartNotice(status) + dashboardHint(options), 'stderr');
   printBackupWarnings(status, options, context);
   if (status.state === 'ready') {
     if (status.router.problem !== undefined) print(context, `router: ${status.router.problem}`, 'stderr');

@@ -1,5 +1,7 @@
 /** An installation on a machine loses one part at a time. The messages name a command, and that command leads out. */
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -244,6 +246,14 @@ test('a rebuild that is killed at any step resumes when it is run again', async 
   );
   await lock?.release();
   assert.deepEqual([(await restoring.result).code, await idsIn(app)], [0, '1']);
+
+  // A second restore does not mistake the first one for a controller.
+  await must(app, 'down');
+  const first = spawn('flock', ['--no-fork', app.state.lock, 'sh', '-c', 'echo; read line', 'restore']);
+  await once(first.stdout, 'data');
+  const second = await app.run([...FROM, ...WITH_KEY]).finally(() => first.stdin.end());
+  assert.equal(second.code, 2);
+  assert.match(second.stderr, new RegExp(`another restore is running here \\(pid ${first.pid}\\)`));
 });
 
 test('a migration command is held only if the restore has undone what it wrote', async () => {

@@ -59,6 +59,9 @@ export async function live({ application, events, seed, staysOld }: Life, progra
     if (Object.keys(owner.model.data.rows).length > 0) await owner.check();
     await owner.use();
     await owner.check();
+    // On a machine a rolling restart outlasts `up`, and its switchover would cut the next event's connection.
+    if (!application.platform)
+      await owner.until('holdfast status', ({ stdout }) => !/turn to restart|the restart of/.test(stdout));
     owner.history[line] += ` (${Math.round((performance.now() - began) / 1000)} s)`;
   };
   try {

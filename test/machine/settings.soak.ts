@@ -46,6 +46,14 @@ ledger: { store: database }
     await up(`${DEMANDING}, innodb_ft_min_token_size: 2, innodb_log_file_size: 128M`);
     const values =
       'SELECT @@innodb_ft_min_token_size, @@innodb_log_file_size, @@time_zone, LENGTH(body) FROM files';
+    await until(
+      () => 'the status shows no more restarts',
+      async () => !(await app.run(['status'])).stdout.includes('waiting for its turn to restart'),
+    );
+    assert.deepEqual(
+      serverPids(app).filter((pid) => servers.includes(pid)),
+      [],
+    );
     await untilAll(app, values, '2 134217728 Asia/Tokyo 20000000');
     await untilRedundant(app);
     const members = await membersOf(app);

@@ -29,6 +29,7 @@ import { readCommandEnd, writeCommandEnd } from '../../platform/machine/database
 import { ledgerFiles } from '../../platform/machine/ledger/resolve-ledger.ts';
 import { refuseOrphans } from '../../platform/machine/processes/orphans.ts';
 import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
+import { holderOf } from '../../platform/machine/state/lock-holder.ts';
 import { generatedSecret } from '../../platform/machine/state/secret-store.ts';
 import { controlSocket, stateFolder, type StateFolder } from '../../platform/machine/state/state-folder.ts';
 import type { Target } from '../app-client.ts';
@@ -91,6 +92,7 @@ function changesOf(
     let machine = isRunning ? undefined : await lockMachine(setup);
     // A controller that is just starting, such as that of a killed restore, has the lock before it has any process.
     if (machine === undefined && request.into === undefined) {
+      refuseSecondRestore(state);
       progress('stopping the application');
       await stopOnMachine(target);
       machine = await lockMachine(setup);
@@ -132,6 +134,12 @@ function changesOf(
       return restored;
     },
   };
+}
+
+function refuseSecondRestore(state: StateFolder): void {
+  const holder = existsSync(state.lock) ? holderOf(state.lock) : undefined;
+  if (holder?.command.includes('restore') === true)
+    throw new UserError(`another restore is running here (pid ${holder.pid}). Wait until it has ended`);
 }
 
 async function runs(state: StateFolder): Promise<boolean> {

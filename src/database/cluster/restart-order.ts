@@ -2,6 +2,9 @@
 import type { DatabaseLease } from './lease.ts';
 import { mayDiffer } from '../verify/comparison-record.ts';
 
+/** The warning about an outdated server on a machine. */
+export const AWAITS_RESTART = 'it is waiting for its turn to restart';
+
 export interface RestartCandidate {
   readonly id: string;
   readonly isReady: boolean;

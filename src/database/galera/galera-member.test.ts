@@ -22,6 +22,7 @@ interface Context {
   readonly run: (...statements: string[]) => Promise<void>;
   readonly clock: () => number;
   readonly kill?: () => void;
+  readonly log?: (text: string) => unknown;
   readonly change?: (fields: LeaseChange) => Promise<boolean>;
   /** Called once the server's process runs. */
   readonly onStart?: () => Promise<void>;
@@ -67,7 +68,7 @@ function memberWith(context: Context): GaleraMember {
       process,
     },
     clock,
-    log: () => undefined,
+    log: context.log ?? (() => undefined),
   } as unknown as GaleraDependencies);
 }
 
@@ -153,10 +154,16 @@ test('a writer whose server hangs during a failover kills that server', async ()
     isKilled = true;
     over.abort();
   };
-  await memberWith({ lease: () => lease, run, clock: () => now, kill, change }).run(
+  const logged: string[] = [];
+  const log = (text: string): number => logged.push(text);
+  await memberWith({ lease: () => lease, run, clock: () => now, kill, change, log }).run(
     AbortSignal.any([over.signal, AbortSignal.timeout(30_000)]),
   );
   assert.ok(isKilled);
+  assert.match(
+    logged.join('\n'),
+    /fails the proxies' checks: the last status of its server is \d{4,} ms old/,
+  );
 });
 
 test('a writer is in the lease before its first write, and takes none if it cannot get there', async () => {

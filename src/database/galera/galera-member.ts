@@ -217,6 +217,8 @@ export class GaleraMember implements ClusterMember {
     const status = await readWsrepStatus(running.session);
     // A server that was frozen reports itself as synced until it notices that the others have moved on.
     if (!hasCaughtUp && this.#writer.state === 'open' && status.isPart && this.#status === undefined) {
+      const age = Math.round(this.#deps.clock() - (this.#lastStatus?.at ?? at));
+      this.#deps.log(`fails the proxies' checks: the last status of its server is ${age} ms old`, 'warn');
       await this.#writer.revalidate(lease, running);
       return this.#pollStatus(lease, running, true);
     }

@@ -18,7 +18,7 @@ import { membersUpdate } from '../../../database/cluster/added-members.ts';
 import { FileLeaseStore } from '../../../database/cluster/file-lease-store.ts';
 import { topologyOf, type DatabaseLease } from '../../../database/cluster/lease.ts';
 import type { MemberState } from '../../../database/cluster/member.ts';
-import { nextToRestart, whyRestartWaits } from '../../../database/cluster/restart-order.ts';
+import { AWAITS_RESTART, nextToRestart, whyRestartWaits } from '../../../database/cluster/restart-order.ts';
 import { ServerWatch } from '../../../database/server/server-watch.ts';
 import { serverState, type ServerState } from '../../../database/server/server-state.ts';
 import { serverPaths } from '../../../database/server/server-config.ts';
@@ -76,7 +76,7 @@ export class MachineMembers {
     this.#prepared = prepared;
     const lease = await new FileLeaseStore(leaseFolder(this.#deps.state)).read();
     const members = prepared.members.map((member) =>
-      this.#withHeldRestart(this.#member(member), prepared, lease),
+      this.#withPendingRestart(this.#member(member), prepared, lease),
     );
     const { table } = this.#deps;
     const lacksMembers = (this.#startedWith(DATABASE_PROXY, prepared) ?? Infinity) < members.length;
@@ -97,10 +97,15 @@ export class MachineMembers {
     };
   }
 
-  #withHeldRestart(member: DatabaseMember, prepared: ResolvedMembers, lease: DatabaseLease): DatabaseMember {
-    const waits = member.role === 'primary' ? whyRestartWaits(lease) : undefined;
-    if (waits === undefined || this.#isCurrent(member.id, prepared)) return member;
-    return { ...member, warnings: [...(member.warnings ?? []), waits] };
+  /** The application counts as ready during a rolling restart, so each server says that its turn is still to come. */
+  #withPendingRestart(
+    member: DatabaseMember,
+    prepared: ResolvedMembers,
+    lease: DatabaseLease,
+  ): DatabaseMember {
+    if (!this.#isAgent(member.id) || this.#isCurrent(member.id, prepared)) return member;
+    const held = member.role === 'primary' ? whyRestartWaits(lease) : undefined;
+    return { ...member, warnings: [...(member.warnings ?? []), held ?? AWAITS_RESTART] };
   }
 
   /** During a topology change, the servers keep the old topology until all of them want the new one. */
