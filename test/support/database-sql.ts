@@ -59,7 +59,9 @@ export async function untilAll(app: AppFolder, sql: string, expected: string): P
       found = await readAll(app, sql).catch((error: unknown) => [String(error)]);
       return found.length > 0 && found.every((value) => value === expected);
     },
-  );
+  ).catch(async (cause: unknown) => {
+    throw new Error(`${String(cause)}\n${(await app.run(['status'])).stdout}`, { cause });
+  });
 }
 
 /** Returns the pids of the application's MariaDB servers. */

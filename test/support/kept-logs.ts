@@ -21,6 +21,8 @@ export function keepLog(process: string, text: string): void {
   const file = globalThis.process.env[LOGS_VARIABLE];
   const test = getTestContext()?.name;
   if (file === undefined || test === undefined || text === '') return;
-  const kept: KeptLog = { test, process, end: text.slice(-END) };
+  // A test that polls a server fills its log with these lines, which would push out the cause.
+  const telling = text.replaceAll(/^.*\[Warning\] Aborted connection .*\n/gm, '');
+  const kept: KeptLog = { test, process, end: telling.slice(-END) };
   appendFileSync(file, `${JSON.stringify(kept)}\n`);
 }
