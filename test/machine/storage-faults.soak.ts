@@ -8,6 +8,7 @@ import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { readStampFile, storedData } from '../../src/database/data-stamp.ts';
+import { formerPlaces } from '../../src/platform/machine/state/state-folder.ts';
 import { statusWhen } from '../machine-services/support.ts';
 import { killNow, VERB_TIMEOUT_MS, type AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
@@ -133,6 +134,11 @@ test('the state folder of running members is migrated, and they are replaced onc
   for (const { pid, id } of app.processes()) if (id === undefined) killNow(pid);
   await app.must('up', '--dry-run');
   assert.deepEqual([version(), existsSync(app.state.databaseLease)], [{ version: 1 }, false]);
+  // That release has fixed timeouts, so on a busy machine it may already have failed over and re-cloned this member.
+  await rm(join(formerPlaces(app.state).members, 'database-2', 'data.replaced'), {
+    recursive: true,
+    force: true,
+  });
 
   await app.must('up', '--detach');
   const parts = ['database', 'database-2', 'database-3', 'database-proxy'];
