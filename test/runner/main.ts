@@ -10,7 +10,7 @@ import { fetchPrograms } from '../cluster/programs.ts';
 import { queuePackages } from '../example/downloads.ts';
 import { compile } from './compiled.ts';
 import { downloadsOf } from './downloads.ts';
-import { textOf } from './gate/records.ts';
+import { record, RESULTS_VARIABLE, textOf } from './gate/records.ts';
 import { holdClusters } from './held-clusters.ts';
 import { untilIdle } from './idle-cpus.ts';
 import { alone, here, lint, together } from './jobs.ts';
@@ -110,6 +110,8 @@ function tell(reported: Outcome): void {
   const outcome = process.env['HOLDFAST_NO_SKIPS'] === undefined ? reported : withoutSkips(reported);
   outcomes.push(outcome);
   const { name, isGreen, text, seconds } = outcome;
+  const results = process.env[RESULTS_VARIABLE];
+  if (results !== undefined && !stop.signal.aborted) record(results, { name, isGreen });
   const line = `${isGreen ? '✔' : '✖'} ${name} (${seconds.toFixed(1)} s)\n`;
   process.stdout.write(isGreen && parts.length === 0 ? line : `${text}\n${line}`);
 }

@@ -6,7 +6,7 @@ import { test, type TestContext } from 'node:test';
 import { downloadsOf, type Downloads } from '../downloads.ts';
 import { testFiles } from '../test-files.ts';
 import { PARTS } from './parts.ts';
-import { git, latestRuns, record, sourceOf, textOf } from './records.ts';
+import { dueFiles, git, latestRuns, record, sourceOf, textOf, withAttempt } from './records.ts';
 import { filesByPart, isLong, touchedParts } from './select.ts';
 
 const long = testFiles('.', true).filter((file) => isLong(file, PARTS, textOf));
@@ -87,6 +87,25 @@ test('the latest run of a part on the same source counts, also after an interrup
   appendFileSync(file, '\n{"part":"a","sou');
   record(file, { ...run, hasPassed: false });
   assert.deepEqual([...latestRuns(file, 'one')], [['a', { ...run, hasPassed: false }]]);
+});
+
+test('a part that continues keeps its time, and its failures stay on record after they have passed', () => {
+  const run = { part: 'a', source: 'one', commit: '', seed: 1, hasPassed: false, at: '' };
+  const first = withAttempt(
+    undefined,
+    [
+      { name: 'x', isGreen: true },
+      { name: 'y', isGreen: false },
+    ],
+    60,
+  );
+  assert.deepEqual(first, { passed: ['x'], failed: ['y'], seconds: 60 });
+  assert.deepEqual(dueFiles(['x', 'y', 'z'], first), ['y', 'z']);
+  assert.deepEqual(withAttempt({ ...run, ...first }, [{ name: 'y', isGreen: true }], 5), {
+    passed: ['x', 'y'],
+    failed: ['y'],
+    seconds: 65,
+  });
 });
 
 test('what a test downloads through a helper is fetched before it starts, and nothing else', () => {

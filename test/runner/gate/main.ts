@@ -1,11 +1,26 @@
 /** The release gate: runs the long tests part by part, and resumes where an earlier run on the same source stopped. */
 import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
 import { environment, node, root } from '../../../scripts/set-up.js';
 import { testFiles } from '../test-files.ts';
 import { PARTS } from './parts.ts';
-import { git, latestRuns, record, recordsFile, sourceOf, textOf, type Run } from './records.ts';
+import {
+  dueFiles,
+  git,
+  latestRuns,
+  record,
+  recordsFile,
+  recordsIn,
+  RESULTS_VARIABLE,
+  sourceOf,
+  textOf,
+  withAttempt,
+  type FileResult,
+  type Run,
+} from './records.ts';
 import { filesByPart, isLong, touchedParts } from './select.ts';
 
 interface Options {
@@ -52,7 +67,8 @@ else {
   const runs = latestRuns(records, source);
   const isForced = options.again ?? (options.seed !== undefined || Object.keys(ownCounts).length > 0);
   for (const part of options.status ? [] : parts)
-    if (isForced || runs.get(part)?.hasPassed !== true) runs.set(part, runPart(part));
+    if (isForced) runs.set(part, runPart(part, undefined));
+    else if (runs.get(part)?.hasPassed !== true) runs.set(part, runPart(part, runs.get(part)));
   console.log(['', ...parts.map((part) => lineOf(part, runs.get(part)))].join('\n'));
   process.exitCode = parts.every((part) => runs.get(part)?.hasPassed) ? 0 : 1;
 }
@@ -74,26 +90,60 @@ function changesSince(commit: string): string[] {
   }
 }
 
-function runPart(part: string): Run {
-  const seed = options.seed ?? Math.floor(Math.random() * 2 ** 31);
-  const variables = { ...variablesOf(part), ...ownCounts, SEED: seed };
-  const env = Object.entries(variables).map(([name, value]) => [`HOLDFAST_${name}`, String(value)] as const);
-  console.log(`\n${part}: ${files.get(part)?.length} files, --seed ${seed}`);
+/** @param before the attempt to continue. Its seed is kept, so that a fault which that seed finds cannot pass by luck. */
+function runPart(part: string, before: Run | undefined): Run {
+  const seed = before?.seed ?? options.seed ?? Math.floor(Math.random() * 2 ** 31);
+  const due = dueFiles(files.get(part) ?? [], before);
+  console.log(`\n${part}: ${due.length} files, --seed ${seed}`);
   const [began, commit] = [performance.now(), git(root, ['rev-parse', '--short', 'HEAD'])];
-  const { status } = spawnSync(node, [join(root, 'test', 'runner', 'main.ts'), ...(files.get(part) ?? [])], {
+  const { status, results } = runFiles(due, {
+    ...variablesOf(part),
+    ...ownCounts,
+    SEED: seed,
+  });
+  const progress = withAttempt(before, results, Math.round((performance.now() - began) / 1000));
+  const run = {
+    part,
+    source,
+    commit,
+    seed,
+    ...progress,
+    hasPassed: status === 0,
+    at: new Date().toISOString(),
+  };
+  const isInterrupted = status === null || status === 130;
+  // A repeat that is interrupted before it has shown anything leaves the earlier result as it is.
+  if (!isInterrupted || results.length > 0) keep(run);
+  if (isInterrupted) process.exit(130);
+  return run;
+}
+
+function runFiles(
+  due: readonly string[],
+  variables: Readonly<Record<string, number>>,
+): { status: number | null; results: FileResult[] } {
+  const env = Object.entries(variables).map(([name, value]) => [`HOLDFAST_${name}`, String(value)] as const);
+  const folder = mkdtempSync(join(tmpdir(), 'gate-'));
+  const file = join(folder, 'results.jsonl');
+  // Ctrl-C reaches the runner too. This process outlives it, to record the files that have ended.
+  const ignore = (): void => undefined;
+  process.on('SIGINT', ignore);
+  const { status } = spawnSync(node, [join(root, 'test', 'runner', 'main.ts'), ...due], {
     cwd: root,
-    env: { ...environment(), ...Object.fromEntries(env) },
+    env: { ...environment(), ...Object.fromEntries(env), [RESULTS_VARIABLE]: file },
     stdio: 'inherit',
   });
-  // An interrupted part has neither passed nor failed.
-  if (status === null || status === 130) process.exit(130);
-  const seconds = Math.round((performance.now() - began) / 1000);
-  const run = { part, source, commit, seed, seconds, hasPassed: status === 0, at: new Date().toISOString() };
+  process.off('SIGINT', ignore);
+  const results = recordsIn<FileResult>(file);
+  rmSync(folder, { recursive: true });
+  return { status, results };
+}
+
+function keep(run: Run): void {
   if (Object.keys(ownCounts).length > 0)
     console.log('Not recorded, because the counts are not the usual ones.');
   else if (sourceOf(root) === source) record(records, run);
   else console.log('Not recorded, because the source has changed meanwhile.');
-  return run;
 }
 
 function variablesOf(part: string): Record<string, number> {
@@ -103,9 +153,12 @@ function variablesOf(part: string): Record<string, number> {
 
 function lineOf(part: string, run: Run | undefined): string {
   if (run === undefined) return `- ${part.padEnd(20)} not run on this source`;
-  const { hasPassed, seconds, seed, commit } = run;
+  const { hasPassed, seconds, seed, commit, failed = [] } = run;
   const time = `${(seconds / 60).toFixed(1).padStart(5)} min${seconds > LIMIT_SECONDS ? ' (too long)' : ''}`;
-  return `${hasPassed ? '✔' : '✖'} ${part.padEnd(20)} ${time}  --seed ${seed}  ${commit}`;
+  const failures = failed.map(
+    (file) => `\n    ${run.passed?.includes(file) === true ? 'flaky' : 'failed'}: ${file}`,
+  );
+  return `${hasPassed ? '✔' : '✖'} ${part.padEnd(20)} ${time}  --seed ${seed}  ${commit}${failures.join('')}`;
 }
 
 function wholeNumber(text: string): number {

@@ -13,13 +13,49 @@ export interface Run {
   readonly seconds: number;
   readonly hasPassed: boolean;
   readonly at: string;
+  /** The files that need not run when an unfinished or failed part continues. */
+  readonly passed?: readonly string[];
+  /** Every file that has failed since the part began, even if it has passed since. */
+  readonly failed?: readonly string[];
+}
+
+/** The test runner appends a `FileResult` to the file that this variable names, as each test file ends. */
+export const RESULTS_VARIABLE = 'HOLDFAST_TEST_RESULTS';
+
+export interface FileResult {
+  readonly name: string;
+  readonly isGreen: boolean;
+}
+
+/** Returns the files that have yet to pass. If a part has failed although all of them passed, it starts again. */
+export function dueFiles(
+  files: readonly string[],
+  before: Pick<Run, 'passed'> | undefined,
+): readonly string[] {
+  const due = files.filter((file) => before?.passed?.includes(file) !== true);
+  return due.length > 0 ? due : files;
+}
+
+/** Adds an attempt to the one that it has continued. */
+export function withAttempt(
+  before: Run | undefined,
+  results: readonly FileResult[],
+  seconds: number,
+): Pick<Run, 'passed' | 'failed' | 'seconds'> {
+  const names = (isGreen: boolean): string[] =>
+    results.filter((result) => result.isGreen === isGreen).map(({ name }) => name);
+  return {
+    passed: [...(before?.passed ?? []), ...names(true)],
+    failed: [...(before?.failed ?? []), ...names(false)],
+    seconds: (before?.seconds ?? 0) + seconds,
+  };
 }
 
 export function recordsFile(env: NodeJS.ProcessEnv): string {
   return join(env['XDG_STATE_HOME'] ?? join(homedir(), '.local', 'state'), 'holdfast', 'gate.jsonl');
 }
 
-export function record(file: string, run: Run): void {
+export function record(file: string, run: Run | FileResult): void {
   mkdirSync(dirname(file), { recursive: true });
   // The leading line break ends a line that an interrupted write has left.
   appendFileSync(file, `\n${JSON.stringify(run)}`);
@@ -27,11 +63,15 @@ export function record(file: string, run: Run): void {
 
 /** Returns the latest run of each part on this source. */
 export function latestRuns(file: string, source: string): Map<string, Run> {
-  const lines = textOf(file)
-    .split('\n')
-    .filter((line) => line.endsWith('}'));
-  const runs = lines.map((line) => JSON.parse(line) as Run).filter((run) => run.source === source);
+  const runs = recordsIn<Run>(file).filter((run) => run.source === source);
   return new Map(runs.map((run) => [run.part, run]));
+}
+
+export function recordsIn<One extends Run | FileResult>(file: string): One[] {
+  return textOf(file)
+    .split('\n')
+    .filter((line) => line.endsWith('}'))
+    .map((line) => JSON.parse(line) as One);
 }
 
 export function textOf(file: string): string {
