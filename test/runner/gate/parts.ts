@@ -194,7 +194,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     ],
   },
   'kubernetes-drills': {
-    tests: cluster('drills', 'network-policies'),
+    tests: cluster('network-policies', 'drills'),
     sources: [...ROUTING, ...OPERATOR, ...['capacity', 'drill', 'load', 'daemon/load'].map(inSource)],
     isSerial: true,
   },
