@@ -89,24 +89,28 @@ test('the latest run of a part on the same source counts, also after an interrup
   assert.deepEqual([...latestRuns(file, 'one')], [['a', { ...run, hasPassed: false }]]);
 });
 
-test('a part that continues keeps its time, and its failures stay on record after they have passed', () => {
-  const run = { part: 'a', source: 'one', commit: '', seed: 1, hasPassed: false, at: '' };
-  const first = withAttempt(
-    undefined,
-    [
-      { name: 'x', isGreen: true },
-      { name: 'y', isGreen: false },
-    ],
-    60,
-  );
-  assert.deepEqual(first, { passed: ['x'], failed: ['y'], seconds: 60 });
-  assert.deepEqual(dueFiles(['x', 'y', 'z'], first), ['y', 'z']);
-  assert.deepEqual(withAttempt({ ...run, ...first }, [{ name: 'y', isGreen: true }], 5), {
-    passed: ['x', 'y'],
-    failed: ['y'],
-    seconds: 65,
-  });
+const green = (name: string) => ({ name, isGreen: true });
+
+test('an interrupted part continues with the files that have not passed, and keeps its time', () => {
+  const first = withAttempt(undefined, { end: 'interrupted', results: [green('x')], seconds: 60 });
+  assert.equal(first.hasPassed, false);
+  assert.deepEqual(dueFiles(['x', 'y'], first), ['y']);
+  const second = withAttempt(first, { end: 'passed', results: [green('y')], seconds: 5 });
+  assert.deepEqual(second, { hasPassed: true, failed: [], seconds: 65 });
 });
+
+for (const end of ['failed', 'interrupted'] as const)
+  test(`a part that has ${end === 'failed' ? 'ended' : 'been interrupted'} after a failure runs whole again, and the failure stays on record`, () => {
+    const first = withAttempt(undefined, { end: 'interrupted', results: [green('x')], seconds: 60 });
+    const second = withAttempt(first, {
+      end,
+      results: [green('y'), { name: 'z', isGreen: false }],
+      seconds: 5,
+    });
+    assert.deepEqual(dueFiles(['x', 'y', 'z'], second), ['x', 'y', 'z']);
+    const third = withAttempt(second, { end: 'passed', results: ['x', 'y', 'z'].map(green), seconds: 70 });
+    assert.deepEqual(third, { hasPassed: true, failed: ['z'], seconds: 70 });
+  });
 
 test('what a test downloads through a helper is fetched before it starts, and nothing else', () => {
   const of = (file: string): Downloads => downloadsOf([`test/${file}`], textOf);

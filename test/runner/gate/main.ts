@@ -18,6 +18,7 @@ import {
   sourceOf,
   textOf,
   withAttempt,
+  type Attempt,
   type FileResult,
   type Run,
 } from './records.ts';
@@ -90,38 +91,30 @@ function changesSince(commit: string): string[] {
   }
 }
 
-/** @param before the attempt to continue. Its seed is kept, so that a fault which that seed finds cannot pass by luck. */
+/** @param before the last run on this source. Its seed is kept, so that a fault which that seed finds cannot pass by luck. */
 function runPart(part: string, before: Run | undefined): Run {
   const seed = before?.seed ?? options.seed ?? Math.floor(Math.random() * 2 ** 31);
   const due = dueFiles(files.get(part) ?? [], before);
   console.log(`\n${part}: ${due.length} files, --seed ${seed}`);
   const [began, commit] = [performance.now(), git(root, ['rev-parse', '--short', 'HEAD'])];
-  const { status, results } = runFiles(due, {
+  const { end, results } = runFiles(due, {
     ...variablesOf(part),
     ...ownCounts,
     SEED: seed,
   });
-  const progress = withAttempt(before, results, Math.round((performance.now() - began) / 1000));
-  const run = {
-    part,
-    source,
-    commit,
-    seed,
-    ...progress,
-    hasPassed: status === 0,
-    at: new Date().toISOString(),
-  };
-  const isInterrupted = status === null || status === 130;
+  const seconds = Math.round((performance.now() - began) / 1000);
+  const progress = withAttempt(before, { end, results, seconds });
+  const run = { part, source, commit, seed, ...progress, at: new Date().toISOString() };
   // A repeat that is interrupted before it has shown anything leaves the earlier result as it is.
-  if (!isInterrupted || results.length > 0) keep(run);
-  if (isInterrupted) process.exit(130);
+  if (end !== 'interrupted' || results.length > 0) keep(run);
+  if (end === 'interrupted') process.exit(130);
   return run;
 }
 
 function runFiles(
   due: readonly string[],
   variables: Readonly<Record<string, number>>,
-): { status: number | null; results: FileResult[] } {
+): Omit<Attempt, 'seconds'> {
   const env = Object.entries(variables).map(([name, value]) => [`HOLDFAST_${name}`, String(value)] as const);
   const folder = mkdtempSync(join(tmpdir(), 'gate-'));
   const file = join(folder, 'results.jsonl');
@@ -136,7 +129,8 @@ function runFiles(
   process.off('SIGINT', ignore);
   const results = recordsIn<FileResult>(file);
   rmSync(folder, { recursive: true });
-  return { status, results };
+  if (status === null || status === 130) return { end: 'interrupted', results };
+  return { end: status === 0 ? 'passed' : 'failed', results };
 }
 
 function keep(run: Run): void {
@@ -155,10 +149,9 @@ function lineOf(part: string, run: Run | undefined): string {
   if (run === undefined) return `- ${part.padEnd(20)} not run on this source`;
   const { hasPassed, seconds, seed, commit, failed = [] } = run;
   const time = `${(seconds / 60).toFixed(1).padStart(5)} min${seconds > LIMIT_SECONDS ? ' (too long)' : ''}`;
-  const failures = failed.map(
-    (file) => `\n    ${run.passed?.includes(file) === true ? 'flaky' : 'failed'}: ${file}`,
-  );
-  return `${hasPassed ? '✔' : '✖'} ${part.padEnd(20)} ${time}  --seed ${seed}  ${commit}${failures.join('')}`;
+  const failures = failed.map((file) => `\n    ${hasPassed ? 'flaky' : 'failed'}: ${file}`);
+  const unfinished = run.passed === undefined ? '✖' : '…';
+  return `${hasPassed ? '✔' : unfinished} ${part.padEnd(20)} ${time}  --seed ${seed}  ${commit}${failures.join('')}`;
 }
 
 function wholeNumber(text: string): number {

@@ -13,9 +13,9 @@ export interface Run {
   readonly seconds: number;
   readonly hasPassed: boolean;
   readonly at: string;
-  /** The files that need not run when an unfinished or failed part continues. */
+  /** Only an interrupted part has these: the files that need not run when it continues. */
   readonly passed?: readonly string[];
-  /** Every file that has failed since the part began, even if it has passed since. */
+  /** Every file that has failed with this seed, even if the part has passed since. */
   readonly failed?: readonly string[];
 }
 
@@ -27,7 +27,7 @@ export interface FileResult {
   readonly isGreen: boolean;
 }
 
-/** Returns the files that have yet to pass. If a part has failed although all of them passed, it starts again. */
+/** Returns the files that have yet to pass. If there is none, the part starts again, to get its verdict. */
 export function dueFiles(
   files: readonly string[],
   before: Pick<Run, 'passed'> | undefined,
@@ -36,18 +36,26 @@ export function dueFiles(
   return due.length > 0 ? due : files;
 }
 
-/** Adds an attempt to the one that it has continued. */
+export interface Attempt {
+  readonly end: 'passed' | 'failed' | 'interrupted';
+  readonly results: readonly FileResult[];
+  readonly seconds: number;
+}
+
+/** Adds an attempt to the earlier ones. After a failure the whole part must run again, so no file counts as passed. */
 export function withAttempt(
-  before: Run | undefined,
-  results: readonly FileResult[],
-  seconds: number,
-): Pick<Run, 'passed' | 'failed' | 'seconds'> {
+  before: Partial<Run> | undefined,
+  { end, results, seconds }: Attempt,
+): Pick<Run, 'hasPassed' | 'passed' | 'failed' | 'seconds'> {
+  const { passed, failed = [], seconds: earlier = 0 } = before ?? {};
   const names = (isGreen: boolean): string[] =>
     results.filter((result) => result.isGreen === isGreen).map(({ name }) => name);
+  const mayContinue = end === 'interrupted' && names(false).length === 0;
   return {
-    passed: [...(before?.passed ?? []), ...names(true)],
-    failed: [...(before?.failed ?? []), ...names(false)],
-    seconds: (before?.seconds ?? 0) + seconds,
+    hasPassed: end === 'passed',
+    ...(mayContinue && { passed: [...(passed ?? []), ...names(true)] }),
+    failed: [...new Set([...failed, ...names(false)])],
+    seconds: (passed === undefined ? 0 : earlier) + seconds,
   };
 }
 
