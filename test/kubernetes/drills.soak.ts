@@ -3,7 +3,10 @@ import assert from 'node:assert/strict';
 import { before, beforeEach, describe, it, type TestContext } from 'node:test';
 import { until } from '../cluster/until.ts';
 import type { Drilled } from '../machine-services/drill-command.ts';
-import { drilledApp, RATE, USERS, VERB_TIMEOUT } from './support/drilled-app.ts';
+import { drilledApp, USERS, VERB_TIMEOUT } from './support/drilled-app.ts';
+
+/** Three nodes and the load share two cores. On slow ones, the default of 100 requests a second leaves no CPU to start a pod. */
+const RATE = 30;
 
 /** What each drill moves, as `kindsOf` tells it. */
 const MOVED: Readonly<Record<string, RegExp>> = {

@@ -5,7 +5,6 @@ import { after, before, describe, it } from 'node:test';
 import { parse, stringify } from 'yaml';
 import { until } from '../cluster/until.ts';
 import { DeployedFolder, WITHIN } from './support/deployed-folder.ts';
-import { RATE } from './support/drilled-app.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { shopFolder } from './support/shop-folder.ts';
 import { BY_HEADER, NOTES } from './support/small-app.ts';
@@ -112,6 +111,8 @@ describe('an application on a cluster that enforces NetworkPolicies', () => {
       (await readFile(`${folder.path}/holdfast.yaml`, 'utf8')).replaceAll('start: 15s', 'start: 60s'),
     );
     Object.assign(file.services, {
+      // The nodes share two cores, so each pod that the autoscaler added would only slow the others down.
+      community: { ...file.services['community'], instances: { min: 2, max: 2 } },
       cache: CACHE,
       notes: { ...NOTES, instances: { min: 1 }, stateful: BY_HEADER },
     });
@@ -184,18 +185,7 @@ describe('an application on a cluster that enforces NetworkPolicies', () => {
     );
     for (const drill of ['kill-instance', 'kill-primary']) {
       // A drill waits longer than other commands before it says what has not recovered.
-      const args = [
-        'drill',
-        drill,
-        '--calm',
-        '2s',
-        '--rate',
-        String(RATE),
-        '--context',
-        '.',
-        '--namespace',
-        'isolated',
-      ];
+      const args = ['drill', drill, '--calm', '2s', '--context', '.', '--namespace', 'isolated'];
       const { code, stdout, stderr } = await app.folder.run(args, 2 * WITHIN);
       assert.equal(code, 0, stdout + stderr);
     }

@@ -9,9 +9,6 @@ import { Community } from './community.ts';
 import { startHoldfast, type Holdfast, type HoldfastOptions } from './holdfast.ts';
 import { shopFolder } from './shop-folder.ts';
 
-/** The nodes and the load share two cores. On slow ones, the default of 100 requests a second leaves no CPU to start a pod. */
-export const RATE = 30;
-
 const SCENARIO = new URL('../../../examples/community/capacity.yaml', import.meta.url);
 /** Members that the scenario adds. */
 export const USERS = 300;
