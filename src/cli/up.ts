@@ -131,14 +131,12 @@ function describeApplied({ restart }: UpOptions, isReady: boolean): string {
     : `${file}, but not every instance could be replaced yet.`;
 }
 
-function dashboardHint({ app }: UpOptions): string {
-  return `To watch it in a browser: holdfast dashboard${app === undefined ? '' : ` --app ${shellWord(app)}`}`;
-}
-
-function restartNotice({ database }: Status): string {
+function nextCommands({ database }: Status, { app }: UpOptions): string {
+  const which = app === undefined ? '' : ` --app ${shellWord(app)}`;
+  const watch = `To watch it in a browser: holdfast dashboard${which}`;
   return database.members?.some(({ warnings }) => warnings?.includes(AWAITS_RESTART)) === true
-    ? "The database's servers are still restarting, one at a time, which closes open connections. To follow it: holdfast status\n"
-    : '';
+    ? `Some database servers have yet to restart, one at a time, which closes open connections. To follow it: holdfast status${which}\n${watch}`
+    : watch;
 }
 
 async function report(found: Status | undefined, { local, options, context }: UpCall): Promise<number> {
@@ -148,7 +146,7 @@ async function report(found: Status | undefined, { local, options, context }: Up
   if (options.json === true) printJson(context, status);
   else print(context, `\n${painter(context.stdout)('bold', status.url ?? 'no routes')}\n`);
   if (options.json !== true && status.state === 'ready')
-    print(context, restartNotice(status) + dashboardHint(options), 'stderr');
+    print(context, nextCommands(status, options), 'stderr');
   printBackupWarnings(status, options, context);
   if (status.state === 'ready') {
     if (status.router.problem !== undefined) print(context, `router: ${status.router.problem}`, 'stderr');

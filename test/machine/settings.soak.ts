@@ -26,9 +26,9 @@ migrations: { path: ./migrations }
 ledger: { store: database }
 `;
     await using app = await AppFolder.create(file(DEMANDING), { files });
-    const up = async (settings: string): Promise<void> => {
+    const up = async (settings: string): Promise<string> => {
       await app.write('holdfast.yaml', file(settings));
-      await app.must('up', '--detach');
+      return (await app.must('up', '--detach', '--app', 'holdfast.yaml')).stderr;
     };
     await up(DEMANDING);
     await untilRedundant(app);
@@ -36,14 +36,16 @@ ledger: { store: database }
     await untilAll(app, 'SELECT LENGTH(body), @@time_zone FROM files', '20000000 Asia/Tokyo');
 
     const [servers, processes] = [serverPids(app), app.pids()];
-    await up(`${DEMANDING}, max_connections: 99`);
+    assert.doesNotMatch(await up(`${DEMANDING}, max_connections: 99`), /yet to restart/);
     assert.deepEqual(await readAll(app, 'SELECT @@max_connections'), ['99', '99', '99']);
     await up(DEMANDING);
     assert.deepEqual(await readAll(app, 'SELECT @@max_connections'), ['500', '500', '500']);
     assert.deepEqual([serverPids(app), app.pids()], [servers, processes]);
 
     const primary = (await membersOf(app)).find(({ role }) => role === 'primary')?.id ?? '';
-    await up(`${DEMANDING}, innodb_ft_min_token_size: 2, innodb_log_file_size: 128M`);
+    const said = await up(`${DEMANDING}, innodb_ft_min_token_size: 2, innodb_log_file_size: 128M`);
+    if (serverPids(app).some((pid) => servers.includes(pid)))
+      assert.match(said, /yet to restart.*: holdfast status --app holdfast\.yaml\n/);
     const values =
       'SELECT @@innodb_ft_min_token_size, @@innodb_log_file_size, @@time_zone, LENGTH(body) FROM files';
     await until(

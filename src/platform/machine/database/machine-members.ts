@@ -105,7 +105,10 @@ export class MachineMembers {
   ): DatabaseMember {
     if (!this.#isAgent(member.id) || this.#isCurrent(member.id, prepared)) return member;
     const held = member.role === 'primary' ? whyRestartWaits(lease) : undefined;
-    return { ...member, warnings: [...(member.warnings ?? []), held ?? AWAITS_RESTART] };
+    return {
+      ...member,
+      warnings: [...(member.warnings ?? []), AWAITS_RESTART, ...(held === undefined ? [] : [held])],
+    };
   }
 
   /** During a topology change, the servers keep the old topology until all of them want the new one. */
