@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import { messageOf } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll.ts';
+import { sleep } from '../../base/sleep.ts';
 import { connectionsExcept, killConnections } from '../cluster/connections.ts';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
 import { claimOf, type DatabaseLease, type Generation } from '../cluster/lease.ts';
@@ -13,6 +14,7 @@ import { mayDiffer } from '../verify/comparison-record.ts';
 import {
   allDesire,
   CHANGE_POLL,
+  hasReplica,
   hasSuccessor,
   isSuperseded,
   nextPhase,
@@ -26,11 +28,11 @@ const TIMING = {
   statement: 10_000,
   /** How long the primary waits for the other members to stop after a restore. */
   follow: 20_000,
-  /** How long the switchover before a shutdown may take. With a comparison or repair it stays within the usual grace period. */
+  /** How long the switchover before a shutdown may take. With a repair, or on an overloaded host, it stays within the usual grace period. */
   switchover: 10_000,
-  repair: 35_000,
+  longestSwitchover: 35_000,
   poll: 10,
-  /** The interval at which a standby that has resigned asks the other members. */
+  /** The interval at which a member that passes its role on asks the others. */
   successor: 100,
 } as const;
 
@@ -253,19 +255,43 @@ export class MemberLifecycle {
 
   /** Switches over before a primary stops, so that writes barely pause. Resolves when that is done or impossible. */
   async #switchOver(): Promise<void> {
-    const [{ self, clock }, { keeper }] = [this.#deps, this];
-    const [began, { lease }] = [clock(), keeper];
-    if (lease === undefined || lease.standby === null) return;
-    const change = { wanted: lease.standby.id };
-    // The member's own updates of the lease can get in between.
-    if (!(await keeper.change(change, lease)) && !(await keeper.change(change, lease))) return;
-    let limit: number = TIMING.switchover;
-    const isOver = (): boolean => {
-      const { primary, state, wanted: target } = keeper.lease ?? {};
-      if (clock() - began >= limit) return true;
-      if (mayDiffer(keeper.lease, change.wanted)) limit = TIMING.repair;
-      return primary === self ? target === null : state === 'active';
+    const [{ self, clock, log }, { keeper }] = [this.#deps, this];
+    const began = clock();
+    let limit = 0;
+    await this.#requestSwitchover();
+    const isOver = async (): Promise<boolean> => {
+      const { lease } = keeper;
+      if (lease === undefined || (lease.primary !== self && lease.state === 'active')) return true;
+      limit = Math.max(limit, this.#switchoverLimit(lease));
+      if (clock() - began >= limit) {
+        log(`stops although no switchover has ended within ${limit / 1_000} s`, 'warn');
+        return true;
+      }
+      return lease.primary === self && lease.wanted === null && !(await this.#requestAgain());
     };
     await pollUntil(isOver, { interval: TIMING.poll });
+  }
+
+  /** The steps of a switchover take longer on an overloaded host, where a failover would too. */
+  #switchoverLimit(lease: DatabaseLease): number {
+    const usual = mayDiffer(lease, lease.standby?.id) ? Infinity : this.keeper.stretch(TIMING.switchover);
+    return Math.min(usual, TIMING.longestSwitchover);
+  }
+
+  async #requestSwitchover(): Promise<void> {
+    const { lease } = this.keeper;
+    if (lease?.primary === this.#deps.self && lease.standby !== null)
+      await this.keeper.change({ wanted: lease.standby.id }, lease);
+  }
+
+  /**
+   * A request can get lost or be withdrawn, and the standby may be changing just now.
+   * @returns whether a replica is left that could take over
+   */
+  async #requestAgain(): Promise<boolean> {
+    if (!hasReplica(await this.otherStates())) return false;
+    await this.#requestSwitchover();
+    await sleep(TIMING.successor);
+    return true;
   }
 }

@@ -101,8 +101,12 @@ export function allDesire(topology: SeveralServers, others: readonly (MemberStat
 
 /** Returns whether the other members have a primary and a replica that stay, so that a standby can pass its role on. */
 export function hasSuccessor(others: readonly (MemberState | undefined)[]): boolean {
-  const roles = new Set(others.filter(isUsable).map((state) => state?.role));
-  return roles.has('primary') && roles.has('replica');
+  return others.some((state) => state?.role === 'primary' && isUsable(state)) && hasReplica(others);
+}
+
+/** Returns whether one of the other members is a replica that stays. */
+export function hasReplica(others: readonly (MemberState | undefined)[]): boolean {
+  return others.some((state) => state?.role === 'replica' && isUsable(state));
 }
 
 /** A replica also stops applying while it reconnects during the handover, so that only counts together with a problem. */

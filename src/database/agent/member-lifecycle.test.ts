@@ -1,0 +1,78 @@
+/** What a primary does between its stop signal and the shutdown of its server. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { NO_LEASE, type DatabaseLease, type LeaseChange } from '../cluster/lease.ts';
+import { MemberLifecycle, type LifecycleDependencies } from './member-lifecycle.ts';
+
+const STANDBY = { id: 'b', life: '1' };
+
+interface Story {
+  /** The first lease. */
+  readonly lease?: LeaseChange;
+  /** By how much the host's load has stretched the timeouts. */
+  readonly factor?: number;
+  readonly other?: object;
+  /** What the others do to the lease in this second. */
+  readonly at: (second: number, lease: DatabaseLease) => LeaseChange | false;
+  /** Until this second, the store refuses every change. */
+  readonly storeFrom?: number;
+}
+
+/** A second passes whenever the member looks at its clock. */
+async function stopPrimary(story: Story) {
+  const { factor = 1, other = { role: 'replica' }, at, storeFrom = 0 } = story;
+  let second = 0;
+  const logged: string[] = [];
+  const keeper = {
+    lease: { ...NO_LEASE, primary: 'a', state: 'active', standby: STANDBY, ...story.lease } as DatabaseLease,
+    stretch: (ms: number) => ms * factor,
+    async change(change: LeaseChange) {
+      if (second >= storeFrom) keeper.lease = { ...keeper.lease, ...change };
+      return second >= storeFrom;
+    },
+  };
+  await new MemberLifecycle({
+    self: 'a',
+    desired: 'replication',
+    others: [{ id: 'b' }],
+    fetchState: async () => other,
+    clock() {
+      keeper.lease = { ...keeper.lease, ...at(++second, keeper.lease) };
+      return second * 1_000;
+    },
+    log: (text: string) => logged.push(text),
+    newKeeper: () => keeper,
+    newMember: () => ({ acceptsWrites: true, run: async () => undefined }),
+    repair: { isActive: false },
+    signal: AbortSignal.abort(),
+  } as unknown as LifecycleDependencies).run();
+  return { primary: keeper.lease.primary, second, logged };
+}
+
+const takesOver = ({ wanted }: DatabaseLease): LeaseChange | false =>
+  wanted !== null && { primary: wanted, wanted: null };
+
+test('a stopping primary gives a switchover more time on an overloaded host', async () => {
+  const at: Story['at'] = (second, lease) => second === 15 && takesOver(lease);
+  assert.equal((await stopPrimary({ at, factor: 2 })).primary, 'b');
+  assert.equal((await stopPrimary({ at })).primary, 'a');
+});
+
+test('it stops within its grace period, and says that it has not switched over', async () => {
+  const { logged } = await stopPrimary({ at: () => false, factor: 16 });
+  assert.deepEqual(logged, ['stops although no switchover has ended within 35 s']);
+});
+
+test('it asks again after a refused or a withdrawn request', async () => {
+  const at: Story['at'] = (second, lease) =>
+    second === 5 ? { wanted: null } : second > 6 && takesOver(lease);
+  assert.equal((await stopPrimary({ at, storeFrom: 3 })).primary, 'b');
+});
+
+test('it waits for a standby while a replica could become one', async () => {
+  const at: Story['at'] = (second, lease) => (second === 5 ? { standby: STANDBY } : takesOver(lease));
+  const lease = { standby: null };
+  assert.equal((await stopPrimary({ at, lease })).primary, 'b');
+  for (const other of [{ role: 'replica', isStopping: true }, { role: 'down' }])
+    assert.ok((await stopPrimary({ at, lease, other })).second < 5);
+});
