@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Connection } from 'mysql2/promise';
+import { requestComparison } from '../../src/client/database/verify.ts';
 import { agentStateSchema, type AgentState } from '../../src/database/agent/agent-state.ts';
 import { errorNumber } from '../../src/database/server-error.ts';
 import { endAgent } from './by-topology.ts';
@@ -15,6 +16,7 @@ const TOO_MANY_CONNECTIONS = 1040;
 const CONNECTIONS = 40;
 /** Longer than the lease lasts without a renewal, in ms. */
 const LONG = 3_000;
+const COMPARISON_TIMEOUT_MS = 120_000;
 
 const STOPS = {
   'is stopped': ['STOP SLAVE SQL_THREAD'],
@@ -80,7 +82,9 @@ async function agentState(database: ReplicatedDatabase, id: string): Promise<Age
 
 test('a primary without free connections stays ready, gets another standby, and switches over', () =>
   keepsWrites(async (database, writers) => {
-    await database.complete();
+    // A switchover waits for the comparison of the new tables, which needs free connections.
+    const limit = AbortSignal.timeout(COMPARISON_TIMEOUT_MS);
+    assert.equal((await requestComparison(database.store, { repair: false }, limit)).state, 'equal');
     const { primary, standby, epoch } = await database.healthy();
     const [id, former] = [primary ?? '', standby?.id ?? ''];
     const admin = await connected(database, id, 'holdfast');
