@@ -14,8 +14,8 @@ import { until } from './command.ts';
 const TOO_MANY_CONNECTIONS = 1040;
 /** Lower than the usual limit, so that it is reached quickly. */
 const CONNECTIONS = 40;
-/** Longer than the lease lasts without a renewal, in ms. */
-const LONG = 3_000;
+/** Longer than the lease lasts without a renewal, and than a comparison keeps a connection that it has not reserved, in ms. */
+const LONG = 12_000;
 const COMPARISON_TIMEOUT_MS = 120_000;
 
 const STOPS = {
@@ -80,16 +80,16 @@ async function agentState(database: ReplicatedDatabase, id: string): Promise<Age
   return agentStateSchema.parse(await (await fetch(`http://127.0.0.1:${agentPort}/state`)).json());
 }
 
-test('a primary without free connections stays ready, gets another standby, and switches over', () =>
+test('a primary without free connections stays ready, gets another standby, and switches over after a schema change', () =>
   keepsWrites(async (database, writers) => {
-    // A switchover waits for the comparison of the new tables, which needs free connections.
-    const limit = AbortSignal.timeout(COMPARISON_TIMEOUT_MS);
-    assert.equal((await requestComparison(database.store, { repair: false }, limit)).state, 'equal');
+    // A comparison that is still running would have its connections anyway.
+    await requestComparison(database.store, { repair: false }, AbortSignal.timeout(COMPARISON_TIMEOUT_MS));
     const { primary, standby, epoch } = await database.healthy();
     const [id, former] = [primary ?? '', standby?.id ?? ''];
     const admin = await connected(database, id, 'holdfast');
     await admin.query('SET GLOBAL max_connections = ?', [CONNECTIONS]);
     await admin.end();
+    const migrator = await connected(database, id);
     await using services = takeAll(database, id);
     await until(
       () => `services are refused: ${database.logs()}`,
@@ -104,9 +104,16 @@ test('a primary without free connections stays ready, gets another standby, and 
     const lease = await database.healthy();
     assert.equal(lease.epoch, epoch, database.logs());
     assert.equal((await agentState(database, id)).state, 'ready');
+    // A full server has one more connection for administrators, unless a replica has it already.
+    const spare = await connected(database, id, 'holdfast').catch(() => undefined);
+    // The switchover waits until this table is compared.
+    await migrator.query('CREATE TABLE app.late (id INT PRIMARY KEY)');
+    await migrator.query('INSERT INTO app.late VALUES (1), (2)');
+    await migrator.query('ALTER TABLE app.late ADD made DATETIME(6) DEFAULT NOW(6)');
     await database.want(lease.standby?.id ?? '');
     await database.changed(epoch);
     assert.match(database.logs(), /switches over/);
+    for (const connection of [migrator, spare]) connection?.destroy();
     await services[Symbol.asyncDispose]();
     database.start(former);
   }));

@@ -149,6 +149,7 @@ export class AgentMember {
       self,
       schedule: membership.verify,
       connect: () => this.#server.connect(this.#accounts.admin, COMPARISON_TIMEOUT),
+      isResting: () => this.#server.isRunning && this.#lifecycle.member.isResting,
       lastRepair: () => this.#repair.outcome,
       keeper: () => this.#lifecycle.keeper,
       others: () => this.peers.others.map(({ id }) => id),

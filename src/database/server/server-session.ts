@@ -62,6 +62,11 @@ export class ServerSession {
     return String(row?.['value'] ?? '');
   }
 
+  /** Calls the listener when the server ends the connection between two queries. */
+  onLost(listener: () => void): void {
+    this.#connection.once('error', listener);
+  }
+
   close(): void {
     this.#connection.destroy();
     this.#closing.abort();

@@ -1,4 +1,4 @@
-/** A session for comparisons. It connects when it is needed, disconnects when it is idle, and gives way to schema changes. */
+/** A session for comparisons. It can reserve its connection, holds nothing open while it is idle, and gives way to schema changes. */
 import { sleep } from '../../base/sleep.ts';
 import { processList } from '../cluster/connections.ts';
 import { COMPARING_SESSION } from '../compare/checksums.ts';
@@ -7,7 +7,7 @@ import type { ServerRow, ServerSession } from '../server/server-session.ts';
 
 /** All values are in ms. */
 const TIMING = {
-  /** Closing also ends a transaction that a lost primary has left open. */
+  /** A lost primary may have left a transaction open. */
   idle: 10_000,
   /** A statement that runs for longer is stopped as soon as a schema change waits, because writes queue up behind that. */
   yield: 500,
@@ -20,9 +20,14 @@ const SETUP = [
   'SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ',
 ];
 
+const ABOUT = `SELECT CONNECTION_ID() AS id, VARIABLE_VALUE > @@max_connections AS isSpare
+  FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = 'THREADS_CONNECTED'`;
+
 interface Connected {
   readonly session: ServerSession;
   readonly id: number;
+  /** A full server has one more connection for administrators. It is never reserved, because the replicas need it. */
+  readonly isSpare: boolean;
 }
 
 export class ComparingSession {
@@ -30,13 +35,24 @@ export class ComparingSession {
   #connected: Promise<Connected> | undefined;
   #idle: NodeJS.Timeout | undefined;
   #running = 0;
+  #isReserved = false;
+  #isReleased = true;
 
   constructor(connect: () => Promise<ServerSession>) {
     this.#connect = connect;
   }
 
+  /** Connects ahead of need and stays connected, since a server at `max_connections` would refuse it later. Call it again to reconnect. */
+  reserve(): void {
+    this.#isReserved = true;
+    if (this.#connected !== undefined) return;
+    this.#connected = this.#open();
+    void this.release();
+  }
+
   async rows(sql: string): Promise<readonly ServerRow[]> {
     clearTimeout(this.#idle);
+    this.#isReleased = false;
     this.#running += 1;
     const connecting = (this.#connected ??= this.#open());
     let over: AbortController | undefined;
@@ -54,12 +70,28 @@ export class ComparingSession {
       clearTimeout(slow);
       over?.abort();
       this.#running -= 1;
-      if (this.#running === 0) this.#idle = setTimeout(() => this.close(), TIMING.idle).unref();
+      if (this.#running === 0) this.#idle = setTimeout(() => void this.release(), TIMING.idle).unref();
     }
   }
 
-  /** Rolls back what is open, and releases all locks. */
+  /** Rolls back what is open, and releases all locks. It does not wait for a running statement, but disconnects. */
+  async release(): Promise<void> {
+    clearTimeout(this.#idle);
+    this.#isReleased = true;
+    const connected = this.#connected;
+    if (!this.#isReserved || this.#running > 0) return this.close();
+    // Both statements are queued at once, so that a lock that is taken next is not released too.
+    const isKept = await connected
+      ?.then(async ({ session, isSpare }) => {
+        await Promise.all([session.rows('ROLLBACK'), session.rows('UNLOCK TABLES')]);
+        return !isSpare;
+      })
+      .catch(() => false);
+    if (isKept === false && this.#isReleased && this.#connected === connected) this.close();
+  }
+
   close(): void {
+    this.#isReserved = false;
     void this.#connected?.then(({ session }) => session.close()).catch(() => undefined);
     this.#connected = undefined;
   }
@@ -68,7 +100,12 @@ export class ComparingSession {
     const session = await this.#connect();
     try {
       await session.run(...SETUP);
-      return { session, id: Number(await session.text('CONNECTION_ID()')) };
+      const [row] = await session.rows(ABOUT);
+      // A session that is in use must fail instead, because its locks are gone.
+      session.onLost(() => {
+        if (this.#isReleased) this.close();
+      });
+      return { session, id: Number(row?.['id']), isSpare: Number(row?.['isSpare']) === 1 };
     } catch (error) {
       session.close();
       throw error;

@@ -19,6 +19,8 @@ const TIMING = {
   /** How often a member looks whether it has become the primary, and how often while the lease already names it. */
   follower: 2_000,
   opening: 20,
+  /** How often the primary replaces reserved connections that it has lost. */
+  reserve: 2_000,
   /** A table without a key is read in one statement, so a question has no timeout. Instead its server is checked this often. */
   check: 5_000,
 } as const;
@@ -29,6 +31,8 @@ export interface MemberComparisonDependencies extends OwnCopyDependencies {
   /** A change of topology replaces the keeper. */
   readonly keeper: () => LeaseKeeper;
   readonly isPrimary: () => boolean;
+  /** The server runs, and its member has nothing to do. */
+  readonly isResting: () => boolean;
   readonly others: () => readonly string[];
   readonly stateOf: (server: string) => Promise<MemberState | undefined>;
   /** Sends a question to another member's agent, and returns the body of its response. */
@@ -53,10 +57,11 @@ export class MemberComparison {
 
   /** Runs until the signal is aborted, and never rejects. */
   async run(signal: AbortSignal): Promise<void> {
-    const { self, keeper, isPrimary, topology } = this.#deps;
+    const { self, keeper, isPrimary, isResting, topology } = this.#deps;
     while (!signal.aborted) {
       const { lease } = keeper();
       if (lease !== undefined && isPrimary()) await this.#lead(lease, topology(), signal);
+      else if (isResting()) this.own.session.reserve();
       const isOpening = keeper().lease?.primary === self && keeper().lease?.state !== 'released';
       await keeper().nextChange(isOpening ? keeper().relax(TIMING.opening) : TIMING.follower, signal);
     }
@@ -64,7 +69,7 @@ export class MemberComparison {
   }
 
   async #lead(lease: DatabaseLease, topology: SeveralServers, signal: AbortSignal): Promise<void> {
-    const { folder, connect, keeper } = this.#deps;
+    const { folder, connect, keeper, isPrimary } = this.#deps;
     const [own, over] = [keeper(), new AbortController()];
     const [locker, probe] = [new ComparingSession(connect), new ComparingSession(connect)];
     const ended = AbortSignal.any([signal, over.signal]);
@@ -79,7 +84,13 @@ export class MemberComparison {
       ask: (server) => ((question: Question) => this.#ask(server, question, ended)) as Ask,
       fingerprint: () => tablesFingerprint(serverPaths(folder).data),
     });
+    const reserve = (): void => {
+      if (isPrimary()) for (const session of [locker, probe, this.own.session]) session.reserve();
+    };
+    reserve();
+    const reserving = setInterval(reserve, TIMING.reserve);
     await this.#comparer.run(ended);
+    clearInterval(reserving);
     this.#comparer = undefined;
     over.abort();
     for (const session of [locker, probe, this.own.session]) session.close();

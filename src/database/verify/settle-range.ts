@@ -79,8 +79,7 @@ export async function settleUnderTableLock({
       limit,
     );
   } finally {
-    // Closing releases the lock even while a statement is still being answered.
-    locker.close();
+    await locker.release();
   }
   const inSnapshot = { ...question, inSnapshot: true };
   return isSameChecksum(...(await Promise.all([own.ask(inSnapshot), other(inSnapshot)])));
