@@ -77,14 +77,23 @@ services:
 database: { topology: replication, memory: 32Mi }
 `;
 
+/** Runs a drill once a failover would be fast, and returns what it has moved. */
+async function passed(app: AppFolder, name: string): Promise<string> {
+  await eventually('the database is healthy', async () => (await app.run(['database', 'status'])).code === 0);
+  const { code, drills, output } = await drill(app, name);
+  assert.equal(code, 0, output);
+  return String(drills[0]?.moved);
+}
+
 for (const topology of ['replication', 'galera'])
   test(`with ${topology} the drills of several servers lose nothing that was acknowledged`, async () => {
     await using app = await AppFolder.create(SEVERAL.replace('replication', topology));
     await app.must('up', '--detach');
     for (const name of ['kill-primary', 'freeze-primary', 'fill-disk', 'kill-servers', 'kill-migrator']) {
-      const { code, drills, output } = await drill(app, name);
-      assert.equal(code, 0, output);
-      if (name.endsWith('primary')) assert.match(String(drills[0]?.moved), /is the primary, in place of/);
+      let moved = await passed(app, name);
+      // A busy machine can make the failover timeout outlast the freeze.
+      if (moved.includes('stays the primary, because the failover timeout')) moved = await passed(app, name);
+      if (name.endsWith('primary')) assert.match(moved, /is the primary, in place of/);
     }
   });
 

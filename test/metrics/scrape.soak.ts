@@ -79,7 +79,9 @@ test('Prometheus finds every metric of the alerts and the dashboard, and sees a 
     ['topology: single', 'topology: replication'],
     ['# backup: {', 'backup: {'],
   ]);
-  await app.must('up', '--detach');
+  // The first migration waits for the first base backup, which takes long on a busy machine.
+  const up = await app.run(['up', '--detach'], 300_000);
+  assert.equal(up.code, 0, up.stderr);
   const query = await startPrometheus(app, t);
   await untilFound(query, ['up == 1']);
   await app.must('smoke');
