@@ -40,7 +40,9 @@ for (const from of ['10.11', '11.4'] as const)
   test(`a single server goes from ${from} to 11.8 although the upgrade is killed, and never goes back`, async () => {
     await using installed = await InstalledMariadb.create(from);
     await using app = await started('single', installed);
-    await app.must('up', '--detach');
+    // 11.4 generates an RSA key at each start, which takes a random time, and with this build often 10 s of CPU.
+    const first = await app.run(['up', '--detach'], 300_000);
+    assert.equal(first.code, 0, first.stderr);
     await write(
       app,
       PARENT,
