@@ -24,7 +24,6 @@ import { pathWithSstScript } from '../galera/sst-script.ts';
 import { serverMetrics } from '../metrics/server-metrics.ts';
 import { ChildServer } from '../server/child-server.ts';
 import { DataGuard, GUARD_INTERVAL_MS } from '../server/data-guard.ts';
-import { mismatchProblem } from '../server/data-record.ts';
 import { volumeProblem } from '../server/diagnosis.ts';
 import type { DesiredServer } from '../server/prepare-server.ts';
 import { isRunning } from '../server/server-process.ts';
@@ -101,9 +100,9 @@ export class DatabaseAgent {
 
   #observe(): Partial<ServerState> {
     if (this.#lacksRecord) return { problem: NO_RECORD };
-    const { mismatch } = this.#guard ?? {};
-    if (mismatch === undefined) return this.#server?.observe() ?? {};
-    return { state: 'failed', startsIn: GUARD_INTERVAL_MS, problem: mismatchProblem(hostname(), mismatch) };
+    const server = this.#server;
+    if (server === undefined) return {};
+    return this.#guard?.stateOf(hostname(), () => server.observe()) ?? server.observe();
   }
 
   /** Returns the server's metrics in the Prometheus text format. */

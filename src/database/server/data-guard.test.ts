@@ -84,3 +84,17 @@ test('a copy that replaces the data of a running server is not stamped, even if 
   await guard.poll();
   assert.equal(world.isKilled, true);
 });
+
+test('a server that is killed because its data was accepted is not ready until it has started again', async (t) => {
+  const { folder, world, guard } = await guarded(t);
+  const state = () => guard.stateOf('database', () => ({ state: 'ready' })).state;
+  await guard.beforeStart();
+  await writeStamp(folder, { history: 'other', epoch: 1, isSingle: true });
+  await guard.poll();
+  assert.equal(state(), 'failed');
+  world.record = acceptance('new');
+  await guard.poll();
+  assert.deepEqual([world.isKilled, state()], [true, 'starting']);
+  await guard.beforeStart();
+  assert.equal(state(), 'ready');
+});

@@ -12,8 +12,9 @@ import { pendingRestore } from '../backup/restored-data.ts';
 import { binlogToPurgeTo } from '../storage/disk-watch.ts';
 import { historyFile } from '../cluster/agent-server.ts';
 import { serverPaths } from './server-config.ts';
-import { nextStamp, singleMismatch } from './data-record.ts';
+import { mismatchProblem, nextStamp, singleMismatch } from './data-record.ts';
 import { isRunning, type ServerProcess } from './server-process.ts';
+import type { ServerState } from './server-state.ts';
 
 /** The interval at which `poll` must be called. */
 export const GUARD_INTERVAL_MS = 1_000;
@@ -43,6 +44,8 @@ interface Run {
   /** The inode of the system tablespace that it has open. */
   inode?: bigint | undefined;
   isFenced?: true;
+  /** The guard has told it to exit. */
+  isEnding?: true;
 }
 
 /** The content of a Galera member's history file. */
@@ -60,6 +63,15 @@ export class DataGuard {
 
   constructor(deps: DataGuardDependencies) {
     this.#deps = deps;
+  }
+
+  /** Returns the state of server `id`, given what its supervisor observes. */
+  stateOf(id: string, observe: () => ServerState): ServerState {
+    if (this.mismatch !== undefined)
+      return { state: 'failed', startsIn: GUARD_INTERVAL_MS, problem: mismatchProblem(id, this.mismatch) };
+    const observed = observe();
+    // The supervisor still has its last probe's result until it notices the exit.
+    return observed.state === 'ready' && this.#run.isEnding === true ? { state: 'starting' } : observed;
   }
 
   /** Returns whether the server may be started. It changes no file. */
@@ -101,7 +113,7 @@ export class DataGuard {
       run === this.#run && isRunning(process.run) && process.run?.readyAt !== undefined;
     if (!isUp()) return;
     // The supervisor swaps the restored data in before the next start.
-    if ((await pendingRestore(this.#deps.folder)) !== undefined) return process.signal('SIGTERM');
+    if ((await pendingRestore(this.#deps.folder)) !== undefined) return this.#end(run, 'SIGTERM');
     await this.#purgeBinlogs();
     // A server that does not respond may still be accepting writes.
     const lsn = await query(LSN).then(JSON.stringify, () => undefined);
@@ -126,7 +138,7 @@ export class DataGuard {
     const seen = await this.#read();
     if (this.mismatch !== undefined) return;
     // The data was accepted or restored. A clean shutdown would write into files that this server did not open.
-    if (run.isFenced === true || isPending(seen)) return this.#deps.process.signal('SIGKILL');
+    if (run.isFenced === true || isPending(seen)) return this.#end(run, 'SIGKILL');
     const { ino } = await stat(join(serverPaths(this.#deps.folder).data, 'ibdata1'), { bigint: true });
     run.inode ??= ino;
     if (ino !== run.inode) {
@@ -136,6 +148,11 @@ export class DataGuard {
       await this.#read();
     } else if (lsn === undefined || lsn !== run.lsn) await this.#advance(seen);
     run.lsn = lsn;
+  }
+
+  #end(run: Run, signal: 'SIGTERM' | 'SIGKILL'): void {
+    run.isEnding = true;
+    this.#deps.process.signal(signal);
   }
 
   async #read(): Promise<StampAndRecord> {

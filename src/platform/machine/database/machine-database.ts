@@ -12,7 +12,6 @@ import { readAccountFiles, withCurrentPasswords } from '../../../database/agent/
 import { swapInRestore } from '../../../database/backup/restored-data.ts';
 import { probeDatabase } from '../../../database/probe.ts';
 import { DataGuard, GUARD_INTERVAL_MS } from '../../../database/server/data-guard.ts';
-import { mismatchProblem } from '../../../database/server/data-record.ts';
 import type { DesiredServer } from '../../../database/server/prepare-server.ts';
 import type { ServerProcess } from '../../../database/server/server-process.ts';
 import { ServerSupervisor } from '../../../database/server/server-supervisor.ts';
@@ -264,12 +263,8 @@ export class MachineDatabase {
     const id = DATABASE;
     if (this.#members.isRunning) return absent(port);
     if (!this.#table.isRunning(id)) await this.#guard.check();
-    const { mismatch } = this.#guard;
-    if (mismatch === undefined && (await this.#isOutdated())) return absent(port);
-    const { state, problem } =
-      mismatch === undefined
-        ? this.#server.observe()
-        : { state: 'failed' as const, problem: mismatchProblem(id, mismatch) };
+    if (this.#guard.mismatch === undefined && (await this.#isOutdated())) return absent(port);
+    const { state, problem } = this.#guard.stateOf(id, () => this.#server.observe());
     const { role = 'primary', identity } = this.#table.get(id) ?? {};
     const pid = this.#table.isRunning(id) ? identity?.pid : undefined;
     return { id, role, state, address: `${HOST}:${port}`, ...defined({ pid, problem }) };
