@@ -5,11 +5,21 @@ import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
+import { createConnection } from 'mysql2/promise';
+import { connectionOptions } from '../../src/database/connection-url.ts';
 import { dataVersion } from '../../src/database/server/server-version.ts';
 import { memberFolder } from '../../src/platform/machine/database/member-processes.ts';
 import { until } from '../database/command.ts';
 import { AppFolder, killNow } from '../support/app-folder.ts';
-import { membersOf, readAll, serverPids, untilAll, untilRedundant, write } from '../support/database-sql.ts';
+import {
+  adminUrls,
+  membersOf,
+  readAll,
+  serverPids,
+  untilAll,
+  untilRedundant,
+  write,
+} from '../support/database-sql.ts';
 import { InstalledMariadb } from '../support/installed-mariadb.ts';
 import { services } from '../support/services.ts';
 
@@ -36,13 +46,21 @@ async function refuses(app: AppFolder, message: RegExp): Promise<void> {
   assert.deepEqual(serverPids(app), pids);
 }
 
+/** Only TLS 1.2 names the type of the server's key in the cipher. */
+async function cipherOf(app: AppFolder): Promise<string> {
+  const [url = ''] = await adminUrls(app);
+  const ssl = { rejectUnauthorized: false, minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' };
+  await using connection = await createConnection({ ...connectionOptions(url), ssl });
+  return JSON.stringify((await connection.query("SHOW STATUS LIKE 'Ssl_cipher'"))[0]);
+}
+
 for (const from of ['10.11', '11.4'] as const)
   test(`a single server goes from ${from} to 11.8 although the upgrade is killed, and never goes back`, async () => {
     await using installed = await InstalledMariadb.create(from);
     await using app = await started('single', installed);
-    // 11.4 generates an RSA key at each start, which takes a random time, and with this build often 10 s of CPU.
-    const first = await app.run(['up', '--detach'], 300_000);
-    assert.equal(first.code, 0, first.stderr);
+    await app.must('up', '--detach');
+    // An RSA key would be one that the server has spent seconds to generate.
+    if (from === '11.4') assert.match(await cipherOf(app), /ECDSA/);
     await write(
       app,
       PARENT,

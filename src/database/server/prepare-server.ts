@@ -6,6 +6,7 @@ import { replaceFile } from '../../base/files.ts';
 import { requireProgram } from '../../base/programs.ts';
 import { accountsSql, anyHost, localHosts, type AccountHosts, type DatabaseAccounts } from '../accounts.ts';
 import { continueSequence, noteUnloggedStart } from '../backup/binlog-files.ts';
+import { makeGroupCertificate } from '../cluster/group-certificate.ts';
 import { emptyTemporaryFolder, initialiseDataFolder } from './data-folder.ts';
 import { erasureSql } from '../erasure.ts';
 import { serverPaths, serverConfig, type ServerConfigOptions } from './server-config.ts';
@@ -13,7 +14,7 @@ import { createSparseGcache } from '../storage/gcache.ts';
 import { SYNC_TABLE_PRIVILEGES, tablePrivilegesSql } from '../table-privileges.ts';
 import { recoverWithBinlog } from './binlog-recovery.ts';
 import type { ServerCommand } from './server-process.ts';
-import { claimData, programVersion, type ServerVersion } from './server-version.ts';
+import { claimData, compareSeries, programVersion, type ServerVersion } from './server-version.ts';
 import { globalVariables } from '../settings/default-settings.ts';
 import { givenSettingsFile } from '../settings/live-settings.ts';
 import { restartSettings } from '../settings/restart-settings.ts';
@@ -66,6 +67,7 @@ export async function prepareServer(
     volumeSize,
     redoLog: redoLogSize(desired.memory, volume, presentRedoLog(data)),
     collations: collationLine(data, version),
+    hasOwnCertificate: await prepareCertificate(location, desired, version),
     // The path is relative to the data directory, so that it keeps working if the folder is moved.
     temporary: relative(data, temporary),
     runsAsRoot: process.getuid?.() === 0,
@@ -91,6 +93,21 @@ async function prepareBinlog(
   if (replication !== undefined) return;
   if (isArchived !== true) await noteUnloggedStart(data);
   else if (galera !== undefined) await continueSequence(data);
+}
+
+/**
+ * From 11.4 on, a server without a certificate generates an RSA key at each start, which takes seconds of CPU and delays
+ * its recovery from a crash. An elliptic-curve key takes a millisecond. Members have their group's certificate.
+ * @returns whether the server has got one
+ */
+async function prepareCertificate(
+  { folder, scratch }: ServerLocation,
+  { replication, galera }: DesiredServer,
+  version: ServerVersion,
+): Promise<boolean> {
+  if ((replication ?? galera) !== undefined || compareSeries(version, '11.4') < 0) return false;
+  await writeFile(serverPaths(folder, scratch).certificate, makeGroupCertificate(), { mode: 0o600 });
+  return true;
 }
 
 /** Returns the variables that the server gets by `SET GLOBAL`. */

@@ -25,6 +25,8 @@ export interface ServerPaths {
   readonly defaults: string;
   /** The file with the SQL from `accountsSql`. It contains password hashes, so its mode is 0600. */
   readonly accounts: string;
+  /** The key and certificate of a single server that needs its own. */
+  readonly certificate: string;
 }
 
 /**
@@ -53,6 +55,8 @@ export interface ServerConfigOptions {
   readonly volumeSize?: number;
   /** The size of the redo log in bytes. The default is MariaDB's. */
   readonly redoLog?: number;
+  /** The server offers TLS with `paths.certificate`. */
+  readonly hasOwnCertificate?: boolean;
   /** The result of `collationLine`. */
   readonly collations?: string;
   /** The file's `database.settings`. Only those that need a restart become options; the init file sets the others. */
@@ -91,6 +95,7 @@ export function serverPaths(folder: string, scratch = folder): ServerPaths {
     data: join(folder, 'data'),
     defaults: join(scratch, 'server.cnf'),
     accounts: join(scratch, 'accounts.sql'),
+    certificate: join(scratch, 'server.pem'),
   };
 }
 
@@ -148,6 +153,10 @@ function defaultsFile(options: ServerConfigOptions, paths: ServerPaths): string 
   const { replication, galera, volumeSize = 0 } = options;
   const value = quotedOption;
   const temporary = options.temporary === undefined ? '' : `tmpdir = ${value(options.temporary)}\n`;
+  const tls =
+    options.hasOwnCertificate === true
+      ? `ssl-cert = ${value(paths.certificate)}\nssl-key = ${value(paths.certificate)}\n`
+      : '';
   return `# Written by Holdfast at each start; changes here are lost.
 [mariadbd]
 datadir = ${value(paths.data)}
@@ -157,7 +166,7 @@ init-file = ${value(paths.accounts)}
 ${temporary}bind-address = ${options.bindAddress ?? '127.0.0.1'}
 port = ${options.port}
 skip-name-resolve
-
+${tls}
 # The value that accountsSql() is written for.
 sql-mode = ${SQL_MODE}
 character-set-server = utf8mb4
