@@ -83,7 +83,8 @@ async function agentState(database: ReplicatedDatabase, id: string): Promise<Age
 test('a primary without free connections stays ready, gets another standby, and switches over after a schema change', () =>
   keepsWrites(async (database, writers) => {
     // A comparison that is still running would have its connections anyway.
-    await requestComparison(database.store, { repair: false }, AbortSignal.timeout(COMPARISON_TIMEOUT_MS));
+    const limit = AbortSignal.timeout(COMPARISON_TIMEOUT_MS);
+    assert.equal((await requestComparison(database.store, { repair: false }, limit)).state, 'equal');
     const { primary, standby, epoch } = await database.healthy();
     const [id, former] = [primary ?? '', standby?.id ?? ''];
     const admin = await connected(database, id, 'holdfast');

@@ -11,6 +11,7 @@ import { readStampFile, storedData } from '../../src/database/data-stamp.ts';
 import { formerPlaces } from '../../src/platform/machine/state/state-folder.ts';
 import { statusWhen } from '../machine-services/support.ts';
 import { killNow, VERB_TIMEOUT_MS, type AppFolder } from '../support/app-folder.ts';
+import { membersOf } from '../support/database-sql.ts';
 import { eventually } from '../support/haproxy.ts';
 import { checkOut, UNSTAMPED, type CheckedOut } from '../support/released.ts';
 import { accept, addEntry, appWith, assertRefused, ready, restore, snapshot } from './storage.ts';
@@ -130,15 +131,15 @@ test('the state folder of running members is migrated, and they are replaced onc
   runReleased(released, app, 'up', '--detach');
   await hasStandby(app);
   await query(app, 'INSERT INTO entry VALUES (1)');
+  // That release has fixed timeouts, so on a busy machine it may fail over at any time, and then re-clones its primary.
+  await hasStandby(app);
+  const { id: replica } =
+    (await membersOf(app)).find(({ id, role }) => id !== 'database' && role !== 'primary') ?? assert.fail();
   const before = app.pids();
   for (const { pid, id } of app.processes()) if (id === undefined) killNow(pid);
   await app.must('up', '--dry-run');
   assert.deepEqual([version(), existsSync(app.state.databaseLease)], [{ version: 1 }, false]);
-  // That release has fixed timeouts, so on a busy machine it may already have failed over and re-cloned this member.
-  await rm(join(formerPlaces(app.state).members, 'database-2', 'data.replaced'), {
-    recursive: true,
-    force: true,
-  });
+  await rm(join(formerPlaces(app.state).members, replica, 'data.replaced'), { recursive: true, force: true });
 
   await app.must('up', '--detach');
   const parts = ['database', 'database-2', 'database-3', 'database-proxy'];
@@ -150,8 +151,8 @@ test('the state folder of running members is migrated, and they are replaced onc
   assert.deepEqual(version(), { version: 2 });
   for (const name of ['lease', 'members'])
     assert.ok(lstatSync(join(app.state.database, name)).isSymbolicLink());
-  assert.ok(existsSync(join(app.state.databaseMembers, 'database-2', 'data')));
-  assert.equal(existsSync(join(app.state.databaseMembers, 'database-2', 'data.replaced')), false);
+  assert.ok(existsSync(join(app.state.databaseMembers, replica, 'data')));
+  assert.equal(existsSync(join(app.state.databaseMembers, replica, 'data.replaced')), false);
   assert.deepEqual(await query(app, 'SELECT n FROM entry'), [{ n: 1 }]);
   const after = app.pids();
   await app.killController();

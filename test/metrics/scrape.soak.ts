@@ -79,7 +79,7 @@ test('Prometheus finds every metric of the alerts and the dashboard, and sees a 
     ['topology: single', 'topology: replication'],
     ['# backup: {', 'backup: {'],
   ]);
-  // The first migration waits for the first base backup, which takes long on a busy machine.
+  // Two clones and a base backup hold backup locks, for which the first migration has to wait.
   const up = await app.run(['up', '--detach'], 300_000);
   assert.equal(up.code, 0, up.stderr);
   const query = await startPrometheus(app, t);

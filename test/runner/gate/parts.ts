@@ -122,8 +122,9 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   machine: {
     tests: [
-      'test/example/',
+      // `drill all` counts failed requests, so it comes before the example's thousand members, who saturate two cores.
       'test/machine-services/drills.',
+      'test/example/',
       'test/machine/',
       'test/machine-services/',
       'test/metrics/',
