@@ -96,8 +96,8 @@ async function prepareBinlog(
 }
 
 /**
- * From 11.4 on, a server without a certificate generates an RSA key at each start, which takes seconds of CPU and delays
- * its recovery from a crash. An elliptic-curve key takes a millisecond. Members have their group's certificate.
+ * From 11.4 on, a server without a certificate generates an RSA key at each start, which takes a second of CPU or
+ * more, and delays its recovery from a crash. An elliptic-curve key is cheap. Members have their group's certificate.
  * @returns whether the server has got one
  */
 async function prepareCertificate(
