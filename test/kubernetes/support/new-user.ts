@@ -110,7 +110,9 @@ export async function newUser(
 
 export async function installPackage(folder: string): Promise<void> {
   const { env } = process;
-  succeeded(await runProgram(['npm', 'pack', `--pack-destination=${folder}`], { cwd: repository, env }));
+  // Packing empties and rebuilds the checkout's `dist`, so test files that run side by side take turns.
+  const pack = ['flock', repository, 'npm', 'pack', `--pack-destination=${folder}`];
+  succeeded(await runProgram(pack, { cwd: repository, env }));
   const install = ['npm', 'install', '--no-audit', '--prefer-offline', `./holdfast-${version()}.tgz`];
   succeeded(await runProgram(install, { cwd: folder, env }));
 }
