@@ -91,7 +91,7 @@ async function detached(call: UpCall): Promise<number> {
   if (started === undefined) return applyToRunning(call);
   const quit = AbortSignal.any([AbortSignal.timeout(local.startTimeout), context.interrupted, started.gone]);
   const progress = new Progress(context.stderr);
-  const status = await follow(() => local.startingStatus(), {
+  const status = await follow(() => local.startingStatus(started), {
     progress,
     until: isDecided,
     quit,

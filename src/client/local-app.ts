@@ -90,12 +90,16 @@ export class LocalApp {
     await updateSavedShell(this.setup.state, shellValues(this.setup));
   }
 
-  /** Returns undefined while a controller that was just started does not listen yet. */
-  startingStatus(): Promise<Status | undefined> {
-    return this.#control.status().catch((error: unknown) => {
+  /**
+   * Returns undefined while a controller that was just started does not listen yet. Another controller's status does not
+   * count, because a process that has yet to try the lock would start the application again after a `down`.
+   */
+  async startingStatus(started: StartedController): Promise<Status | undefined> {
+    const status = await this.#control.status().catch((error: unknown) => {
       if (error instanceof NotRunning) return undefined;
       throw error;
     });
+    return status === undefined || started.hasRival() ? undefined : status;
   }
 
   /** @throws OperationError when the controller has exited */
@@ -128,7 +132,11 @@ export class LocalApp {
     const started = shell && (await startController({ ...this.setup, shell }));
     if (started !== undefined) {
       const signal = AbortSignal.any([started.gone, this.#target.interrupted]);
-      await pollUntil(() => this.startingStatus(), { interval: POLL_INTERVAL, timeout: START_GRACE, signal });
+      await pollUntil(() => this.startingStatus(started), {
+        interval: POLL_INTERVAL,
+        timeout: START_GRACE,
+        signal,
+      });
       if (!started.gone.aborted) return true;
       if (!started.wasTaken()) {
         this.#target.notify(

@@ -95,6 +95,30 @@ soak('a concurrent detached and foreground up both succeed, and down stops both'
   await app.requireEnded();
 });
 
+/** Holds a background controller before its first line, until the application's folder has the file `go`. */
+const LATE_START = `import { existsSync } from 'node:fs';
+import { setTimeout } from 'node:timers/promises';
+if (process.argv[2] === 'controller') while (!existsSync('go')) await setTimeout(20);`;
+
+test('a detached up outlasts its own late controller, which would start the application again after down', async () => {
+  const env = { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(LATE_START)}` };
+  await using app = await AppFolder.create(file, { env });
+  const isWaiting = (): boolean => app.processes().some(({ command }) => command.includes('controller'));
+  const detached = app.start(['up', '--detach']);
+  await eventually('the background controller exists', isWaiting);
+  const foreground = app.start(['up']);
+  await eventually('the one in the foreground shows the address', () =>
+    foreground.output().includes('http://'),
+  );
+  await app.must('status');
+  await app.write('go', '');
+  const { code, stderr } = await detached.result;
+  assert.match(stderr, /The application was already running/);
+  assert.deepEqual([code, isWaiting()], [0, false]);
+  await app.must('down');
+  await app.requireEnded();
+});
+
 test('a process that got the pid of a dead instance is never killed', async () => {
   await using app = await AppFolder.create(file);
   await using stranger = await startStranger();

@@ -3,8 +3,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { open } from 'node:fs/promises';
 import { EXIT_USER, OperationError, UserError } from '../../base/errors.ts';
+import { orUndefined } from '../../base/or-undefined.ts';
 import { ownProgram } from '../../base/own-program.ts';
 import { SMALL_MALLOC } from '../../base/small-heap.ts';
+import { holderOf } from '../../platform/machine/state/lock-holder.ts';
 import { ControllerLost } from './control-client.ts';
 import { EXIT_TAKEN, type LocalSetup } from './local-setup.ts';
 
@@ -16,6 +18,8 @@ export function controllerArguments(file: string): string[] {
 export interface StartedController {
   /** Aborted when the process has exited. */
   readonly gone: AbortSignal;
+  /** Whether another process holds the lock. Ask only once a controller has responded. */
+  hasRival(): boolean;
   /** Whether it exited because another controller holds the lock. */
   wasTaken(): boolean;
   /** Returns the error that it exited with, read from its log. */
@@ -50,5 +54,11 @@ export async function startController(setup: LocalSetup): Promise<StartedControl
       await file.close();
     }
   };
-  return { gone: gone.signal, wasTaken: () => child.exitCode === EXIT_TAKEN, why };
+  // Finding the holder reads all of /proc, so the answer that cannot change is kept.
+  let isAlone = false;
+  const hasRival = (): boolean => {
+    isAlone ||= (orUndefined(() => holderOf(setup.state.lock))?.pid ?? child.pid) === child.pid;
+    return !isAlone;
+  };
+  return { gone: gone.signal, hasRival, wasTaken: () => child.exitCode === EXIT_TAKEN, why };
 }
