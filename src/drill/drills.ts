@@ -79,7 +79,7 @@ const ABOUT: Readonly<Record<DrillName, Omit<Drill, 'name'>>> = {
     writesTo: 'database',
   },
   'freeze-primary': {
-    does: `freezes the primary database server for ${FAULT_SECONDS} s (SIGSTOP), as a network partition would`,
+    does: `freezes the primary database server (SIGSTOP) for longer than the failover timeout, at least ${FAULT_SECONDS} s, as a network partition would`,
     noticed: 'requests that write wait or fail until the failover is done, after a few seconds',
     mayFail: true,
     writesTo: 'database',

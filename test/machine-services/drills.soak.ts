@@ -91,7 +91,7 @@ for (const topology of ['replication', 'galera'])
     await app.must('up', '--detach');
     for (const name of ['kill-primary', 'freeze-primary', 'fill-disk', 'kill-servers', 'kill-migrator']) {
       let moved = await passed(app, name);
-      // A busy machine can make the failover timeout outlast the freeze.
+      // On a busy machine the failover timeout can grow during the freeze.
       if (moved.includes('stays the primary, because the failover timeout')) moved = await passed(app, name);
       if (name.endsWith('primary')) assert.match(moved, /is the primary, in place of/);
     }

@@ -40,7 +40,7 @@ export async function databaseFault(
   const { members = [] } = status.database;
   const primary = primaryOf(status);
   if (primary === undefined) throw new DrillNotApplicable('there is no primary');
-  if (name === 'freeze-primary') return freezePrimary(() => suffer(primary, freeze), primary.id, drilled);
+  if (name === 'freeze-primary') return freezePrimary((fault) => suffer(primary, fault), primary.id, drilled);
   if (name === 'fill-disk') {
     const { standby } = await lease();
     const copy = members.find(({ id }) => id === standby?.id);
@@ -77,16 +77,25 @@ function killServers(
   };
 }
 
-/** A failover timeout that is configured to be long, or has grown under load, outlasts the freeze. */
-function freezePrimary(pause: () => Promise<string | undefined>, id: string, drilled: ActiveDrill): Fault {
+/** The standby gets this many seconds beyond the failover timeout to take over. */
+const TAKEOVER_SECONDS = 3;
+
+/** The freeze outlasts the failover timeout, unless that grows in the meantime because the host is overloaded. */
+function freezePrimary(
+  suffer: (fault: TemporaryFault) => Promise<string | undefined>,
+  id: string,
+  drilled: ActiveDrill,
+): Fault {
   const found = { moved: [] as string[], lost: [] };
   return {
     async act() {
-      const problem = await untilWritten([pause()], drilled);
+      const timeout = ((await drilled.lease()).timeouts?.current ?? 0) / 1_000;
+      const frozenFor = Math.max(FAULT_SECONDS, Math.ceil(timeout) + TAKEOVER_SECONDS);
+      const problem = await untilWritten([suffer(freeze(frozenFor))], drilled);
       const { primary, timeouts } = await drilled.lease();
       if (problem !== undefined || primary !== id) return problem;
       const seconds = (timeouts?.current ?? 0) / 1_000;
-      if (seconds < FAULT_SECONDS)
+      if (seconds < frozenFor)
         return `no server took over from ${id}, although the failover timeout is ${seconds} s`;
       found.moved.push(`${id} stays the primary, because the failover timeout is ${seconds} s`);
       return undefined;

@@ -8,17 +8,19 @@ export type Victims = { readonly group: number } | 'container';
 
 export type TemporaryFault = (victims: Victims) => readonly [program: string, ...args: string[]];
 
-/** This is longer than any timeout for an unresponsive instance or server. */
+/** This is longer than the default timeouts for an unresponsive instance or server. */
 export const FAULT_SECONDS = 5;
 
 /** Freezes the processes with SIGSTOP. To their peers this looks like a network partition. */
-export const freeze: TemporaryFault = (victims) => [
-  '/bin/sh',
-  '-c',
-  `kill -s STOP -- "$1" || exit; sleep ${FAULT_SECONDS}; kill -s CONT -- "$1"`,
-  'sh',
-  victims === 'container' ? '-1' : `-${victims.group}`,
-];
+export function freeze(seconds = FAULT_SECONDS): TemporaryFault {
+  return (victims) => [
+    '/bin/sh',
+    '-c',
+    `kill -s STOP -- "$1" || exit; sleep ${seconds}; kill -s CONT -- "$1"`,
+    'sh',
+    victims === 'container' ? '-1' : `-${victims.group}`,
+  ];
+}
 
 /**
  * The script fails if it has limited no process. It restores the limit twice, because a process that started at that

@@ -37,7 +37,7 @@ export function machineFault(
       return killInstance(victimOf(drilled, isVictim));
     case 'freeze-instance': {
       const { pid } = victimOf(drilled, isVictim);
-      return { act: () => injectFault(pid, freeze) };
+      return { act: () => injectFault(pid, freeze()) };
     }
     case 'restart':
       return restart(drilled);
