@@ -79,9 +79,7 @@ test('Prometheus finds every metric of the alerts and the dashboard, and sees a 
     ['topology: single', 'topology: replication'],
     ['# backup: {', 'backup: {'],
   ]);
-  // Two clones and a base backup hold backup locks, for which the first migration has to wait.
-  const up = await app.run(['up', '--detach'], 300_000);
-  assert.equal(up.code, 0, up.stderr);
+  await app.must('up', '--detach');
   const query = await startPrometheus(app, t);
   await untilFound(query, ['up == 1']);
   await app.must('smoke');

@@ -47,6 +47,21 @@ export function matching(files: readonly string[], parts: readonly string[]): st
   return [...new Set(parts.length === 0 ? files : parts.flatMap(of))];
 }
 
+/**
+ * Each of these keeps two CPUs busy: the first with its load, and the others while the whole example starts with two clones and
+ * a base backup. Beside other files, they starve those or are starved.
+ */
+const SATURATING = [
+  'test/example/thousand-members.soak.ts',
+  'test/dashboard/example.soak.ts',
+  'test/metrics/scrape.soak.ts',
+];
+
+/** Whether no other file may run at the same time. */
+export function runsExclusively(file: string): boolean {
+  return SATURATING.includes(file);
+}
+
 /** These run no controllers, agents or routers, which use CPU time even while they wait. */
 const WITHOUT_POLLING = /\/(simulation|charts|migration|kubernetes-api)\//;
 const MOSTLY_WAITING = /^test\/(routing|routing-cluster|session)\//;

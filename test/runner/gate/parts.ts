@@ -122,7 +122,6 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   machine: {
     tests: [
-      // `drill all` counts failed requests, so it comes before the example's thousand members, who saturate two cores.
       'test/machine-services/drills.',
       'test/example/',
       'test/machine/',
