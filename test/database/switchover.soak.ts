@@ -22,6 +22,10 @@ const VARIANT = fileURLToPath(new URL('variants/hand-over-at-once.ts', import.me
 
 /** How long a former primary applies nothing, in ms. */
 const BEHIND = 700;
+/** FLUSH TABLES WITH READ LOCK would do too, but MariaDB can deadlock it with a Galera applier. */
+const STALL = ['BACKUP STAGE START', 'BACKUP STAGE BLOCK_COMMIT'];
+/** The broken member is caught only when a switchover falls between two checks of the slow proxy, which is rare on a busy machine. */
+const TIMES_TO_CATCH = 40;
 
 /**
  * Switches over and stalls replication on the former primary for a while. Any client that is still routed to it reads
@@ -40,14 +44,14 @@ async function handOver(database: ReplicatedDatabase): Promise<void> {
     },
   );
   // On a busy machine it may have been killed for being too slow.
-  await former.query('FLUSH TABLES WITH READ LOCK').catch(() => undefined);
+  for (const sql of STALL) await former.query(sql).catch(() => undefined);
   await delay(BEHIND);
   former.destroy();
   await database.changed(epoch);
 }
 
 /** Stops at the first finding. */
-async function contradictions(t: TestContext, differences: Differences): Promise<string[]> {
+async function contradictions(t: TestContext, differences: Differences, times = TIMES): Promise<string[]> {
   await using database = await ReplicatedDatabase.create(3, differences);
   await begin(database);
   // A Galera donor is not synced, so it would be refused as the target.
@@ -60,7 +64,7 @@ async function contradictions(t: TestContext, differences: Differences): Promise
   const { history } = clients;
   await clients.lookAnew();
   let found: string[] = [];
-  for (let n = 0; n < TIMES && found.length === 0; n += 1) {
+  for (let n = 0; n < times && found.length === 0; n += 1) {
     await handOver(database);
     await clients.lookAnew();
     found = contradictionsOf(history, MONEY);
@@ -78,7 +82,7 @@ for (const [topology, differences] of [
   });
 
   test(`clients notice when ${topology} switches over too early`, async (t) => {
-    const found = await contradictions(t, { ...differences, variant: VARIANT });
+    const found = await contradictions(t, { ...differences, variant: VARIANT }, TIMES_TO_CATCH);
     t.diagnostic(found.join('; '));
     assert.notDeepEqual(found, []);
   });
