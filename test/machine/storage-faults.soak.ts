@@ -8,10 +8,9 @@ import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { readStampFile, storedData } from '../../src/database/data-stamp.ts';
-import { formerPlaces } from '../../src/platform/machine/state/state-folder.ts';
+import { memberFolder } from '../../src/platform/machine/database/member-processes.ts';
 import { statusWhen } from '../machine-services/support.ts';
 import { killNow, VERB_TIMEOUT_MS, type AppFolder } from '../support/app-folder.ts';
-import { membersOf } from '../support/database-sql.ts';
 import { eventually } from '../support/haproxy.ts';
 import { checkOut, UNSTAMPED, type CheckedOut } from '../support/released.ts';
 import { accept, addEntry, appWith, assertRefused, ready, restore, snapshot } from './storage.ts';
@@ -131,18 +130,14 @@ test('the state folder of running members is migrated, and they are replaced onc
   runReleased(released, app, 'up', '--detach');
   await hasStandby(app);
   await query(app, 'INSERT INTO entry VALUES (1)');
-  // That release has fixed timeouts, so on a busy machine it may fail over at any time, and then re-clones its primary.
-  await hasStandby(app);
-  const { id: replica } =
-    (await membersOf(app)).find(({ id, role }) => id !== 'database' && role !== 'primary') ?? assert.fail();
   const before = app.pids();
   for (const { pid, id } of app.processes()) if (id === undefined) killNow(pid);
   await app.must('up', '--dry-run');
   assert.deepEqual([version(), existsSync(app.state.databaseLease)], [{ version: 1 }, false]);
-  await rm(join(formerPlaces(app.state).members, replica, 'data.replaced'), { recursive: true, force: true });
 
   await app.must('up', '--detach');
-  const parts = ['database', 'database-2', 'database-3', 'database-proxy'];
+  const members = ['database', 'database-2', 'database-3'];
+  const parts = [...members, 'database-proxy'];
   await eventually('all are replaced', () =>
     parts.every((id) => ![undefined, before[id]].includes(app.pids()[id])),
   );
@@ -151,8 +146,14 @@ test('the state folder of running members is migrated, and they are replaced onc
   assert.deepEqual(version(), { version: 2 });
   for (const name of ['lease', 'members'])
     assert.ok(lstatSync(join(app.state.database, name)).isSymbolicLink());
-  assert.ok(existsSync(join(app.state.databaseMembers, replica, 'data')));
-  assert.equal(existsSync(join(app.state.databaseMembers, replica, 'data.replaced')), false);
+  // That release has fixed timeouts, so on a busy machine it may fail over, and then re-clones its former primary.
+  const logs = members.map((id) => readFileSync(join(app.state.logs, `${id}.log`), 'utf8')).join('');
+  for (const id of members) {
+    const data = join(memberFolder(app.state, id), 'data');
+    const wasFailedOver = logs.includes(`takes over from ${id} at `);
+    assert.ok(existsSync(data));
+    assert.ok(wasFailedOver || !existsSync(`${data}.replaced`), `${id} was re-cloned`);
+  }
   assert.deepEqual(await query(app, 'SELECT n FROM entry'), [{ n: 1 }]);
   const after = app.pids();
   await app.killController();
