@@ -1,15 +1,34 @@
 /** SQL on each server of an application on a machine, for the tests of settings and upgrades. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createConnection, type RowDataPacket } from 'mysql2/promise';
+import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { adminUser, migratorUser } from '../../src/database/accounts.ts';
 import { connectionUrl } from '../../src/database/connection-url.ts';
+import { isPausedByCopy } from '../../src/database/server-error.ts';
 import type { MemberStatus } from '../../src/platform/status.ts';
 import { until } from '../database/command.ts';
 import type { AppFolder } from './app-folder.ts';
 
 export async function membersOf(app: AppFolder): Promise<readonly MemberStatus[]> {
   return (await app.status()).database.members ?? [];
+}
+
+/** A Galera server refuses schema changes at the end of a clone or base backup, and the migrator retries them too. */
+async function whenNotPaused(connection: Connection, sql: string): Promise<RowDataPacket[]> {
+  let rows: RowDataPacket[] = [];
+  await until(
+    () => `the server is no longer paused for ${sql}`,
+    async () => {
+      try {
+        [rows] = await connection.query<RowDataPacket[]>(sql);
+        return true;
+      } catch (error) {
+        if (isPausedByCopy(error)) return false;
+        throw error;
+      }
+    },
+  );
+  return rows;
 }
 
 /** Runs statements on a new connection, and returns the values of the last one's first row, joined by spaces. */
@@ -25,7 +44,7 @@ async function run(
   connection.on('error', () => undefined);
   try {
     let rows: RowDataPacket[] = [];
-    for (const sql of statements) [rows] = await connection.query<RowDataPacket[]>(sql);
+    for (const sql of statements) rows = await whenNotPaused(connection, sql);
     return Object.values(rows[0] ?? {}).join(' ');
   } finally {
     connection.destroy();
