@@ -3,10 +3,7 @@ import assert from 'node:assert/strict';
 import { before, beforeEach, describe, it, type TestContext } from 'node:test';
 import { until } from '../cluster/until.ts';
 import type { Drilled } from '../machine-services/drill-command.ts';
-import { drilledApp, USERS, VERB_TIMEOUT } from './support/drilled-app.ts';
-
-/** Three nodes and the load share two cores. On slow ones, the default of 100 requests a second leaves no CPU to start a pod. */
-const RATE = 30;
+import { drilledApp, RATE, USERS, VERB_TIMEOUT } from './support/drilled-app.ts';
 
 /** What each drill moves, as `kindsOf` tells it. */
 const MOVED: Readonly<Record<string, RegExp>> = {
@@ -113,6 +110,16 @@ describe('capacity and drill on a cluster', () => {
     });
     it('drill lose-disk loses nothing', async (t) => {
       assert.deepEqual(Object.keys(await losesNothing(t, 'lose-disk')), ['lose-disk']);
+    });
+    it('drill freeze-primary outlasts a failover timeout of 10 s', async (t) => {
+      await shop.app.apply(({ database }) => (database['failoverTimeout'] = '10s'));
+      await until('each server has the new timeout', VERB_TIMEOUT, async () => {
+        const servers = await shop.app.pods('database');
+        return servers.filter((pod) => JSON.stringify(pod).includes('"10000ms"')).length === 3;
+      });
+      await shop.app.quiet();
+      await untilFast();
+      assert.deepEqual(await losesNothing(t, 'freeze-primary'), { 'freeze-primary': 'is the primary' });
     });
   });
 

@@ -1,4 +1,5 @@
 /** The fault that each drill injects on a cluster. */
+import { PassThrough } from 'node:stream';
 import type { App } from '../../app/model.ts';
 import { pollUntil } from '../../base/poll.ts';
 import { listPods } from '../../client/kubernetes/app-pods.ts';
@@ -37,6 +38,8 @@ const GONE_WITHIN = 15_000;
 const PAUSE = 100;
 /** The exit code after SIGKILL. A fault may kill the container, and with it the command that injects the fault. */
 const ENDED_WITH_CONTAINER = 137;
+/** A temporary fault ends within this many ms. The longest is a freeze that outlasts a failover timeout of 60 s. */
+const FAULT_TIMEOUT = 120_000;
 
 /** @throws DrillNotApplicable */
 export async function clusterFault(
@@ -100,7 +103,9 @@ function serverContainers(
   return {
     kill: ({ id }) => killContainer(client, containerOf(id), interrupted),
     suffer: async ({ id }, fault) => {
-      const code = await client.exec({ ...containerOf(id), command: fault('container') });
+      const ignored = new PassThrough().resume();
+      const streams = { stdout: ignored, stderr: ignored, signal: AbortSignal.timeout(FAULT_TIMEOUT) };
+      const code = await client.exec({ ...containerOf(id), command: fault('container') }, streams);
       if (code === 0 || code === ENDED_WITH_CONTAINER) return undefined;
       return `the processes of ${id} could not be reached: ${code === undefined ? 'no exit code' : `exit code ${code}`}`;
     },

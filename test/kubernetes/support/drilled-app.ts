@@ -12,6 +12,11 @@ import { shopFolder } from './shop-folder.ts';
 const SCENARIO = new URL('../../../examples/community/capacity.yaml', import.meta.url);
 /** Members that the scenario adds. */
 export const USERS = 300;
+/**
+ * The requests per second of a drill. All nodes and the load share two cores. The default of 100 keeps slow ones fully busy before any
+ * fault, which leaves no CPU to start a pod.
+ */
+export const RATE = 30;
 /** This allows for starting a pod on a busy machine, in ms. */
 export const VERB_TIMEOUT = 400_000;
 
