@@ -5,6 +5,7 @@ import { after, before, describe, it } from 'node:test';
 import { parse, stringify } from 'yaml';
 import { until } from '../cluster/until.ts';
 import { DeployedFolder, WITHIN } from './support/deployed-folder.ts';
+import { RATE } from './support/drilled-app.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { shopFolder } from './support/shop-folder.ts';
 import { BY_HEADER, NOTES } from './support/small-app.ts';
@@ -185,7 +186,8 @@ describe('an application on a cluster that enforces NetworkPolicies', () => {
     );
     for (const drill of ['kill-instance', 'kill-primary']) {
       // A drill waits longer than other commands before it says what has not recovered.
-      const args = ['drill', drill, '--calm', '2s', '--context', '.', '--namespace', 'isolated'];
+      const where = ['--context', '.', '--namespace', 'isolated'];
+      const args = ['drill', drill, '--calm', '2s', '--rate', String(RATE), ...where];
       const { code, stdout, stderr } = await app.folder.run(args, 2 * WITHIN);
       assert.equal(code, 0, stdout + stderr);
     }
