@@ -117,7 +117,8 @@ export function fileOf(application: Application, release: Release, surroundings:
 }
 
 /** Helm cannot upload files, so its user puts each set into a ConfigMap. */
-function migrationsOf({ migrations, platform }: Application, { schema }: Release): object {
+function migrationsOf({ migrations, platform }: Application, { schema }: Release): object | undefined {
+  if (schema.length === 0) return undefined;
   if (migrations === 'command') return { run: 'node server.cjs migrate', service: 'web', timeout: '5m' };
   const configMap = `migrations-${crc32(schema.join())}`;
   return { path: './migrations', ...(platform === 'helm' && { configMap }) };

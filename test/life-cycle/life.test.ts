@@ -65,7 +65,7 @@ test('each event is dealt to an application in which it can happen', () => {
 });
 
 function firstFileOf(app: Application): object {
-  const release = { version: '1', topology: app.topology, schema: [], rowFormat: 'compact' } as const;
+  const release = { version: '1', topology: app.topology, schema: ['DO 1'], rowFormat: 'compact' } as const;
   return fileOf(app, release, { endpoint: 'http://127.0.0.1:1', registry: '127.0.0.1:1' });
 }
 

@@ -92,7 +92,22 @@ async function start(owner: Owner): Promise<void> {
     await owner.exits(0, 'holdfast secret set mail password', owner.model.mail);
   }
   if (owner.application.isOnCloud) await heedDoctor(owner);
+  const { upgrade, platform, topology, migrations } = owner.application;
+  if (upgrade && !platform && topology === 'galera' && migrations === 'command') await copyFirst(owner);
   await owner.up();
+}
+
+/**
+ * Holdfast 0.3 lets a migration command meet a clone or a base backup, which can hang the Galera donor and fail the command. So its
+ * owner adds the migrations when those copies are done. The current release needs no such step.
+ */
+async function copyFirst(owner: Owner): Promise<void> {
+  const { schema } = owner.release;
+  await owner.edit({ schema: [] });
+  await owner.up();
+  await owner.untilRedundant();
+  await owner.untilArchived();
+  await owner.edit({ schema });
 }
 
 /** The services could not write to a shared volume otherwise. */
