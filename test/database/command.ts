@@ -78,3 +78,15 @@ export async function until(what: () => string, isSo: () => Promise<boolean> | b
     await looks.next();
   }
 }
+
+/** Waits for work that has no time limit of its own, so that a hang fails with a description instead of stalling the file. */
+export async function inTime<Result>(
+  what: () => Promise<string> | string,
+  work: Promise<Result>,
+): Promise<Result> {
+  const { promise: late, reject } = Promise.withResolvers<never>();
+  const giveUp = async (): Promise<void> =>
+    reject(new Error(`not so in ${conditionTimeoutMs} ms: ${await what()}`));
+  const timer = setTimeout(() => void giveUp(), conditionTimeoutMs);
+  return Promise.race([work, late]).finally(() => clearTimeout(timer));
+}

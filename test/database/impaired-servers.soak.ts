@@ -9,7 +9,7 @@ import { endAgent } from './by-topology.ts';
 import { connected } from './connected.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites } from './under-writes.ts';
-import { until } from './command.ts';
+import { inTime, until } from './command.ts';
 
 const TOO_MANY_CONNECTIONS = 1040;
 /** Lower than the usual limit, so that it is reached quickly. */
@@ -29,8 +29,12 @@ for (const [how, statements] of Object.entries(STOPS))
       await database.complete();
       const id = (await database.healthy()).standby?.id ?? assert.fail();
       const standby = await connected(database, id, 'holdfast');
-      for (const sql of statements) await standby.query(sql);
-      standby.destroy();
+      const observer = await connected(database, id, 'holdfast');
+      const threads = async (): Promise<string> =>
+        JSON.stringify((await observer.query({ sql: 'SHOW PROCESSLIST', timeout: 5_000 }))[0]);
+      for (const sql of statements)
+        await inTime(async () => `${sql} ends: ${await threads().catch(String)}`, standby.query(sql));
+      for (const connection of [standby, observer]) connection.destroy();
       await until(
         () => `${id} resigns: ${database.logs()}`,
         () => database.agents.get(id)?.output().includes("can't be the standby") === true,

@@ -7,6 +7,7 @@ import { createConnection, type Connection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { errorNumber } from '../../src/database/server-error.ts';
 import type { DatabaseLease } from '../../src/database/cluster/lease.ts';
+import { inTime } from './command.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 
 /** `refused` means that the row was certainly not written. */
@@ -94,7 +95,7 @@ export class Writers implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#over.abort();
     this.#cut();
-    await this.#all;
+    await inTime(() => `the writers end: ${this.#database.logs()}`, this.#all);
   }
 
   /** Cuts connections when the lease changes, as the router does. */
