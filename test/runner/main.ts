@@ -20,7 +20,7 @@ import { runJob, type Job } from './process-run.ts';
 import { makeServerData } from './server-data.ts';
 import { fetchPrometheus } from '../metrics/prometheus.ts';
 import { newerMariadb, secondMariadb } from '../support/second-mariadb.ts';
-import { inStartOrder, matching, needOf, needOfAll, runsExclusively, testFiles } from './test-files.ts';
+import { EXCLUSIVE, inStartOrder, matching, needOf, needOfAll, testFiles } from './test-files.ts';
 
 const IS_SOAK = process.env['HOLDFAST_SOAK'] !== undefined;
 /** Only root can create network and process namespaces. Without them, a file needs the machine to itself. */
@@ -86,8 +86,9 @@ async function runTheOthers(): Promise<void> {
   const env = { HOLDFAST_TEST_COMPILED: compiled, HOLDFAST_TEST_DATA: data };
   const onMachine = files.filter((file) => ['programs', 'helm'].includes(needOf(file)));
   const jobOf = IS_ROOT ? alone : here;
-  await inLanes(onMachine.filter(runsExclusively).map(jobOf), { least: 1 }, (job) => runHere(job, env), tell);
-  const shared = onMachine.filter((file) => !runsExclusively(file));
+  const exclusive = onMachine.filter((file) => EXCLUSIVE.includes(file));
+  await inLanes(exclusive.map(jobOf), { least: 1 }, (job) => runHere(job, env), tell);
+  const shared = onMachine.filter((file) => !exclusive.includes(file));
   const jobs = (IS_SOAK ? shared : inStartOrder(shared)).map(jobOf);
   // Servers and pods poll, so the longer they wait for a CPU, the more of it they use. Beside the cluster, further
   // files therefore start only when a CPU is idle.

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { test } from 'node:test';
-import { inStartOrder, isTestFile, matching, needOf, needOfAll } from './test-files.ts';
+import { EXCLUSIVE, inStartOrder, isTestFile, matching, needOf, needOfAll, testFiles } from './test-files.ts';
 
 test('a partial path selects a file, also as a shell completes it', () => {
   const files = ['src/app/parse.test.ts', 'test/migration/lease.test.ts', 'test/migration/run.test.ts'];
@@ -23,6 +24,12 @@ test('soak files run only in the soak, and the files of packages are ignored', (
   assert.equal(isTestFile('test/handoff/handoff.test.ts', true), true);
   assert.equal(isTestFile('examples/community/node_modules/a/a.test.ts', true), false);
   assert.equal(isTestFile('test/handoff/notes-app.ts', true), false);
+});
+
+test('each file that is to run alone exists, and is one that the runner starts on the machine', () => {
+  const files = testFiles(join(import.meta.dirname, '../..'), true);
+  const found = EXCLUSIVE.filter((file) => files.includes(file) && needOf(file) === 'programs');
+  assert.deepEqual(found, EXCLUSIVE);
 });
 
 test('files without polling start first, and those that mostly wait are spread among the rest', () => {

@@ -48,19 +48,14 @@ export function matching(files: readonly string[], parts: readonly string[]): st
 }
 
 /**
- * Each of these keeps two CPUs busy: the first with its load, and the others while the whole example starts with two clones and
- * a base backup. Beside other files, they starve those or are starved.
+ * These run with no other file beside them, because on two cores they then miss their time limits, or make the others miss theirs. The
+ * first applies heavy load, and the others start the whole example with two clones and a base backup.
  */
-const SATURATING = [
+export const EXCLUSIVE: readonly string[] = [
   'test/example/thousand-members.soak.ts',
   'test/dashboard/example.soak.ts',
   'test/metrics/scrape.soak.ts',
 ];
-
-/** Whether no other file may run at the same time. */
-export function runsExclusively(file: string): boolean {
-  return SATURATING.includes(file);
-}
 
 /** These run no controllers, agents or routers, which use CPU time even while they wait. */
 const WITHOUT_POLLING = /\/(simulation|charts|migration|kubernetes-api)\//;
