@@ -129,6 +129,14 @@ test('a noisy stage does not change the named limit', () => {
   assert.equal(nameLimit([waits, disturbed, waits], target).kind, 'redo-log');
 });
 
+test('stages that show no limit outvote one that few stages show, but not one that a third of them show', () => {
+  const waits = observed({ parts: quiet, database: { active: 20, committing: 15 } });
+  const hidden = Array.from({ length: 3 }, () => observed({ parts: quiet }));
+  assert.equal(nameLimit([...hidden, waits], target).kind, 'unknown');
+  assert.equal(nameLimit([...hidden, ...hidden, waits, waits], target).kind, 'unknown');
+  assert.equal(nameLimit([...hidden, waits, waits], target).kind, 'redo-log');
+});
+
 test('an unobserved resource is not reported to have headroom', () => {
   assert.match(describeLimit(nameLimit([{ stage }], target)).advice, /had headroom: the load generator\./);
   const all = nameLimit([observed({ parts: quiet })], target);

@@ -27,12 +27,20 @@ const MOST = 0.5;
 const SLOW_SHARE = 0.25;
 const SLOW_COMPUTING = 5;
 
-/** Returns the bottleneck that most of the stages show. */
+/** A bottleneck is not noise if at least this many stages show it, and at least this share of them. */
+const CONFIRMED = { stages: 2, share: 1 / 3 };
+
+/**
+ * Returns the bottleneck that most of the stages show. Stages that show none cannot outvote a confirmed one: far above the capacity,
+ * requests queue inside the services, which hides what they wait for.
+ */
 export function nameLimit(missed: readonly StageObservation[], target: ServiceLevel): Limit {
   const found = missed.map((one) => limitOf({ ...one, target }));
   const byKind = Map.groupBy(found, ({ kind }) => kind);
-  const [most] = [...byKind.values()].toSorted((a, b) => b.length - a.length);
-  return most?.at(-1) ?? unknownBy({});
+  const ranked = [...byKind.values()].toSorted((a, b) => b.length - a.length);
+  const needed = Math.max(CONFIRMED.stages, CONFIRMED.share * found.length);
+  const confirmed = ranked.find((limits) => limits.length >= needed && limits[0]?.kind !== 'unknown');
+  return (confirmed ?? ranked[0])?.at(-1) ?? unknownBy({});
 }
 
 /** The first rule that applies wins. Causes are checked before their effects. */
