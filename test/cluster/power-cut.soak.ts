@@ -20,9 +20,9 @@ test('a new data directory is complete after a power cut', async (t) => {
   await initialiseDataFolder({ folder: join(cwd, 'disk/data'), searchPath, signal: t.signal });
   const before = digests();
   assert.match(before, /help_topic/);
-  shell(
-    'echo text > disk/unflushed && xfs_io -x -c shutdown disk && umount disk && mount -o loop image disk',
-  );
+  shell('echo text > disk/unflushed && xfs_io -x -c shutdown disk && umount disk');
+  // A node or pod that started meanwhile has inherited the mount, which keeps the file system of `image` in its failed state.
+  shell('cp --sparse=always image after && mount -o loop,nouuid after disk');
   assert.equal(shell('cat disk/unflushed 2> /dev/null || true'), '');
   assert.equal(digests(), before);
 });
