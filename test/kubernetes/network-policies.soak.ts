@@ -5,7 +5,6 @@ import { after, before, describe, it } from 'node:test';
 import { parse, stringify } from 'yaml';
 import { until } from '../cluster/until.ts';
 import { DeployedFolder, WITHIN } from './support/deployed-folder.ts';
-import { RATE } from './support/drilled-app.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { shopFolder } from './support/shop-folder.ts';
 import { BY_HEADER, NOTES } from './support/small-app.ts';
@@ -176,24 +175,6 @@ describe('an application on a cluster that enforces NetworkPolicies', () => {
     assert.match(stdout, /connected/, stderr);
   });
 
-  it('hands sessions off and fails over under load', async () => {
-    await app.folder.write(
-      'capacity.yaml',
-      (await readFile(new URL('../../examples/community/capacity.yaml', import.meta.url), 'utf8')).replaceAll(
-        '5000',
-        '100',
-      ),
-    );
-    for (const drill of ['kill-instance', 'kill-primary']) {
-      // A drill waits longer than other commands before it says what has not recovered.
-      const where = ['--context', '.', '--namespace', 'isolated'];
-      const args = ['drill', drill, '--calm', '2s', '--rate', String(RATE), ...where];
-      const { code, stdout, stderr } = await app.folder.run(args, 2 * WITHIN);
-      assert.equal(code, 0, stdout + stderr);
-    }
-    await app.must('ledger', 'verify', 'transfers');
-  });
-
   it('adds none to an application of an earlier release until its file asks for them', async () => {
     await app.kubectl(
       'patch',
@@ -209,5 +190,27 @@ describe('an application on a cluster that enforces NetworkPolicies', () => {
     assert.ok((await reachedFrom('elsewhere', 'stranger')).includes('database:3306'));
     await deploy({ networkPolicy: { enabled: true } });
     assertReaches(await reachedFrom('elsewhere', 'stranger'));
+  });
+
+  it('hands sessions off and fails over under load', async () => {
+    // The default rate keeps two slow cores fully busy, so the services that get no load are removed first.
+    const { login, community } = file.services;
+    await deploy({ services: { login, community }, routes: { '/': 'community', '/login': 'login' } });
+    assert.notDeepEqual(await policies(), []);
+    await app.folder.write(
+      'capacity.yaml',
+      (await readFile(new URL('../../examples/community/capacity.yaml', import.meta.url), 'utf8')).replaceAll(
+        '5000',
+        '100',
+      ),
+    );
+    for (const drill of ['kill-instance', 'kill-primary']) {
+      // A drill waits longer than other commands before it says what has not recovered.
+      const where = ['--context', '.', '--namespace', 'isolated'];
+      const args = ['drill', drill, '--calm', '2s', ...where];
+      const { code, stdout, stderr } = await app.folder.run(args, 2 * WITHIN);
+      assert.equal(code, 0, stdout + stderr);
+    }
+    await app.must('ledger', 'verify', 'transfers');
   });
 });
