@@ -12,8 +12,11 @@ import { sequenceOf } from '../../src/database/replication/gtid.ts';
 import type { DatabaseLease } from '../../src/database/cluster/lease.ts';
 import { contradictionsIn } from './kept-writes.ts';
 import { ReplicatedDatabase } from './replicated.ts';
+import { ALL, rolesOf } from './roles.ts';
 import { SlowNetwork } from './slow-network.ts';
 import { until } from './command.ts';
+import { underWrites } from './under-writes.ts';
+import { redundant, spoilLease, takeSnapshot, whileDown } from './volumes.ts';
 import { Writers } from './writers.ts';
 
 type Fault = (database: ReplicatedDatabase, lease: DatabaseLease) => Promise<void>;
@@ -107,3 +110,43 @@ describe('the lost-write check', () => {
     });
   }
 });
+
+it('a lease that was rolled back shows two writers only if a former primary accepts writes', () =>
+  underWrites(
+    async (database, writers) => {
+      const { primary, standby } = await rolesOf(database);
+      await whileDown(database, ALL, () => takeSnapshot(database, 'lease'));
+      const switchTo = async (id: string): Promise<void> => {
+        await redundant(database);
+        await until(
+          () => `${id} is the primary: ${database.logs()}`,
+          async () => {
+            const lease = await database.healthy();
+            if (lease.primary !== id) await database.want(id);
+            return lease.primary === id;
+          },
+        );
+        await writers.goOn();
+      };
+      const afterRollback = async (): Promise<string[]> => {
+        const agents = [...database.agents.values()];
+        // Otherwise they would restore the lease before the clients see it.
+        for (const agent of agents) agent.kill('SIGSTOP');
+        try {
+          await using admin = await createConnection(connectionOptions(database.url(primary, 'holdfast')));
+          await admin.query('SET GLOBAL read_only = 0');
+          await spoilLease(database, 'older');
+          await writers.goOnFor(300);
+          return await contradictionsIn(database, writers.writes);
+        } finally {
+          for (const agent of agents) agent.kill('SIGCONT');
+        }
+      };
+      await switchTo(standby);
+      await switchTo(primary);
+      assert.deepEqual(await afterRollback(), []);
+      await switchTo(standby);
+      assert.match(String(await afterRollback()), /acknowledged while the one before still did/);
+    },
+    { isGalera: true },
+  ));

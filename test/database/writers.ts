@@ -16,6 +16,7 @@ type Outcome = 'acknowledged' | 'refused' | 'unknown';
 export interface Write {
   readonly id: number;
   readonly server: string;
+  /** The latest epoch in which the server was seen to be the primary. */
   readonly epoch: number;
   readonly outcome: Outcome;
   /** When the response arrived, in ms of the monotonic clock. */
@@ -37,6 +38,8 @@ export class Writers implements AsyncDisposable {
   readonly #all: Promise<unknown>;
   /** Each connection with the function that cancels its pending query. */
   readonly #connections = new Map<Connection, () => void>();
+  /** The latest epoch of each primary. A lease that was rolled back must not make its writes look older than they are. */
+  readonly #epochs = new Map<string, number>();
   #lease: DatabaseLease | undefined;
   #ids = 0;
 
@@ -123,9 +126,11 @@ export class Writers implements AsyncDisposable {
         await delay(LOOK);
         continue;
       }
+      const epoch = Math.max(lease.epoch, this.#epochs.get(lease.primary) ?? 0);
+      this.#epochs.set(lease.primary, epoch);
       const connection = await this.#connect(lease.primary);
       if (connection === undefined) await delay(LOOK);
-      else await this.#writeTo(connection, { server: lease.primary, epoch: lease.epoch });
+      else await this.#writeTo(connection, { server: lease.primary, epoch });
     }
   }
 
