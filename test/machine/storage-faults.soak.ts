@@ -95,7 +95,13 @@ test('data of another installation is refused, corrupt data is left alone, and a
   const garbage = Buffer.alloc((await readFile(tablespace)).length, 'garbage');
   await writeFile(tablespace, garbage);
   assert.equal((await app.run(['up', '--detach'])).code, 1);
-  assert.match((await app.run(['status'])).stdout, /last lines of database[^]*InnoDB/);
+  // The server is `starting` during each new attempt, and `failed` between them.
+  let status = '';
+  await eventually('the server has failed', async () => {
+    status = (await app.run(['status'])).stdout;
+    return /^database +failed/m.test(status);
+  });
+  assert.match(status, /last lines of database[^]*InnoDB/);
   assert.ok(garbage.equals(await readFile(tablespace)));
 });
 
