@@ -98,8 +98,8 @@ async function start(owner: Owner): Promise<void> {
 }
 
 /**
- * Holdfast 0.3 lets a migration command meet a clone or a base backup, which can hang the Galera donor and fail the command. So its
- * owner adds the migrations when those copies are done. The current release needs no such step.
+ * Holdfast 0.3 does not keep a migration command apart from clones and base backups on Galera, which is the likely reason why its
+ * first `up` can fail. So its owner adds the migrations when those copies are done. The current release needs no such step.
  */
 async function copyFirst(owner: Owner): Promise<void> {
   const { schema } = owner.release;
