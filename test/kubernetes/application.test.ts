@@ -36,7 +36,7 @@ const TIMEOUT = '--timeout=360s';
 const MENDED_WITHIN = 240_000;
 
 interface Values {
-  readonly services: Record<'login' | 'community', { image: string; health: object }>;
+  readonly services: Record<'login' | 'community', { image: string; health: object; instances: object }>;
   migrations: object;
 }
 
@@ -61,6 +61,8 @@ describe('an application on a cluster', () => {
     global: { holdfast: { image: APP_CHART_IMAGE } },
   };
   values.migrations = { path: './migrations', configMap: 'migrations-v1' };
+  // The tests count instances, so the autoscaler must not react to the CPU use on a slow machine.
+  values.services.community.instances = { min: 2, max: 10, memory: '100%' };
   const helm = (verb: string, ...args: string[]): Promise<{ code: number; output: string }> =>
     holdfast.helm(
       'helm4',
@@ -114,7 +116,7 @@ describe('an application on a cluster', () => {
         history.of(service, 'started').every(({ at }) => at >= migrated),
         `migrated at ${migrated}, ${history.story()}`,
       );
-      assert.equal(history.of(service, 'leaving').length, 2, 'two old instances left');
+      assert.equal(history.of(service, 'leaving').length, 2, `two old instances left: ${history.story()}`);
     }
     assert.deepEqual(history.fewest, { login: 2, community: 2 });
   });
