@@ -15,7 +15,7 @@ export const SECTIONS: readonly ReferenceSection[] = [
   {
     title: 'Application',
     keys: ['name', 'testing', 'paused', 'imagePullSecrets', 'logs'],
-    guide: 'concepts.md',
+    guide: 'getting-started/concepts.md',
     example: `name: shop
 testing: true
 imagePullSecrets: [{ name: registry }]
@@ -24,13 +24,13 @@ logs: { size: 50Mi }`,
   {
     title: 'Network policies',
     keys: ['networkPolicy'],
-    guide: 'network-policies.md',
+    guide: 'kubernetes/network-policies.md',
     example: 'networkPolicy: { enabled: true, monitoringNamespaces: [monitoring] }',
   },
   {
     title: 'Services',
     keys: ['services'],
-    guide: 'applications.md',
+    guide: 'getting-started/running-your-application.md',
     example: `services:
   web:
     run: node web.js
@@ -41,7 +41,7 @@ logs: { size: 50Mi }`,
   {
     title: 'Files',
     keys: ['services.NAME.files'],
-    guide: 'applications.md#configuration-files',
+    guide: 'getting-started/running-your-application.md#configuration-files',
     example: `services:
   web:
     image: wordpress:6-apache
@@ -51,7 +51,7 @@ logs: { size: 50Mi }`,
   {
     title: 'Volumes',
     keys: ['services.NAME.volumes'],
-    guide: 'volumes.md',
+    guide: 'guides/volumes.md',
     example: `services:
   web:
     image: wordpress:6-apache
@@ -61,7 +61,7 @@ logs: { size: 50Mi }`,
   {
     title: 'Scheduled jobs',
     keys: ['jobs'],
-    guide: 'jobs.md',
+    guide: 'guides/scheduled-jobs.md',
     example: `jobs:
   report: { service: web, command: node report.js, schedule: '0 6 * * 1', timeZone: Europe/Berlin }`,
   },
@@ -70,7 +70,7 @@ logs: { size: 50Mi }`,
     keys: ['', 'services.NAME.', 'database.']
       .flatMap((parent) => Object.keys(placementShape).map((key) => parent + key))
       .concat('resources', 'services.NAME.podPatch'),
-    guide: 'placement.md',
+    guide: 'kubernetes/placement.md',
     example: `nodeSelector: { pool: shop }
 resources: { limits: { cpu: '2' } }
 database:
@@ -81,7 +81,7 @@ database:
   {
     title: 'Environment variables',
     keys: ['services.NAME.env', 'services.NAME.envFrom'],
-    guide: 'applications.md#environment-variables-and-secrets',
+    guide: 'getting-started/running-your-application.md#environment-variables-and-secrets',
     example: `services:
   web:
     run: node web.js
@@ -93,7 +93,7 @@ database:
   {
     title: 'Health checks',
     keys: ['services.NAME.health'],
-    guide: 'applications.md#health-checks',
+    guide: 'getting-started/running-your-application.md#health-checks',
     example: `services:
   web:
     run: node web.js
@@ -102,7 +102,7 @@ database:
   {
     title: 'Sticky sessions',
     keys: ['services.NAME.stateful'],
-    guide: 'routing.md',
+    guide: 'guides/sticky-sessions.md',
     example: `services:
   web:
     run: node web.js
@@ -114,7 +114,7 @@ database:
   {
     title: 'Scaling',
     keys: ['services.NAME.instances'],
-    guide: 'scaling.md',
+    guide: 'guides/scaling.md',
     example: `services:
   web:
     run: node web.js
@@ -123,7 +123,7 @@ database:
   {
     title: 'Routes',
     keys: ['routes'],
-    guide: 'routing.md',
+    guide: 'guides/sticky-sessions.md',
     example: `services:
   web: { run: node web.js }
   api: { run: node api.js }
@@ -134,7 +134,7 @@ routes:
   {
     title: 'Router',
     keys: ['router'],
-    guide: 'https-and-proxies.md',
+    guide: 'guides/https-and-proxies.md',
     example: `router:
   host: 0.0.0.0
   service: LoadBalancer
@@ -144,7 +144,7 @@ routes:
   {
     title: 'Database',
     keys: ['database'],
-    guide: 'database.md',
+    guide: 'guides/database.md',
     example: `database:
   topology: replication
   instances: 3
@@ -154,7 +154,7 @@ routes:
   {
     title: 'External database',
     keys: ['database.url', 'database.replicas'],
-    guide: 'backfills.md#waiting-for-replicas',
+    guide: 'guides/backfills.md#waiting-for-replicas',
     example: `database:
   topology: external
   url: { secret: shop-database, key: url }
@@ -163,7 +163,7 @@ routes:
   {
     title: 'Migrations',
     keys: ['migrations'],
-    guide: 'migrations.md',
+    guide: 'guides/migrations.md',
     example: `database: { topology: single }
 migrations:
   path: ./migrations
@@ -172,28 +172,28 @@ migrations:
   {
     title: 'Ledger',
     keys: ['ledger'],
-    guide: 'ledger.md',
+    guide: 'guides/ledger.md',
     example: `database: { topology: single }
 ledger: { store: database }`,
   },
   {
     title: 'Backup',
     keys: ['backup'],
-    guide: 'backup.md',
+    guide: 'operations/backups.md',
     example: `database: { topology: single }
 backup: { to: s3://backups/shop, region: eu-central-1, secret: s3, keep: 14d }`,
   },
   {
     title: 'Environments',
     keys: ['environments'],
-    guide: 'environments.md',
+    guide: 'guides/environments-and-secrets.md',
     example: `environments:
   production: { context: prod, namespace: shop, values: [production.yaml] }`,
   },
   {
     title: 'Smoke test',
     keys: ['smoke'],
-    guide: 'kubernetes.md#installation',
+    guide: 'kubernetes/installation.md#installation',
     example: `smoke:
   - path: /
   - method: POST

@@ -52,7 +52,7 @@ try {
     const { y = 0, height = 0 } = (await page.locator(`.card:has(${last})`).boundingBox()) ?? {};
     await page.screenshot({
       clip: { x: 0, y: 0, width: WIDTH, height: y + height + 15 },
-      path: fileURLToPath(new URL(`../docs/dashboard-${view.toLowerCase()}.png`, import.meta.url)),
+      path: fileURLToPath(new URL(`../docs/images/dashboard-${view.toLowerCase()}.png`, import.meta.url)),
     });
   }
 } finally {

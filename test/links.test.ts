@@ -1,7 +1,7 @@
-/** Checks the relative links of every Markdown file in the repository. */
+/** Checks the relative links of every Markdown file in the repository, and the layout of the manual. */
 import assert from 'node:assert/strict';
 import { existsSync, globSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { test } from 'node:test';
 
 const withoutCodeBlocks = (markdown: string): string => markdown.replaceAll(/^ *```[^]*?^ *```$/gm, '');
@@ -32,7 +32,7 @@ test('every relative link and anchor in the Markdown files resolves', () => {
   const files = globSync(['*.md', '{bench,charts,docs,examples,images,src,test}/**/*.md'], {
     exclude: ['**/node_modules'],
   });
-  assert.ok(files.includes('docs/decisions/README.md'));
+  assert.ok(files.includes('docs/internals/decisions/README.md'));
   const broken = files.flatMap((file) =>
     brokenLinks(file, readFileSync(file, 'utf8')).map((link) => `${file}: ${link}`),
   );
@@ -40,9 +40,90 @@ test('every relative link and anchor in the Markdown files resolves', () => {
 });
 
 test('a missing file and a missing heading are both found', () => {
-  const links = ['docs/none.md', 'docs/concepts.md#none', '#none', 'docs/concepts.md#glossary'];
+  const links = [
+    'docs/none.md',
+    'docs/getting-started/concepts.md#none',
+    '#none',
+    'docs/getting-started/concepts.md#glossary',
+  ];
   assert.deepEqual(
     brokenLinks('README.md', links.map((link) => `[text](${link})`).join(' ')),
     links.slice(0, 3),
+  );
+});
+
+const read = (file: string): string => readFileSync(file, 'utf8');
+const missing = (paths: readonly string[]): string[] =>
+  brokenLinks('README.md', paths.map((path) => `[text](${path})`).join(' '));
+
+/** Released messages and alerts name these pages, so each forwards to its successor. */
+const FORWARDING = [
+  'capacity',
+  'clouds',
+  'database',
+  'hand-over',
+  'ledger',
+  'operations',
+  'placement',
+  'session-handoff',
+].map((name) => `docs/${name}.md`);
+const RELEASED_ALERTS = [
+  'TargetDown',
+  'ReconcileFailing',
+  'AppFailing',
+  'InstancesMissing',
+  'HighErrorRate',
+  'SessionsLost',
+  'DatabaseDown',
+  'DatabaseFailover',
+  'ReplicaBehind',
+  'DatabaseDiverged',
+  'DatabaseComparisonFailing',
+  'DatabaseDiskFilling',
+  'LedgerStalled',
+  'BackupStale',
+];
+const INDEX = 'docs/README.md';
+/** The decision records have an index of their own. */
+const PAGES = globSync('docs/**/*.md', { exclude: [INDEX, ...FORWARDING, 'docs/internals/decisions/*'] });
+
+test('the links in released messages and alerts still resolve', () => {
+  const runbooks = RELEASED_ALERTS.map((alert) => `docs/operations.md#holdfast${alert.toLowerCase()}`);
+  assert.deepEqual(
+    missing([
+      ...FORWARDING,
+      ...runbooks,
+      'docs/reference/holdfast-yaml.md',
+      'docs/kubernetes/clouds.md#zones',
+    ]),
+    [],
+  );
+});
+
+test('the code and the charts name only pages that exist, and none that only forwards', () => {
+  const named = globSync(['src/**/*.{ts,tsx}', 'charts/**/*.{yaml,json,tpl,txt}'], {
+    exclude: ['**/*.test.ts'],
+  }).flatMap((file) => read(file).match(/(?<!\/)docs\/[\w/-]+\.md(#[\w-]+)?/g) ?? []);
+  assert.ok(named.length > 0);
+  assert.deepEqual(missing(named), []);
+  assert.deepEqual(
+    named.filter((link) => FORWARDING.some((page) => link.startsWith(page))),
+    [],
+  );
+});
+
+test('the index lists every page', () => {
+  const index = read(INDEX);
+  assert.ok(PAGES.includes('docs/getting-started/tutorial.md'));
+  assert.deepEqual(
+    PAGES.filter((page) => !index.includes(`](${page.slice('docs/'.length)})`)),
+    [],
+  );
+});
+
+test('the file name of each page matches its title', () => {
+  assert.deepEqual(
+    PAGES.filter((page) => anchorsOf(read(page).replaceAll('.', '-'))[0] !== basename(page, '.md')),
+    [],
   );
 });

@@ -31,7 +31,7 @@ test('the lock file, the charts, the image tags and the changelog have the versi
     'charts/app/Chart.yaml': /^(?:version|appVersion): '?([^'\n]+)/gm,
     'charts/holdfast/Chart.yaml': /^(?:version|appVersion): '?([^'\n]+)/gm,
     'images/Containerfile': /holdfast:(\d\S+)/g,
-    'docs/kubernetes.md': /\$image:(\d\S+)/g,
+    'docs/kubernetes/installation.md': /\$image:(\d\S+)/g,
     'CHANGELOG.md': /(?<!^## \d[^]*)^## (\d\S+)/gm,
   };
   for (const [file, pattern] of Object.entries(places)) {

@@ -55,7 +55,7 @@ monitoring:
   # A PrometheusRule with the alerts of monitoring/alerts.yaml.
   rules:
     enabled: false
-    # Where you publish Holdfast's docs folder. Each alert links to operations.md below it.
+    # Where you publish Holdfast's docs folder. Each alert links to operations/alerts.md below it.
     docsUrl: docs
   # A ConfigMap with monitoring/dashboard.json, which Grafana's sidecar loads.
   dashboard:

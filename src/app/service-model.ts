@@ -55,7 +55,7 @@ export interface Stateful {
   readonly drain: number;
   /** How long a new instance takes to reach its full share of slots, in ms. 0 disables warm-up. */
   readonly warmup: number;
-  /** Whether instances implement the handoff protocol (docs/session-handoff.md). */
+  /** Whether instances implement the handoff protocol (docs/internals/session-handoff-protocol.md). */
   readonly handoff: boolean;
 }
 

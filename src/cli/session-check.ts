@@ -46,7 +46,8 @@ const MARKS = { kept: ['green', '✔'], broken: ['red', '✘'], skipped: ['dim',
 
 function renderVerdict({ result, rule, found, section }: RuleVerdict, paint: Paint): string {
   const [colour, mark] = MARKS[result];
-  const why = found === undefined ? '' : `\n    ${found}\n    docs/session-handoff.md, "${section}"`;
+  const why =
+    found === undefined ? '' : `\n    ${found}\n    docs/internals/session-handoff-protocol.md, "${section}"`;
   return `${paint(colour, mark)} It ${rule}.${why}`;
 }
 

@@ -1,4 +1,4 @@
-/** The ledger's limits, as documented in docs/ledger.md. */
+/** The ledger's limits, as documented in docs/guides/ledger.md. */
 
 export const MAX_LOG_NAME_LENGTH = 64;
 /** Log names appear in URLs, file names and signed text. The tables enforce the same pattern. */

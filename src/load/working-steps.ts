@@ -42,6 +42,6 @@ export async function answeredScenario(scenario: Scenario, url: string): Promise
   const { answered, others } = await answeredSteps({ scenario, url, seed: Date.now() });
   if (answered.length > 0) return { ...chosen(answered), users: scenario.users };
   throw new UserError(
-    `no route answers a plain GET (${others.join('; ')}), so write what users do into capacity.yaml; see docs/capacity.md`,
+    `no route answers a plain GET (${others.join('; ')}), so write what users do into capacity.yaml; see docs/guides/capacity-tests.md`,
   );
 }

@@ -1,5 +1,5 @@
 /**
- * Encodes a full table as docs/session-handoff.md specifies. Encoding and decoding take several ms while users may be
+ * Encodes a full table as docs/internals/session-handoff-protocol.md specifies. Encoding and decoding take several ms while users may be
  * waiting, so frequent changes use the deltas in `table-changes.ts`.
  */
 import { deflateSync, inflateSync } from 'node:zlib';

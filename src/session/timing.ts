@@ -1,4 +1,4 @@
-/** The protocol's durations from docs/session-handoff.md, in ms. Clocks need only agree in rate, within 10 %. */
+/** The protocol's durations from docs/internals/session-handoff-protocol.md, in ms. Clocks need only agree in rate, within 10 %. */
 
 /** The serving lease: an owner may respond for this long after sending a copy that was answered. */
 export const LEASE_MS = 1800;

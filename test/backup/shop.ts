@@ -128,7 +128,7 @@ export async function restoreByHand(
   variables: Readonly<Record<string, string>>,
   afterwards: string,
 ): Promise<string> {
-  const commands = /```sh\n([^]*?)```/.exec(readFileSync('docs/backup-format.md', 'utf8'))?.[1];
+  const commands = /```sh\n([^]*?)```/.exec(readFileSync('docs/internals/backup-format.md', 'utf8'))?.[1];
   const cwd = join(app.path, 'by-hand');
   await mkdir(cwd);
   const script = `trap 'kill $(jobs -p) 2> /dev/null || true' EXIT\n${commands}${afterwards}; wait`;

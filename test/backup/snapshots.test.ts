@@ -330,7 +330,8 @@ test('a key that is added later opens a whole snapshot, with the commands in the
   for (const [name, content] of bench.store.objects) copy.write(name, content);
   copy.write('key.txt', identity);
   const [, commands = ''] =
-    /### A volume[^]*?```sh\n([^]*?)```/.exec(fs.readFileSync('docs/backup-format.md', 'utf8')) ?? [];
+    /### A volume[^]*?```sh\n([^]*?)```/.exec(fs.readFileSync('docs/internals/backup-format.md', 'utf8')) ??
+    [];
   const env = {
     PATH: process.env['PATH'],
     ARCHIVE: copy.folder,

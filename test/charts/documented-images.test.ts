@@ -1,4 +1,4 @@
-/** Checks that the images and chart values in docs/kubernetes.md and the example's README exist. */
+/** Checks that the images and chart values in docs/kubernetes/installation.md and the example's README exist. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { repository } from '../cluster/run-script.ts';
 
 const read = (path: string): Promise<string> => readFile(join(repository, path), 'utf8');
 // The package's folder has the layout of the repository, and its Containerfile has the same stages.
-const manual = `${await read('docs/kubernetes.md')}${await read('examples/community/README.md')}`
+const manual = `${await read('docs/kubernetes/installation.md')}${await read('examples/community/README.md')}`
   .replaceAll('dist/image/', 'images/')
   .replaceAll('"$HOLDFAST"', '.')
   .replaceAll(/"\$HOLDFAST\/(\S+)"/g, '$1');

@@ -22,9 +22,8 @@ const NOT_COMMANDS = /dependency holdfast there|for image in holdfast|\/\* holdf
 /** The files that only one platform runs, and the pages about only one. All others are shared. */
 const PLACES: Readonly<Record<Platform, RegExp>> = {
   machine:
-    /^src\/(.*\/machine\/|daemon\/local\/|client\/local-|routing\/router\/acme\/)|^docs\/(tutorial|start-at-boot)\./,
-  Kubernetes:
-    /^charts\/|^src\/(.*\/kubernetes|kube)\/|^docs\/(kubernetes|cluster-commands|gitops|placement|network-policies)\./,
+    /^src\/(.*\/machine\/|daemon\/local\/|client\/local-|routing\/router\/acme\/)|^docs\/.*\/(tutorial|starting-at-boot)\./,
+  Kubernetes: /^charts\/|^src\/(.*\/kubernetes|kube)\/|^docs\/(.*\/)?kubernetes/,
 };
 const NAMED: Readonly<Record<Platform, RegExp>> = {
   machine: /\bmachines?\b/i,
@@ -117,7 +116,7 @@ test('a wrong command, flag, argument or platform is caught', () => {
     ['docs/a.md', '`holdfast metrics --scrape-config --context prod`', /mixes/],
     ['docs/a.md', '| a |\n| On a cluster |\n| Run `holdfast rollback`. |', /only on Kubernetes/],
     ['docs/a.md', '## On Kubernetes\n\n## Other\n\nRun `holdfast rollback`.', /only on Kubernetes/],
-    ['docs/kubernetes.md', 'Run `holdfast up`.', /only on a machine/],
+    ['docs/kubernetes/installation.md', 'Run `holdfast up`.', /only on a machine/],
     ['charts/app/templates/NOTES.txt', 'holdfast metrics --scrape-config', /only on a machine/],
     ['src/a.ts', "f(/['{]/, 'Run: holdfast backup ' + 'later')", /has no command later/],
     ['src/a.ts', 'f(`See: holdfast logs ${f({ a: `}` })} --tail`)', /has no flag --tail/],

@@ -1,4 +1,4 @@
-/** Checks the section "Order and time" of docs/database.md against a running application. */
+/** Checks the section "Order and time" of docs/guides/database.md against a running application. */
 import assert from 'node:assert/strict';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { openPool } from '../../examples/community/shared/database.ts';
@@ -95,7 +95,7 @@ async function assertExampleReads(
   }
 }
 
-/** Waits as docs/database.md tells applications to. */
+/** Waits as docs/guides/database.md tells applications to. */
 async function waitAsReplica(writer: Connection, reader: Connection): Promise<void> {
   const [written] = await rowsOf(writer, 'SELECT @@last_gtid AS position');
   const [waited] = await rowsOf(reader, 'SELECT MASTER_GTID_WAIT(?, 20) AS result', [written?.['position']]);

@@ -1,5 +1,5 @@
 /**
- * Loses a cluster and its registry, and then one part of the installation at a time, and follows docs/disaster-recovery.md and the
+ * Loses a cluster and its registry, and then one part of the installation at a time, and follows docs/operations/disaster-recovery.md and the
  * messages. Each test continues from the previous one.
  */
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-/** Runs the `sh` blocks of docs/kubernetes.md in the page's order, as a new user with the installed package would. */
+/** Runs the `sh` blocks of docs/kubernetes/installation.md in the page's order, as a new user with the installed package would. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -43,7 +43,7 @@ exit 127\n`,
   'bin/kubectl': `#!/bin/sh\nexec "${CACHE}/kubectl" "$@"\n`,
 };
 
-const page = readFileSync(join(repository, 'docs/kubernetes.md'), 'utf8');
+const page = readFileSync(join(repository, 'docs/kubernetes/installation.md'), 'utf8');
 /** The blocks that have not been run yet. */
 const blocks = page.split(/^## /m).flatMap((text) => {
   const [section = ''] = text.split('\n');

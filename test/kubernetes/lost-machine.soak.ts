@@ -1,4 +1,4 @@
-/** Loses a machine twice, and follows docs/disaster-recovery.md: onto another machine, and then onto a cluster. */
+/** Loses a machine twice, and follows docs/operations/disaster-recovery.md: onto another machine, and then onto a cluster. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';

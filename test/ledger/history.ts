@@ -1,5 +1,5 @@
 /**
- * Records what clients have seen of a log, and checks each guarantee of docs/ledger.md against the final log. Pure,
+ * Records what clients have seen of a log, and checks each guarantee of docs/guides/ledger.md against the final log. Pure,
  * except for the clock.
  */
 import { parseCheckpoint } from '../../src/ledger/checkpoint.ts';

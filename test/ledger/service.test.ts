@@ -98,7 +98,7 @@ describe('the ledger', () => {
       ],
       ['/logs/orders/batch', { entries: [] }, 400, /1 to 1000 entries/],
       ['/logs/orders', undefined, 404, /there is no log orders yet/],
-      ['/orders', undefined, 404, /docs\/ledger\.md/],
+      ['/orders', undefined, 404, /docs\/guides\/ledger\.md/],
     ];
     for (const [path, body, status, word] of cases) {
       const [found, answer] = await ask(path, body);

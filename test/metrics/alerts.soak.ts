@@ -151,9 +151,9 @@ test('a rule that fires too early and one that never fires are both caught', asy
 });
 
 test('each alert links to its own section of the operations page', async () => {
-  const page = await readFile(join(repository, 'docs/operations.md'), 'utf8');
+  const page = await readFile(join(repository, 'docs/operations/alerts.md'), 'utf8');
   for (const { alert, annotations } of alerts()) {
-    assert.equal(annotations.runbook_url, `docs/operations.md#${alert.toLowerCase()}`);
+    assert.equal(annotations.runbook_url, `docs/operations/alerts.md#${alert.toLowerCase()}`);
     assert.ok(page.includes(`\n## ${alert}\n`), alert);
   }
 });

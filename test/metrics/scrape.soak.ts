@@ -108,7 +108,7 @@ test('Prometheus finds every metric of the alerts and the dashboard, and sees a 
   const own = stdout.split('\n').filter((line) => /^(# \w+ )?holdfast_/.test(line));
   const linted = await promtool(['check', 'metrics'], `${own.join('\n')}\n`);
   assert.equal(linted.code, 0, linted.output);
-  const page = await readFile(join(repository, 'docs/metrics.md'), 'utf8');
+  const page = await readFile(join(repository, 'docs/operations/metrics.md'), 'utf8');
   const names = [...stdout.matchAll(/^# TYPE (holdfast_\w+)/gm)].map(([, name]) => name);
   assert.deepEqual(
     names.filter((name) => !page.includes(`\`${name}\``)),

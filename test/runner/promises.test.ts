@@ -1,13 +1,13 @@
 /**
- * Checks that the docs and docs/promises.md name only test files that exist, and all of them, and that
- * docs/promises.md says truly where each of them runs.
+ * Checks that the docs and docs/internals/guarantees.md name only test files that exist, and all of them, and that
+ * docs/internals/guarantees.md says truly where each of them runs.
  */
 import assert from 'node:assert/strict';
 import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { isTestFile } from './test-files.ts';
 
-const page = readFileSync('docs/promises.md', 'utf8');
+const page = readFileSync('docs/internals/guarantees.md', 'utf8');
 /** Tests are named like `machine/kill` or `src/controller/reconcile`. */
 const namesIn = (text: string): string[] =>
   [...text.matchAll(/`([a-z-]+\/[a-z0-9/.-]+)`/g)].map(([, name = '']) => name);
@@ -101,9 +101,7 @@ test('a missing column, a test in the wrong column and a false introduction are 
 });
 
 test('a test that another page names exists', () => {
-  const pages = ['.', 'docs', 'docs/decisions', 'test/cluster']
-    .flatMap((folder) => readdirSync(folder).map((file) => `${folder}/${file}`))
-    .filter((file) => file.endsWith('.md'));
+  const pages = globSync(['*.md', 'docs/**/*.md', 'test/cluster/*.md']);
   const wrong = pages.flatMap((file) =>
     [...readFileSync(file, 'utf8').matchAll(/`([a-z-]+\/[\w/.-]+\.(?:test|soak)\.ts)`/g)]
       .filter(([, name = '']) => !existsSync(name))

@@ -1,5 +1,5 @@
 /**
- * The conformance suite for docs/session-handoff.md, in any language. It acts as the controller and the peer. The
+ * The conformance suite for docs/internals/session-handoff-protocol.md, in any language. It acts as the controller and the peer. The
  * implementation must keep a list of numbers for each `x-user`: `POST /append?n=1` adds one and returns the list as
  * JSON, and `GET /list` returns it.
  */

@@ -1,6 +1,6 @@
 /**
  * Interrupts a handoff under load at each step, by killing or pausing an instance, while the controller follows
- * docs/session-handoff.md. Afterwards each slot must have one owner and every acknowledged write.
+ * docs/internals/session-handoff-protocol.md. Afterwards each slot must have one owner and every acknowledged write.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** Follows docs/tutorial.md: writes the page's own files, runs its own commands, and checks what they lead to. */
+/** Follows docs/getting-started/tutorial.md: writes the page's own files, runs its own commands, and checks what they lead to. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -61,7 +61,7 @@ function responsesIn(output: string): string[] {
 }
 
 test('the tutorial keeps a session through a release, a migration and a failover', async () => {
-  const page = readFileSync(`${repository}/docs/tutorial.md`, 'utf8');
+  const page = readFileSync(`${repository}/docs/getting-started/tutorial.md`, 'utf8');
   const steps = stepsOf(page.replaceAll('8080', String(await freePort())));
   // Only the cleanup of AppFolder is wanted: the tutorial creates the folder itself.
   await using app = await AppFolder.create('', { name: 'guestbook' });

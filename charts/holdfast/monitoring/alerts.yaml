@@ -9,7 +9,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A component cannot be scraped, so its alerts cannot fire.
-          runbook_url: docs/operations.md#holdfasttargetdown
+          runbook_url: docs/operations/alerts.md#holdfasttargetdown
 
       - alert: HoldfastReconcileFailing
         expr: >-
@@ -19,7 +19,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The controller keeps failing, or has no leader.
-          runbook_url: docs/operations.md#holdfastreconcilefailing
+          runbook_url: docs/operations/alerts.md#holdfastreconcilefailing
 
       - alert: HoldfastAppFailing
         expr: >-
@@ -29,7 +29,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A release, a migration or a component has failed.
-          runbook_url: docs/operations.md#holdfastappfailing
+          runbook_url: docs/operations/alerts.md#holdfastappfailing
 
       - alert: HoldfastInstancesMissing
         expr: >-
@@ -39,7 +39,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A service has fewer ready instances than desired.
-          runbook_url: docs/operations.md#holdfastinstancesmissing
+          runbook_url: docs/operations/alerts.md#holdfastinstancesmissing
 
       - alert: HoldfastHighErrorRate
         expr: >-
@@ -50,14 +50,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: More than 5 % of a service's responses are server errors.
-          runbook_url: docs/operations.md#holdfasthigherrorrate
+          runbook_url: docs/operations/alerts.md#holdfasthigherrorrate
 
       - alert: HoldfastSessionsLost
         expr: time() - max by (namespace, app, service) (holdfast_service_last_session_loss_timestamp_seconds > 0) < 900
         labels: { severity: warning }
         annotations:
           summary: Users have lost their sessions in the last 15 minutes.
-          runbook_url: docs/operations.md#holdfastsessionslost
+          runbook_url: docs/operations/alerts.md#holdfastsessionslost
 
       - alert: HoldfastDatabaseDown
         expr: max by (namespace, app) (holdfast_component_ready{component="database"}) == 0
@@ -65,7 +65,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The database is not ready.
-          runbook_url: docs/operations.md#holdfastdatabasedown
+          runbook_url: docs/operations/alerts.md#holdfastdatabasedown
 
       - alert: HoldfastDatabaseFailover
         expr: >-
@@ -74,7 +74,7 @@ groups:
         labels: { severity: info }
         annotations:
           summary: The database's primary has changed in the last 15 minutes.
-          runbook_url: docs/operations.md#holdfastdatabasefailover
+          runbook_url: docs/operations/alerts.md#holdfastdatabasefailover
 
       - alert: HoldfastReplicaBehind
         expr: >-
@@ -84,7 +84,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A database server is more than 30 seconds behind, or is not ready.
-          runbook_url: docs/operations.md#holdfastreplicabehind
+          runbook_url: docs/operations/alerts.md#holdfastreplicabehind
 
       - alert: HoldfastDatabaseDiverged
         expr: max by (namespace, app, member) (holdfast_database_member_differs) == 1
@@ -92,7 +92,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: A database server has other data than the primary.
-          runbook_url: docs/operations.md#holdfastdatabasediverged
+          runbook_url: docs/operations/alerts.md#holdfastdatabasediverged
 
       - alert: HoldfastDatabaseComparisonFailing
         expr: max by (namespace, app) (holdfast_database_comparison_failed) == 1
@@ -100,7 +100,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The database's servers could not be compared or repaired.
-          runbook_url: docs/operations.md#holdfastdatabasecomparisonfailing
+          runbook_url: docs/operations/alerts.md#holdfastdatabasecomparisonfailing
 
       - alert: HoldfastDatabaseDiskFilling
         expr: >-
@@ -110,7 +110,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A database server's volume is more than 80 % full.
-          runbook_url: docs/operations.md#holdfastdatabasediskfilling
+          runbook_url: docs/operations/alerts.md#holdfastdatabasediskfilling
 
       - alert: HoldfastLedgerStalled
         expr: >-
@@ -121,7 +121,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The ledger has no sequencer, or cannot keep up.
-          runbook_url: docs/operations.md#holdfastledgerstalled
+          runbook_url: docs/operations/alerts.md#holdfastledgerstalled
 
       - alert: HoldfastBackupStale
         expr: >-
@@ -131,4 +131,4 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Recent writes cannot be restored, or backups are failing.
-          runbook_url: docs/operations.md#holdfastbackupstale
+          runbook_url: docs/operations/alerts.md#holdfastbackupstale

@@ -1,4 +1,4 @@
-/** The names and contents of an archive's objects. docs/backup-format.md describes them. Pure. */
+/** The names and contents of an archive's objects. docs/internals/backup-format.md describes them. Pure. */
 import * as z from 'zod';
 import { orUndefined } from '../../base/or-undefined.ts';
 import { sha256 } from '../../base/digest.ts';

@@ -69,7 +69,7 @@ export function addSession(add: AddCommand): void {
   withoutCluster(
     add<SessionCheckOptions>(
       'check',
-      'check one instance, in any language, against the rules of docs/session-handoff.md',
+      'check one instance, in any language, against the rules of docs/internals/session-handoff-protocol.md',
       async (c, o, [url = '']) => (await import('../session-check.ts')).sessionCheck(url, o, c),
     ),
     "it replaces the instance's owner table, which would disturb a deployed one. Start an instance on this machine, and name its handoff port",

@@ -149,7 +149,7 @@ export async function ledgerErase(
   else
     print(
       context,
-      `The payload of entry ${entry.seq} is erased; its number, time and hash stay. Copies remain for a time, such as in binary logs: see docs/ledger.md.`,
+      `The payload of entry ${entry.seq} is erased; its number, time and hash stay. Copies remain for a time, such as in binary logs: see docs/guides/ledger.md.`,
     );
   return 0;
 }

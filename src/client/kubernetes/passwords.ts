@@ -33,7 +33,7 @@ export async function clusterPasswords(cluster: ClusterApp, signal: AbortSignal)
   const own = app.database?.topology === 'external' ? undefined : app.database?.existingSecret;
   if (own !== undefined)
     throw new UserError(
-      `the passwords are in your Secret "${own}", so you change them there: docs/database.md describes how to do that without downtime`,
+      `the passwords are in your Secret "${own}", so you change them there: docs/guides/database.md describes how to do that without downtime`,
     );
   return new ClusterPasswords(cluster, app, signal);
 }

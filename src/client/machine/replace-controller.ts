@@ -1,7 +1,7 @@
 /**
  * Stops a controller that runs different code from this CLI, so that `up` can start a new one. It is sent SIGKILL,
  * because any other signal makes it stop the whole application, and it is designed to be killed at any moment
- * (docs/decisions/0060-upgrade-by-up.md).
+ * (docs/internals/decisions/0060-upgrade-by-up.md).
  */
 import { OperationError, UserError } from '../../base/errors.ts';
 import { lockFile } from '../../base/file-lock.ts';

@@ -1,4 +1,4 @@
-/** The ledger client for TypeScript and JavaScript. Other languages use the HTTP API in docs/ledger.md. */
+/** The ledger client for TypeScript and JavaScript. Other languages use the HTTP API in docs/guides/ledger.md. */
 import { sleep } from '../../base/sleep.ts';
 import type { Entry, Receipt } from '../entry.ts';
 import type { Divergence } from '../divergence.ts';
@@ -24,7 +24,7 @@ export interface LogState {
   readonly size: number;
   /** The time of the last entry. */
   readonly time: string;
-  /** The key that verifies the log's checkpoints. It is missing for a log beyond the limit in docs/ledger.md. */
+  /** The key that verifies the log's checkpoints. It is missing for a log beyond the limit in docs/guides/ledger.md. */
   readonly publicKey: string;
 }
 

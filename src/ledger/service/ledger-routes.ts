@@ -248,7 +248,7 @@ async function inTime<T>(work: Promise<T>, lateMessage: string): Promise<T> {
 }
 
 function nothingHere(): HttpError {
-  return new HttpError(404, 'no such route; docs/ledger.md describes the API');
+  return new HttpError(404, 'no such route; docs/guides/ledger.md describes the API');
 }
 
 function numberIn(query: URLSearchParams, name: string): number | undefined {

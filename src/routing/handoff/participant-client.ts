@@ -1,4 +1,4 @@
-/** The controller's client for the handoff protocol, which docs/session-handoff.md describes. */
+/** The controller's client for the handoff protocol, which docs/internals/session-handoff-protocol.md describes. */
 import { Agent } from 'node:http';
 import * as z from 'zod';
 import { parseJson } from '../../base/or-undefined.ts';

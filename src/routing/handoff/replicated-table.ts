@@ -1,7 +1,7 @@
 /**
  * The owner table of a service with handoff. Besides its owner, each slot has a backup owner that holds a replica of
  * its sessions, a term, and the epoch since which each of the two has held the slot. These let an instance tell which
- * information about a slot is newer (docs/session-handoff.md). Members are identified by run id, because a restarted instance
+ * information about a slot is newer (docs/internals/session-handoff-protocol.md). Members are identified by run id, because a restarted instance
  * has lost all its sessions even though it keeps its id.
  */
 import type { Member, HandoffTable } from '../../protocol/handoff-table.ts';

@@ -1,4 +1,4 @@
-/** Checks a running instance, in any language, against the rules of docs/session-handoff.md. */
+/** Checks a running instance, in any language, against the rules of docs/internals/session-handoff-protocol.md. */
 import { OperationError, UserError } from '../../base/errors.ts';
 import { firstRules, tableRules } from './interface-rules.ts';
 import { CheckPeer } from './check-peer.ts';

@@ -1,5 +1,5 @@
 /**
- * The peer instance in a check. It accepts imports and copies as docs/session-handoff.md describes, and can delay its
+ * The peer instance in a check. It accepts imports and copies as docs/internals/session-handoff-protocol.md describes, and can delay its
  * responses.
  */
 import { once } from 'node:events';

@@ -1,6 +1,6 @@
 import type { CheckHarness } from './harness.ts';
 
-/** One requirement of docs/session-handoff.md. Rules are checked in order, on the same instance. */
+/** One requirement of docs/internals/session-handoff-protocol.md. Rules are checked in order, on the same instance. */
 export interface ProtocolRule {
   /** A stable identifier for programs. */
   readonly id: string;

@@ -1,4 +1,4 @@
-/** Encodes and decodes copies and imports as NDJSON, as docs/session-handoff.md specifies. */
+/** Encodes and decodes copies and imports as NDJSON, as docs/internals/session-handoff-protocol.md specifies. */
 import { OperationError } from '../../base/errors.ts';
 import type { CarriedSession, ReplicationMessage, ReplicationEntry, SessionImport } from '../messages.ts';
 

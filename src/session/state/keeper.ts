@@ -1,5 +1,5 @@
 /**
- * The state machine of docs/session-handoff.md for one instance, without network, timers or clock. Times are arguments,
+ * The state machine of docs/internals/session-handoff-protocol.md for one instance, without network, timers or clock. Times are arguments,
  * in ms on a monotonic clock. Callers that have to wait ask again after each event, and get resolved write tickets from
  * `takeNews`.
  */

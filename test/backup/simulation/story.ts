@@ -1,5 +1,5 @@
 /**
- * The life of one archive under the faults of docs/backup.md, and the checks of its promises. The expected rows come from the
+ * The life of one archive under the faults of docs/operations/backups.md, and the checks of its promises. The expected rows come from the
  * database's own history, and never from the archive.
  */
 import assert from 'node:assert/strict';

@@ -1,6 +1,6 @@
 /**
  * Finds out which schema changes give another server other values, and checks that the classifier knows each of them. It
- * prints the outcomes, from which the table in docs/migrations.md is made.
+ * prints the outcomes, from which the table in docs/guides/migrations.md is made.
  */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';

@@ -1,6 +1,6 @@
 /**
  * A user with the installed package and an application that has `build`, `migrations.run`, a volume, a secret and replication. They
- * follow docs/disaster-recovery.md.
+ * follow docs/operations/disaster-recovery.md.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -22,7 +22,7 @@ const WITHIN = 300_000;
 
 /** The `sh` block of each section of the page. */
 export const PAGE: ReadonlyMap<string, string> = new Map(
-  readFileSync(join(repository, 'docs/disaster-recovery.md'), 'utf8')
+  readFileSync(join(repository, 'docs/operations/disaster-recovery.md'), 'utf8')
     .split(/^## /m)
     .flatMap((text) =>
       [...text.matchAll(/^```sh\n([^]*?)^```$/gm)].map(

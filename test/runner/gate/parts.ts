@@ -151,7 +151,14 @@ export const PARTS: Readonly<Record<string, Part>> = {
       ),
       'test/charts/',
     ],
-    sources: ['src/client/kubernetes/', 'src/kube/', 'charts/', 'images/', '.github/', 'docs/kubernetes.md'],
+    sources: [
+      'src/client/kubernetes/',
+      'src/kube/',
+      'charts/',
+      'images/',
+      '.github/',
+      'docs/kubernetes/installation.md',
+    ],
   },
   'kubernetes-database': {
     tests: [

@@ -1,5 +1,5 @@
 /**
- * A controller that follows docs/session-handoff.md. It repairs the table after an instance exits or goes unresponsive,
+ * A controller that follows docs/internals/session-handoff-protocol.md. It repairs the table after an instance exits or goes unresponsive,
  * and moves slots at random. Two run at once, coordinated only by the store's compare-and-swap.
  */
 import type { SessionImport } from '../../../src/session/messages.ts';

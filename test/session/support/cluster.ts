@@ -1,5 +1,5 @@
 /**
- * Runs processes of a fixture service under a minimal controller that follows docs/session-handoff.md. `dispose` leaves
+ * Runs processes of a fixture service under a minimal controller that follows docs/internals/session-handoff-protocol.md. `dispose` leaves
  * no process or file behind.
  */
 import { spawn, type ChildProcess } from 'node:child_process';

@@ -1,4 +1,4 @@
-/** Starts a fresh implementation of docs/session-handoff.md, without a table. */
+/** Starts a fresh implementation of docs/internals/session-handoff-protocol.md, without a table. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-/** One line of a volume's listing. docs/backup-format.md describes it. Pure. */
+/** One line of a volume's listing. docs/internals/backup-format.md describes it. Pure. */
 
 import { printable } from '../../../base/format.ts';
 

@@ -1,4 +1,4 @@
-/** The names and contents of the objects that hold volumes. docs/backup-format.md describes them. Pure. */
+/** The names and contents of the objects that hold volumes. docs/internals/backup-format.md describes them. Pure. */
 import * as z from 'zod';
 import { compactTime, volumeCheckSchema } from '../../archive/format.ts';
 

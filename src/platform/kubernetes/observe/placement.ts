@@ -92,7 +92,7 @@ function sharedZones(servers: readonly Pod[], nodes: readonly Node[]): string[] 
     .map(
       ([zone, together]) =>
         `database: ${listed(together.map(({ metadata }) => metadata.name).toSorted())} run in zone ${zone} and would fail together, while ${listed(free)} ${free.length === 1 ? 'has' : 'have'} none. ` +
-        'A disk stays in its zone; see "Zones" in docs/clouds.md',
+        'A disk stays in its zone; see "Zones" in docs/kubernetes/clouds.md',
     );
 }
 

@@ -1,6 +1,6 @@
 /**
  * Ends a sticky session when the service's response says that the session is over, either with a header or by deleting
- * the session cookie. See `docs/decisions/0037-the-response-ends-the-session.md`.
+ * the session cookie. See `docs/internals/decisions/0037-the-response-ends-the-session.md`.
  *
  * HAProxy has no action that deletes a stick-table entry, and it does not replicate deletions to peers. So the entry
  * stays and is flagged as ended. The flag replicates like the entry itself, and the user's next session clears it.

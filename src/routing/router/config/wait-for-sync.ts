@@ -1,7 +1,7 @@
 /**
  * Keeps requests from following the owner table until this HAProxy worker has synced its stick tables. A worker accepts
  * requests immediately, but receives the entries of the previous worker or of its peers a little later. Until then a
- * user without an entry waits; see `docs/decisions/0014-wait-for-stick-tables.md`.
+ * user without an entry waits; see `docs/internals/decisions/0014-wait-for-stick-tables.md`.
  *
  * The synced flag is a server in a backend that gets no requests, and is set by making that server ready. The worker
  * sets it itself, or a caller that knows there is nothing to sync sets it earlier.
