@@ -193,7 +193,7 @@ backup: { to: s3://backups/shop, region: eu-central-1, secret: s3, keep: 14d }`,
   {
     title: 'Smoke test',
     keys: ['smoke'],
-    guide: 'kubernetes/installation.md#installation',
+    guide: 'kubernetes/installation.md#with-helm',
     example: `smoke:
   - path: /
   - method: POST

@@ -1,4 +1,4 @@
-/** Runs the `sh` blocks of docs/kubernetes/installation.md in the page's order, as a new user with the installed package would. */
+/** Runs the `sh` blocks of the Kubernetes quick start and installation pages in order, as a new user with the installed package would. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -43,7 +43,9 @@ exit 127\n`,
   'bin/kubectl': `#!/bin/sh\nexec "${CACHE}/kubectl" "$@"\n`,
 };
 
-const page = readFileSync(join(repository, 'docs/kubernetes/installation.md'), 'utf8');
+const page = ['getting-started/kubernetes-quick-start', 'kubernetes/installation', 'kubernetes/clouds']
+  .map((name) => readFileSync(join(repository, `docs/${name}.md`), 'utf8'))
+  .join('\n');
 /** The blocks that have not been run yet. */
 const blocks = page.split(/^## /m).flatMap((text) => {
   const [section = ''] = text.split('\n');
@@ -137,7 +139,7 @@ describe('the commands of the Kubernetes page', () => {
 
   it('installs the controller and the application with Helm', async () => {
     await removeHoldfast(user.cluster, 'shop');
-    const output = await followAll('Installation');
+    const output = await followAll('With Helm');
     assert.match(output, /service\/shop-router/);
     assert.equal(await response(), 'Hello');
     const [status = 'false'] = /holdfast status --context CONTEXT.*/.exec(output) ?? [];

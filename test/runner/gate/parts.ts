@@ -157,7 +157,9 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'charts/',
       'images/',
       '.github/',
+      'docs/getting-started/kubernetes-quick-start.md',
       'docs/kubernetes/installation.md',
+      'docs/kubernetes/clouds.md',
     ],
   },
   'kubernetes-database': {
