@@ -1,12 +1,10 @@
-/** `holdfast database shell`, `dump` and `import`. */
-import { open } from 'node:fs/promises';
+/** `holdfast database shell` and `dump`. */
 import { resolve } from 'node:path';
 import { Readable } from 'node:stream';
-import { EXIT_FAILED, messageOf, UserError } from '../base/errors.ts';
-import { counted, duration, megabytes } from '../base/format.ts';
+import { EXIT_FAILED, UserError } from '../base/errors.ts';
+import { megabytes } from '../base/format.ts';
 import { connect } from '../client/connect.ts';
 import { dumpDatabase, dumpToFile } from '../client/database/dump.ts';
-import { importDatabase, type ImportResult } from '../client/database/import.ts';
 import { runShell, runStatement } from '../client/database/shell.ts';
 import type { SqlAccess } from '../client/database/sql-access.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
@@ -17,15 +15,6 @@ export interface ShellOptions extends CommonOptions {
   readonly execute?: string;
   readonly read?: boolean;
 }
-
-export interface ImportOptions extends CommonOptions {
-  readonly replace?: boolean;
-  readonly database?: string;
-  readonly allowNoPrimaryKey?: boolean;
-}
-
-/** The size of each read from a file, in bytes. */
-const READ_BYTES = 1024 ** 2;
 
 /** @returns 1 when a statement failed */
 export async function databaseShell(options: ShellOptions, context: CommandContext): Promise<number> {
@@ -74,77 +63,4 @@ export async function databaseDump(
   if (options.json === true) printJson(context, { file: resolve(cwd, file), bytes: progress.bytes });
   else print(context, `Dumped ${megabytes(progress.bytes)} of SQL to ${file}.`);
   return 0;
-}
-
-/** @param file `-` is stdin */
-export async function databaseImport(
-  file: string,
-  options: ImportOptions,
-  context: CommandContext,
-): Promise<number> {
-  const began = performance.now();
-  const { stream, size } = await openDump(file, context);
-  try {
-    using progress = new TransferProgress(context.stderr, 'importing', size);
-    const target = { ...targetOf(options, context), notify: progress.say };
-    const source = (async function* (): AsyncGenerator<Buffer, void> {
-      for await (const chunk of stream as AsyncIterable<Buffer>) {
-        progress.bytes += chunk.length;
-        yield chunk;
-      }
-    })();
-    const { replace, database, allowNoPrimaryKey } = options;
-    const request = { source, name: file === '-' ? 'stdin' : file, replace, database, allowNoPrimaryKey };
-    const result = await importDatabase(await connect(target), request, target);
-    progress.end();
-    if (options.json === true) printJson(context, result);
-    else print(context, summary(result, performance.now() - began, options));
-    return 0;
-  } finally {
-    stream.destroy();
-  }
-}
-
-async function openDump(file: string, { cwd }: CommandContext): Promise<{ stream: Readable; size?: number }> {
-  if (file === '-') {
-    if (!process.stdin.isTTY) return { stream: process.stdin };
-    throw new UserError('- reads the dump from stdin: pipe it in, or name its file');
-  }
-  const handle = await open(resolve(cwd, file)).catch((error: unknown) => {
-    throw new UserError(`cannot read ${file}: ${messageOf(error)}`);
-  });
-  const stats = await handle.stat();
-  if (stats.isDirectory()) {
-    await handle.close();
-    throw new UserError(`${file} is a folder: name the dump's file`);
-  }
-  return {
-    stream: handle.createReadStream({ highWaterMark: READ_BYTES }),
-    ...(stats.isFile() && { size: stats.size }),
-  };
-}
-
-function summary(
-  { database, tables, rows, notes, next }: ImportResult,
-  ms: number,
-  options: CommonOptions,
-): string {
-  const where = (['app', 'context', 'namespace'] as const)
-    .flatMap((flag) => (options[flag] === undefined ? [] : [` --${flag} ${options[flag]}`]))
-    .join('');
-  const steps = {
-    baseline: [
-      'Next, name the last migration that the dump already contains, and apply the later ones:',
-      `  holdfast migrate baseline VERSION --reason 'imported a dump'${where}`,
-    ],
-    'take-over': [
-      "Next, adopt the other tool's migration history in the dump, and apply the later migrations:",
-      `  holdfast migrate take-over${where}`,
-    ],
-  };
-  return [
-    `Imported ${counted(tables, 'table')} with ${counted(rows, 'row')} into ${database} in ${duration(ms)}.`,
-    ...notes,
-    ...(next === null ? [] : [...steps[next], `  holdfast migrate run${where}`]),
-  ].join('\n');
 }

@@ -48,7 +48,7 @@ async function readInput(): Promise<Buffer> {
 }
 
 /** Reads one line without showing it. */
-async function askHidden(prompt: string, { stderr }: CommandContext): Promise<Buffer> {
+export async function askHidden(prompt: string, { stderr }: CommandContext): Promise<Buffer> {
   const output = new Writable({ write: (_part, _encoding, done) => done() });
   const terminal = createInterface({ input: process.stdin, output, terminal: true });
   stderr.write(prompt);

@@ -12,6 +12,7 @@ import { connect } from '../../src/client/connect.ts';
 import { dumpDatabase } from '../../src/client/database/dump.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { importDump, type ImportOptions, type ImportReport } from '../../src/migration/import/import-dump.ts';
+import { SourceDatabase } from '../../src/migration/import/source/source-database.ts';
 import { lockName } from '../../src/database/lock-name.ts';
 import { readMigrations } from '../../src/migration/files/source.ts';
 import { runMigrations } from '../../src/migration/run/run.ts';
@@ -36,7 +37,10 @@ before(async () => {
   server = await startMariadb(testAccounts, ['--event-scheduler=ON', '--max-allowed-packet=1M']);
   url = server.urlOf(testAccounts.migrator);
   const files = { 'migrations/V1__later.sql': 'CREATE TABLE later (id INT PRIMARY KEY);\n' };
-  app = await AppFolder.create(FILE, { files, env: { THE_DATABASE: url } });
+  app = await AppFolder.create(FILE, {
+    files,
+    env: { THE_DATABASE: url, HOLDFAST_SOURCE_PASSWORD: testAccounts.admin.password },
+  });
   shop = await readFile(dumpFile('mysql8.sql'));
 });
 after(async () => {
@@ -133,6 +137,10 @@ test('a bad dump is reported with its line, and the old data stays', async () =>
       Buffer.from(`${table}SET sql_mode = '';\nINSERT INTO t VALUES ('Köln');`, 'latin1'),
       /^dump.sql:3: .*SET NAMES latin1/,
     ],
+    [
+      "CREATE TABLE t (a TEXT CHARSET utf8mb3); SET sql_mode = ''; INSERT INTO t VALUES ('🍰');",
+      /character set utf8mb4\n/,
+    ],
     [`${table}INSERT INTO t VALUES ('${'x'.repeat(1_100_000)}');`, /^dump.sql:2: .*max_allowed_packet/],
     [
       `${table}CREATE VIEW customer AS SELECT 1;\nCREATE EVENT e ON SCHEDULE EVERY 0 DAY DO DO 1;`,
@@ -147,6 +155,15 @@ test('a bad dump is reported with its line, and the old data stays', async () =>
     });
     await assertUntouched();
   }
+});
+
+test('a dry run lists what the dump lacks, and changes nothing', async () => {
+  const { dropped } = await load('CREATE TABLE customer (id INT PRIMARY KEY);', { dryRun: true });
+  assert.deepEqual(
+    ['customer', 'purchase', 'best', 'tidy'].filter((name) => dropped.includes(name)),
+    ['purchase', 'best', 'tidy'],
+  );
+  await assertUntouched();
 });
 
 test('a view that was already broken does not keep a failed switch from being undone', async () => {
@@ -165,6 +182,8 @@ test('Ctrl-C or a lost connection leaves the old data, and no event or migration
       name: 'OperationError',
       message: /unchanged/,
     });
+    // The format is recognized from the first few hundred bytes.
+    source.write(' '.repeat(512));
     source.write(
       'CREATE EVENT early ON SCHEDULE EVERY 1 SECOND DO DO 1;\nCREATE TABLE t (a INT);\nDO SLEEP(600);\n',
     );
@@ -275,4 +294,103 @@ test('the shell prints results, refuses writes with --read, and fails with its s
   );
   const { code, stderr } = await app.run(['database', 'shell', '--read', '-e', 'DELETE FROM purchase']);
   assert.deepEqual([code, /READ ONLY/.test(stderr)], [1, true]);
+});
+
+test("MySQL's own clauses keep their meaning or are named, and its routines work", async () => {
+  await ask(url, 'ALTER DATABASE COLLATE utf8mb4_general_ci');
+  const { notes } = await load(await readFile(dumpFile('mysql8-clauses.sql')));
+  for (const change of [
+    /SRID 0/,
+    /`positive` was NOT ENFORCED/,
+    /`initial` became a check/,
+    /`code` became visible/,
+    /routines took/,
+  ])
+    assert.match(notes.join('\n'), change);
+  assert.deepEqual(await ask(url, 'SELECT * FROM member WHERE name = first_name()'), [
+    [-7, 'Café 🍰', 'C', 1],
+  ]);
+  assert.deepEqual(await ask(url, "SELECT id_of('cafe 🍰'), ST_AsText(place) FROM branch"), [
+    [-7, 'POINT(1 2)'],
+  ]);
+  assert.deepEqual(
+    await ask(url, "CALL count_named('cafe 🍰', @count)", 'SELECT @count, name FROM a_outer'),
+    [[1, 'Café 🍰']],
+  );
+  await assert.rejects(ask(url, 'INSERT INTO member (id, code) VALUES (1, 1)'), /member.initial/);
+});
+
+test('emoji survive in a dump that announces utf8', async () => {
+  await load("/*!40101 SET NAMES utf8 */; CREATE TABLE t (a TEXT); INSERT INTO t VALUES ('Café 🍰');");
+  assert.deepEqual(await ask(url, 'SELECT a FROM t'), [['Café 🍰']]);
+});
+
+const sourceUrl = (login: string): string => `mysql://${login}@127.0.0.1:${server.port}/own`;
+
+/** @param onChunk may change the SQL on its way */
+async function copy(
+  onChunk: (sql: string) => Promise<string> | string,
+  login = 'tenant:word',
+): Promise<void> {
+  using source = await SourceDatabase.open(sourceUrl(login), never);
+  const chunks = (async function* () {
+    for await (const chunk of source.dump())
+      yield Buffer.from(await onChunk(chunk.toString('latin1')), 'latin1');
+  })();
+  await load('', { source: chunks, compare: (loaded) => source.compare(loaded, () => undefined) });
+}
+
+test('a running database is copied with its objects, its history and exact values', async () => {
+  await ask(
+    sourceUrl('tenant:word'),
+    'CREATE SEQUENCE number START WITH 5 NOCACHE',
+    `CREATE TABLE \`größe\` (n INT PRIMARY KEY DEFAULT NEXTVAL(number), f FLOAT, b BIT(9), u UUID, i INET6, l TEXT CHARSET latin1,
+       w TEXT CHARSET utf16, e ENUM('2', 'ü'), t TIMESTAMP(6), h INT INVISIBLE DEFAULT (RAND() * 999), g INT AS (n + 1) STORED) WITH SYSTEM VERSIONING`,
+    "INSERT INTO `größe` (f, b, u, i, l, w, e, t) VALUES (1.2345678, 295, UUID(), '2001:db8::12:345', 'Köln''\\\\', '🐙', 'ü', NOW(6))",
+    "UPDATE `größe` SET e = '2'",
+  );
+  const { stdout } = await app.must(
+    'database',
+    'import',
+    '--from',
+    sourceUrl(testAccounts.admin.user),
+    '--replace',
+  );
+  assert.match(stdout, /All rows were compared/);
+  await assertShop(url);
+  await assertShopSells(url);
+  const all =
+    'SELECT *, h, f + 0e0, row_start, NEXTVAL(number) FROM `größe` FOR SYSTEM_TIME ALL ORDER BY row_start';
+  assert.deepEqual(await ask(url, all), await ask(sourceUrl('tenant:word'), all));
+  const { code, stderr } = await app.run(['database', 'import', '--from', sourceUrl('tenant:hunter2')]);
+  assert.deepEqual([code, stderr.includes('hunter2')], [2, false]);
+});
+
+test('a copy is one snapshot, and nothing changes if a value differs, the source is lost or an object is hidden', async () => {
+  await copy(async (sql) => {
+    if (sql.startsWith('-- Server'))
+      await ask(sourceUrl('tenant:word'), "INSERT INTO customer (name) VALUES ('Latecomer')");
+    return sql;
+  });
+  await assert.rejects(
+    copy((sql) => sql.replace('Neil', 'Nail')),
+    /differ from the source in customer[^]*unchanged/,
+  );
+  await ask(
+    sourceUrl('tenant:word'),
+    "CREATE TABLE archive SELECT REPEAT('x', 100000) AS filler FROM seq_1_to_300",
+  );
+  for (const moment of ['CREATE TABLE `archive`', 'INSERT INTO `archive`']) {
+    const lost = copy(async (sql) => {
+      if (sql.startsWith(moment)) await ask(server.url(), 'KILL USER tenant');
+      return sql;
+    });
+    await assert.rejects(lost, /reading the source failed[^]*unchanged/);
+  }
+  await ask(server.url(), "GRANT SELECT ON own.* TO reader@'%' IDENTIFIED BY 'word'");
+  await assert.rejects(copy(String, 'reader:word'), /Grant it SHOW VIEW, TRIGGER, EVENT, EXECUTE on `own`/);
+  await ask(server.url(), "GRANT SHOW VIEW, TRIGGER, EVENT, EXECUTE ON own.* TO reader@'%'");
+  await assert.rejects(copy(String, 'reader:word'), /belongs to another account/);
+  assert.deepEqual(await ask(url, "SELECT 1 FROM customer WHERE name = 'Latecomer'"), []);
+  await assertShop(url);
 });

@@ -1,6 +1,7 @@
 /** Defines the `holdfast database` commands. */
 import type { AddCommand } from '../command.ts';
-import type { ImportOptions, ShellOptions } from '../database-data.ts';
+import type { ShellOptions } from '../database-data.ts';
+import type { ImportOptions } from '../database-import.ts';
 import type { SwitchoverOptions, UrlOptions } from '../database.ts';
 import type { VerifyCommandOptions } from '../database-verify.ts';
 import { onCluster } from './define.ts';
@@ -57,11 +58,25 @@ function addData(add: AddCommand): void {
     { examples: ['database dump backup.sql.zst'] },
   );
   add<ImportOptions>(
-    'import <file>',
-    'import a dump from MariaDB, MySQL or phpMyAdmin, completely or not at all; plain, gzip or zstd, and - for stdin',
-    async (c, o, [file = '']) => (await import('../database-data.ts')).databaseImport(file, o, c),
-    { examples: ['database import old-server.sql.gz', 'database import backup.sql.zst --replace'] },
+    'import [file]',
+    'import a dump (plain, gzip or zstd, and - for stdin) or a running database, completely or not at all',
+    async (c, o, [file]) => (await import('../database-import.ts')).databaseImport(file, o, c),
+    {
+      examples: [
+        'database import old-server.sql.gz',
+        'database import backup.sql.zst --replace',
+        'database import --from mysql://root@127.0.0.1/shop',
+      ],
+    },
   )
+    .option(
+      '--from <url>',
+      'copy a running MariaDB or MySQL, and compare the rows; the password is asked for, or in HOLDFAST_SOURCE_PASSWORD',
+    )
+    .option(
+      '--dry-run',
+      'load and check everything, list what --replace would drop, and keep the database as it is',
+    )
     .option('--replace', 'replace everything in the database, once the whole dump has loaded')
     .option('--database <name>', 'the database to take from a dump that has several')
     .option('--allow-no-primary-key', 'accept tables without a primary key on Galera');

@@ -30,6 +30,7 @@ export async function importDatabase(
     hurried: target.hurried,
     progress: (event) => target.notify(describeProgress(event)),
   });
+  if (request.dryRun === true) return { ...report, next: null, diverged: [] };
   const notes = [...report.notes];
   const hasFiles = migrations !== undefined && migrations.run === undefined;
   const next = hasFiles ? NEXT[report.history] : null;

@@ -76,11 +76,16 @@ export function comparedTable(
   columns: readonly Column[],
   indexes: readonly UniqueIndex[],
 ): ComparedTable {
-  const hasHiddenPeriod = table.kind === 'versioned' && !columns.some(({ role }) => role === 'row end');
-  const values = [...columns, ...(hasHiddenPeriod ? HIDDEN_PERIOD : [])].filter(isCompared).map(valueOf);
+  const values = withPeriod(table, columns).filter(isCompared).map(valueOf);
   const keys = indexes.map((index) => ({ index: index.name, key: keyOf(index, columns) }));
   const { index, key = [] } = keys.find((one) => one.key.length > 0) ?? {};
   return { ...table, row: `CONCAT_WS(',', ${values.join(', ') || 0})`, index, key };
+}
+
+/** Adds the period of a system-versioned table, if the server does not list it. */
+export function withPeriod({ kind }: ListedTable, columns: readonly Column[]): Column[] {
+  const isHidden = kind === 'versioned' && !columns.some(({ role }) => role === 'row end');
+  return [...columns, ...(isHidden ? HIDDEN_PERIOD : [])];
 }
 
 export function isNumber({ type }: Column): boolean {

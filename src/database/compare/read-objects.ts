@@ -45,20 +45,27 @@ export async function listTables(session: Queryable, schema: string): Promise<Li
 }
 
 export async function describeTable(session: Queryable, table: ListedTable): Promise<ComparedTable> {
-  const isTable = `TABLE_SCHEMA = ${hexText(table.schema)} AND TABLE_NAME = ${hexText(table.name)}`;
-  const columns = await session.rows(
-    `SELECT COLUMN_NAME, DATA_TYPE, CHARACTER_SET_NAME, IS_NULLABLE, EXTRA, GENERATION_EXPRESSION
-     FROM information_schema.COLUMNS WHERE ${isTable} ORDER BY ORDINAL_POSITION`,
-  );
+  const columns = await readColumns(session, table);
   const parts = await session.rows(
     `SELECT INDEX_NAME, COLUMN_NAME, SUB_PART, COLLATION FROM information_schema.STATISTICS
-     WHERE ${isTable} AND NON_UNIQUE = 0 AND INDEX_TYPE = 'BTREE' AND IGNORED = 'NO'
+     WHERE ${isTable(table)} AND NON_UNIQUE = 0 AND INDEX_TYPE = 'BTREE' AND IGNORED = 'NO'
      ORDER BY INDEX_NAME <> 'PRIMARY', INDEX_NAME, SEQ_IN_INDEX`,
   );
   return comparedTable(table, columns.map(columnOf), indexesOf(parts));
 }
 
-function columnOf(row: ServerRow): Column {
+export function readColumns(session: Queryable, table: ListedTable): Promise<readonly ServerRow[]> {
+  return session.rows(
+    `SELECT COLUMN_NAME, DATA_TYPE, CHARACTER_SET_NAME, IS_NULLABLE, EXTRA, GENERATION_EXPRESSION
+     FROM information_schema.COLUMNS WHERE ${isTable(table)} ORDER BY ORDINAL_POSITION`,
+  );
+}
+
+function isTable({ schema, name }: ListedTable): string {
+  return `TABLE_SCHEMA = ${hexText(schema)} AND TABLE_NAME = ${hexText(name)}`;
+}
+
+export function columnOf(row: ServerRow): Column {
   const period = /^ROW (?:START|END)$/.exec(String(row['GENERATION_EXPRESSION']))?.[0].toLowerCase();
   const charset = row['CHARACTER_SET_NAME'];
   return {

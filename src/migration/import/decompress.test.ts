@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { constants, gzipSync, zstdCompressSync } from 'node:zlib';
@@ -67,4 +68,7 @@ test('a byte order mark is dropped, and UTF-16 is converted with a warning', asy
 
 test('another archive is rejected with the command that unpacks it', async () => {
   await assert.rejects(read(Buffer.from('PK\x03\x04rest')), /unzip -p FILE \| holdfast database import -/);
+  const tar = execFileSync('tar', ['-czf', '-', '-C', import.meta.dirname, 'decompress.ts']);
+  await assert.rejects(read(tar), /tar -xOf FILE/);
+  await assert.rejects(read(gzipSync('SQLite format 3\0')), /an SQLite database/);
 });

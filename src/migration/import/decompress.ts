@@ -11,12 +11,22 @@ const MAGIC_BYTES = 6;
 /** A zstd file starts with a frame, or with a skippable frame as pzstd writes them. */
 const ZSTD = /^(?:28b52ffd|5.2a4d18)/;
 
-/** Other formats by their first bytes, with the command that unpacks them. */
-const OTHER_FORMATS: readonly (readonly [magic: string, name: string, command: string])[] = [
-  ['504b0304', 'zip', 'unzip -p'],
-  ['425a68', 'bzip2', 'bzip2 -dc'],
-  ['fd377a585a00', 'xz', 'xz -dc'],
+/** Other formats by their first bytes in hex, with the command that unpacks them. One without a command has no SQL for MariaDB. */
+const OTHER_FORMATS: readonly (readonly [magic: RegExp, name: string, command?: string])[] = [
+  [/^504b0304/, 'a zip file', 'unzip -p'],
+  [/^425a68/, 'a bzip2 file', 'bzip2 -dc'],
+  [/^fd377a585a00/, 'an xz file', 'xz -dc'],
+  [/^04224d18/, 'an lz4 file', 'lz4 -dc'],
+  [/^377abcaf271c/, 'a 7z file', '7z x -so'],
+  [/^526172211a07/, 'a RAR file', 'unrar p -inul'],
+  [/^1f8b/, 'compressed twice', 'gzip -dc'],
+  [/^.{514}7573746172(?:00|202000)/, 'a tar archive', 'tar -xOf'],
+  [/^58425354434b/, 'a physical backup of mariadb-backup or XtraBackup'],
+  [/^53514c69746520666f726d6174/, 'an SQLite database'],
+  [/^5047444d50/, 'a dump of PostgreSQL'],
 ];
+/** This includes the mark in a tar header. */
+const HEADER_BYTES = 265;
 
 /**
  * Yields the SQL as byte strings, without a byte order mark.
@@ -28,6 +38,7 @@ export async function* dumpText(
 ): AsyncGenerator<string, void> {
   try {
     const reader = new ByteReader(await decompressed(new ByteReader(source)));
+    await requireSql(reader);
     for await (const chunk of await withoutMark(reader, note)) yield chunk.toString('latin1');
   } catch (error) {
     if (!/^(?:Z_|ZSTD_|ERR_ENCODING)/.test(errorCode(error) ?? '')) throw error;
@@ -39,12 +50,18 @@ async function decompressed(reader: ByteReader): Promise<AsyncIterable<Buffer>> 
   const magic = (await reader.peek(MAGIC_BYTES)).toString('hex');
   if (magic.startsWith('1f8b')) return through(reader.rest(), zlib.createGunzip(OPTIONS));
   if (ZSTD.test(magic)) return zstdFrames(reader);
-  const [, name, command] = OTHER_FORMATS.find(([start]) => magic.startsWith(start)) ?? [];
-  if (name !== undefined) throw unsupported(`this is a ${name} file`, command);
   return reader.rest();
 }
 
-function unsupported(what: string, command = ''): DumpProblem {
+async function requireSql(reader: ByteReader): Promise<void> {
+  const start = (await reader.peek(HEADER_BYTES)).toString('hex');
+  const [, name, command] = OTHER_FORMATS.find(([magic]) => magic.test(start)) ?? [];
+  if (command !== undefined) throw unsupported(`this is ${name}`, command);
+  if (name !== undefined)
+    throw new DumpProblem(`this is ${name}. An import needs an SQL dump of MariaDB or MySQL`);
+}
+
+function unsupported(what: string, command: string): DumpProblem {
   return new DumpProblem(`${what}. Unpack it on the way: ${command} FILE | holdfast database import -`);
 }
 

@@ -19,6 +19,7 @@ import { DumpProblem } from './dump-problem.ts';
 import { contentOf, requireWholeDump, tableWarnings } from './import-checks.ts';
 import { PLAN_TABLE } from './interrupted-import.ts';
 import { loadDump } from './load-dump.ts';
+import { adoptTableCollation } from './routine-collation.ts';
 import { stagingAdvice } from './staging-advice.ts';
 import {
   defaultCollation,
@@ -43,6 +44,10 @@ export interface ImportOptions {
   /** The database to take from a dump that has several. */
   readonly database?: string | undefined;
   readonly allowNoPrimaryKey?: boolean | undefined;
+  /** Loads and checks the dump, and then removes it again. */
+  readonly dryRun?: boolean | undefined;
+  /** Compares the loaded tables with a running source, and throws if they differ. There is no file then, so errors name no line. */
+  readonly compare?: ((loaded: Omit<DatabaseTarget, 'cut'>) => Promise<void>) | undefined;
   /** Stops the import, which then removes what it has loaded. */
   readonly signal: AbortSignal;
   /** Also stops that cleanup. */
@@ -58,6 +63,8 @@ export interface ImportReport {
   /** Whose migration history came with the dump. */
   readonly history: 'holdfast' | 'other' | 'none';
   readonly hasLedger: boolean;
+  /** The tables and other objects that the database had, and the dump lacks. */
+  readonly dropped: readonly string[];
   /** What was changed or left out, and warnings. */
   readonly notes: readonly string[];
 }
@@ -90,7 +97,8 @@ class Import {
   readonly #note = (text: string): void => void this.#notes.add(text);
   #stage: 'checking' | 'loading' | 'switching' | 'done' = 'checking';
   #isInPlace = false;
-  #loaded: Omit<ImportReport, 'notes'> | undefined;
+  #loaded: Omit<ImportReport, 'notes' | 'dropped'> | undefined;
+  #dropped: readonly string[] = [];
 
   constructor(options: ImportOptions) {
     this.#options = options;
@@ -115,7 +123,7 @@ class Import {
     }
     if (this.#stage !== 'done' || this.#loaded === undefined) throw this.#explained(failure, isClean);
     if (!isClean) this.#note('The old tables could not be dropped. The next import drops them.');
-    return { ...this.#loaded, notes: [...this.#notes] };
+    return { ...this.#loaded, dropped: this.#dropped, notes: [...this.#notes] };
   }
 
   #locked(signal: AbortSignal, waitMs: number, work: (locked: Locked) => Promise<unknown>): Promise<void> {
@@ -142,14 +150,19 @@ class Import {
     if (state !== 'untouched') this.#options.progress({ kind: 'note', text });
     await this.#begin(locked);
     const events = await this.#load(locked);
+    await this.#options.compare?.({ ...locked, database: toText(this.#loadedSchema(schemas)) });
     this.#options.signal.throwIfAborted();
     if (this.#isInPlace) {
       await finishInPlace(session, schemas.database, events);
       this.#stage = 'done';
       return;
     }
-    // The database may have been filled meanwhile.
-    await this.#replaceableContent(locked);
+    await this.#findDropped(locked, events);
+    if (this.#options.dryRun === true) {
+      await removeSchemas(session, schemas);
+      this.#stage = 'done';
+      return;
+    }
     this.#stage = 'switching';
     await switchTables(session, schemas, events);
     const error = await this.#cleanUp(locked);
@@ -157,6 +170,19 @@ class Import {
       throw new DumpProblem(
         `the server rejected an event or another object: ${printable(messageOf(error))}. Correct it in the file`,
       );
+  }
+
+  async #findDropped(locked: Locked, events: readonly StoredObject[]): Promise<void> {
+    const { progress, dryRun } = this.#options;
+    const loaded = [
+      ...(await contentOf(locked.session, locked.schemas.staging)),
+      ...events.map(({ name }) => toText(name)),
+    ];
+    const kept = new Set([...loaded, ...ownTables, ...ledgerTables]);
+    // The database may have been filled meanwhile.
+    this.#dropped = (await this.#replaceableContent(locked)).filter((name) => !kept.has(name));
+    const text = `${dryRun === true ? 'would drop' : 'dropping'} what the dump lacks: ${printable(this.#dropped.join(', '))}`;
+    if (this.#dropped.length > 0) progress({ kind: 'note', text });
   }
 
   /** Makes the application's database the current one, and returns what it contains. */
@@ -186,11 +212,16 @@ class Import {
     } catch (error) {
       if (refusalNumber(error) !== ACCESS_DENIED) throw error;
       if (content.length > 0 && !isLeftOver) throw new UserError(`--replace ${stagingAdvice(database)}`);
+      if (this.#options.dryRun === true) throw new UserError(`--dry-run ${stagingAdvice(database)}`);
       this.#isInPlace = true;
       return beginInPlace(session);
     }
     await session.run(`USE ${quotedName(schemas.staging)}`);
     await session.run(collation.sql);
+  }
+
+  #loadedSchema({ database, staging }: Schemas): string {
+    return this.#isInPlace ? database : staging;
   }
 
   async #load({
@@ -201,9 +232,9 @@ class Import {
     isCluster,
   }: Locked): Promise<readonly StoredObject[]> {
     const { source, signal, database: requested, allowNoPrimaryKey = false } = this.#options;
-    const schema = this.#isInPlace ? schemas.database : schemas.staging;
+    const schema = this.#loadedSchema(schemas);
     const topology = isCluster ? 'galera' : await readOwnTopology(connection);
-    const { rows, events } = await loadDump(session, {
+    const { rows, events, hasDatabaseDefaults } = await loadDump(session, {
       text: dumpText(source, this.#note),
       signal,
       database: schemas.database,
@@ -218,6 +249,9 @@ class Import {
     );
     requireWholeDump(tables);
     const loaded = { connection, database: toText(schema) };
+    // Holdfast's own dump names any unusual default, and its journal has a fingerprint of it.
+    if (!hasDatabaseDefaults && !tables.includes(journalTable))
+      await adoptTableCollation(session, schema, { hasEvents: events.length > 0, note: this.#note });
     if (topology !== undefined)
       (await tableWarnings(loaded, topology, allowNoPrimaryKey)).forEach(this.#note);
     const foreign = (await findForeignTables(connection, loaded.database)).length > 0 ? 'other' : 'none';
@@ -241,7 +275,7 @@ class Import {
   }
 
   #explained(error: unknown, isClean: boolean): Error {
-    const { name, signal } = this.#options;
+    const { name, signal, compare } = this.#options;
     const isDamaged = this.#isInPlace || this.#stage === 'switching';
     const left = isDamaged
       ? 'The database may be incomplete. Run the import again, which repairs that first.'
@@ -250,7 +284,7 @@ class Import {
     if (signal.aborted) return new OperationError(`the import was interrupted${state}`);
     if (error instanceof DumpProblem)
       return new UserError(
-        `${name}${error.line === undefined ? '' : `:${error.line}`}: ${error.message}${state}`,
+        `${name}${error.line === undefined || compare !== undefined ? '' : `:${error.line}`}: ${error.message}${state}`,
       );
     return error instanceof UserError
       ? error

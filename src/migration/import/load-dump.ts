@@ -2,6 +2,7 @@
 import { abortable } from '../../base/abortable.ts';
 import { messageOf, OperationError } from '../../base/errors.ts';
 import { printable } from '../../base/format.ts';
+import { quotedName } from '../../database/accounts.ts';
 import { errorNumber, isFatal } from '../../database/server-error.ts';
 import { OWN_SETTINGS, type ByteSession } from './byte-session.ts';
 import { toText } from './byte-string.ts';
@@ -19,6 +20,8 @@ export interface Loaded {
   readonly rows: number;
   /** The events, which have not been created. */
   readonly events: readonly StoredObject[];
+  /** Whether the dump has named the database's default character set or collation. */
+  readonly hasDatabaseDefaults: boolean;
 }
 
 /** Rows are committed after this many bytes of SQL. Larger transactions would hold up replicas and Galera's other writes. */
@@ -29,6 +32,8 @@ const INCORRECT_VALUE = '1366';
 /** These warnings are about binary data in a string, and about the ignored value of a generated column. */
 const HARMLESS = new Set(['1300', '1906']);
 const MOST_WARNINGS = 5;
+/** Text in Latin-1 hardly ever has such a sequence. */
+const UTF8_CHARACTER = /[\xC2-\xDE][\x80-\xBF]|[\xE0-\xF4][\x80-\xBF]{2}/;
 
 /** With these errors the server is at fault: it is out of space or memory, read-only, stopping, or has killed the statement. */
 const SERVER_FAILURES = new Set([
@@ -62,7 +67,7 @@ export async function loadDump(session: ByteSession, options: LoadOptions): Prom
   translator.end();
   await session.run('COMMIT');
   await session.run(OWN_SETTINGS);
-  return loader;
+  return { rows: loader.rows, events: loader.events, hasDatabaseDefaults: translator.hasDatabaseDefaults };
 }
 
 /** From 10.10 on, the full names of the UCA 14 collations are only in a column that earlier servers lack. */
@@ -73,13 +78,14 @@ async function readCollations(session: ByteSession): Promise<Set<string>> {
   return new Set(rows.map((row) => row['FULL_COLLATION_NAME'] ?? row['COLLATION_NAME'] ?? ''));
 }
 
-class Loader implements Loaded {
+class Loader {
   rows = 0;
   readonly events: StoredObject[] = [];
   readonly #session: ByteSession;
   readonly #note: (text: string) => void;
   #uncommitted = 0;
   #warnings = 0;
+  #hasUtf8 = false;
 
   constructor(session: ByteSession, note: (text: string) => void) {
     this.#session = session;
@@ -92,11 +98,12 @@ class Loader implements Loaded {
       else if (translation.kind === 'event') await this.#defer(translation);
       else await this.#session.run(translation.sql);
     } catch (error) {
-      throw explained(error, line);
+      throw explained(error, line, translation.name);
     }
   }
 
   async #insert(sql: string, line: number): Promise<void> {
+    this.#hasUtf8 ||= UTF8_CHARACTER.test(sql);
     const { affectedRows = 0, warningStatus = 0 } = await this.#session.run(sql);
     this.rows += affectedRows;
     if (warningStatus > 0) await this.#checkWarnings(line);
@@ -112,7 +119,7 @@ class Loader implements Loaded {
       const text = printable(toText(message ?? ''));
       if (code === INCORRECT_VALUE)
         throw new DumpProblem(
-          `the server would change a value: ${text}. If the file is not in UTF-8, name its character set before the rows, as in SET NAMES latin1;`,
+          `the server would change a value: ${text}. ${valueAdvice(text, this.#hasUtf8)}`,
           line,
         );
       if (HARMLESS.has(code ?? '')) continue;
@@ -126,15 +133,27 @@ class Loader implements Loaded {
   }
 }
 
-function explained(error: unknown, line: number): unknown {
+/** Reading UTF-8 as Latin-1 never fails and garbles all of it, so that is advised only for a file that has had no UTF-8. */
+function valueAdvice(warning: string, hasUtf8: boolean): string {
+  if (!warning.startsWith('Incorrect string')) return 'Correct that value';
+  return hasUtf8
+    ? 'Correct that value, or give its column the character set utf8mb4'
+    : 'Correct that value. Only if none of the file is in UTF-8, name its character set before the rows, as in SET NAMES latin1;';
+}
+
+function explained(error: unknown, line: number, name = ''): unknown {
   if (error instanceof DumpProblem) return error;
   const number = errorNumber(error);
-  const reason = printable(messageOf(error));
+  const reason = printable(messageOf(error).replaceAll(/\s+/g, ' '));
   if (number === undefined || isFatal(error) || SERVER_FAILURES.has(number))
     return new OperationError(`the server failed at line ${line}: ${reason}`);
   const advice =
     number === DUPLICATE
       ? 'If the dump is from MySQL, the two values may differ only under its collation'
       : 'Correct that in the file, or in the database that it was made from';
-  return new DumpProblem(`the server rejected this statement: ${reason} (error ${number}). ${advice}`, line);
+  const object = name === '' ? '' : ` for ${printable(toText(quotedName(name)))}`;
+  return new DumpProblem(
+    `the server rejected this statement${object}: ${reason} (error ${number}). ${advice}`,
+    line,
+  );
 }

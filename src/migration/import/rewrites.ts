@@ -1,6 +1,6 @@
 /** The changes that make another server's definitions work here. They match words, so they never touch a string's content. Pure. */
 import { quotedName } from '../../database/accounts.ts';
-import { nearestCollation } from './collations.ts';
+import { nearestCollation } from './mysql/collations.ts';
 import { replacing, shapeBefore, shapeOf, type Edit, type Word } from './sql-words.ts';
 
 /** Returns the words of the DEFINER clause. Its account does not exist here, and only an administrator may name another. */
@@ -46,12 +46,17 @@ export function innodbEdits(words: readonly Word[]): Edit[] {
   return [replacing(engine, 'InnoDB'), ...rejected.map((word) => replacing(word))];
 }
 
-/** MariaDB has invisible columns too, but skips MySQL's comment. A generated primary key would then appear in `SELECT *`. */
-export function invisibleKeyEdits(sql: string, words: readonly Word[]): Edit[] {
-  const comment = ' /*!80023 INVISIBLE */';
-  return words
-    .filter(({ key, end }) => key === 'AUTO_INCREMENT' && sql.startsWith(comment, end))
-    .map(({ end }) => ({ start: end, end: end + comment.length, text: ' INVISIBLE' }));
+/** Names the collation wherever only the character set `utf8mb4` is named, because MariaDB has another default for it than MySQL 8. */
+export function impliedCollationEdits(words: readonly Word[], collation: string): Edit[] {
+  return words.flatMap(({ key }, index) => {
+    const before = key === 'UTF8MB4' ? shapeBefore(words, index) : '';
+    if (!/\b(?:CHARSET|CHARACTER SET|USING)$/.test(before)) return [];
+    // A view forgets a collation inside CAST, and CONVERT has no place for one.
+    const isConversion = /\b(?:AS CHAR\b|USING$)/.test(before) && words[index + 1]?.key === ')';
+    const [last, next] = words.slice(index + Number(isConversion), index + 3);
+    if (last === undefined || /^(?:COLLATE|BINARY)$/.test(next?.key ?? '')) return [];
+    return [replacing(last, `${last.value} COLLATE ${collation} `)];
+  });
 }
 
 export interface DatabaseRename {

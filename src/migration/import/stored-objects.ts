@@ -80,7 +80,26 @@ export async function defaultCollation(session: ByteSession, schema: string): Pr
  */
 export async function readObjects(session: ByteSession, schema: string): Promise<StoredObject[]> {
   await session.run(`USE ${quotedName(schema)}`);
-  const objects = [await defaultCollation(session, schema)];
+  const collation = await defaultCollation(session, schema);
+  const objects = await readDefinitions(
+    session,
+    schema,
+    'so it could not be restored after a failure. Drop it first',
+  );
+  await session.run(OWN_SETTINGS);
+  return [collation, ...objects];
+}
+
+/**
+ * Reads the routines, views, triggers and events of the current database, on MySQL too.
+ * @throws UserError that ends in `ifHidden`, if the account may not read one
+ */
+export async function readDefinitions(
+  session: ByteSession,
+  schema: string,
+  ifHidden: string,
+): Promise<StoredObject[]> {
+  const objects: StoredObject[] = [];
   const names = await objectNames(session, schema);
   // Each definition is then returned in the character set in which it was written.
   await session.run('SET character_set_results = binary');
@@ -89,11 +108,11 @@ export async function readObjects(session: ByteSession, schema: string): Promise
     const [, sql] = Object.entries(row).find(([column]) => /^(?:Create |SQL Original)/.test(column)) ?? [];
     if (typeof sql !== 'string')
       throw new UserError(
-        `${type.toLowerCase()} ${toText(quotedName(name))} belongs to another account, so it could not be restored after a failure. Drop it first`,
+        `${type.toLowerCase()} ${toText(quotedName(name))} belongs to another account, ${ifHidden}`,
       );
     objects.push({ type, name, sql, settings: settingsIn(row) });
   }
-  await session.run(OWN_SETTINGS);
+  await session.run('SET character_set_results = utf8mb4');
   return objects;
 }
 
@@ -117,8 +136,11 @@ export async function installObjects(
   skipsBroken = false,
 ): Promise<void> {
   const present = await readObjects(session, schema);
-  await dropObjects(session, without(present, desired));
-  const missing = without(desired, present);
+  const unwanted = without(present, desired);
+  // Routines, triggers and events keep the default collation that they were created under.
+  const outdated = unwanted.some(({ type }) => type === 'SETTING') ? present : unwanted;
+  await dropObjects(session, outdated);
+  const missing = without(desired, without(present, outdated));
   const views = missing.filter(({ type }) => type === 'VIEW');
   for (const object of missing)
     if (object.type !== 'VIEW') await create(session, object);

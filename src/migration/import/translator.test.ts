@@ -104,12 +104,25 @@ test('tables become InnoDB only on several servers', async () => {
   await assertBecomes([[sql]], { needsInnodb: false });
 });
 
-test("MySQL's generated primary key stays invisible", () =>
+test("what MySQL would run in a comment is run, and a name is not taken for one of MySQL's clauses", () =>
   assertBecomes([
     [
-      'CREATE TABLE t (id INT AUTO_INCREMENT /*!80023 INVISIBLE */)',
-      'CREATE TABLE t (id INT AUTO_INCREMENT INVISIBLE)',
+      'CREATE TABLE t (id INT NOT NULL AUTO_INCREMENT /*!80023 INVISIBLE */)',
+      'CREATE TABLE t (id INT NOT NULL AUTO_INCREMENT /*! INVISIBLE */)',
     ],
+    [
+      'INSERT INTO t VALUES (/*!50705 1,*/ /*!99999 2,*/ /*!100100 3,*/ 4)',
+      'INSERT INTO t VALUES (/*! 1,*/ /*!99999 2,*/ /*!100100 3,*/ 4)',
+    ],
+    [
+      'ALTER TABLE shop.t ADD KEY a (a) INVISIBLE, ADD b INT AS (a) NULL',
+      'ALTER TABLE new.t ADD KEY a (a) IGNORED, ADD b INT AS (a)',
+    ],
+    [
+      'CREATE TABLE t (visible INT NOT NULL, srid INT, KEY invisible (visible), FOREIGN KEY (srid) REFERENCES visible (a))',
+    ],
+    ['ALTER TABLE t ADD COLUMN visible INT AFTER invisible, DROP COLUMN visible, CHANGE a visible INT'],
+    ['CREATE TABLE t AS SELECT a AS visible FROM u WHERE encryption = 1'],
   ]));
 
 test("qualified names lead to the staging schema, but a table with the database's name keeps it", () =>
@@ -180,3 +193,19 @@ test('a dump that is cut off between two statements is rejected', async () => {
 
 test('a character set that hides backslashes in its characters is rejected', () =>
   assert.rejects(translated('/*!40101 SET NAMES gbk */;'), /--default-character-set=utf8mb4/));
+
+test("another tool's export is rejected without its last line, and accepted with the line that the message gives", async () => {
+  for (const header of [
+    '-- Adminer 5.3.0 MariaDB 10.11.6 dump\r\n',
+    '/*\r\n Navicat Premium Data Transfer\r\n*/',
+  ]) {
+    const cut = `${header}SET FOREIGN_KEY_CHECKS = 0;\nCREATE TABLE t (a INT);\n`;
+    const [, ending] =
+      /cut off: line 1 .* at its end: (.*)/.exec(String(await translated(cut).catch(String))) ??
+      assert.fail(header);
+    await translated(cut + ending, { note: (text) => assert.fail(text) });
+  }
+  const notes: string[] = [];
+  await translated('CREATE TABLE t (a INT);', { note: (text) => notes.push(text) });
+  assert.match(notes.join(), /no ending/);
+});

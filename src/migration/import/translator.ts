@@ -1,13 +1,24 @@
 /** Decides what becomes of each statement of a dump. SQL and names are byte strings. Pure. */
+import { printable } from '../../base/format.ts';
 import { quotedName } from '../../database/accounts.ts';
 import { ledgerTables, sequencerTable } from '../../database/ledger-tables.ts';
 import { leaseTable } from '../own-tables.ts';
 import { detached, toText } from './byte-string.ts';
 import { DumpDatabases } from './dump-databases.ts';
 import { DumpProblem } from './dump-problem.ts';
-import { DumpSettings } from './dump-settings.ts';
+import { DumpEnding } from './dump-ending.ts';
+import { acceptedSettings, fullUtf8Edits } from './dump-settings.ts';
+import { nearestCollation } from './mysql/collations.ts';
+import { tableClauseEdits } from './mysql/table-clauses.ts';
+import { withoutMysqlVersions } from './mysql/version-comments.ts';
 import { stagingAdvice } from './staging-advice.ts';
-import { collationEdits, definerWords, innodbEdits, invisibleKeyEdits, qualifierEdits } from './rewrites.ts';
+import {
+  collationEdits,
+  definerWords,
+  impliedCollationEdits,
+  innodbEdits,
+  qualifierEdits,
+} from './rewrites.ts';
 import type { DumpStatement } from './split-dump.ts';
 import { edited, listItems, replacing, shapeOf, wordsOf, type Edit, type Word } from './sql-words.ts';
 
@@ -27,7 +38,7 @@ export interface TranslatorOptions {
 
 /** An event is created only once the import is complete, so that it cannot run earlier. */
 export type Translation =
-  | { readonly kind: 'rows' | 'other'; readonly sql: string }
+  | { readonly kind: 'rows' | 'other'; readonly sql: string; readonly name?: string }
   | { readonly kind: 'event'; readonly sql: string; readonly name: string };
 
 /** These tables say which process is at work here, so they are neither dumped nor imported. */
@@ -55,6 +66,14 @@ const SKIPPED: readonly (readonly [RegExp, string?])[] = [
   ],
 ];
 
+/** Other statements that only MySQL would run concern its server, such as its settings and statistics. */
+const CHANGES_CONTENT = /^(?:CREATE|ALTER|DROP|RENAME|TRUNCATE|INSERT|REPLACE|UPDATE|DELETE)$/;
+const QUOTED_CHARACTERS = 80;
+
+/** The header of a dump from MySQL 8 or 9, and the default collation there. */
+const FROM_MYSQL_8 = /(?:Server version\s*:?|^-- Adminer \S+ MySQL)\s+[89][.\d]/i;
+const MYSQL_8_COLLATION = 'utf8mb4_0900_ai_ci';
+
 /** A statement with the object that it acts on. */
 interface Parsed extends DumpStatement {
   readonly words: readonly Word[];
@@ -68,10 +87,13 @@ interface Parsed extends DumpStatement {
 }
 
 export class Translator {
+  /** Whether the dump has named the database's default character set or collation. */
+  hasDatabaseDefaults = false;
   readonly #options: TranslatorOptions;
   readonly #databases: DumpDatabases;
-  readonly #settings = new DumpSettings();
+  readonly #ending = new DumpEnding();
   readonly #objects = new Set<string>();
+  #isFromMysql8 = false;
 
   constructor(options: TranslatorOptions) {
     this.#options = options;
@@ -83,9 +105,21 @@ export class Translator {
    * @throws DumpProblem
    */
   translate(statement: DumpStatement): Translation | undefined {
-    if (!statement.isComment) return this.#statement(parse(statement));
+    if (!statement.isComment) return this.#statement(this.#asOnMysql(statement));
+    this.#ending.readComment(statement.sql, statement.line);
+    this.#isFromMysql8 ||= FROM_MYSQL_8.test(statement.sql);
     this.#databases.readComment(statement.sql);
     return undefined;
+  }
+
+  #asOnMysql(statement: DumpStatement): Parsed {
+    const sql = withoutMysqlVersions(statement.sql, statement.escapes);
+    const parsed = parse({ ...statement, sql });
+    if (sql === statement.sql || CHANGES_CONTENT.test(parsed.verb)) return parsed;
+    const start = printable(toText(statement.sql.slice(0, QUOTED_CHARACTERS)));
+    if (!start.includes('GTID_PURGED'))
+      this.#options.note(`What only MySQL would run was left out of: ${start}`);
+    return parse(statement);
   }
 
   #statement(parsed: Parsed): Translation | undefined {
@@ -107,14 +141,20 @@ export class Translator {
 
   /** @throws DumpProblem if the dump is incomplete */
   end(): void {
-    this.#settings.requireRestored();
+    if (!this.#ending.isComplete())
+      this.#options.note('The file has no ending that shows whether it is complete. Check its last table.');
     this.#databases.requireFound();
   }
 
   #setting({ sql, words, line }: Parsed): Translation | undefined {
-    const accepted = this.#settings.accepted(words.slice(1), line);
+    this.#ending.readSettings(words.slice(1), line);
+    const accepted = acceptedSettings(words.slice(1), line);
+    const editsOf = (part: readonly Word[]): Edit[] => [
+      ...this.#collationEdits(part),
+      ...fullUtf8Edits(part),
+    ];
     const rewritten = (part: readonly Word[]): string => {
-      const edits = new Map(this.#collationEdits(part).map(({ start, text }) => [start, text]));
+      const edits = new Map(editsOf(part).map(({ start, text }) => [start, text]));
       const space = (index: number): string => (part[index]?.start === part[index - 1]?.end ? '' : ' ');
       return part
         .map(({ start, end }, index) => space(index) + (edits.get(start) ?? sql.slice(start, end)))
@@ -125,7 +165,7 @@ export class Translator {
     const isWhole = accepted.length === listItems(words).length;
     return {
       kind: 'other',
-      sql: isWhole ? edited(sql, this.#collationEdits(words)) : `SET${accepted.map(rewritten).join(',')}`,
+      sql: isWhole ? edited(sql, accepted.flatMap(editsOf)) : `SET${accepted.map(rewritten).join(',')}`,
     };
   }
 
@@ -138,6 +178,7 @@ export class Translator {
       .join(' ')
       .match(/\b(?:CHARACTER SET|CHARSET|COLLATE)(?: =)? \w+/gi);
     if (options === null || (hasName && !this.#databases.includes(name, line))) return undefined;
+    this.hasDatabaseDefaults = true;
     const sql = `ALTER DATABASE ${quotedName(this.#options.schema)} ${options.join(' ')}`;
     return { kind: 'other', sql: edited(sql, this.#collationEdits(wordsOf(sql))) };
   }
@@ -150,7 +191,7 @@ export class Translator {
     // A running sequencer would number entries in tables that are half loaded.
     if (schema === database && ledgerTables.includes(name))
       throw new DumpProblem(`importing a ledger ${stagingAdvice(toText(database))}`, line);
-    if (hasRows(verb)) return { kind: 'rows', sql: withQualifier(parsed, schema) };
+    if (hasRows(verb)) return { kind: 'rows', sql: withQualifier(parsed, schema), name };
     return this.#definition(parsed, source);
   }
 
@@ -162,10 +203,11 @@ export class Translator {
     const rename = { from: [source, database], to: isEvent ? database : schema, objects: this.#objects };
     if (verb === 'CREATE') this.#objects.add(name);
     const result = edited(sql, [...qualifierEdits(parsed.words, rename), ...this.#definitionEdits(parsed)]);
-    return isEvent ? { kind: 'event', sql: result, name } : { kind: 'other', sql: result };
+    return { kind: isEvent ? 'event' : 'other', sql: result, name };
   }
 
-  #definitionEdits({ sql, words, type, name }: Parsed): Edit[] {
+  #definitionEdits(parsed: Parsed): Edit[] {
+    const { words, type, name } = parsed;
     const { note, needsInnodb } = this.#options;
     const definer = definerWords(words).map((word) => replacing(word));
     if (definer.length > 0)
@@ -173,7 +215,18 @@ export class Translator {
     const engine = type === 'TABLE' && needsInnodb ? innodbEdits(words) : [];
     if (engine.length > 0)
       note(`Table ${toText(quotedName(name))} was converted to InnoDB, which several servers need.`);
-    return [...definer, ...engine, ...invisibleKeyEdits(sql, words), ...this.#collationEdits(words)];
+    return [...definer, ...engine, ...this.#mysqlEdits(parsed), ...this.#collationEdits(words)];
+  }
+
+  #mysqlEdits({ words, verb, type, qualifier, name, rest }: Parsed): Edit[] {
+    const { note, collations } = this.#options;
+    if (type === undefined || verb === 'DROP') return [];
+    if (type === 'TABLE')
+      return tableClauseEdits(rest.slice(qualifier === undefined ? 1 : 3), (change) =>
+        note(printable(toText(`In table ${quotedName(name)}, ${change}.`))),
+      );
+    const implied = nearestCollation(MYSQL_8_COLLATION, collations) ?? MYSQL_8_COLLATION;
+    return this.#isFromMysql8 ? impliedCollationEdits(words, implied) : [];
   }
 
   #collationEdits(words: readonly Word[]): Edit[] {

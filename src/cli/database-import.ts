@@ -1,0 +1,139 @@
+/** `holdfast database import`. */
+import { open } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { messageOf, UserError } from '../base/errors.ts';
+import { counted, duration, printable } from '../base/format.ts';
+import { connect } from '../client/connect.ts';
+import { importDatabase, type ImportRequest, type ImportResult } from '../client/database/import.ts';
+import { connectionUrl, parseConnectionUrl, redacted } from '../database/connection-url.ts';
+import { SourceDatabase } from '../migration/import/source/source-database.ts';
+import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
+import { print, printJson } from './display/output.ts';
+import { TransferProgress } from './display/transfer-progress.ts';
+import { askHidden } from './secret.ts';
+
+export interface ImportOptions extends CommonOptions {
+  readonly from?: string;
+  readonly replace?: boolean;
+  readonly dryRun?: boolean;
+  readonly database?: string;
+  readonly allowNoPrimaryKey?: boolean;
+}
+
+interface Input extends Disposable {
+  readonly name: string;
+  readonly bytes: AsyncIterable<Buffer>;
+  readonly size?: number;
+  readonly server?: SourceDatabase;
+}
+
+/** The size of each read from a file, in bytes. */
+const READ_BYTES = 1024 ** 2;
+const PASSWORD_VARIABLE = 'HOLDFAST_SOURCE_PASSWORD';
+
+/** @param file `-` is stdin */
+export async function databaseImport(
+  file: string | undefined,
+  options: ImportOptions,
+  context: CommandContext,
+): Promise<number> {
+  using input = await openInput(file, options, context);
+  const began = performance.now();
+  const { name, bytes, size, server } = input;
+  using progress = new TransferProgress(context.stderr, 'importing', size);
+  const target = { ...targetOf(options, context), notify: progress.say };
+  const source = (async function* (): AsyncGenerator<Buffer, void> {
+    for await (const chunk of bytes) {
+      progress.bytes += chunk.length;
+      yield chunk;
+    }
+  })();
+  const compare: ImportRequest['compare'] =
+    server &&
+    ((loaded) => {
+      progress.end();
+      return server.compare(loaded, (table) => progress.say(`comparing ${printable(table)}`));
+    });
+  const { replace, dryRun, database, allowNoPrimaryKey } = options;
+  const request = { source, name, compare, replace, dryRun, database, allowNoPrimaryKey };
+  const imported = await importDatabase(await connect(target), request, target);
+  const result = { ...imported, notes: [...(server?.notes ?? []), ...imported.notes] };
+  progress.end();
+  if (options.json === true) printJson(context, result);
+  else print(context, summary(result, performance.now() - began, options));
+  return 0;
+}
+
+function openInput(
+  file: string | undefined,
+  { from }: ImportOptions,
+  context: CommandContext,
+): Promise<Input> {
+  if (file !== undefined && from === undefined) return openDump(file, context);
+  if (file === undefined && from !== undefined) return openServer(from, context);
+  throw new UserError(
+    "name either a dump's file, or a running database with --from mysql://USER@HOST/DATABASE",
+  );
+}
+
+async function openServer(from: string, context: CommandContext): Promise<Input> {
+  const [address, name] = [parseConnectionUrl(from), redacted(from)];
+  if (address.password !== '')
+    throw new UserError(
+      `--from must have no password, because other users can see a command's arguments. Type it when asked, or set ${PASSWORD_VARIABLE}`,
+    );
+  if (context.env[PASSWORD_VARIABLE] === undefined && !process.stdin.isTTY)
+    throw new UserError(`there is no terminal to ask for the source's password. Set ${PASSWORD_VARIABLE}`);
+  const password =
+    context.env[PASSWORD_VARIABLE] ?? String(await askHidden(`Password of ${name}: `, context));
+  const server = await SourceDatabase.open(connectionUrl({ ...address, password }), context.interrupted);
+  return { name, server, bytes: server.dump(), [Symbol.dispose]: () => server[Symbol.dispose]() };
+}
+
+async function openDump(file: string, { cwd }: CommandContext): Promise<Input> {
+  if (file === '-') {
+    if (!process.stdin.isTTY)
+      return { name: 'stdin', bytes: process.stdin, [Symbol.dispose]: () => void process.stdin.destroy() };
+    throw new UserError('- reads the dump from stdin: pipe it in, or name its file');
+  }
+  const handle = await open(resolve(cwd, file)).catch((error: unknown) => {
+    throw new UserError(`cannot read ${file}: ${messageOf(error)}`);
+  });
+  const stats = await handle.stat();
+  if (stats.isDirectory()) {
+    await handle.close();
+    throw new UserError(`${file} is a folder: name the dump's file`);
+  }
+  const bytes = handle.createReadStream({ highWaterMark: READ_BYTES });
+  return {
+    name: file,
+    bytes,
+    [Symbol.dispose]: () => void bytes.destroy(),
+    ...(stats.isFile() && { size: stats.size }),
+  };
+}
+
+function summary(
+  { database, tables, rows, notes, next }: ImportResult,
+  ms: number,
+  options: ImportOptions,
+): string {
+  const where = (['app', 'context', 'namespace'] as const)
+    .flatMap((flag) => (options[flag] === undefined ? [] : [` --${flag} ${options[flag]}`]))
+    .join('');
+  const steps = {
+    baseline: [
+      'Next, name the last migration that the dump already contains, and apply the later ones:',
+      `  holdfast migrate baseline VERSION --reason 'imported a dump'${where}`,
+    ],
+    'take-over': [
+      "Next, adopt the other tool's migration history in the dump, and apply the later migrations:",
+      `  holdfast migrate take-over${where}`,
+    ],
+  };
+  return [
+    `${options.dryRun === true ? 'Would import' : 'Imported'} ${counted(tables, 'table')} with ${counted(rows, 'row')} into ${database} in ${duration(ms)}.`,
+    ...notes,
+    ...(next === null ? [] : [...steps[next], `  holdfast migrate run${where}`]),
+  ].join('\n');
+}
