@@ -1,4 +1,4 @@
-# Written by scripts/controller-manifests.ts from the chart 000302e4e59380d4.
+# Written by scripts/controller-manifests.ts from the chart b805092adf00b41c.
 ---
 # Source: holdfast/templates/poddisruptionbudget.yaml
 apiVersion: policy/v1
@@ -37,7 +37,6 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: holdfast-0.3.0
 automountServiceAccountToken: false
-
 ---
 # Source: holdfast/templates/aggregated-roles.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -56,7 +55,6 @@ rules:
   - apiGroups: [holdfast.dev]
     resources: [apps, apps/status]
     verbs: [get, list, watch]
-
 ---
 # Source: holdfast/templates/aggregated-roles.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -165,7 +163,6 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create]
-
 ---
 # Source: holdfast/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -187,7 +184,6 @@ subjects:
   - kind: ServiceAccount
     name: holdfast
     namespace: holdfast-system
-
 ---
 # Source: holdfast/templates/rbac.yaml
 # Leader election.
@@ -207,7 +203,6 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [get, create, update]
-
 ---
 # Source: holdfast/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1

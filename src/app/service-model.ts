@@ -22,7 +22,7 @@ export type ValueSource =
 export interface Health {
   /** The path of the readiness probe. */
   readonly ready: string;
-  /** Replaces the HTTP readiness probe. A TCP service always has one. */
+  /** Replaces the HTTP readiness probe. A TCP or HTTP/2 service always has one. */
   readonly check?: { readonly kind: 'tcp' } | { readonly kind: 'command'; readonly command: string };
   /** The path of the liveness probe. Without one, an instance is alive while its process runs. */
   readonly live?: string;
@@ -116,6 +116,8 @@ export interface Service {
   readonly port?: number;
   /** Set if the main port does not speak HTTP, so that the router does not know the service. */
   readonly isTcp?: true;
+  /** Set if the main port speaks HTTP/2 without TLS. */
+  readonly isHttp2?: true;
   readonly ports?: Readonly<Record<string, NamedPort>>;
   readonly stopSignal?: NodeJS.Signals;
   /** Set if a release stops all old instances before it starts new ones. */

@@ -21,6 +21,8 @@ type ServiceInFile = AppFile['services'][string];
 /** The default requests for an autoscaled service, because a HorizontalPodAutoscaler cannot work without them. */
 const RESERVED_FOR_LOAD = { cpu: 100, memory: 256 * 2 ** 20 };
 
+const PROTOCOLS = { http: {}, h2c: { isHttp2: true }, tcp: { isTcp: true } } as const;
+
 export function toService(name: string, service: ServiceInFile, file: AppFile): Service {
   const { min, max = Math.max(min, 10), ...load } = service.instances;
   const { run = commandOf(service), image, stateful, databaseVariables } = service;
@@ -69,7 +71,7 @@ function toProcess(service: ServiceInFile): Partial<Service> {
     }),
     ...(service.runAsRoot === true ? { runAsRoot: true } : {}),
     ...(typeof port === 'number' ? { port } : {}),
-    ...(service.protocol === 'tcp' ? { isTcp: true } : {}),
+    ...PROTOCOLS[service.protocol ?? 'http'],
     ...defined({
       ports: unlessEmpty(mapValues(ports, ({ port, publish }) => ({ port, ...defined({ publish }) }))),
     }),
@@ -96,9 +98,9 @@ function toInputs({ envFrom = [], files = {}, volumes = {}, dependsOn }: Service
 
 function toHealth({
   health: { live, timeout, headers, tcp, command, ...health },
-  protocol,
+  protocol = 'http',
 }: ServiceInFile): Health {
-  const connect = tcp === true || protocol === 'tcp' ? ({ kind: 'tcp' } as const) : undefined;
+  const connect = tcp === true || protocol !== 'http' ? ({ kind: 'tcp' } as const) : undefined;
   const check = command === undefined ? connect : ({ kind: 'command', command } as const);
   return { ...health, ...defined({ live, timeout, headers, check }) };
 }

@@ -23,6 +23,7 @@ export const PACKAGES = {
   'mariadb-binlog': 'mariadb-client-core',
   mariadb: 'mariadb-client-core',
   'mariadb-dump': 'mariadb-client',
+  tar: 'tar',
   flock: 'util-linux',
 } as const;
 

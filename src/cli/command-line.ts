@@ -18,6 +18,7 @@ import { addOperate } from './commands/operate.ts';
 import { addSecret } from './commands/secret.ts';
 import { optionsOf } from './environment-options.ts';
 import { addSession, addTests } from './commands/tests.ts';
+import { addVolume } from './commands/volume.ts';
 
 /** @param done receives the exit code of the command that ran */
 export function commandLine(
@@ -63,6 +64,7 @@ export function commandLine(
   addDatabase(
     below('database', 'inspect, query, dump and import the database, switch the primary, rotate passwords'),
   );
+  addVolume(below('volume', 'copy files into and out of a volume'));
   addBackup(below('backup', 'inspect, take and verify backups'));
   addRestore(add);
   addMigrate(below('migrate', 'apply, preview, lint and verify schema migrations'));

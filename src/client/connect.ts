@@ -7,6 +7,7 @@ import type { ShowProgress } from './backup/backup-access.ts';
 import type { Rebuild, RebuildRequest } from './backup/rebuild.ts';
 import type { Finding } from './finding.ts';
 import type { OneOffCommand } from './one-off-command.ts';
+import type { VolumeCommand } from './volumes/volume-command.ts';
 import type { SecretStore } from './secrets/secrets.ts';
 
 /** Runs the branch for the target's platform. Code that must go below `AppClient`, such as fault injection, uses it. */
@@ -51,6 +52,14 @@ export function runOneOff(target: Target, request: OneOffCommand): Promise<numbe
   return onPlatform(target, {
     machine: async () => (await import('./machine/run-command.ts')).runOnMachine(target, request),
     cluster: async () => (await import('./kubernetes/run-command.ts')).runOnCluster(target, request),
+  });
+}
+
+/** Runs one command where a volume is mounted. @returns its exit code */
+export function runInVolume(target: Target, request: VolumeCommand): Promise<number> {
+  return onPlatform(target, {
+    machine: async () => (await import('./machine/volume.ts')).runInMachineVolume(target, request),
+    cluster: async () => (await import('./kubernetes/run-command.ts')).runInClusterVolume(target, request),
   });
 }
 

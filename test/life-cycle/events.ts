@@ -118,12 +118,15 @@ export const EVENTS = {
     instancesAreReplaced(owner);
   },
   async import(owner) {
-    const { rows, entries } = structuredClone(owner.model.data);
+    const { rows, entries, files } = structuredClone(owner.model.data);
+    const hasFiles = Object.keys(files).length > 0;
+    if (hasFiles) await owner.exits(0, 'rm -rf ../receipts && holdfast volume export receipts ../receipts');
     await owner.exits(0, 'rm -f ../dump.sql.zst && holdfast database dump ../dump.sql.zst');
     await owner.use();
     await owner.exits(2, 'holdfast database import ../dump.sql.zst');
     await owner.exits(0, 'holdfast database import ../dump.sql.zst --replace');
-    Object.assign(owner.model.data, { rows, entries });
+    if (hasFiles) await owner.exits(0, 'holdfast volume import receipts ../receipts --replace');
+    Object.assign(owner.model.data, { rows, entries }, hasFiles && { files });
     if (owner.application.ledger) await owner.advised('holdfast ledger new-origin');
   },
   'restore to a time': (owner) =>

@@ -119,8 +119,9 @@ spec:
                         type: string
                         enum:
                           - http
+                          - h2c
                           - tcp
-                        description: The protocol of `port`. A tcp service has no route, and only other services reach it.
+                        description: The protocol of `port`. h2c is HTTP/2 without TLS, as gRPC servers speak it. A tcp service has no route, and only other services reach it.
                       ports:
                         type: object
                         maxProperties: 10
@@ -606,7 +607,7 @@ spec:
                     x-kubernetes-validations:
                       - rule: "!has(self.stateful) || !has(self.instances) || !has(self.instances.cpu) && !has(self.instances.memory)"
                         message: "instances: cpu and memory are for stateless services only"
-                      - rule: (!has(self.port) || type(self.port) == int) && (!has(self.protocol) || self.protocol == 'http') || !has(self.stateful)
+                      - rule: (!has(self.port) || type(self.port) == int) && (!has(self.protocol) || self.protocol != 'tcp') || !has(self.stateful)
                         message: "stateful: a service with port: none or protocol: tcp gets no HTTP requests"
                       - rule: "!has(self.port) || type(self.port) == int || !has(self.health) || has(self.health.command)"
                         message: "health: a service with port: none can only be checked by a command"
@@ -643,7 +644,7 @@ spec:
                         description: The shell command.
                       schedule:
                         type: string
-                        pattern: ^(@[a-z]+|\S+( +\S+){4})$
+                        pattern: ^(@[a-z]+|\S+([ \t]+\S+){4})$
                         maxLength: 100
                         description: When the job runs, as a cron schedule.
                       timeZone:
@@ -1021,7 +1022,7 @@ spec:
                       description: How long the primary may be unresponsive before a failover, by default 2s.
                     verify:
                       type: string
-                      pattern: ^(never|@[a-z]+|\S+( +\S+){4})$
+                      pattern: ^(never|@[a-z]+|\S+([ \t]+\S+){4})$
                       maxLength: 100
                       description: When all servers are compared, as a cron schedule in UTC or never. By default, Sundays at 03:00.
                     name:
@@ -1347,17 +1348,17 @@ spec:
                       description: "How far back any time can be restored. Default: 30d."
                     schedule:
                       type: string
-                      pattern: ^(@[a-z]+|\S+( +\S+){4})$
+                      pattern: ^(@[a-z]+|\S+([ \t]+\S+){4})$
                       maxLength: 100
                       description: "When base backups are taken, as a cron schedule in UTC. Default: 0 3 * * *."
                     snapshots:
                       type: string
-                      pattern: ^(@[a-z]+|\S+( +\S+){4})$
+                      pattern: ^(@[a-z]+|\S+([ \t]+\S+){4})$
                       maxLength: 100
                       description: When volumes are backed up, as a cron schedule in UTC. By default, each change is within 30 s.
                     verify:
                       type: string
-                      pattern: ^(@[a-z]+|\S+( +\S+){4})$
+                      pattern: ^(@[a-z]+|\S+([ \t]+\S+){4})$
                       maxLength: 100
                       description: When a restore is compared with the live data, as a cron schedule in UTC.
                     encrypt:
@@ -1637,9 +1638,9 @@ spec:
               x-kubernetes-validations:
                 - rule: self.services.all(service, size(self.name) + size(service) <= 45)
                   message: the name of the application and that of a service have at most 45 characters together
-                - rule: has(self.routes) || self.services.filter(name, (!has(self.services[name].port) || type(self.services[name].port) == int) && (!has(self.services[name].protocol) || self.services[name].protocol == 'http')).size() <= 1
+                - rule: has(self.routes) || self.services.filter(name, (!has(self.services[name].port) || type(self.services[name].port) == int) && (!has(self.services[name].protocol) || self.services[name].protocol != 'tcp')).size() <= 1
                   message: "routes: missing; with several services say which gets which path"
-                - rule: "!has(self.routes) || self.routes.all(path, self.routes[path] in self.services && (!has(self.services[self.routes[path]].port) || type(self.services[self.routes[path]].port) == int) && (!has(self.services[self.routes[path]].protocol) || self.services[self.routes[path]].protocol == 'http'))"
+                - rule: "!has(self.routes) || self.routes.all(path, self.routes[path] in self.services && (!has(self.services[self.routes[path]].port) || type(self.services[self.routes[path]].port) == int) && (!has(self.services[self.routes[path]].protocol) || self.services[self.routes[path]].protocol != 'tcp'))"
                   message: "routes: each path must lead to one of the services that listen"
                 - rule: "!has(self.migrations) || has(self.database)"
                   message: "migrations: there is no database to migrate"

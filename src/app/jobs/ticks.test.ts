@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { inSoak } from '../../../test/support/soak.ts';
 import { parseApp } from '../parse.ts';
+import { kubernetesSchedule } from './schedule-syntax.ts';
 import { nextTick } from './ticks.ts';
 
 function parse(job: object): unknown {
@@ -70,28 +71,44 @@ test('the next tick is the first minute at which the local clock matches', () =>
   );
 });
 
-test('only schedules that Kubernetes reads in the same way are accepted', () => {
-  for (const schedule of ['@hourly', '*/5 0-6/2,12 1 JAN-mar mon-fri', '*/1 * */2 * 0'])
+test("a crontab's schedule is rewritten only where Kubernetes would read it differently", () => {
+  for (const [schedule = '', rewritten = schedule] of [
+    ['@hourly'],
+    ['@midnight'],
+    ['*/5 0-6/2,12 1 JAN-mar mon-fri'],
+    ['*/1 * */2 * 0'],
+    ['0 0 */1 * 1', '0 0 * * 1'],
+    ['0 9 * * FRI-SUN', '0 9 * * 5,6,0'],
+    ['0 9 * * 7', '0 9 * * 0'],
+    ['0 9 * * 1-7/2', '0 9 * * 1,3,5,0'],
+    ['5/10\t06 \t* * *', '5-59/10 06 * * *'],
+  ]) {
     assert.ok(parse({ schedule }));
-  const days = [
-    'L * *',
-    '? * *',
-    '* * 7',
-    '* * 1#2',
-    '* * FRI-SUN',
-    '*/1 * 1',
-    '*,1 * 1',
-    '30 2 *',
-    '* * +1',
-  ];
-  for (const schedule of [
-    '@reboot',
-    '@every 1h',
-    '* * * * * *',
-    '5/10 * * * *',
-    ...days.map((day) => `0 0 ${day}`),
+    assert.equal(kubernetesSchedule(schedule), rewritten);
+  }
+  assert.deepEqual(ticks('0\t9 */1 * SAT-SUN', 'UTC', '2027-03-01T00:00Z', 3), [
+    '03-06T09:00',
+    '03-07T09:00',
+    '03-13T09:00',
+  ]);
+});
+
+test('a schedule that is refused has its field named', () => {
+  for (const [cause, ...schedules] of [
+    ['with five fields', '@reboot', '@every 1h', '* * * * * *'],
+    ['whose minute', '60 * * * *', '*/90 * * * *'],
+    ['whose hour', '0 22-6 * * *'],
+    ['whose day of the month', '0 0 L * *', '0 0 ? * *', '0 0 *,1 * 1'],
+    ['whose month', '0 0 1 0 *'],
+    ['whose day of the week', '0 0 * * 1#2', '0 0 * * +1', '0 0 * * 8'],
+    ['whose day exists', '0 0 30 2 *'],
   ])
-    assert.throws(() => parse({ schedule }), /jobs.report.schedule: expected a cron schedule/, schedule);
+    for (const schedule of schedules)
+      assert.throws(
+        () => parse({ schedule }),
+        new RegExp(`jobs.report.schedule: expected a cron schedule ${cause}`),
+        schedule,
+      );
 });
 
 test('a time zone is named as in the tz database', () => {

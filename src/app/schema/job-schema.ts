@@ -1,11 +1,19 @@
 /** The schema of `jobs`. */
 import { portableSchedule } from '../jobs/schedule-syntax.ts';
-import { cronSchedule, durationWithin, group, label, mapOf, shellCommand, text } from './schema-terms.ts';
+import {
+  cronSchedule,
+  durationWithin,
+  group,
+  isSchedule,
+  label,
+  mapOf,
+  shellCommand,
+  text,
+} from './schema-terms.ts';
 
 const TIME_ZONE = 'a time zone such as Europe/Berlin';
 
-const SCHEDULE =
-  'a cron schedule such as "*/5 * * * *" or @daily, with numbers, names, lists, ranges and steps; Sunday is 0';
+const SCHEDULE = 'a cron schedule with five fields, such as "*/5 * * * *", or a name such as @daily';
 
 /** Kubernetes knows only the names of the tz database, while Intl also takes other cases and abbreviations such as PST. */
 function isTimeZone(timeZone: string): boolean {
@@ -24,9 +32,9 @@ function isTimeZone(timeZone: string): boolean {
 const job = group('service, command, schedule', {
   service: label.describe('The service whose image, environment, files and volumes the job uses.'),
   command: shellCommand.describe('The shell command.'),
-  schedule: cronSchedule(SCHEDULE)
-    .refine((schedule) => portableSchedule(schedule) !== undefined, { error: SCHEDULE })
-    .describe('When the job runs, as a cron schedule.'),
+  schedule: cronSchedule(SCHEDULE, (schedule) => isSchedule(portableSchedule(schedule) ?? '')).describe(
+    'When the job runs, as a cron schedule.',
+  ),
   timeZone: text(TIME_ZONE, { pattern: /^[A-Z][A-Za-z0-9_+/-]*$/, longest: 64 })
     .refine(isTimeZone, { error: TIME_ZONE })
     .default('UTC')

@@ -79,9 +79,11 @@ export const processShape = {
     .optional()
     .describe("The container's port (by default 8080), or `none` for a worker, which gets no requests."),
   protocol: z
-    .enum(['http', 'tcp'], { error: 'http or tcp' })
+    .enum(['http', 'h2c', 'tcp'], { error: 'http, h2c (for gRPC and HTTP/2) or tcp' })
     .optional()
-    .describe('The protocol of `port`. A tcp service has no route, and only other services reach it.'),
+    .describe(
+      'The protocol of `port`. h2c is HTTP/2 without TLS, as gRPC servers speak it. A tcp service has no route, and only other services reach it.',
+    ),
   ports: mapOf(portName, namedPort, { error: 'a map such as ssh: { port: 2222 }', most: 10 })
     .optional()
     .describe('Further TCP ports, by name.'),

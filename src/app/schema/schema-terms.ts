@@ -3,6 +3,7 @@
  * fails.
  */
 import { Cron } from 'croner';
+import { portableSchedule, scheduleFault } from '../jobs/schedule-syntax.ts';
 import * as z from 'zod';
 import { orUndefined } from '../../base/or-undefined.ts';
 import {
@@ -192,19 +193,37 @@ export function kubernetesMap(error: string): z.ZodRecord<z.ZodString, z.ZodUnkn
 }
 
 /** A five-field cron expression, or a name such as `@daily`, that matches at least one time. */
-export function cronSchedule(error: string): z.ZodString {
-  return text(error, { pattern: /^(@[a-z]+|\S+( +\S+){4})$/, longest: 100 }).refine(isSchedule, { error });
+export function cronSchedule(
+  error: string,
+  isValid: (schedule: string) => boolean = isSchedule,
+): z.ZodString {
+  return schedule(error, /^(@[a-z]+|\S+([ \t]+\S+){4})$/, isValid);
 }
 
 /** Like `cronSchedule`, or `never`. Helm would read `off` as a boolean. */
 export function cronScheduleOrNever(error: string): z.ZodString {
-  return text(error, { pattern: /^(never|@[a-z]+|\S+( +\S+){4})$/, longest: 100 }).refine(
+  return schedule(
+    error,
+    /^(never|@[a-z]+|\S+([ \t]+\S+){4})$/,
     (value) => value === 'never' || isSchedule(value),
-    { error },
   );
 }
 
-function isSchedule(pattern: string): boolean {
+function schedule(error: string, pattern: RegExp, isValid: (schedule: string) => boolean): z.ZodString {
+  return text(error, { pattern, longest: 100 }).refine((value) => !pattern.test(value) || isValid(value), {
+    error: ({ input }) => `a cron schedule ${scheduleAdvice(String(input))}`,
+  });
+}
+
+function scheduleAdvice(refused: string): string {
+  const portable = portableSchedule(refused) ?? '';
+  return (
+    scheduleFault(refused) ??
+    (isSchedule(portable) ? `written as "${portable}"` : 'whose day exists in its month')
+  );
+}
+
+export function isSchedule(pattern: string): boolean {
   return orUndefined(() => new Cron(pattern, { utcOffset: 0 }).nextRun() !== null) ?? false;
 }
 

@@ -75,6 +75,9 @@ function checkHealth(service: Service, data: unknown): ValidationFinding[] {
       why,
     ),
     ...(service.isTcp ? refused(data, path, ['live'], 'a tcp service does not answer HTTP') : []),
+    ...(service.isHttp2
+      ? refused(data, path, ['live'], 'probes use HTTP/1.1, and an h2c service does not')
+      : []),
   ];
 }
 
@@ -90,6 +93,14 @@ function checkStateful(service: Service, data: unknown): ValidationFinding[] {
     ...(hasOwnVolumes(service) ? [`${overlap} a perInstance volume prevents`] : []),
   ];
   return [
+    ...(service.isHttp2 && service.stateful.handoff
+      ? refused(
+          data,
+          pathOf(service, 'stateful'),
+          ['handoff'],
+          'instances forward requests over HTTP/1.1, which an h2c service does not speak',
+        )
+      : []),
     ...reasons.flatMap((why) => refused(data, pathOf(service), ['stateful'], why)),
     ...portsOf(service)
       .filter(({ port }) => STATEFUL_PORTS.has(port))

@@ -1,13 +1,13 @@
 /**
- * The Job for `holdfast run`. Its container only waits, and the command is started in it by exec, which misses no early output
+ * The Job for `holdfast run` and `holdfast volume`. Its container only waits, and the command is started in it by exec, which misses no early output
  * and keeps stdout and stderr apart. The Job removes itself if the client disappears. Pure.
  */
 import type { App, Service } from '../../app/model.ts';
 import { manifest, ownerOf, type Manifest } from '../../platform/kubernetes/objects/manifest.ts';
-import { labelsOf } from '../../platform/kubernetes/objects/names.ts';
-import { jobSpec } from '../../platform/kubernetes/objects/pod.ts';
+import { labelsOf, selectorOf } from '../../platform/kubernetes/objects/names.ts';
+import { jobSpec, type PodOptions } from '../../platform/kubernetes/objects/pod.ts';
 import { escaped } from '../../platform/kubernetes/objects/service-environment.ts';
-import { commandPod } from '../../platform/kubernetes/objects/service-pod.ts';
+import { besidePods, commandPod } from '../../platform/kubernetes/objects/service-pod.ts';
 import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
 
 export const CONTAINER = 'run';
@@ -28,8 +28,35 @@ export const STOP_LINE = 'stop';
 /** Takes each line on stdin as a heartbeat. Kubernetes closes stdin when the client disappears, which ends the container. */
 export const HEARTBEAT = `while read -r line; do kill -USR1 1; [ "$line" != ${STOP_LINE} ] || kill -TERM -1; done; kill 1`;
 
+export function waitingPod(app: App, service: Service): PodOptions {
+  return commandPod(app, service, { name: CONTAINER, command: ['/bin/sh', '-c', escaped(WAITING)] });
+}
+
+export const VOLUME_PATH = '/holdfast-volume';
+
+/** Mounts only this claim, because the service may mount files or other volumes inside it. */
+export function volumePod(
+  app: App,
+  service: Service,
+  claimName: string,
+  instance: number | undefined,
+): PodOptions {
+  const pod = waitingPod(app, service);
+  const volumeMounts = [{ name: 'volume', mountPath: VOLUME_PATH }];
+  const matchLabels = {
+    ...selectorOf(app.name, service.name, service.name),
+    'apps.kubernetes.io/pod-index': String(instance),
+  };
+  return {
+    ...pod,
+    containers: pod.containers.map((container) => ({ ...container, volumeMounts })),
+    volumes: [{ name: 'volume', persistentVolumeClaim: { claimName } }],
+    ...(instance !== undefined && { affinity: besidePods(matchLabels) }),
+  };
+}
+
 /** @param suffix makes the name unique */
-export function oneOffJob(object: AppObject, app: App, service: Service, suffix: string): Manifest {
+export function oneOffJob(object: AppObject, app: App, pod: PodOptions, suffix: string): Manifest {
   // No service has a dot in its name, so no selector takes this pod for an instance.
   const labels = labelsOf(app.name, 'holdfast.run');
   const about = {
@@ -38,7 +65,6 @@ export function oneOffJob(object: AppObject, app: App, service: Service, suffix:
     // The controller would prune an object that the App controls.
     owner: { ...ownerOf(object), controller: false, blockOwnerDeletion: false },
   };
-  const pod = commandPod(app, service, { name: CONTAINER, command: ['/bin/sh', '-c', escaped(WAITING)] });
   const limits = {
     backoffLimit: 0,
     activeDeadlineSeconds: START_SECONDS,

@@ -4,25 +4,39 @@ import { PassThrough } from 'node:stream';
 import type { ReadStream } from 'node:tty';
 import type { Service } from '../../app/model.ts';
 import { appFromData } from '../../app/parse.ts';
-import { messageOf, OperationError } from '../../base/errors.ts';
+import { messageOf, OperationError, UserError } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll.ts';
 import type { ExecStreams } from '../../kube/http/exec-stream.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { JOB_LABEL, runOf } from '../../platform/kubernetes/jobs/observe-jobs.ts';
+import type { Manifest } from '../../platform/kubernetes/objects/manifest.ts';
 import { namesOf } from '../../platform/kubernetes/objects/names.ts';
 import type { ConfigMap, Job, Pod } from '../../platform/kubernetes/observe/kinds.ts';
 import { podProblem } from '../../platform/kubernetes/observe/pod-problem.ts';
 import { stateEntryValue } from '../../platform/kubernetes/state/state-encoding.ts';
+import { claimName } from '../../platform/kubernetes/volumes/volume-claims.ts';
 import { requireService } from '../../scaling/override-checks.ts';
 import type { Target } from '../app-client.ts';
 import type { OneOffCommand } from '../one-off-command.ts';
+import { requireVolume, type VolumeCommand } from '../volumes/volume-command.ts';
 import { readApp } from './app-access.ts';
 import { PACE } from './app-control.ts';
 import { findClusterApp, type ClusterApp } from './connection.ts';
 import { requireExec } from './database-access.ts';
-import { CONTAINER, HEARTBEAT, oneOffJob, START_SECONDS, STOP_LINE } from './one-off-job.ts';
+import {
+  CONTAINER,
+  HEARTBEAT,
+  oneOffJob,
+  START_SECONDS,
+  STOP_LINE,
+  VOLUME_PATH,
+  volumePod,
+  waitingPod,
+} from './one-off-job.ts';
 import { runScript, type ExecScript } from './run-script.ts';
+
+type PodCommand = Pick<OneOffCommand, 'command' | 'streams'>;
 
 /** The time between two heartbeats, in ms. */
 const HEARTBEAT_INTERVAL = 10_000;
@@ -36,9 +50,43 @@ export async function runOnCluster(target: Target, request: OneOffCommand): Prom
   const app = appFromData((request.migrator ? undefined : await activeSpec(cluster)) ?? object.spec);
   const own = requireService(app, request.service);
   const service: Service = request.migrator ? { ...own, changesSchema: true } : own;
-  const job = await client.create<Job>(oneOffJob(object, app, service, randomBytes(4).toString('hex')));
+  target.notify(`starting a pod with ${service.image}`);
+  return runInJob(client, oneOffJob(object, app, waitingPod(app, service), suffix()), request, target);
+}
+
+/** @returns the command's exit code */
+export async function runInClusterVolume(target: Target, request: VolumeCommand): Promise<number> {
+  const cluster = await findClusterApp(target);
+  const { client, ref } = cluster;
+  const object = await readApp(client, ref);
+  const app = appFromData((await activeSpec(cluster)) ?? object.spec);
+  const volume = requireVolume(app, request);
+  const name = claimName(app, volume, request.instance);
+  if ((await client.get(RESOURCE_TYPES.PersistentVolumeClaim, { ...ref, name })) === undefined)
+    throw new UserError(`the claim ${name} does not exist yet; it is created when its instance first starts`);
+  const service = requireService(app, volume.services[0] ?? '');
+  target.notify(`starting a pod with ${service.image}`);
+  const job = oneOffJob(object, app, volumePod(app, service, name, request.instance), suffix());
+  return runInJob(
+    client,
+    job,
+    { command: request.command(VOLUME_PATH), streams: () => request.streams },
+    target,
+  );
+}
+
+function suffix(): string {
+  return randomBytes(4).toString('hex');
+}
+
+async function runInJob(
+  client: KubeClient,
+  manifest: Manifest,
+  request: PodCommand,
+  target: Target,
+): Promise<number> {
+  const job = await client.create<Job>(manifest);
   try {
-    target.notify(`starting a pod with ${service.image}`);
     const pod = await runningPod(client, job, target);
     await client.mergePatch(RESOURCE_TYPES.Job, job.metadata, { spec: { activeDeadlineSeconds: null } });
     const code = await runInPod(client, pod, request, target);
@@ -81,7 +129,7 @@ async function runningPod(client: KubeClient, job: Job, { interrupted, notify }:
 async function runInPod(
   client: KubeClient,
   { metadata: pod }: Pod,
-  request: OneOffCommand,
+  request: PodCommand,
   { interrupted, hurried }: Target,
 ): Promise<number | undefined> {
   if (interrupted.aborted) throw new OperationError('interrupted before the command started');

@@ -176,7 +176,11 @@ function serverSteps(
   return {
     changes: changes.map(({ kind, server }) =>
       kind === 'add'
-        ? { kind, service, server: { ...server, stateful: isSticky(backend) } }
+        ? {
+            kind,
+            service,
+            server: { ...server, stateful: isSticky(backend), ...(backend.isHttp2 && { isHttp2: true }) },
+          }
         : { kind, service, name: server.name },
     ),
     removals: removals.map(({ name }) => ({ kind: 'remove', service, name })),

@@ -222,8 +222,9 @@ function structureOf(
     acmeThumbprint,
   }: Pick<MachineResolvedApp, 'routerPort' | 'tlsPort' | 'acmeThumbprint'>,
 ): string {
-  const services = listeningServices({ services: all }).map(({ name, health, stateful }) => ({
+  const services = listeningServices({ services: all }).map(({ name, health, stateful, isHttp2 }) => ({
     name,
+    ...(isHttp2 && { isHttp2 }),
     ready: health.ready,
     timeout: health.timeout,
     check: health.check?.kind,

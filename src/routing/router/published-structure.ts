@@ -64,6 +64,8 @@ const publishedStructure = z.object({
       readyPath: z.string().startsWith('/'),
       /** Whether the router only checks that an instance accepts connections. The default is false. */
       hasTcpCheck: z.boolean().optional(),
+      /** Whether the instances speak HTTP/2 without TLS. The default is false. */
+      isHttp2: z.boolean().optional(),
       /** The health check timeout in ms, if it differs from the default. */
       checkMs: z.int().min(1).optional(),
       /** The user key, the idle timeout of a session in ms, and whether sessions are sticky (true by default). */

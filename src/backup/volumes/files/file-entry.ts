@@ -26,6 +26,8 @@ export type Listing = AsyncIterable<FileEntry> | Iterable<FileEntry>;
 
 /** A restore works in a folder whose name begins with this. */
 export const WORK_FOLDER = '.holdfast-restore-';
+/** Likewise for `volume import`. */
+export const IMPORT_FOLDER = '.holdfast-import-';
 
 const NONE = '-';
 const LINE =
@@ -74,7 +76,7 @@ export function isSafePath(path: string): boolean {
 
 /** Returns whether a name at the top of a volume belongs to its file system or to a restore, and not to the application. */
 export function isReserved(name: string): boolean {
-  return name === 'lost+found' || name.startsWith(WORK_FOLDER);
+  return name === 'lost+found' || name.startsWith(WORK_FOLDER) || name.startsWith(IMPORT_FOLDER);
 }
 
 export function parentOf(path: string): string {

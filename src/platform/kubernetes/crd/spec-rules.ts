@@ -173,7 +173,7 @@ export const SPEC_RULES: RulesByPath = {
 };
 
 function isRouted(service: string): string {
-  return `(!has(${service}.port) || type(${service}.port) == int) && (!has(${service}.protocol) || ${service}.protocol == 'http')`;
+  return `(!has(${service}.port) || type(${service}.port) == int) && (!has(${service}.protocol) || ${service}.protocol != 'tcp')`;
 }
 
 function celList(names: readonly string[]): string {

@@ -1,6 +1,7 @@
 /** The CronJobs of an application, and the Job of a manual run. Pure. */
 import type { CronJobSpec } from 'kubernetes-types/batch/v1.js';
 import { jobId } from '../../../app/jobs/job-id.ts';
+import { kubernetesSchedule } from '../../../app/jobs/schedule-syntax.ts';
 import type { App, ScheduledJob, Service } from '../../../app/model.ts';
 import { defined } from '../../../base/defined.ts';
 import type { KubeObject } from '../../../kube/kube-object.ts';
@@ -69,7 +70,7 @@ function cronJobSpec(app: App, job: ScheduledJob, service: Service, revision: st
   };
   const limit = job.timeout === undefined ? {} : { activeDeadlineSeconds: seconds(job.timeout) };
   return {
-    schedule: job.schedule,
+    schedule: kubernetesSchedule(job.schedule),
     timeZone: job.timeZone,
     concurrencyPolicy: 'Forbid',
     successfulJobsHistoryLimit: RUNS_KEPT,

@@ -139,10 +139,11 @@ export function commandPod(app: App, service: Service, { name, command }: PodCom
 function besideInstance(app: App, { name, volumes = {} }: Service): Affinity | undefined {
   const own = (app.volumes ?? []).filter((volume) => volume.name in volumes && !volume.perInstance);
   if (own.every((volume) => isUsedByMany(app, volume))) return undefined;
-  const podAffinityTerm = {
-    topologyKey: 'kubernetes.io/hostname',
-    labelSelector: { matchLabels: selectorOf(app.name, name, name) },
-  };
+  return besidePods(selectorOf(app.name, name, name));
+}
+
+export function besidePods(matchLabels: Readonly<Record<string, string>>): Affinity {
+  const podAffinityTerm = { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels } };
   return {
     podAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm }] },
   };

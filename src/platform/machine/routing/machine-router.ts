@@ -159,8 +159,15 @@ export class MachineRouter {
     if (instance === undefined) return;
     await this.#changes.writeServers(this.#spec(prepared, instances));
     const { service, host, port, ordinal } = instance;
-    const stateful = backendsOf(prepared.app).some((one) => one.service === service && isSticky(one));
-    const server = { name: id, id: ordinal, host, port, stateful };
+    const backend = backendsOf(prepared.app).find((one) => one.service === service);
+    const server = {
+      name: id,
+      id: ordinal,
+      host,
+      port,
+      stateful: isSticky(backend ?? {}),
+      isHttp2: backend?.isHttp2,
+    };
     await this.#changes.apply({ kind: 'add', service, server });
   }
 

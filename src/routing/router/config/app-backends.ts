@@ -6,11 +6,11 @@ import type { BackendSpec } from './router-spec.ts';
 
 /** A service with handoff has no sticky sessions, because its users always follow the owner table. */
 export function backendsOf(app: App): Omit<BackendSpec, 'servers'>[] {
-  return listeningServices(app).map(({ name, health, stateful }) => ({
+  return listeningServices(app).map(({ name, health, stateful, isHttp2 }) => ({
     service: name,
     readyPath: health.ready,
     ...(health.check === undefined ? {} : { hasTcpCheck: true }),
-    ...defined({ checkMs: health.timeout }),
+    ...defined({ checkMs: health.timeout, isHttp2 }),
     ...(stateful && {
       stateful: { key: stateful.key, idleMs: stateful.idle, ...(stateful.handoff ? { pins: false } : {}) },
     }),

@@ -81,8 +81,8 @@ export function backendSection(backend: BackendSpec, spec: RouterSpec): string[]
     ...(stateful === undefined
       ? [WAIT_FOR_INSTANCE_LINE, ...lastLines(service, spec)]
       : statefulLines(service, stateful, spec)),
-    ...backend.servers.map((server) => serverLine(server, stateful)),
-    `  server ${NEXT_WORKER} ${quoted(`unix@${spec.sockets.next}`)} id ${NEXT_ID} weight 0`,
+    ...backend.servers.map((server) => serverLine(server, backend)),
+    `  server ${NEXT_WORKER} ${quoted(`unix@${spec.sockets.next}`)} id ${NEXT_ID} weight 0${protocolOf(backend.isHttp2)}`,
     '',
   ];
 }
@@ -111,11 +111,15 @@ function cookiesOfOthers({ stateful }: BackendSpec, { backends }: RouterSpec): s
  * times the cost. Idle connections are purged before Node.js would close them after 5 s.
  * @param isBalanced false if users only reach it through the stick table and the map
  */
-export function serverParameters(id: number, isBalanced: boolean): string {
+export function serverParameters(id: number, isBalanced: boolean, isHttp2?: boolean): string {
   const weight = isBalanced ? '' : ' weight 0';
   const checks = 'check inter 1s fastinter 200ms downinter 300ms fall 2 rise 1';
   const pool = 'pool-max-conn -1 pool-purge-delay 2s';
-  return `id ${id}${weight} ${checks} observe layer4 error-limit 1 on-error fastinter ${pool}`;
+  return `id ${id}${weight} ${checks} observe layer4 error-limit 1 on-error fastinter ${pool}${protocolOf(isHttp2)}`;
+}
+
+function protocolOf(isHttp2 = false): string {
+  return isHttp2 ? ' proto h2' : '';
 }
 
 /**
@@ -241,8 +245,8 @@ const FOLLOWS_MAP = '{ var(txn.follows) -m found }';
  * A draining stateless server starts as `disabled`. With weight 0 in the file, it would keep that weight when it
  * becomes ready again.
  */
-function serverLine({ name, id, host, port, state }: ServerSpec, stateful: BackendSpec['stateful']): string {
+function serverLine({ name, id, host, port, state }: ServerSpec, { stateful, isHttp2 }: BackendSpec): string {
   const disabled = state === 'drain' && stateful === undefined ? ' disabled' : '';
-  const parameters = serverParameters(id, stateful === undefined || stateful.pins === false);
+  const parameters = serverParameters(id, stateful === undefined || stateful.pins === false, isHttp2);
   return `  server ${token(name, 'instance')} ${address(host, port)} ${parameters}${disabled}`;
 }

@@ -77,6 +77,8 @@ export interface BackendSpec {
   readonly readyPath: string;
   /** Whether the router only checks that an instance accepts connections, and ignores `readyPath`. */
   readonly hasTcpCheck?: boolean;
+  /** Whether the instances speak HTTP/2 without TLS. */
+  readonly isHttp2?: boolean | undefined;
   /** The health check timeout in ms, if it differs from the default. */
   readonly checkMs?: number;
   readonly stateful?: StatefulSpec;

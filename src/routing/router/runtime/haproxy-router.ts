@@ -47,6 +47,7 @@ export interface NewServer extends Omit<ServerSpec, 'state'> {
    * take a request.
    */
   readonly stateful: boolean;
+  readonly isHttp2?: boolean | undefined;
 }
 
 /** The backends that are not services. */
@@ -119,7 +120,7 @@ export class HaproxyRouter {
     const at = `${token(service, 'service')}/${token(server.name, 'instance')}`;
     const present = await findServer(this.#socket, { service, name: server.name }, signal);
     if (present === undefined) {
-      const parameters = serverParameters(server.id, !server.stateful);
+      const parameters = serverParameters(server.id, !server.stateful, server.isHttp2);
       const command = `add server ${at} ${address(server.host, server.port)} ${parameters}`;
       const reply = await this.#socket.ask(command, signal);
       if (!reply.includes('New server registered')) throw new CommandRefused(command, reply);
