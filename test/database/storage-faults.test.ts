@@ -144,3 +144,43 @@ soak('a transaction that is split over two relay logs is not replayed in part', 
     assert.match(database.logs(), /split over two relay logs/);
   }),
 );
+
+soak('the end of an applied transaction is not replayed when the oldest relay log begins with it', () =>
+  underWrites(async (database, writers) => {
+    await writers[Symbol.asyncDispose]();
+    const { primary, standby } = await rolesOf(database);
+    const [migrator, admin] = [
+      await connected(database, primary),
+      await connected(database, standby, 'holdfast'),
+    ];
+    await admin.query('FLUSH RELAY LOGS');
+    await admin.query('SET GLOBAL max_relay_log_size = 8192');
+    await migrator.query(`BEGIN NOT ATOMIC START TRANSACTION;
+      INSERT INTO written SELECT -1 - CAST(seq AS SIGNED) FROM seq_1_to_2000; INSERT INTO written VALUES (-1); COMMIT; END`);
+    await admin.query('SET GLOBAL max_relay_log_size = 1073741824');
+    await migrator.query('DELETE FROM written WHERE id < 0');
+    const first = async (): Promise<string> => {
+      const [events] = await admin.query<RowDataPacket[]>('SHOW RELAYLOG EVENTS LIMIT 12');
+      return (
+        events.map((event) => String(event['Event_type'])).find((type) => /^(Gtid$|Write_rows)/.test(type)) ??
+        ''
+      );
+    };
+    const [[position]] = await migrator.query<RowDataPacket[]>('SELECT @@gtid_binlog_pos AS gtid');
+    await admin.query('DO MASTER_GTID_WAIT(?, 120)', [position?.['gtid']]);
+    // The server purges the applied relay logs when it moves on to the next one.
+    await admin.query('FLUSH RELAY LOGS');
+    await until(
+      () => 'the oldest relay log begins with rows',
+      async () => (await first()).startsWith('Write_rows'),
+    );
+    await admin.query('LOCK TABLES app.written READ');
+    await migrator.query('INSERT INTO written VALUES (-7)');
+    await whileDown(database, ALL, () => spoilVolume(database, primary, 'empty'));
+    for (const connection of [migrator, admin]) connection.destroy();
+    await redundant(database);
+    const again = await connected(database, standby);
+    assert.deepEqual((await again.query('SELECT id FROM written WHERE id < 0'))[0], [{ id: -7 }]);
+    again.destroy();
+  }),
+);

@@ -6,11 +6,12 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { messageOf, OperationError } from '../../base/errors.ts';
-import { readRange } from '../../base/files.ts';
 import type { Account } from '../accounts.ts';
+import { sequenceOf } from '../replication/gtid.ts';
 import { serverPaths } from '../server/server-config.ts';
 import type { ServerSession } from '../server/server-session.ts';
 import { startTool, withLogin, type ToolEnvironment } from '../server/tools.ts';
+import { relayStart } from './relay-start.ts';
 
 /** This warning only means that the relay log ends early, and there is nothing more to apply. */
 const HARMLESS = /never reached expected/;
@@ -35,35 +36,12 @@ export async function relayLogs(folder: string): Promise<string[]> {
   return names.sort().map((name) => join(data, name));
 }
 
-/** A log begins with 4 magic bytes. Each event has a header of 19 bytes, with its type at offset 4 and its length at offset 9. */
-const [MAGIC, HEADER, TYPE_AT, LENGTH_AT] = [4, 19, 4, 9];
-/** Stop, rotate, format description, heartbeat, checkpoint and GTID list events belong to no transaction. */
-const PREAMBLE = new Set([3, 4, 15, 27, 161, 163]);
-const [XID, GTID] = [16, 162];
-
-/** Returns whether a relay log begins in the middle of a transaction, as it does after a reconnect during one. Pure. */
-export function continuesStatement(head: Buffer): boolean {
-  for (
-    let at = MAGIC;
-    at + HEADER <= head.length;
-    at += Math.max(HEADER, head.readUInt32LE(at + LENGTH_AT))
-  ) {
-    const type = head.readUInt8(at + TYPE_AT);
-    if (!PREAMBLE.has(type)) return type !== GTID && type !== XID;
-  }
-  return false;
-}
-
 /** @throws OperationError if the relay log could not be applied completely */
 export async function replayRelayLog(server: ServerSession, options: RelayReplayOptions): Promise<void> {
-  const files = await relayLogs(options.folder);
-  if (files.length === 0) return;
-  for (const file of files.slice(1))
-    if (continuesStatement(await readRange(file, 0, 16_384)))
-      throw new OperationError(
-        'a transaction is split over two relay logs, and mariadb-binlog would drop a part of it',
-      );
+  const logs = await relayLogs(options.folder);
+  if (logs.length === 0) return;
   const applied = await server.text('@@GLOBAL.gtid_slave_pos');
+  const { files, offset } = await relayStart(logs, sequenceOf(applied));
   const packet = Number(await server.text('@@GLOBAL.max_allowed_packet'));
   await server.rows('SET GLOBAL max_allowed_packet = ?', [LARGEST_PACKET]);
   try {
@@ -71,7 +49,7 @@ export async function replayRelayLog(server: ServerSession, options: RelayReplay
       const signal = AbortSignal.timeout(TIMEOUT);
       const from = applied === '' ? [] : [`--start-position=${applied}`];
       const reader = startTool(
-        ['mariadb-binlog', '--no-defaults', '--force-read', ...from, ...files],
+        ['mariadb-binlog', '--no-defaults', '--force-read', `--offset=${offset}`, ...from, ...files],
         options,
         signal,
       );

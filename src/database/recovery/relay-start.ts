@@ -1,0 +1,52 @@
+/**
+ * Finds where the replay of a relay log can start. After a reconnect during a transaction, a file begins with the rest of it.
+ * mariadb-binlog prints that rest whatever its start position is, and drops a statement that is split.
+ */
+import { OperationError } from '../../base/errors.ts';
+import { readRange } from '../../base/files.ts';
+
+export interface RelayStart {
+  readonly files: readonly string[];
+  /** The number of events to skip in the first file. */
+  readonly offset: number;
+}
+
+/** A log begins with 4 magic bytes. Each event has a header of 19 bytes, with its type at offset 4 and its length at offset 9. */
+const [MAGIC, HEADER, TYPE_AT, LENGTH_AT] = [4, 19, 4, 9];
+/** Stop, rotate, format description, heartbeat, checkpoint and GTID list events belong to no transaction, and a commit has no rows. */
+const WITHOUT_CHANGES = new Set([3, 4, 15, 27, 161, 163, 16]);
+/** The body of a GTID event begins with its sequence number. */
+const [GTID, SEQUENCE_BYTES] = [162, 8];
+
+/**
+ * @param applied the sequence number of the last transaction that the server has
+ * @throws OperationError if a transaction that is split may not have been applied
+ */
+export async function relayStart(files: readonly string[], applied: number): Promise<RelayStart> {
+  let start: RelayStart | undefined = { files, offset: 0 };
+  for (const [index, file] of files.entries()) {
+    const { continues, offset, sequence } = await beforeFirstGtid(file);
+    if (continues) start = undefined;
+    if (sequence <= applied + 1) start ??= { files: files.slice(index), offset };
+  }
+  if (start !== undefined) return start;
+  throw new OperationError(
+    'a transaction is split over two relay logs, and mariadb-binlog would drop a part of it',
+  );
+}
+
+/** The sequence number is infinite if no transaction begins in the file. */
+async function beforeFirstGtid(
+  file: string,
+): Promise<{ continues: boolean; offset: number; sequence: number }> {
+  for (let [at, offset, continues] = [MAGIC, 0, false]; ; offset += 1) {
+    const event = await readRange(file, at, HEADER + SEQUENCE_BYTES);
+    if (event.length < HEADER + SEQUENCE_BYTES) return { continues, offset, sequence: Infinity };
+    const type = event.readUInt8(TYPE_AT);
+    if (type === GTID) return { continues, offset, sequence: Number(event.readBigUInt64LE(HEADER)) };
+    continues ||= !WITHOUT_CHANGES.has(type);
+    const length = event.readUInt32LE(LENGTH_AT);
+    if (length < HEADER) return { continues, offset, sequence: Infinity };
+    at += length;
+  }
+}
