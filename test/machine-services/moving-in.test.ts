@@ -1,6 +1,6 @@
 /** What an existing application brings along: a gRPC service, and files for its volumes. */
 import assert from 'node:assert/strict';
-import { chmod, chown, readdir, stat } from 'node:fs/promises';
+import { chmod, chown, readdir, stat, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { stringify } from 'yaml';
@@ -45,6 +45,7 @@ test('files move into a volume and out again unchanged', () =>
 
 test('a volume stays as it is if an import fails, is interrupted or leads out of it', async () => {
   const uploads = join(app.state.volumes, 'uploads');
+  await symlink('../own.1', join(uploads, 'outside'));
   const names = await readdir(uploads);
   const interrupt = new AbortController();
   const target = {
@@ -56,6 +57,7 @@ test('a volume stays as it is if an import fails, is interrupted or leads out of
   };
   const transfer = { volume: 'uploads', folder: 'other', replace: true, onBytes: () => undefined };
   await assert.rejects(importVolume(target, { ...transfer, path: 'a/../../own.1' }), /inside the volume/);
+  await assert.rejects(importVolume(target, { ...transfer, path: 'outside' }), /leads out of the volume/);
 
   // Root can read every file, so this tar is given one that is missing.
   await app.write('bin/tar', '#!/bin/sh\n[ "$1" != -cf ] || set -- "$@" missing\nexec /bin/tar "$@"\n');

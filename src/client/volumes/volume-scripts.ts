@@ -15,10 +15,13 @@ const OWN_NAMES = ['lost+found', `${WORK_FOLDER}*`, `${IMPORT_FOLDER}*`];
 const START = `set -eu
 refuse() { printf '%s\\n' "$1" >&2; exit ${REFUSED}; }
 command -v tar >/dev/null || refuse "the service's image has no tar; add it there"
-cd "$1"`;
+cd -P "$1"
+root=$PWD
+require_inside() { case $(cd -P "$1" && pwd)/ in "$root"/*) ;; *) refuse "a link in $1 leads out of the volume" ;; esac; }`;
 
 export const EXPORT_SCRIPT = `${START}
 [ -d "./$2" ] || refuse "the volume has no folder $2"
+require_inside "./$2"
 cd "./$2"
 exec tar -cf - ${OWN_NAMES.map((name) => `'--exclude=./${name}'`).join(' ')} .`;
 
@@ -27,7 +30,7 @@ exec tar -cf - ${OWN_NAMES.map((name) => `'--exclude=./${name}'`).join(' ')} .`;
  * starts as root usually gives its folder to the user that it then becomes, so root gives the files to the owner of the nearest folder.
  */
 export const IMPORT_SCRIPT = `${START}
-root=$PWD path=./$2 replace=$3
+path=./$2 replace=$3
 each() {
   for entry in "$2"/* "$2"/.[!.]* "$2"/..?*; do
     case \${entry##*/} in ${OWN_NAMES.join(' | ')}) continue ;; esac
@@ -44,6 +47,7 @@ undo() { each mv "$work/old" "$path" && remove "$work"; }
 
 nearest=$path; until [ -e "$nearest" ]; do created=$nearest nearest=\${nearest%/*}; done
 [ -d "$nearest" ] || refuse "$nearest in the volume is not a folder"
+require_inside "$nearest"
 require_empty
 remove ${IMPORT_FOLDER}*/new
 work=$(mktemp -d "$root/${IMPORT_FOLDER}XXXXXX")
