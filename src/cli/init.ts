@@ -1,28 +1,45 @@
 /** `holdfast init` and `schema` help to write a `holdfast.yaml`. */
+import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { composeFile, type ComposeResult } from '../app/init/compose/compose-file.ts';
-import { inspectCompose } from '../app/init/compose/inspect-compose.ts';
+import { dockerignores } from '../app/init/compose/dockerignore.ts';
+import { inspectCompose, type InspectOptions } from '../app/init/compose/inspect-compose.ts';
 import { initFile } from '../app/init/init-file.ts';
 import { inspectFolder } from '../app/init/inspect-folder.ts';
 import { appJsonSchema } from '../app/schema/json-schema.ts';
 import { APP_FILE_NAME } from '../app/locate.ts';
 import { parseApp } from '../app/parse.ts';
-import { errorCode, UserError } from '../base/errors.ts';
+import { neededSecrets } from '../backup/needed-secrets.ts';
+import { errorCode, OperationError, UserError } from '../base/errors.ts';
 import { listed } from '../base/format.ts';
+import { shellWord } from '../base/shell-command.ts';
+import { connectImages } from '../client/connect.ts';
 import type { CommandContext, CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
 
 export interface InitOptions extends CommonOptions {
   readonly compose?: boolean;
+  readonly offline?: boolean;
 }
 
 /** Writes a holdfast.yaml for the folder, from its Compose file if it has one. It never overwrites an existing file. */
-export async function init({ app, json, compose }: InitOptions, context: CommandContext): Promise<number> {
+export async function init(
+  { app, json, compose, offline }: InitOptions,
+  context: CommandContext,
+): Promise<number> {
   const folder = resolve(context.cwd, app ?? '.');
   const path = join(folder, APP_FILE_NAME);
   const facts = await inspectFolder(folder);
-  const project = compose === false ? undefined : await inspectCompose(folder, facts.files);
+  const project =
+    compose === false
+      ? undefined
+      : await inspectCompose(
+          folder,
+          facts.files,
+          await inspectOptions(offline === true || existsSync(path), context),
+        );
+  if (context.interrupted.aborted) throw new OperationError('interrupted');
   if (project === undefined) {
     await writeNew(path, initFile(facts));
     if (json === true) printJson(context, { written: path });
@@ -32,9 +49,28 @@ export async function init({ app, json, compose }: InitOptions, context: Command
   const result = composeFile(project, facts);
   const { text, notes, builds } = result;
   await writeNew(path, text);
-  if (json === true) printJson(context, { written: path, compose: { read: project.names, notes, builds } });
-  else print(context, [`${path} written from ${listed(project.names)}.`, ...nextSteps(result)].join('\n'));
+  const ignores = [...dockerignores(project)].filter(([file]) => !existsSync(join(folder, file)));
+  for (const [file, lines] of ignores) await writeNew(join(folder, file), `${lines.join('\n')}\n`);
+  const next = nextCommands(result, app);
+  const written = [
+    `${path} written from ${listed(project.names)}.`,
+    ...ignores.map(([file, lines]) => `${file} written. Images no longer contain ${listed(lines)}.`),
+  ];
+  if (json === true)
+    printJson(context, {
+      written: path,
+      compose: { read: project.names, notes, builds, dockerignores: ignores.map(([file]) => file), next },
+    });
+  else print(context, [...written, ...report(result, next)].join('\n'));
   return 0;
+}
+
+async function inspectOptions(
+  offline: boolean,
+  { env, interrupted }: CommandContext,
+): Promise<InspectOptions> {
+  const isOffline = offline || !['', '0'].includes(env['HOLDFAST_OFFLINE'] ?? '');
+  return { shell: env, lookUpImage: isOffline ? undefined : await connectImages({ env, interrupted }) };
 }
 
 async function writeNew(path: string, text: string): Promise<void> {
@@ -48,26 +84,40 @@ async function writeNew(path: string, text: string): Promise<void> {
   }
 }
 
-function nextSteps({ text, notes, builds }: ComposeResult): string[] {
+/** A machine runs no images, so it is the target only if every service has `run`. */
+function nextCommands({ text, secrets }: ComposeResult, folder: string | undefined): string[] {
+  const app = parseApp(text, APP_FILE_NAME);
+  const needsCluster = app.services.some(({ run, command }) => run === command);
+  const place = folder === undefined ? '' : ` --app ${shellWord(folder)}`;
+  const flags = needsCluster ? ` --context .${place}` : place;
+  const needed = neededSecrets(app);
+  const unknown = needed.filter(({ key = '' }) => secrets.get(key) === undefined);
+  return [
+    ...new Set(unknown.map(({ secret, key }) => `holdfast secret set ${secret} ${key}${flags}`)),
+    ...(needed.length > unknown.length ? [`holdfast secret import${flags}`] : []),
+    `holdfast ${needsCluster ? 'deploy' : 'up'}${flags}`,
+  ];
+}
+
+function report({ text, notes, builds }: ComposeResult, next: readonly string[]): string[] {
   const { services, volumes = [] } = parseApp(text, APP_FILE_NAME);
   const section = (title: string, lines: readonly string[]): string[] =>
     lines.length === 0 ? [] : ['', title, ...[...new Set(lines)].map((line) => `  ${line}`)];
-  const fromShell = services.flatMap(({ env }) =>
-    Object.values(env).flatMap((source) => (source.kind === 'from' ? [source.variable] : [])),
-  );
   const onlyImages = services.filter(({ run, command }) => run === command).map(({ name }) => name);
   return [
     ...section('Not translated, or to check:', notes),
-    ...section('Set these variables in your shell. Secrets are not copied into the file:', fromShell),
     ...section(
-      'These volumes start empty:',
+      'These volumes start empty, even where the image has files. `holdfast volume import` fills them:',
       volumes.map(({ name }) => name),
     ),
     ...section('Build these images, and push them where your cluster can pull them:', builds),
-    '',
-    onlyImages.length === 0
-      ? 'Read it through, then start it on this machine: holdfast up'
-      : `Read it through, then deploy it to a cluster: holdfast deploy\nA machine runs no images, so \`holdfast up\` needs \`run\` for ${onlyImages.join(', ')}.`,
+    ...section(
+      onlyImages.length === 0
+        ? 'Read it through, then start it on this machine:'
+        : `A machine runs no images, so \`holdfast up\` needs \`run\` for ${onlyImages.join(', ')}.\n` +
+            'Read it through, then deploy it to your current cluster. Unless that is a local one, deploy also needs --registry HOST/PATH:',
+      next,
+    ),
   ];
 }
 

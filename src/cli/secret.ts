@@ -1,4 +1,4 @@
-/** `holdfast secret set`, `list` and `remove`. A value comes from standard input, and is never printed. */
+/** `holdfast secret set`, `import`, `list` and `remove`. A value is never an argument, and is never printed. */
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
 import { UserError } from '../base/errors.ts';
@@ -34,6 +34,30 @@ export async function set(
   if (options.json === true) printJson(context, { secret, key, state: 'set' });
   else print(context, `${secret} ${key} is set. ${store.whenApplied}`);
   return 0;
+}
+
+export interface ImportSecretsOptions extends CommonOptions {
+  readonly replace?: boolean;
+}
+
+export async function importSecrets(options: ImportSecretsOptions, context: CommandContext): Promise<number> {
+  const { importComposeSecrets } = await import('../client/secrets/import-compose.ts');
+  const target = targetOf(options, context);
+  const results = await importComposeSecrets(await connectSecrets(target), target, options.replace === true);
+  const said = {
+    set: 'is set.',
+    kept: 'was already set. --replace overwrites it.',
+    missing:
+      'has no value in the Compose project. Add it to .env and import again, or use `holdfast secret set`.',
+  };
+  if (options.json === true) printJson(context, results);
+  else
+    print(
+      context,
+      results.map(({ secret, key, state }) => `${secret} ${key} ${said[state]}`).join('\n') ||
+        'The file needs no secret from a Compose project.',
+    );
+  return results.some(({ state }) => state === 'missing') ? 1 : 0;
 }
 
 async function readInput(): Promise<Buffer> {

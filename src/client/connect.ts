@@ -2,6 +2,7 @@
  * The only place that asks which platform a target is on. Each implementation is loaded on demand, so a command on a
  * machine never loads the Kubernetes client.
  */
+import type { InspectOptions } from '../app/init/compose/inspect-compose.ts';
 import type { AppClient, LedgerAccess, Target } from './app-client.ts';
 import type { ShowProgress } from './backup/backup-access.ts';
 import type { Rebuild, RebuildRequest } from './backup/rebuild.ts';
@@ -101,4 +102,11 @@ export function connectSecrets(target: Target): Promise<SecretStore> {
       return (await import('./kubernetes/secrets.ts')).clusterSecrets(await connectCluster(target));
     },
   });
+}
+
+/** Returns a function that asks the local builder, and then the registry, what an image declares. */
+export async function connectImages(
+  target: Pick<Target, 'env' | 'interrupted'>,
+): Promise<InspectOptions['lookUpImage']> {
+  return (await import('./kubernetes/deploy/images/image-lookup.ts')).imageLookup(target);
 }

@@ -106,7 +106,7 @@ describe('the commands of the Kubernetes page', () => {
     const contexts = ['kind-kind', 'prod'].map((name) => ({ ...config.contexts[0], name }));
     const KUBECONFIG = join(bare.folder, 'kubeconfig');
     await writeFile(KUBECONFIG, JSON.stringify({ ...config, contexts, 'current-context': 'prod' }));
-    user = { ...bare, env: { ...bare.env, KUBECONFIG } };
+    user = { ...bare, env: { ...bare.env, KUBECONFIG, HOLDFAST_OFFLINE: '1' } };
   });
   after(() => resources.disposeAsync());
 

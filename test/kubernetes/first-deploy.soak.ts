@@ -67,7 +67,7 @@ describe('a first deploy from the installed package', () => {
   before(async () => {
     ({ cluster, folder, host, env } = await newUser(resources, 'first', FILES));
     resources.use(await startDistribution(host, folder));
-    await succeed(['holdfast', 'init']);
+    await succeed(['holdfast', 'init', '--offline']);
     await appendFile(
       join(folder, 'shop/holdfast.yaml'),
       `router: { service: NodePort, nodePort: ${NODE_PORT} }\n`,

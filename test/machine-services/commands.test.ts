@@ -180,13 +180,13 @@ test('init writes a file for the current folder that up accepts', async () => {
     },
   });
   const folder = join(app.path, 'new');
-  const init = await app.must('init', '--app', folder);
+  const init = await app.must('init', '--offline', '--app', folder);
   assert.match(init.stdout, /holdfast\.yaml written\. .*holdfast up/);
   const plan = await app.must('up', '--dry-run', '--app', folder);
   assert.match(plan.stdout, /router|start/);
   const written = await readFile(join(folder, 'holdfast.yaml'), 'utf8');
   assert.match(written, /^name: shop$/m);
-  const again = await app.run(['init', '--app', folder]);
+  const again = await app.run(['init', '--offline', '--app', folder]);
   assert.equal(again.code, 2);
   assert.match(again.stderr, /already exists; it was left unchanged/);
   assert.deepEqual(app.processes(), []);

@@ -83,7 +83,7 @@ async function runTheOthers(): Promise<void> {
     fetchPrometheus(files),
     fetchPrograms(programs),
   ]);
-  const env = { HOLDFAST_TEST_COMPILED: compiled, HOLDFAST_TEST_DATA: data };
+  const env = { HOLDFAST_TEST_COMPILED: compiled, HOLDFAST_TEST_DATA: data, HOLDFAST_OFFLINE: '1' };
   const onMachine = files.filter((file) => ['programs', 'helm'].includes(needOf(file)));
   const jobOf = IS_ROOT ? alone : here;
   const exclusive = onMachine.filter((file) => EXCLUSIVE.includes(file));

@@ -16,7 +16,9 @@ export function addSetup(add: AddCommand): void {
       async (c, o) => (await import('../init.ts')).init(o, c),
     ),
     'it only writes a file. Run it without the flag, then: holdfast deploy --context NAME',
-  ).option('--no-compose', "ignore the folder's Compose file");
+  )
+    .option('--no-compose', "ignore the folder's Compose file")
+    .option('--offline', 'ask no builder or registry what the images declare (also: HOLDFAST_OFFLINE=1)');
   onCluster(
     add('doctor', 'check this machine or a cluster, and say how to fix what is missing', async (c, o) =>
       (await import('../doctor.ts')).doctor(o, c),

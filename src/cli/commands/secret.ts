@@ -1,6 +1,6 @@
 /** Defines the commands for the secrets that `holdfast.yaml` refers to. */
 import type { AddCommand } from '../command.ts';
-import type { RemoveSecretOptions } from '../secret.ts';
+import type { ImportSecretsOptions, RemoveSecretOptions } from '../secret.ts';
 import { onCluster } from './define.ts';
 
 export function addSecret(addCommand: AddCommand): void {
@@ -18,6 +18,11 @@ export function addSecret(addCommand: AddCommand): void {
   )
     .argument('<secret>')
     .argument('<key>');
+  add<ImportSecretsOptions>(
+    'import',
+    'set the secrets that init has found in the Compose project and its .env',
+    async (c, o) => (await import('../secret.ts')).importSecrets(o, c),
+  ).option('--replace', 'also replace the keys that are already set');
   add('list', 'show which secrets are set, and which the file still needs', async (c, o) =>
     (await import('../secret.ts')).list(o, c),
   );

@@ -50,7 +50,13 @@ export const PARTS: Readonly<Record<string, Part>> = {
     ],
   },
   controller: {
-    tests: ['test/database/simulation/', 'test/simulation/', 'test/backup/simulation/', 'src/'],
+    tests: [
+      'test/database/simulation/',
+      'test/simulation/',
+      'test/backup/simulation/',
+      'test/compose/',
+      'src/',
+    ],
     sources: [...OPERATOR, 'src/scaling/', 'src/app/', 'src/base/', ...DATABASE, ...BACKUP],
     counts: {
       RUNS: 200,

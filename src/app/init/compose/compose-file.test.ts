@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { parse, stringify } from 'yaml';
@@ -14,8 +14,10 @@ import { parseApp } from '../../parse.ts';
 import { inspectFolder } from '../inspect-folder.ts';
 import { composeFile, type ComposeResult } from './compose-file.ts';
 import { inspectCompose } from './inspect-compose.ts';
-import { interpolate, readable } from './interpolate.ts';
-import { parseCompose } from './parse-compose.ts';
+import type { ImageConfig } from './image-config.ts';
+import { interpolate } from './project/interpolate.ts';
+import { readable } from './project/placeholder.ts';
+import { loadProject } from './project/load-project.ts';
 import { splitWords } from './shell-words.ts';
 
 interface Outcome extends ComposeResult {
@@ -25,16 +27,25 @@ interface Outcome extends ComposeResult {
 }
 
 /** Every password in these tests is hunter2. */
-async function translate(files: Readonly<Record<string, string | Buffer>>): Promise<Outcome> {
+async function translate(
+  files: Readonly<Record<string, string | Buffer>>,
+  images: Readonly<Record<string, ImageConfig>> = {},
+): Promise<Outcome> {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-compose-'));
   try {
-    for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text);
+    for (const [name, text] of Object.entries(files)) {
+      await mkdir(dirname(join(folder, name)), { recursive: true });
+      await writeFile(join(folder, name), text);
+    }
     const facts = { ...(await inspectFolder(folder)), folderName: 'shop' };
-    const project = await inspectCompose(folder, facts.files);
+    const project = await inspectCompose(folder, facts.files, {
+      shell: {},
+      lookUpImage: async (image) => images[image] ?? 'unknown',
+    });
     assert.ok(project);
     const result = composeFile(project, facts);
     parseApp(result.text, 'holdfast.yaml');
-    assert.doesNotMatch(JSON.stringify(result), /hunter2/);
+    assert.doesNotMatch(JSON.stringify(result), /hunter2|[\uE000-\uE0FF]/);
     const at = (path: string): unknown => valueAt(parse(result.text), ...path.split('.'));
     return { ...result, at, said: result.notes.join('\n') };
   } finally {
@@ -50,6 +61,15 @@ function project(services: object): Record<string, string> {
   return { 'compose.yaml': stringify({ services }) };
 }
 
+function secret(key: string): object {
+  return { secret: 'shop-compose', key };
+}
+
+const DB = {
+  image: 'mariadb',
+  environment: { MARIADB_DATABASE: 'shop', MARIADB_USER: 'ann', MARIADB_PASSWORD: 'hunter2' },
+};
+const WEB = { image: 'a/web', ports: [80] };
 const ALONE = { instances: { min: 1, max: 1 }, strategy: 'recreate' };
 const DATABASE_ADDRESS = { template: '${DATABASE_HOST}:${DATABASE_PORT}' };
 
@@ -60,7 +80,7 @@ test('WordPress gets its port, volume, file and database account', async () => {
       image: 'wordpress:6-apache',
       runAsRoot: true,
       port: 80,
-      health: { tcp: true },
+      health: { tcp: true, start: '300s' },
       env: {
         WORDPRESS_DB_HOST: DATABASE_ADDRESS,
         WORDPRESS_DB_USER: { variable: 'DATABASE_USER' },
@@ -84,7 +104,7 @@ test("Gitea keeps its SSH port, and a driver that has the database service's nam
   assert.deepEqual(at('services.server.ports'), { ssh: { port: 22, publish: 222 } });
   assert.deepEqual(at('services.server.env.GITEA__database__DB_TYPE'), { value: 'mysql' });
   assert.deepEqual(at('services.server.env.GITEA__database__HOST'), DATABASE_ADDRESS);
-  assert.deepEqual(at('services.server.env.GITEA__mailer__PASSWD'), { from: 'GITEA__mailer__PASSWD' });
+  assert.deepEqual(at('services.server.env.GITEA__mailer__PASSWD'), secret('GITEA__mailer__PASSWD'));
   assert.match(said, /without the contents of \.\/gitea\n.*\/etc\/localtime is left out/);
 });
 
@@ -101,20 +121,22 @@ test("Nextcloud's env file is overridden where it names the database, and Redis 
     MYSQL_USER: { variable: 'DATABASE_USER' },
     REDIS_HOST: { variable: 'HOLDFAST_REDIS_HOST' },
     REDIS_HOST_PORT: { variable: 'HOLDFAST_REDIS_PORT' },
-    REDIS_HOST_PASSWORD: { from: 'REDIS_HOST_PASSWORD' },
+    REDIS_HOST_PASSWORD: secret('REDIS_HOST_PASSWORD'),
   });
   assert.deepEqual(at('services.redis'), {
     image: 'redis:alpine',
-    command: 'redis-server --requirepass "${REDIS_PASSWORD}"',
+    command: 'docker-entrypoint.sh redis-server --requirepass "${REDIS_PASSWORD}"',
     runAsRoot: true,
     port: 6379,
     protocol: 'tcp',
-    health: { command: 'redis-cli -a "${REDIS_PASSWORD}" ping', start: '90s' },
-    env: { REDIS_PASSWORD: { from: 'REDIS_PASSWORD' } },
+    health: { command: 'redis-cli -a "${REDIS_PASSWORD}" ping', start: '300s', timeout: '30s' },
+    volumes: { 'redis-data': { path: '/data' } },
+    env: { REDIS_PASSWORD: secret('REDIS_PASSWORD') },
     ...ALONE,
   });
   assert.deepEqual([at('services.cron.command'), at('services.cron.port')], ['/cron.sh', 'none']);
   assert.deepEqual(at('database.settings'), { transaction_isolation: 'READ-COMMITTED' });
+  assert.match(said, /volumes.nextcloud: is shared/);
   assert.match(said, /binlog_format: left out/);
 });
 
@@ -126,9 +148,13 @@ test('a Laravel application shares its anchors and its image with the worker', a
     artisan: '',
   });
   assert.deepEqual(builds, [
-    'docker build --tag shop-laravel-test:1 --build-arg PHP_VERSION=8.30 --build-arg COMPOSER_TOKEN --target production .',
+    'docker build --tag shop-laravel-test:1 --build-arg PHP_VERSION=8.3 --build-arg COMPOSER_TOKEN --target production .',
   ]);
-  assert.deepEqual(at('services.laravel-test.health'), { ready: '/up', start: '90s' });
+  assert.deepEqual(at('services.laravel-test.health'), {
+    command: 'curl -f http://localhost:"${PORT}"/up || exit 1',
+    start: '300s',
+    timeout: '30s',
+  });
   const worker = ['image', 'run', 'args', 'user', 'stop', 'dependsOn', 'instances', 'resources'];
   assert.deepEqual(
     worker.map((key) => at(`services.worker.${key}`)),
@@ -144,7 +170,7 @@ test('a Laravel application shares its anchors and its image with the worker', a
     ],
   );
   assert.deepEqual(
-    ['REDIS_URL', 'DB_PORT', 'DB_CONNECTION', 'PRICE', 'DOMAIN'].map((name) =>
+    ['REDIS_URL', 'DB_PORT', 'DB_CONNECTION', 'PRICE', 'APP_KEY'].map((name) =>
       at(`services.worker.env.${name}`),
     ),
     [
@@ -152,13 +178,14 @@ test('a Laravel application shares its anchors and its image with the worker', a
       { variable: 'DATABASE_PORT' },
       { value: 'mariadb' },
       { value: '5$' },
-      { from: 'DOMAIN' },
+      secret('APP_KEY'),
     ],
   );
   for (const part of [
     'services.migrate:',
     'services.mailpit:',
     '5353',
+    '${DOMAIN} is empty',
     'redis_data.driver',
     '/var/www/html is left',
   ])
@@ -210,8 +237,7 @@ test('URLs and connection strings point at the database and at other services', 
     B: { template: `mysql+pymysql://${account}@${server}/\${DATABASE_NAME}` },
     C: { template: `${account}@tcp(${server})/\${DATABASE_NAME}?parseTime=true` },
     D: { template: 'http://${HOLDFAST_API_ADDRESS}/v1' },
-    E: { template: 'Server=far.example;Password=${E_PASSWORD};' },
-    E_PASSWORD: { from: 'E_PASSWORD' },
+    E: secret('E'),
     F: { value: environment.F },
     DB_PASSWORD: { variable: 'DATABASE_PASSWORD' },
     DB_HOST: { variable: 'DATABASE_HOST' },
@@ -229,14 +255,7 @@ test('an override file merges maps and mounts, replaces commands, and obeys its 
   });
   assert.deepEqual(
     ['args', 'user', 'port', 'ports', 'env', 'volumes'].map((key) => at(`services.web.${key}`)),
-    [
-      ['c'],
-      undefined,
-      90,
-      undefined,
-      { A: { value: '1' }, B: { value: '1.10' } },
-      { two: { path: '/data' } },
-    ],
+    [['c'], undefined, 90, undefined, { A: { value: '1' }, B: { value: '1.1' } }, { two: { path: '/data' } }],
   );
   assert.match(said, /compose.prod.yaml: not read/);
 });
@@ -260,6 +279,11 @@ test('an invalid file is refused with its place, and without its text', async ()
   const refusals = {
     'services:\n  a: "hunter2\n  b: [': /compose.yaml:\d+:\d+ .*--no-compose/,
     'services: { a: { ports: hunter2 } }': /services.a.ports does not have the form/,
+    'services: { a: { extends: a } }': /services.a includes or extends itself/,
+    'services: { a: { extends: b } }': /extends b, which compose.yaml does not have/,
+    'include: [compose.yaml]': /includes or extends itself/,
+    'include: [none.yaml]': /compose.yaml refers to none.yaml, which does not exist/,
+    'include: ["https://a:hunter2@git.example/a"]': /a remote file/,
     'services: *nowhere': /has no anchor/,
     'services: &a { a: *a }': /cannot be expanded/,
   };
@@ -274,7 +298,7 @@ test('an invalid file is refused with its place, and without its text', async ()
 test("variables are interpolated by Compose's rules", () => {
   const text = '$A ${EMPTY:-x} ${EMPTY-x} ${NO:-${A}} ${A:+y} ${NO+y} $$A ${NO} ${NO:?e} ${TOKEN}';
   assert.equal(
-    readable(interpolate(text, { A: 'a', EMPTY: '', TOKEN: 't' })),
+    readable(interpolate(text, (name) => ({ A: 'a', EMPTY: '', TOKEN: 't' })[name])),
     'a x  a y  $A ${NO} ${NO} ${TOKEN}',
   );
 });
@@ -282,6 +306,188 @@ test("variables are interpolated by Compose's rules", () => {
 test('quoted words are split into the same words', () => {
   const words = fc.array(fc.string());
   fc.assert(fc.property(words, (all) => assert.deepEqual(splitWords(all.map(shellWord).join(' ')), all)));
+});
+
+test('no other database leads to the live one', async () => {
+  const { at, said } = await translate(
+    project({
+      'test-db': DB,
+      db: DB,
+      web: {
+        ...WEB,
+        environment: {
+          DB_HOST: 'db',
+          DB_NAME: 'shop',
+          DB_TEST_DATABASE: 'other',
+          TEST_URL: 'mysql://t@db/other',
+          OLD_DB_HOST: 'far.example',
+          OLD_DB_USER: 'ann',
+        },
+      },
+      blog: { ...WEB, environment: { DATABASE_URL: 'mysql://db/blog' } },
+      check: { ...WEB, environment: { DATABASE_URL: 'mysql://test-db/shop' } },
+      api: { ...WEB, environment: { DATABASE_URL: 'mysql://db/shop' } },
+    }),
+  );
+  assert.deepEqual(
+    ['DB_NAME', 'DB_TEST_DATABASE', 'TEST_URL', 'OLD_DB_USER'].map((key) => at(`services.web.env.${key}`)),
+    [
+      { variable: 'DATABASE_NAME' },
+      { value: 'other' },
+      { template: `mysql://t@${DATABASE_ADDRESS.template}/other` },
+      { value: 'ann' },
+    ],
+  );
+  assert.deepEqual(
+    ['blog', 'check', 'api.changesSchema', 'test-db.env.MARIADB_USER'].map((key) => at(`services.${key}`)),
+    [undefined, undefined, true, { value: 'ann' }],
+  );
+  assert.match(said, /TEST_URL: still names the database other/);
+  assert.match(said, /services.web: .*must also read DATABASE_USER, DATABASE_PASSWORD/);
+});
+
+test("Holdfast's variables do not replace those of another server in an env file", async () => {
+  const { at } = await translate({
+    ...project({ web: { ...WEB, env_file: 'a.env' }, db: DB }),
+    'a.env': 'DATABASE_HOST=far.example',
+  });
+  assert.deepEqual(
+    [at('services.web.env'), at('services.web.databaseVariables')],
+    [{ DATABASE_HOST: secret('DATABASE_HOST') }, 'url'],
+  );
+});
+
+test('an account that relied on a default is completed, and one that needs root is reported', async () => {
+  const { at, said } = await translate(
+    project({
+      a: { ...WEB, environment: ['DB_HOST=db', 'DB_PASSWORD=hunter2'] },
+      b: { ...WEB, environment: ['DB_HOST=db', 'DB_ROOT_PASSWORD=hunter2'] },
+      db: DB,
+    }),
+  );
+  assert.deepEqual(at('services.a.env.DB_USER'), { variable: 'DATABASE_USER' });
+  assert.match(said, /b.environment.DB_ROOT_PASSWORD: .*no service can log in as root/);
+});
+
+test('host names are rewritten in commands, connection strings and mounted files', async () => {
+  const { at, said } = await translate({
+    ...project({
+      proxy: { image: 'nginx', ports: ['80:80'], volumes: ['./conf:/etc/nginx/conf.d'] },
+      app: {
+        image: 'a/app',
+        command: 'wait-for sql:3306 -- app --user=www',
+        environment: {
+          A: 'Server=db;Port=3306;Database=shop;User Id=ann;Password=hunter2',
+          MAIL_HOST: 'mail',
+        },
+      },
+      dump: { image: 'mariadb', entrypoint: 'mysqldump -hdb -u ann -phunter2 shop' },
+      mail: { image: 'a/mail', profiles: ['dev'] },
+      db: { ...DB, container_name: 'sql' },
+    }),
+    'conf/a.conf': 'upstream app { server app:4000; }\nroot /app;\nproxy_pass http://app;\n',
+  });
+  assert.deepEqual(at('services.proxy.files'), {
+    '/etc/nginx/conf.d/a.conf': {
+      value: 'upstream app { server shop-app:4000; }\nroot /app;\nproxy_pass http://app;\n',
+    },
+  });
+  assert.deepEqual(
+    ['port', 'protocol', 'args', 'env.A.template'].map((key) => at(`services.app.${key}`)),
+    [
+      4000,
+      'tcp',
+      ['wait-for', 'shop-database:3306', '--', 'app', '--user=www'],
+      'Server=${DATABASE_HOST};Port=${DATABASE_PORT};Database=${DATABASE_NAME};User Id=${DATABASE_USER};Password=${DATABASE_PASSWORD}',
+    ],
+  );
+  assert.equal(
+    at('services.dump.command'),
+    'mysqldump -h"${DATABASE_HOST}" -u "${DATABASE_USER}" -p"${DATABASE_PASSWORD}" shop',
+  );
+  assert.match(said, /MAIL_HOST: the host mail no longer exists/);
+});
+
+test('containers that run once become the migration in their order, unless they may replace data', async () => {
+  const { image } = WEB;
+  const { at, said } = await translate(
+    project({
+      web: { ...WEB, depends_on: { second: { condition: 'service_completed_successfully' } } },
+      second: { image, command: 'app update', depends_on: ['first'] },
+      first: { image, command: 'app migrate', environment: { DB_HOST: 'db' } },
+      demo: { image, command: 'sh -c "app migrate:fresh && echo done"' },
+      mailer: { image, command: 'sh -c "app migrate && app send"' },
+      db: DB,
+    }),
+  );
+  assert.deepEqual(at('migrations'), {
+    run: 'DB_HOST="${DATABASE_HOST}" app migrate && app update',
+    service: 'web',
+  });
+  assert.deepEqual(Object.keys(at('services') as object), ['web', 'mailer']);
+  assert.match(
+    said,
+    /demo: left out, because it runs once and may replace data[^]*mailer.restart: Holdfast restarts it/,
+  );
+});
+
+test('a service gets what its image and its Dockerfile declare', async () => {
+  const { at, said } = await translate(
+    {
+      ...project({ web: { build: { args: ['TAG=2'] } }, other: WEB, db: { ...DB, image: 'a/store' } }),
+      Dockerfile: 'ARG TAG=1\nFROM a/base:$TAG\nENV DB_HOST db\nHEALTHCHECK --timeout=7s \\\n CMD check\n',
+    },
+    {
+      'a/base:2': {
+        User: '7',
+        ExposedPorts: { '22/tcp': {}, '81/tcp': {} },
+        Volumes: { '/files': {} },
+        Env: ['PATH=/bin'],
+      },
+      'a/store': { ExposedPorts: { '3306/tcp': {} } },
+    },
+  );
+  assert.deepEqual(
+    ['user', 'port', 'volumes', 'env', 'health'].map((key) => at(`services.web.${key}`)),
+    [
+      7,
+      81,
+      { 'web-files': { path: '/files' } },
+      { DB_HOST: { variable: 'DATABASE_HOST' } },
+      { command: 'check', start: '300s', timeout: '7s' },
+    ],
+  );
+  assert.deepEqual(said.match(/\S+ may declare/g), ['a/web may declare']);
+});
+
+test("the server's options come from its option files and its command", async () => {
+  const { at } = await translate({
+    ...project({
+      web: WEB,
+      db: {
+        ...DB,
+        command: '--max-connections 50 --skip-innodb-strict-mode --innodb-buffer-pool-size=1G',
+        volumes: ['./my.cnf:/etc/mysql/my.cnf'],
+      },
+    }),
+    'my.cnf': '[client]\nconnect_timeout=1\n[mysqld]\nmax_connections = 30\nsql_mode = "" # lax\n',
+  });
+  assert.deepEqual(
+    [at('database.memory'), at('database.settings')],
+    ['1024Mi', { max_connections: '50', sql_mode: '', innodb_strict_mode: 'OFF' }],
+  );
+});
+
+test('each secret keeps its value, also where two have the same name or an env file expands it', async () => {
+  const { at, secrets } = await translate({
+    ...project({ a: { ...WEB, environment: ['TOKEN=a-${TOKEN}'] }, b: { ...WEB, env_file: 'b.env' } }),
+    '.env': 'TOKEN=hunter2#1',
+    'b.env': 'TOKEN="b-$TOKEN"',
+  });
+  assert.deepEqual(
+    ['a', 'b'].map((service) => secrets.get(String(at(`services.${service}.env.TOKEN.key`)))),
+    ['a-hunter2#1', 'b-hunter2#1'],
+  );
 });
 
 const name = fc.constantFrom(
@@ -335,19 +541,22 @@ const someService = fc.record(
   { requiredKeys: ['image'] },
 );
 
-test('whatever the Compose file says, the result is valid', () => {
+test('whatever the Compose file says, the result is valid', async () => {
   const folder = { folderName: 'shop', files: [], subfolders: [], migrationFolders: [] };
   const nothing = {
-    names: ['compose.yaml'],
+    images: new Map(),
     unread: [],
     paths: new Map(),
     envFiles: new Map(),
     dockerfiles: new Map(),
   };
-  fc.assert(
-    fc.property(fc.dictionary(name, someService, { maxKeys: 3 }), (services) => {
-      const compose = parseCompose([{ name: 'compose.yaml', text: JSON.stringify({ services }) }], {});
-      const { text } = composeFile({ ...nothing, compose }, folder);
+  await fc.assert(
+    fc.asyncProperty(fc.dictionary(name, someService, { maxKeys: 3 }), async (services) => {
+      const read = async (path: string): Promise<string | undefined> =>
+        path === 'compose.yaml' ? JSON.stringify({ services }) : undefined;
+      const loaded = await loadProject({ folder: '/shop', shell: {}, read });
+      assert.ok(loaded);
+      const { text } = composeFile({ ...nothing, ...loaded }, folder);
       assert.equal(parseApp(text, 'holdfast.yaml').name, 'shop');
       assert.doesNotMatch(text, /\uFDD0/);
     }),

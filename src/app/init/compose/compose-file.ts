@@ -5,8 +5,9 @@ import { FileError, formatPath, type FileProblem } from '../../file-error.ts';
 import { parseApp } from '../../parse.ts';
 import type { FolderFacts } from '../folder-facts.ts';
 import { initFile } from '../init-file.ts';
+import type { ComposeSecrets } from './compose-secrets.ts';
 import type { ComposeFacts } from './inspect-compose.ts';
-import { hasPlaceholder, readable } from './interpolate.ts';
+import { hasPlaceholder, readable } from './project/placeholder.ts';
 import { translateCompose } from './translate-compose.ts';
 import type { Keys, Note } from './translation.ts';
 
@@ -16,22 +17,24 @@ export interface ComposeResult {
   /** What was left out or needs a check, one line each. */
   readonly notes: readonly string[];
   readonly builds: readonly string[];
+  readonly secrets: ComposeSecrets;
 }
 
 export function composeFile(facts: ComposeFacts, folder: FolderFacts): ComposeResult {
   const lines = new Set<string>();
   const note: Note = (path, message) => lines.add(printable(`${path}: ${message}`));
-  const { file, builds } = translateCompose(facts, folder, note);
+  const { file, builds, secrets } = translateCompose(facts, folder, note);
   const body = validText(file, note) ?? initFile(folder);
   const notes = [...lines];
   const header = [
-    `Translated from ${facts.names.join(' and ')} by \`holdfast init\`.`,
+    `Translated from ${printable(facts.names.join(' and '))} by \`holdfast init\`.`,
     ...(notes.length === 0 ? [] : ['Check these points, and then delete them:']),
     ...notes.map((line) => `- ${line}`),
   ];
   return {
     text: `${header.map((line) => `# ${line}\n`).join('')}\n${body}`,
     notes,
+    secrets,
     builds: builds.map(printable),
   };
 }
@@ -48,7 +51,7 @@ function printable(text: string): string {
 function validText(file: Keys, note: Note): string | undefined {
   for (const path of pathsIn(file).filter((keys) => hasPlaceholder(textAt(file, keys))))
     if (remove(file, path))
-      note(path.join('.'), 'left out, because it uses a variable that has no value in .env');
+      note(path.join('.'), 'left out, because it uses a secret, or a variable that has no value in .env');
   for (;;) {
     const text = render(file);
     const [problem] = problemsOf(text);
@@ -96,7 +99,9 @@ function render(file: Keys): string {
   const document = new Document(file, { aliasDuplicateObjects: false, compat: 'yaml-1.1' });
   visit(document, (_, node, ancestors) => {
     if (!isCollection(node) || ancestors.filter(isPair).length < 3) return;
-    node.flow = node.items.every((item) => isScalar(isPair(item) ? item.value : item));
+    node.flow = node.items
+      .map((item) => (isPair(item) ? item.value : item))
+      .every((item) => isScalar(item) && !String(item.value).includes('\n'));
   });
   return document.toString({ lineWidth: 0, singleQuote: true });
 }

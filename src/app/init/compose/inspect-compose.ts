@@ -1,27 +1,41 @@
-/** Reads a folder's Compose files, and the files that they refer to. */
-import { stat } from 'node:fs/promises';
+/** Reads a folder's Compose project, and the files and images that it refers to. */
+import { readdir, readFile, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { parseEnv } from 'node:util';
+import type { Environment } from '../../../base/environment.ts';
+import { fileText } from '../../../base/file-text.ts';
+import { readEnvFile } from '../../env-file.ts';
 import { readText } from '../../load.ts';
-import type { Compose, ComposeService } from './compose-schema.ts';
-import { hasPlaceholder, interpolate, type Variables } from './interpolate.ts';
-import { parseCompose } from './parse-compose.ts';
+import { baseImageOf, dockerfileOf, type ImageConfig } from './image-config.ts';
+import type { Compose, ComposeService } from './project/compose-schema.ts';
+import { loadProject, type Project } from './project/load-project.ts';
+import { hasPlaceholder, withoutMarks } from './project/placeholder.ts';
 
-export interface ComposeFacts {
-  /** The names of the files that were read. */
-  readonly names: readonly string[];
+export type PathFacts =
+  /** A large or binary file has no text. */
+  | { readonly kind: 'file'; readonly text: string | undefined; readonly isProgram: boolean }
+  /** `files` are relative to the folder, and missing if it has too many to mount them one by one. */
+  | { readonly kind: 'folder'; readonly files: readonly string[] | undefined };
+
+export interface ComposeFacts extends Project {
   /** The names of other Compose files in the folder, such as `compose.prod.yaml`. */
   readonly unread: readonly string[];
-  readonly compose: Compose;
-  /** What exists at the paths that the services refer to. The keys here and below are spelled as in the file. */
-  readonly paths: ReadonlyMap<string, 'file' | 'folder'>;
+  /** What exists at the paths that the services refer to. The keys here and below are spelled as in the model. */
+  readonly paths: ReadonlyMap<string, PathFacts>;
+  /** The env files as `envFrom` reads them, without those that it cannot read. */
   readonly envFiles: ReadonlyMap<string, Readonly<Record<string, string>>>;
   readonly dockerfiles: ReadonlyMap<string, string>;
+  /** What each image declares, or why that is unknown. */
+  readonly images: ReadonlyMap<string, ImageConfig | string>;
 }
 
-/** In the order in which Compose prefers them. */
-const NAMES: readonly string[] = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
-const OVERRIDES: readonly string[] = NAMES.map((name) => name.replace('.', '.override.'));
+export interface InspectOptions {
+  readonly shell: Environment;
+  /** Without it, no image is looked up. */
+  readonly lookUpImage?: ((image: string) => Promise<ImageConfig | string>) | undefined;
+}
+
+const MOST_FOLDER_ENTRIES = 20;
+const MOST_TEXT_BYTES = 200_000;
 
 /**
  * Returns undefined if the folder has no Compose file. `files` are the names in the folder.
@@ -30,63 +44,66 @@ const OVERRIDES: readonly string[] = NAMES.map((name) => name.replace('.', '.ove
 export async function inspectCompose(
   folder: string,
   files: readonly string[],
+  { shell, lookUpImage }: InspectOptions,
 ): Promise<ComposeFacts | undefined> {
-  const isFile = async (path: string): Promise<boolean> => (await kindOf(resolve(folder, path))) === 'file';
-  const existing = async (paths: readonly string[]): Promise<string[]> =>
-    (await Promise.all(paths.map(async (path) => ((await isFile(path)) ? [path] : [])))).flat();
-  const read = async (paths: readonly string[]): Promise<(readonly [string, string])[]> =>
-    Promise.all(
-      (await existing(paths)).map(async (path) => [path, await readText(resolve(folder, path))] as const),
-    );
-
-  const [main] = await existing(NAMES);
-  if (main === undefined) return undefined;
-  const names = [main, ...(await existing(OVERRIDES)).slice(0, 1)];
-  const [[, dotenv] = ['', '']] = await read(['.env']);
-  const variables = expanded(dotenv);
-  const compose = parseCompose(
-    (await read(names)).map(([name, text]) => ({ name, text })),
-    variables,
+  const read = async (path: string): Promise<string | undefined> => {
+    const stats = await stat(resolve(folder, path)).catch(() => undefined);
+    return stats?.isFile() === true ? readText(resolve(folder, path)) : undefined;
+  };
+  const project = await loadProject({ folder, shell, read });
+  if (project === undefined) return undefined;
+  const services = Object.values(project.compose.services ?? {}).filter((service) =>
+    isActive(service, project),
   );
-  const services = Object.values(compose.services ?? {});
-  const envFiles = await read(services.flatMap(({ env_file = [] }) => env_file.map(({ path }) => path)));
-  const kinds = await Promise.all(
-    referredPaths(compose).map(async (path) => [path, await kindOf(resolve(folder, path))] as const),
+  const envFiles = services.flatMap(({ env_file = [] }) => env_file.map(({ path }) => path));
+  const dockerfiles = await mapOf(
+    services.flatMap(({ build }) => (build === undefined ? [] : [dockerfileOf(build)])),
+    read,
   );
+  const inspect = (path: string): Promise<PathFacts | undefined> => inspectPath(resolve(folder, path));
+  const paths = await mapOf([...referredPaths(project.compose), ...envFiles], inspect);
+  const inFolders = [...paths].flatMap(([path, found]) =>
+    found.kind === 'folder' ? (found.files ?? []).map((file) => join(path, file)) : [],
+  );
+  const images = services
+    .map((service) => baseImageOf(service, dockerfiles))
+    .filter((image) => !hasPlaceholder(image));
   return {
-    names,
-    unread: files.filter((name) => /^(docker-)?compose\b.*\.ya?ml$/.test(name) && !names.includes(name)),
-    compose,
-    paths: new Map(kinds.flatMap(([path, kind]) => (kind === undefined ? [] : [[path, kind]]))),
-    envFiles: new Map(envFiles.map(([path, text]) => [path, parseEnv(text) as Record<string, string>])),
-    dockerfiles: new Map(
-      await read(services.flatMap(({ build }) => (build === undefined ? [] : [dockerfileOf(build)]))),
+    ...project,
+    unread: files.filter(
+      (name) => /^(docker-)?compose\b.*\.ya?ml$/.test(name) && !project.names.includes(name),
     ),
+    paths: new Map([...paths, ...(await mapOf(inFolders, inspect))]),
+    envFiles: await mapOf(envFiles, (path) =>
+      readEnvFile(resolve(folder, path), 'env_file').catch(() => undefined),
+    ),
+    dockerfiles,
+    images: await mapOf(images, async (image) => (image === 'scratch' ? {} : lookUpImage?.(image))),
   };
 }
 
-export function dockerfileOf({
-  context = '.',
-  dockerfile = 'Dockerfile',
-}: NonNullable<ComposeService['build']>): string {
-  return dockerfile.startsWith('/') ? dockerfile : join(context, dockerfile);
+export function isActive({ profiles = [] }: ComposeService, project: Project): boolean {
+  return profiles.length === 0 || [...profiles, '*'].some((profile) => project.profiles.includes(profile));
 }
 
-/** A value in `.env` may use the file's other variables. */
-function expanded(dotenv: string): Variables {
-  const plain = parseEnv(dotenv);
-  const entries = Object.entries(plain).map(([name, value = '']) => {
-    const result = interpolate(value, plain);
-    // A value that depends on a secret or on the shell is left to the shell as a whole.
-    return [name, hasPlaceholder(result) ? undefined : result] as const;
-  });
-  return Object.fromEntries(entries);
+async function mapOf<Value>(
+  keys: readonly string[],
+  find: (key: string) => Promise<Value | undefined>,
+): Promise<Map<string, Value>> {
+  const entries = await Promise.all([...new Set(keys)].map(async (key) => [key, await find(key)] as const));
+  return new Map(entries.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])));
+}
+
+export function belongsToHost(path: string): boolean {
+  return /^\/($|(etc|proc|sys|dev|run|var\/run|usr)(\/|$))/.test(path);
 }
 
 function referredPaths({ services = {}, secrets, configs }: Compose): string[] {
   const mounts = Object.values(services).flatMap(({ volumes = [] }) => volumes);
   return [
-    ...mounts.map(({ type, source }) => (type === 'bind' ? source : undefined)),
+    ...mounts.map(({ type, source = '' }) =>
+      type === 'bind' && !belongsToHost(source) ? source : undefined,
+    ),
     ...[...Object.values(secrets ?? {}), ...Object.values(configs ?? {})].map(
       (definition) => definition?.file,
     ),
@@ -94,8 +111,24 @@ function referredPaths({ services = {}, secrets, configs }: Compose): string[] {
 }
 
 /** A path that cannot be inspected counts as missing, which the translation reports. */
-async function kindOf(path: string): Promise<'file' | 'folder' | undefined> {
+async function inspectPath(path: string): Promise<PathFacts | undefined> {
   const stats = await stat(path).catch(() => undefined);
-  if (stats?.isFile() === true) return 'file';
-  return stats?.isDirectory() === true ? 'folder' : undefined;
+  if (stats?.isDirectory() === true)
+    return { kind: 'folder', files: await fewFiles(path).catch(() => undefined) };
+  if (stats?.isFile() !== true) return undefined;
+  const text =
+    stats.size > MOST_TEXT_BYTES ? undefined : await readFile(path).then(fileText, () => undefined);
+  return { kind: 'file', text: text && withoutMarks(text), isProgram: (stats.mode & 0o100) !== 0 };
+}
+
+async function fewFiles(folder: string): Promise<string[] | undefined> {
+  const files: string[] = [];
+  const folders = [''];
+  for (const inner of folders) {
+    for (const entry of await readdir(join(folder, inner), { withFileTypes: true }))
+      if (!entry.name.startsWith('.git'))
+        (entry.isDirectory() ? folders : files).push(join(inner, entry.name));
+    if (files.length + folders.length > MOST_FOLDER_ENTRIES) return undefined;
+  }
+  return files.toSorted();
 }

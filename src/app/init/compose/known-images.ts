@@ -1,13 +1,19 @@
-/** What a Compose file does not say about an image: its port, and whether it starts as root. Pure. */
-import { defined } from '../../../base/defined.ts';
-import type { ComposeService } from './compose-schema.ts';
-import { dockerfileOf, type ComposeFacts } from './inspect-compose.ts';
+/** What a service's image declares. Tables of common images stand in where it could not be looked up. Pure. */
+import { keysOf } from '../../../base/raw-value.ts';
+import { baseImageOf, builtConfig, variableEntries, type ImageConfig } from './image-config.ts';
+import type { ComposeFacts } from './inspect-compose.ts';
+import type { ComposeService } from './project/compose-schema.ts';
 
-export interface ImageFacts {
-  readonly port?: number | undefined;
-  /** The user that the image starts as, if that is known. */
-  readonly user?: string | undefined;
+export interface ImageFacts extends ImageConfig {
+  /** The image, or the base of its build. */
+  readonly name: string;
+  /** Why it could not be looked up. */
+  readonly problem: string | undefined;
+  /** The most likely main port. */
+  readonly port: number | undefined;
   readonly isFpm: boolean;
+  /** Its variables, and the defaults that its entrypoint is known to have. */
+  readonly variables: Readonly<Record<string, string>>;
 }
 
 /** The first match counts. The patterns see the last part of an image's name, and its tag. */
@@ -28,6 +34,38 @@ const PORTS: readonly (readonly [image: RegExp, port: number])[] = [
   [/^(mariadb|mysql|mysql-server|percona|percona-server|mariadb-galera):/, 3306],
 ];
 
+const VOLUMES: readonly (readonly [image: RegExp, path: string])[] = [
+  [/^(wordpress|nextcloud|matomo|joomla):/, '/var/www/html'],
+  [/^(gitea|forgejo):.*rootless/, '/var/lib/gitea'],
+  [/^(gitea|forgejo|redis|valkey):/, '/data'],
+  [/^ghost:/, '/var/lib/ghost/content'],
+  [/^redmine:/, '/usr/src/redmine/files'],
+  [/^(mariadb|mysql):/, '/var/lib/mysql'],
+  [/^mongo:/, '/data/db'],
+  [/^rabbitmq:/, '/var/lib/rabbitmq'],
+];
+
+/** These are in scripts, so no look-up finds them. */
+const DEFAULTS: readonly (readonly [image: RegExp, variables: Readonly<Record<string, string>>])[] = [
+  [
+    /^wordpress:/,
+    {
+      WORDPRESS_DB_HOST: 'mysql',
+      WORDPRESS_DB_USER: 'root',
+      WORDPRESS_DB_PASSWORD: '',
+      WORDPRESS_DB_NAME: 'wordpress',
+    },
+  ],
+  [
+    /^joomla:/,
+    { JOOMLA_DB_HOST: 'mysql', JOOMLA_DB_USER: 'root', JOOMLA_DB_PASSWORD: '', JOOMLA_DB_NAME: 'joomla' },
+  ],
+  [/^yourls:/, { YOURLS_DB_HOST: 'mysql', YOURLS_DB_USER: 'root', YOURLS_DB_NAME: 'yourls' }],
+  [/^redmine:/, { REDMINE_DB_USERNAME: 'root', REDMINE_DB_DATABASE: 'redmine' }],
+  [/^phpmyadmin:/, { PMA_HOST: 'db' }],
+  [/^adminer:/, { ADMINER_DEFAULT_SERVER: 'db' }],
+];
+
 /** The usual ports of protocols other than HTTP. */
 const TCP_PORTS: ReadonlySet<number> = new Set([
   21, 22, 25, 465, 587, 1025, 1883, 2222, 3306, 4222, 5432, 5672, 6379, 9092, 11_211, 27_017,
@@ -37,12 +75,38 @@ function shortName(image: string): string {
   return `${image.split('/').at(-1) ?? ''}:`.replace('@', ':');
 }
 
-function knownPort(image: string): number | undefined {
-  return PORTS.find(([pattern]) => pattern.test(shortName(image)))?.[1];
+function known<Value>(table: readonly (readonly [RegExp, Value])[], image: string): Value | undefined {
+  return table.find(([pattern]) => pattern.test(shortName(image)))?.[1];
 }
 
-export function isDatabase({ image = '' }: ComposeService): boolean {
-  return knownPort(image) === 3306;
+/** The same images also run clients, and an image with a web server beside its database is an application. */
+export function isDatabaseServer(service: ComposeService, image: ImageFacts, variables: object): boolean {
+  const { entrypoint, command, volumes = [], ports = [] } = service;
+  if (
+    !/^$|^-|\b(mysqld|mariadbd)(_safe)?\b|docker-entrypoint\.sh/.test(
+      [entrypoint, command].flat().join(' ').trim(),
+    )
+  )
+    return false;
+  if (known(PORTS, image.name) === 3306) return true;
+  const listening = [...ports.map(({ target }) => Number(target)), image.port ?? 3306];
+  const signs = [
+    /mariadb|mysql|percona/.test(shortName(image.name)),
+    image.port === 3306,
+    [...volumes.map(({ target }) => target), ...keysOf(image.Volumes)].some((path) =>
+      /^\/var\/lib\/mysql\/?$/.test(path),
+    ),
+    keysOf(variables).some((name) => /^(MYSQL|MARIADB)_(DATABASE|ROOT_PASSWORD)/.test(name)),
+  ];
+  const isClient =
+    /backup|dump|export|proxy/.test(shortName(image.name)) ||
+    keysOf(variables).some((name) => /^(MYSQL|MARIADB|DB)_HOST$/.test(name));
+  return signs.filter(Boolean).length >= 2 && !isClient && listening.every((port) => port === 3306);
+}
+
+/** A tool for developers becomes the entry point only if nothing else can. */
+export function isTool({ name }: ImageFacts): boolean {
+  return /phpmyadmin|adminer|mailhog|mailpit|maildev|minio|meilisearch|elasticsearch|traefik/.test(name);
 }
 
 /** PHP-FPM's port is also a common one for HTTP, so the image decides. */
@@ -50,29 +114,57 @@ export function speaksHttp(port: number, image: ImageFacts): boolean {
   return !TCP_PORTS.has(port) && !(port === 9000 && image.isFpm);
 }
 
-export function imageFacts({ image = '', build }: ComposeService, { dockerfiles }: ComposeFacts): ImageFacts {
-  if (build === undefined) return published(image);
-  const dockerfile = dockerfiles.get(dockerfileOf(build)) ?? '';
-  const stages = dockerfile.split(/^(?=\s*FROM\s)/im).map((text) => {
-    const [, base = '', name] = /FROM\s+(?:--\S+\s+)*(\S+)(?:[ \t]+AS\s+(\S+))?/i.exec(text) ?? [];
-    return { text, base, name };
-  });
-  const ofStage = (index: number): ImageFacts => {
-    const { text = '', base = '' } = stages.at(index) ?? {};
-    const parent = stages.slice(0, index).findIndex(({ name }) => name === base);
-    const inherited = parent === -1 ? published(base) : ofStage(parent);
-    const exposed = /^\s*EXPOSE\s+(\d+)/im.exec(text)?.[1];
-    const user = [...text.matchAll(/^\s*USER\s+(\S+)/gim)].at(-1)?.[1];
-    return { ...inherited, ...defined({ user, port: exposed === undefined ? undefined : Number(exposed) }) };
+export function imageFacts(service: ComposeService, { dockerfiles, images }: ComposeFacts): ImageFacts {
+  const name = baseImageOf(service, dockerfiles);
+  const found = images.get(name) ?? 'it was not looked up';
+  const config = builtConfig(
+    typeof found === 'string' ? assumed(name) : { User: '', Entrypoint: [], ...found },
+    service,
+    dockerfiles,
+  );
+  const ports = keysOf(config.ExposedPorts)
+    .filter((port) => /^\d+(\/tcp)?$/.test(port))
+    .map((port) => Number.parseInt(port, 10));
+  const likely = service.build === undefined ? [known(PORTS, name), 80, 8080, 3306] : [];
+  return {
+    ...config,
+    name,
+    problem: typeof found === 'string' ? found : undefined,
+    port: [...likely, ...ports.filter((port) => !TCP_PORTS.has(port) && port % 1000 !== 443), ...ports].find(
+      (port) => ports.includes(port ?? 0),
+    ),
+    isFpm: /fpm/.test([shortName(name), config.Cmd].join()),
+    variables: {
+      ...(name.includes('bitnami') ? {} : known(DEFAULTS, name)),
+      ...Object.fromEntries(variableEntries(config.Env)),
+    },
   };
-  return ofStage(build.target === undefined ? -1 : stages.findIndex(({ name }) => name === build.target));
 }
 
 /** Docker's official images, which have no owner in their name, start as root with few exceptions. */
-function published(image: string): ImageFacts {
+function assumed(image: string): ImageConfig {
   const name = shortName(image);
   const isOfficial =
-    /^(docker\.io\/)?(library\/)?[^/]+$/.test(image) && !/^(memcached|adminer):|:cli/.test(name);
+    /^(docker\.io\/)?(library\/)?[^/]+$/.test(image) && !/^(memcached|adminer):|^wordpress:cli/.test(name);
   const isRoot = isOfficial || /^(gitea|forgejo|valkey):(?!.*rootless)/.test(name);
-  return { port: knownPort(image), user: isRoot ? 'root' : undefined, isFpm: /:.*fpm/.test(name) };
+  const set = (key: string | undefined): Record<string, object> => (key === undefined ? {} : { [key]: {} });
+  return {
+    User: isRoot ? 'root' : undefined,
+    ExposedPorts: set(known(PORTS, image)?.toString().concat('/tcp')),
+    Volumes: image.includes('bitnami') ? {} : set(known(VOLUMES, image)),
+    Entrypoint: isOfficial && name.startsWith('redis:') ? ['docker-entrypoint.sh'] : undefined,
+  };
+}
+
+/** Returns `UID:GID` for the user names that have the same numbers in most images. */
+export function numericUser(user: string, { name }: ImageFacts): string {
+  const web = /alpine|wordpress:cli/.test(name) ? 82 : 33;
+  const ids = new Map([
+    ['www-data', web],
+    ['node', 1000],
+    ['nobody', 65_534],
+    ['nogroup', 65_534],
+    ['nonroot', 65_532],
+  ]);
+  return (ids.has(user) ? [user, user] : user.split(':')).map((part) => ids.get(part) ?? part).join(':');
 }

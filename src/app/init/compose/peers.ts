@@ -1,73 +1,109 @@
 /** Decides which Compose services are kept, and their names and ports. Pure. */
-import { entriesOf, valueAt } from '../../../base/raw-value.ts';
+import { posix } from 'node:path';
+import { entriesOf, keysOf, valueAt } from '../../../base/raw-value.ts';
 import { COMPONENT_NAMES } from '../../schema/service-schema.ts';
 import { freeName, toLabel } from '../recognise.ts';
-import type { ComposePort, ComposeService } from './compose-schema.ts';
-import type { ComposeFacts } from './inspect-compose.ts';
-import { imageFacts, isDatabase, speaksHttp, type ImageFacts } from './known-images.ts';
+import type { ComposeMount, ComposePort, ComposeService } from './project/compose-schema.ts';
+import { isActive, type ComposeFacts } from './inspect-compose.ts';
+import { imageFacts, isDatabaseServer, speaksHttp, type ImageFacts } from './known-images.ts';
+import { mountedFiles } from './mounted-files.ts';
+import { HOST_WORD, referencesIn } from './references.ts';
 import type { Note, Peer, PeerPort } from './translation.ts';
 
 export function findPeers(facts: ComposeFacts, note: Note): Peer[] {
   const all = Object.entries(facts.compose.services ?? {});
-  const kept = all.filter(([name, source]) => {
-    const reason = whyLeftOut(name, source, all);
-    if (reason !== undefined) note(`services.${name}`, `left out, because ${reason}`);
-    return reason === undefined;
+  const kept = all.flatMap(([composeName, written]) => {
+    const reason = whyLeftOut(written, facts);
+    if (reason !== undefined) {
+      note(`services.${composeName}`, `left out, because ${reason}`);
+      return [];
+    }
+    const source = { ...written, volumes: mountsOf(written, facts) };
+    const image = imageFacts(source, facts);
+    const own = facts.variables.get(composeName) ?? {};
+    const defaults = Object.entries(image.variables).filter(
+      ([name]) => !(name in own) && !(`${name}_FILE` in own),
+    );
+    const variables = { ...own, ...Object.fromEntries(defaults) };
+    const isServer = isDatabaseServer(source, image, variables);
+    return [
+      {
+        composeName,
+        source,
+        image,
+        variables,
+        isServer,
+        hosts: hostsOf(composeName, source, all),
+        files: mountedFiles(source, facts),
+      },
+    ];
   });
-  const database = kept.find(([, source]) => isDatabase(source))?.[0];
+  const servers = kept.filter(({ isServer }) => isServer);
+  const database = servers.find(({ composeName }) => !/test|slave|replica/i.test(composeName)) ?? servers[0];
   const taken = new Set(COMPONENT_NAMES);
-  const values = kept.flatMap(([, source]) => Object.values(variablesOf(source, facts)));
-  return kept.map(([composeName, source]) => {
+  return kept.map((peer) => {
+    const { composeName, source, image, hosts, variables, isServer } = peer;
     const name = freeName(toLabel(composeName) ?? 'service', taken);
     taken.add(name);
-    if (name !== composeName && composeName !== database)
-      note(`services.${composeName}`, `is now called ${name}`);
-    const [image, hosts] = [imageFacts(source, facts), hostsOf(composeName, source, all)];
-    const variables = variablesOf(source, facts);
-    const ports = portsOf(source, image, [...calledPorts(hosts, values), Number(variables['PORT'])]);
-    const isHttp = ports[0] !== undefined && speaksHttp(ports[0].port, image);
-    return {
-      composeName,
-      name,
-      source,
-      image,
-      hosts,
-      variables,
-      ports,
-      isHttp,
-      isDatabase: composeName === database,
-    };
+    if (name !== composeName && peer !== database) note(`services.${composeName}`, `is now called ${name}`);
+    const texts = kept.filter((other) => other !== peer).flatMap(textsOf);
+    // A service need not declare the ports on which others call it.
+    const called = texts.flatMap((text) => referencesIn(text, hosts)).flatMap(({ port }) => port ?? []);
+    const ports = portsOf(source, isServer ? { ...image, port: 3306 } : image, [
+      ...called,
+      Number(variables['PORT']),
+    ]);
+    const isHttp = ports[0] !== undefined && speaksHttp(ports[0].port, image) && !isServer;
+    return { ...peer, name, ports, isHttp, isDatabase: peer === database };
   });
 }
 
 type Services = readonly (readonly [string, ComposeService])[];
 
-function whyLeftOut(
-  name: string,
-  { profiles = [], image, build }: ComposeService,
-  all: Services,
-): string | undefined {
-  if (profiles.length > 0) return 'it starts only with a profile';
-  if (image === undefined && build === undefined) return 'it has no image or build of its own';
-  const runsOnce = all.some(
-    ([, { depends_on }]) => valueAt(depends_on, name, 'condition') === 'service_completed_successfully',
+function whyLeftOut(service: ComposeService, facts: ComposeFacts): string | undefined {
+  if (!isActive(service, facts)) return 'it starts only with a profile';
+  return (service.image ?? service.build) === undefined ? 'it has no image or build of its own' : undefined;
+}
+
+/** `volumes_from` also shares the volumes without a name, which are named after the service that has them. */
+function mountsOf({ volumes = [], volumes_from = [] }: ComposeService, facts: ComposeFacts): ComposeMount[] {
+  const shared = volumes_from.flatMap((entry) => {
+    const [owner = ''] = entry.split(':');
+    const other = (valueAt(facts.compose.services, owner) ?? {}) as ComposeService;
+    const declared = keysOf(imageFacts(other, facts).Volumes).map((target) => ({ type: 'volume', target }));
+    return [...declared, ...(other.volumes ?? [])].map((mount) => ({
+      source: anonymousSource(owner, mount.target),
+      ...mount,
+    }));
+  });
+  return [
+    ...new Map([...shared, ...volumes].map((mount) => [mount.target.replace(/\/$/, ''), mount])).values(),
+  ];
+}
+
+/** Its last part becomes the volume's name, and the rest keeps it apart from all other volumes. */
+export function anonymousSource(service: string, target: string): string {
+  return posix.join(':', target, `${service}-${posix.basename(target)}`);
+}
+
+/** Returns everything in which a container may name another. A host and a port in two variables count as one address. */
+export function textsOf({
+  source,
+  variables,
+  files,
+}: Pick<Peer, 'source' | 'variables' | 'files'>): string[] {
+  const pairs = Object.keys(variables)
+    .filter((name) => HOST_WORD.test(name))
+    .map((name) => `${variables[name]}:${variables[name.replace(HOST_WORD, 'PORT')]}`);
+  const commands = [source.entrypoint, source.command, source.healthcheck?.test].map((words = []) =>
+    words.join(' '),
   );
-  return runsOnce
-    ? 'it runs once and exits; use `migrations.run` for a command that prepares the database'
-    : undefined;
+  return [...Object.values(variables), ...pairs, ...commands, ...files.map(({ text = '' }) => text)];
 }
 
-function variablesOf(
-  { env_file = [], environment }: ComposeService,
-  facts: ComposeFacts,
-): Record<string, string> {
-  const sets = [...env_file.map(({ path }) => facts.envFiles.get(path)), environment];
-  return Object.fromEntries(sets.flatMap((set) => Object.entries(set ?? {})));
-}
-
-function hostsOf(name: string, source: ComposeService, all: Services): string[] {
+export function hostsOf(name: string, source: ComposeService, all: Services): string[] {
   const links = all.flatMap(([, { links = [] }]) => links.map((link) => link.split(':')));
-  const aliases = entriesOf(source['networks']).flatMap(([, network]) => valueAt(network, 'aliases'));
+  const aliases = entriesOf(source.networks).flatMap(([, network]) => valueAt(network, 'aliases'));
   return [
     name,
     source.container_name,
@@ -76,15 +112,7 @@ function hostsOf(name: string, source: ComposeService, all: Services): string[] 
     ...links.map(([to, alias]) => to === name && alias),
   ]
     .filter((host) => typeof host === 'string')
-    .filter((host) => /^[\w.-]+$/.test(host));
-}
-
-/** Returns the ports in values such as `http://api:3000`, which a service need not declare. */
-function calledPorts(hosts: readonly string[], values: readonly string[]): number[] {
-  const addresses = values.flatMap((value) => [
-    ...value.matchAll(/(?:^|\/\/|[@,(])([\w.-]+):(\d+)(?![\w@])/g),
-  ]);
-  return addresses.flatMap(([, host = '', port]) => (hosts.includes(host) ? [Number(port)] : []));
+    .filter((host) => /^[\w.-]+$/.test(host) && host !== 'localhost');
 }
 
 export function isPlainTcp({ target, protocol = 'tcp' }: ComposePort): boolean {

@@ -1,119 +1,168 @@
-/** Rewrites the variables that point at another container, so that they use the variables that Holdfast sets. Pure. */
-import { placeholder, readable } from './interpolate.ts';
+/** Rewrites what points at another container, so that it uses the variables that Holdfast sets. Pure. */
+import { credentialPart, DATABASE_NAME, databasesIn, hostsBeside, pointsAt } from './database-use.ts';
+import { placeholder } from './project/placeholder.ts';
+import { HOST_WORD, referencesIn, replaceReferences } from './references.ts';
 import type { Peer, ServiceContext } from './translation.ts';
-
-const HOST_WORD = /(HOSTNAME|HOST|SERVER|ADDRESS|ADDR|ENDPOINT)S?$/i;
-const DATABASE_WORD = /(^|_)DB|DATABASE|MYSQL|MARIADB|SQL|DATASOURCE/i;
 
 /** Variables of well-known images that take `host:port`, and have no companion for the port. */
 const TAKES_PORT =
-  /^(WORDPRESS_DB_HOST|JOOMLA_DB_HOST|MATOMO_DATABASE_HOST|(GITEA|FORGEJO)__database__HOST)$/;
+  /^(WORDPRESS_DB_HOST|JOOMLA_DB_HOST|YOURLS_DB_HOST|MATOMO_DATABASE_HOST|(GITEA|FORGEJO)__database__HOST)$/;
 
-/** Returns the value with placeholders for Holdfast's variables, or undefined if it does not point at a container. */
-export function pointedValue(name: string, value: string, context: ServiceContext): string | undefined {
+/** Returns the value with placeholders for Holdfast's variables, or unchanged if it does not point at a container. */
+export function pointedValue(name: string, value: string, context: ServiceContext): string {
   return (
-    bareHost(name, value, context) ??
     barePort(name, value, context) ??
     credential(name, value, context) ??
-    withAddresses(value, context)
+    bareHost(name, value, context) ??
+    withAddresses(value, `environment.${name}`, context)
   );
 }
 
-function variable(peer: Peer, part: string, port?: number): string {
-  if (peer.isDatabase)
-    return part === 'ADDRESS'
-      ? `${variable(peer, 'HOST')}:${variable(peer, 'PORT')}`
-      : placeholder(`DATABASE_${part}`);
-  const portName = peer.ports.find((candidate) => candidate.port === port)?.name;
-  const words = ['HOLDFAST', peer.name, portName, part].filter((word) => word !== undefined);
-  return placeholder(words.join('_').replaceAll('-', '_').toUpperCase());
+/** The name of a service's or the database's Kubernetes Service. */
+export function clusterHost({ isDatabase, name }: Peer, { app }: ServiceContext): string {
+  return `${app}-${isDatabase ? 'database' : name}`;
 }
 
-function peerAt(host: string, { peers, peer: self }: ServiceContext): Peer | undefined {
-  return peers.find((peer) => peer !== self && peer.ports.length > 0 && peer.hosts.includes(host));
+function ofDatabase(part: string, value?: string): string {
+  return placeholder({ kind: 'provided', name: `DATABASE_${part}`, value });
 }
 
-/** Returns the container that a variable with the same prefix points at, as `DB_HOST` does for `DB_PORT`. */
-function peerBeside(name: string, context: ServiceContext): Peer | undefined {
-  const found = Object.entries(context.peer.variables).flatMap(([other, value]) => {
-    const prefix = other.replace(HOST_WORD, '');
-    const peer = peerAt(value.replace(/:\d+$/, ''), context);
-    return peer !== undefined && prefix !== other && prefix !== '' && name.startsWith(prefix) ? [peer] : [];
-  });
-  return found[0];
+function addressOf(
+  peer: Peer,
+  context: ServiceContext,
+  called?: number,
+): Record<'host' | 'port' | 'address', string> {
+  context.reached.add(peer);
+  const name = clusterHost(peer, context);
+  if (peer.isDatabase) {
+    const [host, port] = [ofDatabase('HOST', name), ofDatabase('PORT', '3306')];
+    return { host, port, address: `${host}:${port}` };
+  }
+  const { port, name: portName } =
+    peer.ports.find((candidate) => candidate.port === called) ?? peer.ports[0] ?? {};
+  const variable = (value: string, ...words: (string | undefined)[]): string =>
+    placeholder({
+      kind: 'provided',
+      name: ['HOLDFAST', peer.name, ...words].filter(Boolean).join('_').replaceAll('-', '_').toUpperCase(),
+      value,
+    });
+  return {
+    host: variable(name, 'HOST'),
+    port: variable(String(port), portName, 'PORT'),
+    address: variable(`${name}:${port}`, portName, 'ADDRESS'),
+  };
+}
+
+function reachable({ peers, peer: self }: ServiceContext): Peer[] {
+  return peers.filter((peer) => peer !== self && peer.ports.length > 0);
 }
 
 /** The name must say that it is a host, because `CACHE_DRIVER: redis` does not point at a service called redis. */
 function bareHost(name: string, value: string, context: ServiceContext): string | undefined {
-  const peer = peerAt(value, context);
-  if (peer === undefined) return undefined;
-  const { variables, source } = context.peer;
+  const peer = reachable(context).find(({ hosts }) => hosts.includes(value));
+  const note = (message: string): void => context.note(`environment.${name}`, message);
+  if (peer === undefined) {
+    if (HOST_WORD.test(name)) noteUnreachable(`//${value}`, `environment.${name}`, context);
+    return undefined;
+  }
   if (!HOST_WORD.test(name)) {
     if (
-      !/DRIVER|TYPE|CONNECTION|STORE|CLIENT|ENGINE|ADAPTER|BACKEND|DIALECT|NAME|USER|PASS|DATABASE$/i.test(
+      !/DRIVER|TYPE|CONNECTION|STORE|CLIENT|ENGINE|ADAPTER|BACKEND|DIALECT|VENDOR|NAME|USER|PASS|DATABASE$/i.test(
         name,
       )
     )
-      context.note(
-        `environment.${name}`,
-        `kept as text; if it is a host name, use ${readable(variable(peer, 'HOST'))}`,
-      );
+      note(`kept as text; if it is a host name, that is now ${clusterHost(peer, context)}`);
     return undefined;
   }
-  if (TAKES_PORT.test(name) || (name === 'MYSQL_HOST' && /nextcloud/.test(source.image ?? '')))
-    return variable(peer, 'ADDRESS');
+  const { host, port, address } = addressOf(peer, context);
+  const { variables, image } = context.peer;
+  if (TAKES_PORT.test(name) || (name === 'MYSQL_HOST' && image.name.includes('nextcloud'))) return address;
   const prefix = name.replace(HOST_WORD, '');
   if (!Object.keys(variables).some((other) => other.startsWith(prefix) && /PORT(_NUMBER)?$/i.test(other)))
-    context.note(
-      `environment.${name}`,
-      `has no port; on a machine, also pass ${readable(variable(peer, 'PORT'))}`,
-    );
-  return variable(peer, 'HOST');
+    note(`has no port; on a machine, also pass ${port}`);
+  return host;
 }
 
 function barePort(name: string, value: string, context: ServiceContext): string | undefined {
-  const peer = /PORT(_NUMBER)?$/i.test(name) ? peerBeside(name, context) : undefined;
-  const port = peer?.ports.find((candidate) => String(candidate.port) === value)?.port;
-  return peer === undefined || port === undefined ? undefined : variable(peer, 'PORT', port);
+  if (!/(?<!RE|IM|EX|SUP|TRANS)PORT(_NUMBER)?$/i.test(name)) return undefined;
+  const beside = hostsBeside(name, context.peer);
+  const peer = reachable(context).find((other) => beside.some((host) => pointsAt(host.value, other)));
+  const isItsPort =
+    peer !== undefined && (peer.isDatabase || peer.ports.some(({ port }) => String(port) === value));
+  return isItsPort ? addressOf(peer, context, Number(value)).port : undefined;
 }
-
-/** For each part of an account: the names that hold it in a client, and in the database's container. */
-const CREDENTIALS: readonly (readonly [part: string, client: RegExp, server: RegExp])[] = [
-  ['PASSWORD', /(PASS|PASSWD|PASSWORD|PWD)(_FILE)?$/i, /^(MYSQL|MARIADB)_(ROOT_)?PASSWORD(_FILE)?$/],
-  ['USER', /USER(_?NAME)?(_FILE)?$/i, /^(MYSQL|MARIADB)_USER(_FILE)?$/],
-  ['NAME', /(DB_?NAME|DATABASE_*NAME|DATABASE|DB|SCHEMA)(_FILE)?$/i, /^(MYSQL|MARIADB)_DATABASE(_FILE)?$/],
-];
 
 function credential(name: string, value: string, context: ServiceContext): string | undefined {
-  const database = context.peers.find(({ isDatabase }) => isDatabase);
-  const [part, , server] = CREDENTIALS.find(([, client]) => client.test(name)) ?? [];
-  if (database === undefined || part === undefined || !DATABASE_WORD.test(name)) return undefined;
-  const beside = peerBeside(name, context);
-  const isSame = Object.entries(database.variables).some(
-    ([key, own]) => server?.test(key) === true && own === value,
+  const part = context.database && credentialPart(name, value, context.peer, context.database);
+  if (part === undefined) return undefined;
+  return part === 'NAME' && !isLive([value], `environment.${name}`, context) ? value : ofDatabase(part);
+}
+
+/** Notes any other database, which must never lead to the live one. */
+function isLive(names: readonly string[], path: string, { databaseName, note }: ServiceContext): boolean {
+  const other = names.find((name) => name !== databaseName);
+  if (other !== undefined && other !== '')
+    note(
+      path,
+      `still names the database ${other}, which Holdfast does not create; it needs a server or an application of its own`,
+    );
+  return other === undefined;
+}
+
+/** A name with a dot may also be a public one, which keeps working. */
+function noteUnreachable(text: string, path: string, context: ServiceContext): void {
+  const working = reachable(context).flatMap(({ hosts }) => hosts);
+  const lost = context.allHosts.filter((host) => !working.includes(host) && !host.includes('.'));
+  for (const { host } of referencesIn(text, lost)) {
+    const advice = context.peer.hosts.includes(host)
+      ? `use localhost or ${clusterHost(context.peer, context)}`
+      : 'that service is left out or has no `port`';
+    context.note(path, `the host ${host} no longer exists; ${advice}`);
+  }
+}
+
+/** Rewrites only hosts and ports. */
+export function withHosts(text: string, path: string, context: ServiceContext): string {
+  noteUnreachable(text, path, context);
+  return reachable(context).reduce(
+    (before, peer) =>
+      replaceReferences(
+        before,
+        peer.hosts,
+        ({ port, isUrl }) => addressOf(peer, context, port)[isUrl || port !== undefined ? 'address' : 'host'],
+      ),
+    text,
   );
-  const isRoot = part === 'USER' && value === 'root';
-  return (beside?.isDatabase ?? (isSame || isRoot)) ? variable(database, part) : undefined;
 }
 
-/** Matches a URL's authority and first path segment, a Go DSN's `user:password@tcp(host:port)/name`, and `host:port`. */
-const ADDRESS =
-  /(?<start>^|\/\/|,)(?<user>[^/@\s,]*@)?(?<open>tcp\()?(?<host>[\w.-]+)(?::(?<port>\d+))?(?<close>\))?(?<path>\/[^/?;,\s]*)?(?=$|[/?;,\s])/g;
+/** One URL or connection string. Some of the latter's keys have a space in them. */
+const CONNECTION = /(?:; +| += +|(?<=user|data|initial) |[^\s"'])+/gi;
+const CLIENT_COMMAND = /\b(?:mysql|mariadb)(?:-?(?:admin|dump|check))?\s[^;&|\n]*/g;
 
-function withAddresses(value: string, context: ServiceContext): string | undefined {
-  const result = value.replace(ADDRESS, (match, ...rest: unknown[]) => {
-    const groups = rest.at(-1) as Readonly<Record<string, string | undefined>>;
-    const peer = peerAt(groups['host'] ?? '', context);
-    const isAddress = groups['start'] === '//' || (groups['port'] ?? groups['open']) !== undefined;
-    return peer === undefined || !isAddress ? match : addressOf(peer, groups);
-  });
-  return result === value ? undefined : result;
-}
-
-function addressOf(peer: Peer, groups: Readonly<Record<string, string | undefined>>): string {
-  const { start, user, open, port, close, path } = groups;
-  const address = [open, variable(peer, 'ADDRESS', Number(port)), close];
-  if (!peer.isDatabase) return [start, user, ...address, path].join('');
-  const account = `${variable(peer, 'USER')}:${variable(peer, 'PASSWORD')}@`;
-  return [start, user && account, ...address, path && `/${variable(peer, 'NAME')}`].join('');
+/** Also rewrites the account and the name in each connection to the database. */
+export function withAddresses(text: string, path: string, context: ServiceContext): string {
+  const { database } = context;
+  if (database === undefined) return withHosts(text, path, context);
+  const isOurs = (part: string): boolean =>
+    pointsAt(part, database) && isLive(databasesIn(part), path, context);
+  const [user, password] = [ofDatabase('USER'), ofDatabase('PASSWORD')];
+  const rewritten = text
+    .replace(CLIENT_COMMAND, (command) =>
+      isOurs(command)
+        ? command
+            .replace(/(\s(?:-u\s*|--user[=\s]))("[^"]*"|'[^']*'|[^\s"']+)/, `$1${user}`)
+            .replace(/(\s(?:-p|--password=))("[^"]*"|'[^']*'|[^\s"']+)/, `$1${password}`)
+        : command,
+    )
+    .replace(CONNECTION, (connection) =>
+      isOurs(connection)
+        ? connection
+            .replace(/(?<=\/\/)[^/]*@|[^/=]*@(?=tcp\()/, `${user}:${password}@`)
+            .replace(DATABASE_NAME, `$1${ofDatabase('NAME')}`)
+            .replace(/\b((?:user ?(?:id|name)?|uid) *= *)[^;&]*/i, `$1${user}`)
+            .replace(/\b((?:password|pwd) *= *)[^;&]*/i, `$1${password}`)
+            .replace(/\b(port *= *)\d+/i, `$1${ofDatabase('PORT', '3306')}`)
+        : connection,
+    );
+  return withHosts(rewritten, path, context);
 }

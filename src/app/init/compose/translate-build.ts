@@ -5,9 +5,9 @@ import { build as buildSchema } from '../../schema/service-schema.ts';
 import { unlessEmpty } from '../../to-service.ts';
 import type { FolderFacts } from '../folder-facts.ts';
 import { hasFile, recognise } from '../recognise.ts';
-import type { ComposeService } from './compose-schema.ts';
-import { dockerfileOf } from './inspect-compose.ts';
-import { hasPlaceholder, isSecretName, rewrite } from './interpolate.ts';
+import type { ComposeService } from './project/compose-schema.ts';
+import { dockerfileOf } from './image-config.ts';
+import { hasPlaceholder, isSecretName, rewrite } from './project/placeholder.ts';
 import { withoutInlineSecrets } from './translate-environment.ts';
 import { noteOtherKeys, type Keys, type Peer, type ServiceContext } from './translation.ts';
 
@@ -27,10 +27,18 @@ export function imageOf(app: string, { peer, peers, note }: ServiceContext): str
 export function buildOf({ peer, facts }: ServiceContext): Keys | undefined {
   const { build } = peer.source;
   if (build === undefined || !facts.dockerfiles.has(dockerfileOf(build))) return undefined;
-  const { context = '.', dockerfile, target, args = {} } = build;
+  const { context = '.', dockerfile, target } = build;
+  const args = argumentsOf(build);
   if (Object.entries(args).some(([name, value]) => isFromShell(name, value))) return undefined;
   const keys = defined({ context, dockerfile, target, args: unlessEmpty(args) });
   return buildSchema.safeParse(keys).success ? keys : undefined;
+}
+
+/** An argument without a value keeps the Dockerfile's default. */
+function argumentsOf({ args = {} }: Build): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(args).flatMap(([name, value]) => (value === null ? [] : [[name, value]])),
+  );
 }
 
 function isFromShell(name: string, value: string): boolean {
@@ -40,7 +48,8 @@ function isFromShell(name: string, value: string): boolean {
 /** Returns nothing if the Dockerfile does not exist. */
 export function buildCommand(image: string, build: Build, { facts, note }: ServiceContext): string[] {
   noteOtherKeys(build, ['context', 'dockerfile', 'target', 'args'], 'build', note);
-  const { context = '.', dockerfile, target, args = {} } = build;
+  const { context = '.', dockerfile, target } = build;
+  const args = argumentsOf(build);
   if (!facts.dockerfiles.has(dockerfileOf(build))) {
     note('build', `${dockerfileOf(build)} does not exist, so the image ${image} must come from elsewhere`);
     return [];

@@ -1,14 +1,18 @@
 /** Translates a Compose project into the data of `holdfast.yaml`. Pure. */
 import { posix } from 'node:path';
 import { defined } from '../../../base/defined.ts';
-import { entriesOf } from '../../../base/raw-value.ts';
+import { entriesOf, keysOf, valueAt } from '../../../base/raw-value.ts';
 import { unlessEmpty } from '../../to-service.ts';
 import type { FolderFacts } from '../folder-facts.ts';
 import { NO_COMMAND } from '../init-file.ts';
 import { freeName, FRONT_NAMES, recognise, toLabel, type AppGuess } from '../recognise.ts';
 import type { ComposeFacts } from './inspect-compose.ts';
-import { hasPlaceholder } from './interpolate.ts';
-import { findPeers } from './peers.ts';
+import { hasPlaceholder, revealed } from './project/placeholder.ts';
+import { ComposeSecrets } from './compose-secrets.ts';
+import { databasesIn, liveDatabase, pointsAt } from './database-use.ts';
+import { isTool } from './known-images.ts';
+import { runsOnce, translateOneShots } from './one-shots.ts';
+import { findPeers, hostsOf } from './peers.ts';
 import { buildCommand, buildOf, imageOf, runOf } from './translate-build.ts';
 import { translateDatabase } from './translate-database.ts';
 import { translateService } from './translate-service.ts';
@@ -20,19 +24,93 @@ export interface Translated {
   readonly file: Keys;
   /** The commands for the images that `holdfast deploy` cannot build. */
   readonly builds: readonly string[];
+  readonly secrets: ComposeSecrets;
 }
 
 export function translateCompose(facts: ComposeFacts, folder: FolderFacts, note: Note): Translated {
   noteProject(facts, note);
-  const peers = findPeers(facts, note);
   const guess = recognise({ ...folder, ...nameFacts(facts) });
+  const found = findPeers(facts, note);
+  const database = found.find(({ isDatabase }) => isDatabase);
+  const databaseName = database && liveDatabase(found, database);
+  const kept = found.filter((peer) => {
+    if (database === undefined || !hasOtherUrl(peer, database, databaseName)) return true;
+    within(peer, note)(
+      '',
+      'left out, because its DATABASE_URL names another database, and Holdfast would point it at `database`; rename the variable, or give the service an application of its own',
+    );
+    return false;
+  });
+  const tasks = kept.filter((peer) => runsOnce(peer, found));
+  const peers = withStableAddresses(kept.filter((peer) => !tasks.includes(peer)));
+  const all = Object.entries(facts.compose.services ?? {});
+  const allHosts = all.flatMap(([name, source]) => hostsOf(name, source, all));
+  const secrets = new ComposeSecrets(guess.name);
+  const shared = {
+    app: guess.name,
+    peers,
+    facts,
+    database,
+    databaseName,
+    allHosts,
+    secrets,
+    volumeName: volumeNamer(),
+  };
+  const contextOf = (peer: Peer): ServiceContext => ({
+    ...shared,
+    peer,
+    note: within(peer, note),
+    env: {},
+    reached: new Set(),
+    provided: new Set(),
+  });
+  const contexts = peers.filter(({ isDatabase }) => !isDatabase).map(contextOf);
+  const migrations = translateOneShots(tasks.map(contextOf), contexts);
   const front = frontOf(peers);
-  const volumeName = volumeNamer();
+  const { services, builds } = translateServices(contexts, front, folder);
+  noteSharedVolumes(services, note);
+  const file = {
+    name: guess.name,
+    services,
+    ...entryPoint(front ?? peers.find(({ isHttp }) => isHttp)),
+    ...defined({ database: database && translateDatabase(contextOf(database)), migrations }),
+  };
+  return {
+    file: needsFolderServices(found, guess) ? withFolderServices(file, guess) : file,
+    builds,
+    secrets,
+  };
+}
+
+/** An env file that also serves programs on the host reaches the same server as localhost. */
+function hasOtherUrl({ variables, isServer }: Peer, database: Peer, name: string | undefined): boolean {
+  const url = variables['DATABASE_URL'] ?? '';
+  if (isServer || revealed(url) === '') return false;
+  const local = /^(mysql|mariadb)/.test(url) ? ['localhost', '127.0.0.1'] : [];
+  return (
+    !pointsAt(url, { ...database, hosts: [...database.hosts, ...local] }) ||
+    databasesIn(url).some((other) => other !== name)
+  );
+}
+
+/** A proxy such as nginx resolves its upstreams only once, and only a TCP service keeps its address across releases. */
+function withStableAddresses(peers: readonly Peer[]): Peer[] {
+  const proxies = peers.filter(({ image }) => /nginx|openresty|httpd|haproxy|varnish/.test(image.name));
+  const isUpstream = (peer: Peer): boolean =>
+    proxies.some((proxy) => proxy !== peer && proxy.files.some(({ text = '' }) => pointsAt(text, peer)));
+  return peers.map((peer) => (peer.isHttp && isUpstream(peer) ? { ...peer, isHttp: false } : peer));
+}
+
+function translateServices(
+  contexts: readonly ServiceContext[],
+  front: Peer | undefined,
+  folder: FolderFacts,
+): { services: Keys; builds: string[] } {
   const builds = new Set<string>();
   const services: Keys = {};
-  for (const peer of peers.filter(({ isDatabase }) => !isDatabase)) {
-    const context: ServiceContext = { peer, peers, facts, note: within(peer, note), env: {}, volumeName };
-    const image = imageOf(guess.name, context);
+  for (const context of contexts) {
+    const { peer } = context;
+    const image = imageOf(context.app, context);
     const build = buildOf(context);
     const commands = peer.source.build === undefined ? [] : buildCommand(image, peer.source.build, context);
     if (build === undefined) for (const command of commands) builds.add(command);
@@ -43,22 +121,18 @@ export function translateCompose(facts: ComposeFacts, folder: FolderFacts, note:
       ...translateService(context),
     };
   }
-  const database = peers.find(({ isDatabase }) => isDatabase);
-  const file = {
-    name: guess.name,
-    services,
-    ...entryPoint(front ?? peers.find(({ isHttp }) => isHttp)),
-    ...defined({ database: database && translateDatabase(database, within(database, note)) }),
-  };
-  return {
-    file: needsFolderServices(peers, guess) ? withFolderServices(file, guess) : file,
-    builds: [...builds],
-  };
+  return { services, builds: [...builds] };
 }
 
 /** With `build`, only an image that Compose names is kept. */
 function imageKeys(image: string, build: Keys | undefined, { source }: Peer): Keys {
   return defined({ image: build === undefined || source.image !== undefined ? image : undefined, build });
+}
+
+function noteSharedVolumes(services: Keys, note: Note): void {
+  const names = Object.values(services).flatMap((service) => keysOf(valueAt(service, 'volumes')));
+  for (const name of names.filter((one, index) => names.indexOf(one) !== index))
+    note(`volumes.${name}`, 'is shared, so a cluster needs a `storageClass` with ReadWriteMany');
 }
 
 function notePublished({ peer, note }: ServiceContext, isFront: boolean): void {
@@ -84,25 +158,21 @@ function within({ composeName }: Peer, note: Note): Note {
   return (path, message) => note(`services.${composeName}${path === '' ? '' : `.${path}`}`, message);
 }
 
-function noteProject({ compose, unread }: ComposeFacts, note: Note): void {
+function noteProject({ compose, unread, fromShell }: ComposeFacts, note: Note): void {
   if (Object.keys(compose.services ?? {}).length === 0)
     note('services', 'there are none, so the service is a guess from the folder');
+  if (fromShell.length > 0) note(fromShell.join(', '), 'taken from your shell');
   for (const name of unread) note(name, 'not read');
   noteOtherKeys(compose, ['version', 'name', 'services', 'volumes', 'secrets', 'configs'], '', note);
   for (const [name, volume] of Object.entries(compose.volumes ?? {}))
     noteOtherKeys(volume ?? {}, [], `volumes.${name}`, note);
 }
 
-/** A tool for developers becomes the entry point only if nothing else can. */
-function isTool({ source: { image = '' } }: Peer): boolean {
-  return /phpmyadmin|adminer|mailhog|mailpit|maildev|minio|meilisearch|elasticsearch|traefik/.test(image);
-}
-
 function frontOf(peers: readonly Peer[]): Peer | undefined {
   const rank = ({ ports, name }: Peer): number =>
     (ports[0]?.published === undefined ? 2 : 0) +
     (FRONT_NAMES.includes(name) || ports[0]?.port === 80 ? 0 : 1);
-  return peers.filter((peer) => peer.isHttp && !isTool(peer)).toSorted((a, b) => rank(a) - rank(b))[0];
+  return peers.filter((peer) => peer.isHttp && !isTool(peer.image)).toSorted((a, b) => rank(a) - rank(b))[0];
 }
 
 /** A machine's router keeps its default port if the published one would need root. */
@@ -116,7 +186,8 @@ function entryPoint(front: Peer | undefined): Keys {
 function volumeNamer(): (source: string) => string {
   const names = new Map<string, string>();
   return (source) => {
-    const key = posix.normalize(source).replace(/\/$/, '');
+    // The folder ./data is not the volume called data.
+    const key = `${source.startsWith('.') ? './' : ''}${posix.normalize(source).replace(/\/$/, '')}`;
     const label = toLabel(posix.basename(key).slice(0, 20)) ?? 'data';
     const name = names.get(key) ?? freeName(label, new Set(names.values()));
     names.set(key, name);

@@ -1,8 +1,11 @@
 /** Translates the MariaDB or MySQL service into `database`. Pure. */
 import { defined } from '../../../base/defined.ts';
+import { settingNumber } from '../../database-settings.ts';
 import { unlessEmpty } from '../../to-service.ts';
-import { hasPlaceholder, isSecretName } from './interpolate.ts';
-import { noteOtherKeys, type Keys, type Note, type Peer } from './translation.ts';
+import { hasPlaceholder, isSecretName } from './project/placeholder.ts';
+import { shellWord } from '../../../base/shell-command.ts';
+import { namesLike } from '../../validation/refused-settings.ts';
+import { noteOtherKeys, type Keys, type Note, type Peer, type ServiceContext } from './translation.ts';
 
 /** Holdfast has its own accounts, health checks and process for the server. */
 const REPLACED_KEYS: readonly string[] = [
@@ -13,53 +16,114 @@ const REPLACED_KEYS: readonly string[] = [
   'container_name',
   'hostname',
   'secrets',
+  'configs',
+  'networks',
 ];
 const ACCOUNT_VARIABLE = /^(MYSQL|MARIADB)_(DATABASE|USER|\w*PASSWORD\w*|ROOT_HOST|AUTO_UPGRADE)(_FILE)?$/;
 
 /** Options that only MySQL has, or that are not system variables. */
 const NOT_SETTINGS =
-  /^(default_authentication_plugin|mysql_native_password|innodb_file_format|innodb_large_prefix|user)$/;
+  namesLike(`default_authentication_plugin authentication_policy mysql_native_password caching_sha2_* mysqlx* user
+  innodb_file_format innodb_large_prefix innodb_redo_log_capacity innodb_dedicated_server enforce_gtid_consistency log_error_* log_timestamps
+  default_character_set character_set_client_handshake symbolic_links host_cache external_locking ssl console verbose memlock`);
 
-export function translateDatabase({ source, variables }: Peer, note: Note): Keys {
+/** As an option without a value, these switch the variable of the same name on. */
+const SWITCHES = namesLike(
+  'innodb_* log_* *_log local_infile explicit_defaults_for_timestamp performance_schema',
+);
+
+type Option = readonly [name: string, value: string | undefined];
+
+export function translateDatabase({ peer, databaseName: name = '', note }: ServiceContext): Keys {
   note(
     '',
     'became `database`, an empty MariaDB with generated accounts; load a dump with `holdfast database import`',
   );
-  noteLeftOut(source, note);
-  const name = variables['MARIADB_DATABASE'] ?? variables['MYSQL_DATABASE'];
+  noteLeftOut(peer, note);
+  const { innodb_buffer_pool_size: pool, ...settings } = Object.fromEntries([
+    ...peer.files
+      .filter(isOptionFile)
+      .flatMap(({ key, text = '' }) => toSettings(fileOptions(text), key, note)),
+    ...toSettings(commandOptions(peer.source.command ?? [], note), 'command', note),
+  ]);
+  const bytes = Number(settingNumber(pool ?? ''));
+  const written = peer.files.find(({ path }) => path === name)?.text?.trim() ?? name;
   return {
     topology: 'single',
     ...defined({
-      name: name === undefined || hasPlaceholder(name) ? undefined : name,
-      settings: unlessEmpty(toSettings(source.command ?? [], note)),
+      name: /^$|^\//.test(written) || hasPlaceholder(written) ? undefined : written,
+      memory: pool && `${Math.ceil(bytes / 1024 ** 2)}Mi`,
+      settings: unlessEmpty(settings),
     }),
   };
 }
 
-function noteLeftOut(source: Peer['source'], note: Note): void {
-  noteOtherKeys(source, [...REPLACED_KEYS, 'environment', 'env_file', 'command', 'volumes'], '', note);
-  for (const name of Object.keys(source.environment ?? {}))
-    if (!ACCOUNT_VARIABLE.test(name)) note(`environment.${name}`, 'left out');
-  for (const { target } of source.volumes ?? [])
-    if (!/^\/(var\/lib\/mysql|bitnami\/\w+)\/?$/.test(target))
-      note(
-        'volumes',
-        `${target} is left out; use \`migrations\` for SQL files, and \`database.settings\` for options`,
-      );
+function isOptionFile({ path }: { readonly path: string }): boolean {
+  return path.endsWith('.cnf');
 }
 
-function toSettings(command: readonly string[], note: Note): Keys {
-  const options = command.filter((word) => !/^(mysqld|mariadbd)$/.test(word));
-  const entries = options.flatMap((word): [string, string][] => {
-    const [, option = '', value] = /^--([\w-]+)(?:=(.*))?$/s.exec(word) ?? [];
-    const name = option.replaceAll('-', '_');
-    const isSetting = value !== undefined && !NOT_SETTINGS.test(name) && !isSecretName(name);
-    if (isSetting && !hasPlaceholder(value) && !value.includes('_0900_')) return [[name, value]];
+function noteLeftOut({ source, files }: Peer, note: Note): void {
+  noteOtherKeys(source, [...REPLACED_KEYS, 'environment', 'env_file', 'command', 'volumes'], '', note);
+  for (const name of Object.keys(source.environment ?? {}).filter((key) => !ACCOUNT_VARIABLE.test(key)))
     note(
-      'command',
-      `${option === '' ? 'an argument' : `--${option}`} is left out; see \`database.settings\``,
+      `environment.${name}`,
+      name === 'TZ' ? 'left out; see `time_zone` in `database.settings`' : 'left out',
     );
+  for (const { key, path, file = path } of files.filter((one) => one.key !== 'secrets' && !isOptionFile(one)))
+    note(
+      key,
+      /\.sql(\.\w+)?$/.test(path)
+        ? `${path} is not run; to load it: holdfast database import ${shellWord(file)} --context .`
+        : `${path} is left out`,
+    );
+  const others = (source.volumes ?? []).filter(
+    ({ target }) =>
+      !/^\/(var\/lib\/mysql|bitnami(\/\w+)*)\/?$/.test(target) &&
+      !files.some(({ path }) => path.startsWith(target)),
+  );
+  for (const { target } of others)
+    note(
+      'volumes',
+      `${target} is left out; use \`migrations\` for SQL files, and \`database.settings\` for options`,
+    );
+}
+
+function commandOptions(command: readonly string[], note: Note): Option[] {
+  return command.flatMap((word, index): Option[] => {
+    const [, name, value] = /^--([\w-]+)(?:=(.*))?$/s.exec(word) ?? [];
+    const next = command[index + 1] ?? '-';
+    if (name !== undefined) return [[name, value ?? (next.startsWith('-') ? undefined : next)]];
+    const isValue = /^--[\w-]+$/.test(String(command[index - 1])) && !word.startsWith('-');
+    if (!isValue && !/^(mysqld|mariadbd)$/.test(word))
+      note('command', 'an argument is left out; see `database.settings`');
     return [];
   });
-  return Object.fromEntries(entries);
+}
+
+function fileOptions(text: string): Option[] {
+  const sections = text
+    .split(/^[ \t]*(?=\[)/m)
+    .filter((section) => /^\[(mysqld|mariadbd?|server)\]/i.test(section));
+  const lines = sections.join('\n').matchAll(/^[ \t]*([\w-]+)[ \t]*(?:=([^#\n]*))?/gm);
+  return [...lines].map(([, name = '', value]) => [name, value?.trim()]);
+}
+
+function toSettings(options: readonly Option[], path: string, note: Note): [string, string][] {
+  return options.flatMap((option): [string, string][] => {
+    const [name, value] = settingOf(option);
+    const isSetting = value !== undefined && !NOT_SETTINGS.test(name) && !isSecretName(name);
+    if (isSetting && !hasPlaceholder(value) && !value.includes('_0900_')) return [[name, value]];
+    note(path, `--${option[0]} is left out; see \`database.settings\``);
+    return [];
+  });
+}
+
+function settingOf([option, value]: Option): Option {
+  const name = option
+    .toLowerCase()
+    .replaceAll('-', '_')
+    .replace(/^loose_/, '');
+  if (value !== undefined) return [name, value.replace(/^(["'])(.*)\1$/, '$2')];
+  const plain = name.replace(/^(skip|disable|enable)_/, '');
+  return SWITCHES.test(plain) ? [plain, /^(skip|disable)_/.test(name) ? 'OFF' : 'ON'] : [name, undefined];
 }

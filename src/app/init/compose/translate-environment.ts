@@ -1,92 +1,150 @@
-/** Translates `environment` and `env_file`. No secret is copied: it comes from the shell instead. Pure. */
+/** Translates `environment` and `env_file`. No secret is copied: it becomes a key of a secret instead. Pure. */
+import { DATABASE_PARTS } from '../../database-variables.ts';
 import { RESERVED_VARIABLES } from '../../schema/service-schema.ts';
-import { hasPlaceholder, isSecretName, placeholder, rewrite } from './interpolate.ts';
+import {
+  filled,
+  hasPlaceholder,
+  hidden,
+  isSecretName,
+  placeholder,
+  placeholdersIn,
+  revealed,
+  rewrite,
+  type Placeholder,
+} from './project/placeholder.ts';
 import { pointedValue } from './translate-addresses.ts';
 import type { Keys, ServiceContext } from './translation.ts';
 
 /** Fills `context.env`, and returns `envFrom`. */
 export function translateEnvironment(context: ServiceContext): Keys[] {
   const { peer, facts, note } = context;
-  for (const [name, value] of Object.entries(peer.variables)) {
-    const pointed = pointedValue(name, value, context);
-    if (RESERVED_VARIABLES.includes(name))
-      note(`environment.${name}`, 'left out, because this name is reserved for Holdfast');
-    else if (pointed !== undefined) setVariable(withoutFileSuffix(name, context), pointed, context);
-    else if (Object.hasOwn(peer.source.environment ?? {}, name)) setVariable(name, value, context);
-  }
-  return (peer.source.env_file ?? []).flatMap(({ path }) => {
-    if (facts.envFiles.has(path)) return [{ file: path }];
+  const { env_file = [], environment = {} } = peer.source;
+  for (const { path } of env_file.filter((file) => !facts.paths.has(file.path) && file.required !== 'false'))
     note('env_file', `${path} is left out, because it does not exist`);
-    return [];
-  });
+  for (const name of Object.keys(environment).filter((key) => !Object.hasOwn(peer.variables, key)))
+    note(`environment.${name}`, 'left out, because neither .env nor the shell has a value');
+  const files = env_file.map(({ path }) => path).filter((path) => facts.envFiles.has(path));
+  const inherited = new Map(
+    [peer.image.variables, ...files.map((path) => facts.envFiles.get(path))].flatMap((set) =>
+      Object.entries(set ?? {}),
+    ),
+  );
+  // Holdfast's variables of these names take precedence over everything but `env`.
+  for (const name of DATABASE_PARTS) inherited.delete(name);
+  for (const [name, value] of Object.entries(peer.variables))
+    translateVariable(
+      name,
+      value,
+      !Object.hasOwn(environment, name) && inherited.get(name) === value,
+      context,
+    );
+  return files.map((file) => ({ file }));
+}
+
+/** `isInherited` says that the image or `envFrom` already supplies this value. */
+function translateVariable(name: string, value: string, isInherited: boolean, context: ServiceContext): void {
+  const pointed = pointedValue(name, value, context);
+  if (RESERVED_VARIABLES.includes(name)) noteReserved(name, value, context);
+  else if (pointed !== value) setVariable(withoutFileSuffix(name, context), pointed, context);
+  else if (!isInherited)
+    setVariable(
+      name,
+      Object.hasOwn(context.peer.source.environment ?? {}, name) ? value : hidden(name, value),
+      context,
+    );
+}
+
+function noteReserved(name: string, value: string, { peer, database, provided, note }: ServiceContext): void {
+  const path = `environment.${name}`;
+  if (name === 'DATABASE_URL' && database !== undefined) {
+    provided.add(name);
+    if (!/^mysql:\/\/[^?]*$/.test(value))
+      note(
+        path,
+        'is now set by Holdfast, as mysql://USER:PASSWORD@HOST:PORT/NAME; another scheme and options are lost',
+      );
+  } else if (value !== (name === 'PORT' ? String(peer.ports[0]?.port) : '0.0.0.0'))
+    note(path, 'left out, because this name is reserved for Holdfast');
 }
 
 /** By convention, `NAME_FILE` is the path of a file with the value of `NAME`. */
 function withoutFileSuffix(name: string, { note }: ServiceContext): string {
-  const plain = name.replace(/_FILE$/, '');
+  const plain = name.replace(/_+FILE$/, '');
   if (plain !== name)
     note(`environment.${name}`, `is replaced by ${plain}, because Holdfast generates the account`);
   return plain;
 }
 
 function setVariable(name: string, value: string, context: ServiceContext): void {
-  const text = withoutSecrets(name, value);
-  // Holdfast sets this variable under the same name.
-  if (text === placeholder(name) && isProvided(name, context)) return;
-  if (!hasPlaceholder(text)) {
-    context.env[name] = { value: text };
-    return;
+  const { env, provided, secrets, peer } = context;
+  const text = withoutSecrets(name, value, context);
+  const all = placeholdersIn(text);
+  const [first] = all;
+  for (const found of all) if (found.kind === 'provided') provided.add(found.name);
+  if (first === undefined) env[name] = { value: text };
+  else if (all.every(({ kind }) => kind === 'secret'))
+    env[name] = secrets.add(peer.name, name, revealed(text));
+  else if (text !== placeholder(first)) env[name] = templateOf(name, text, context);
+  else if (first.kind === 'required') env[name] = secrets.add(peer.name, first.name, undefined);
+  else if (first.name !== name) env[name] = { variable: first.name };
+}
+
+/** A template cannot use the variable that it defines, as `DATABASE_HOST: db:3306` would. */
+function templateOf(name: string, text: string, context: ServiceContext): Keys {
+  const usable = placeholdersIn(text).some((found) => found.name === name) ? filled(text, 'provided') : text;
+  if (!hasPlaceholder(usable)) return { value: usable };
+  return {
+    template: rewrite(
+      usable,
+      (part) => part.replaceAll('$', '$$$$'),
+      (found) => `\${${useVariable(found, context)}}`,
+    ),
+  };
+}
+
+/** Makes a placeholder's value available to the service, and returns the name of the variable that has it. */
+export function useVariable(found: Placeholder, context: ServiceContext): string {
+  const { peer, env, secrets, provided } = context;
+  const { kind, value } = found;
+  const name = found.name.replaceAll(/\W/g, '_');
+  if (kind === 'provided') {
+    provided.add(name);
+    return name;
   }
-  const names: string[] = [];
-  const template = rewrite(
-    text,
-    (part) => part.replaceAll('$', '$$$$'),
-    (used) => {
-      names.push(used);
-      return `\${${used}}`;
-    },
-  );
-  const [first = ''] = names;
-  if (text === placeholder(first))
-    context.env[name] = isProvided(first, context) ? { variable: first } : { from: first };
-  else {
-    context.env[name] = names.includes(name) ? { from: name } : { template };
-    for (const used of names) useVariable(used, context);
-  }
+  const own = Object.hasOwn(peer.variables, name) ? peer.variables[name] : undefined;
+  const isTaken =
+    own === undefined
+      ? /^(DATABASE_[A-Z]+|HOST|PORT)$/.test(name)
+      : ![value, placeholder(found)].includes(pointedValue(name, own, context));
+  if (isTaken || secrets.clashes(peer.name, name, value))
+    return useVariable({ ...found, name: `${name}_2` }, context);
+  env[name] = secrets.add(peer.name, name, value);
+  return name;
 }
 
-function isProvided(name: string, { peers }: ServiceContext): boolean {
-  const hasDatabase = peers.some(({ isDatabase }) => isDatabase);
-  return (
-    name.startsWith('HOLDFAST_') || (hasDatabase && /^DATABASE_(HOST|PORT|USER|PASSWORD|NAME)$/.test(name))
-  );
+/** Compose reads a variable without a value as empty, and warns of it. */
+export function withoutUnset(text: string, path: string, { note }: ServiceContext): string {
+  return rewrite(text, String, (found) => {
+    if (found.kind !== 'unset') return placeholder(found);
+    note(path, `\${${found.name}} is empty, because neither .env nor the shell has a value`);
+    return '';
+  });
 }
 
-/** Makes a placeholder's variable available to the service. */
-export function useVariable(name: string, context: ServiceContext): void {
-  if (isProvided(name, context) || RESERVED_VARIABLES.includes(name) || Object.hasOwn(context.env, name))
-    return;
-  context.env[name] = { from: name };
-}
-
-/** Values that switch something on or off, or stand for no password. */
-const NO_SECRET = /^(|true|false|yes|no|on|off|null|none|0|1)$/i;
-
-function withoutSecrets(name: string, value: string): string {
-  if (!isSecretName(name) || NO_SECRET.test(value)) return withoutInlineSecrets(value, `${name}_PASSWORD`);
-  const isOnlyVariables = rewrite(value, String, () => '') === '';
-  return isOnlyVariables ? value : placeholder(name);
+export function withoutSecrets(name: string, value: string, context: ServiceContext): string {
+  const text = withoutUnset(value, `environment.${name}`, context);
+  return isSecretName(name) ? hidden(name, text) : withoutInlineSecrets(text, `${name}_PASSWORD`);
 }
 
 /** Matches what precedes a password in a URL, a connection string or a command line, and then the password. */
 const INLINE_SECRET =
-  /((?:\/\/|^(?=[^/]*@tcp\())[^/:@\s]*:(?=[^/\s]+@)|(?:pass|passwd|password|pwd|secret|token|key)["']?=|--[\w-]*(?:pass|password|secret|token|key|auth)\s+(?!-)|redis-cli\b.*\s-a\s+|(?:mysql|mariadb)\S*\s.*\s-p)("[^"]*"|'[^']*'|[^\s/]+(?=@)|[^\s;&"']+)/gi;
+  /((?:\/\/|^(?=[^/]*@tcp\())[^/:@\s]*:(?=[^/\s]+@)|(?:pass|passwd|password|pwd|secret|token|key)["']?=|--[\w-]*(?:pass|password|secret|token|key|auth)\s+(?!-)|redis-cli\b.*\s-a\s+|(?:mysql|mariadb)\S*(?:\s.*)?\s-p)("[^"]*"|'[^']*'|[^\s/]+(?=@)|[^\s;&"']+)/gi;
 
 /** Replaces the passwords inside a text by the placeholder `name`. References to variables stay. */
 export function withoutInlineSecrets(text: string, name: string): string {
   return text.replace(INLINE_SECRET, (match, before: string, secret: string) => {
-    const isReference =
-      /^["']?\$\{?\w+\}?["']?$/.test(secret) || /^["']*$/.test(rewrite(secret, String, () => ''));
-    return isReference || NO_SECRET.test(secret) ? match : `${before}${placeholder(name)}`;
+    if (/^["']?\$(\{?\w+\}?["']?$|\()/.test(secret)) return match;
+    const [, quote = '', inner = secret] = /^(["'])(.*)\1$/s.exec(secret) ?? [];
+    return `${before}${quote}${hidden(name, inner)}${quote}`;
   });
 }

@@ -1,53 +1,85 @@
 /** Translates `volumes`, `secrets` and `configs` into `volumes` and `files`. Pure. */
 import { posix } from 'node:path';
-import { keysOf, valueAt } from '../../../base/raw-value.ts';
-import type { ComposeMount } from './compose-schema.ts';
-import { hasPlaceholder } from './interpolate.ts';
-import { noteOtherKeys, type Keys, type ServiceContext } from './translation.ts';
+import { keysOf } from '../../../base/raw-value.ts';
+import { pointsAt } from './database-use.ts';
+import { belongsToHost } from './inspect-compose.ts';
+import { boundFiles, type MountedFile } from './mounted-files.ts';
+import { anonymousSource } from './peers.ts';
+import type { ComposeMount } from './project/compose-schema.ts';
+import { filled, hasPlaceholder, placeholdersIn, revealed } from './project/placeholder.ts';
+import { clusterHost, withHosts } from './translate-addresses.ts';
+import { withoutUnset } from './translate-environment.ts';
+import { noteOtherKeys, type Keys, type Peer, type ServiceContext } from './translation.ts';
 
-export function translateMounts(context: ServiceContext): { volumes: Keys; files: Keys } {
+export function translateVolumes(context: ServiceContext): Keys {
+  const { peer, facts } = context;
   const volumes: Keys = {};
-  const files: Keys = { ...grantedFiles('secrets', context), ...grantedFiles('configs', context) };
-  for (const mount of context.peer.source.volumes ?? []) {
-    const path = posix.normalize(mount.target).replace(/\/$/, '');
+  const own = (peer.source.volumes ?? []).filter((mount) => boundFiles(mount, facts).length === 0);
+  for (const mount of [...own, ...imageVolumes(context)]) {
+    const path = posix.resolve('/', mount.target);
     const note = (message: string): void => context.note('volumes', `${mount.target} ${message}`);
-    const { source = `${context.peer.name}-${posix.basename(path)}` } = mount;
+    const { source = anonymousSource(peer.composeName, path) } = mount;
     const name = (): string => context.volumeName(source);
     const reason = whyLeftOut(mount, context);
     if (reason !== undefined) note(`is left out, because ${reason}`);
-    else if (mount.type === 'bind' && context.facts.paths.get(source) === 'file')
-      files[path] = { file: source };
     else if (Object.hasOwn(volumes, name())) note('is left out, because a service mounts a volume only once');
     else {
       volumes[name()] = { path };
       if (mount.type === 'bind') note(`became the volume ${name()}, without the contents of ${source}`);
+      else if (peer.source.build !== undefined)
+        note("starts empty, while Docker copies the image's files into a new volume");
       if (mount.read_only === 'true') note('is writable');
       noteOtherKeys(mount, ['type', 'source', 'target', 'read_only'], 'volumes', context.note);
     }
   }
-  return { volumes, files };
+  return volumes;
 }
+
+/** Compose keeps the volumes that an image declares across restarts and new versions. */
+function imageVolumes({ peer: { source, image } }: ServiceContext): ComposeMount[] {
+  const mounted = [
+    ...(source.volumes ?? []).map(({ target }) => posix.resolve('/', target)),
+    source['tmpfs'],
+  ].flat();
+  return keysOf(image.Volumes)
+    .map((path) => posix.resolve('/', path))
+    .filter((path) => !mounted.includes(path) && !/^(\/var)?\/(tmp|run|sys)(\/|$)/.test(path))
+    .map((target) => ({ type: 'volume', target }));
+}
+
+const DATA_FOLDER =
+  /(^|[/_.-])(uploads?|data|media|files|attachments|backups?|logs?|storage\/app(\/public)?)\/?$/;
 
 function whyLeftOut(mount: ComposeMount, context: ServiceContext): string | undefined {
   if (mount.type === 'bind') return whyBindIsLeftOut(mount, context);
   if (mount.type !== 'volume') return `its type is ${mount.type}`;
-  const isDevelopment = mount.source === undefined && context.peer.source.build !== undefined;
-  return isDevelopment ? 'an empty volume would hide what the image has there' : undefined;
+  const { copied = [] } = context.peer.image;
+  const path = posix.join(mount.target, '/');
+  const hasFiles =
+    copied.some((to) => `${to}/`.startsWith(path)) || /\/(node_modules|vendor|\.venv|\.next)\/$/.test(path);
+  const isCode = context.peer.source.build !== undefined && hasFiles && !DATA_FOLDER.test(path);
+  return isCode && mount.source === undefined
+    ? 'an empty volume would hide what the image has there; files written there are lost with each release'
+    : undefined;
 }
 
 function whyBindIsLeftOut(
   { source = '', read_only }: ComposeMount,
-  { facts, peer }: ServiceContext,
+  { facts, peer, peers }: ServiceContext,
 ): string | undefined {
-  const kind = facts.paths.get(source);
-  if (/^\/(etc|proc|sys|dev|run|var\/run|usr)(\/|$)/.test(source)) return `${source} belongs to the host`;
-  if (kind === 'file') return source.startsWith('/') ? `${source} is outside the project` : undefined;
+  const kind = facts.paths.get(source)?.kind;
+  if (belongsToHost(source)) return `${source} belongs to the host`;
+  if (kind === 'file') return `${source} is outside the project`;
   if (kind === undefined && /[^/.]\.\w+$/.test(source)) return `${source} does not exist`;
   return whyFolderIsLeftOut(
     source,
-    read_only === 'true',
-    kind === 'folder' && peer.source.build !== undefined,
+    read_only === 'true' && !peers.some((other) => writesTo(source, other)),
+    kind === 'folder' && peer.source.build !== undefined && !DATA_FOLDER.test(source),
   );
+}
+
+function writesTo(folder: string, { source: { volumes = [] } }: Peer): boolean {
+  return volumes.some(({ source, read_only }) => source === folder && read_only !== 'true');
 }
 
 function whyFolderIsLeftOut(source: string, isReadOnly: boolean, isBesideBuild: boolean): string | undefined {
@@ -58,18 +90,60 @@ function whyFolderIsLeftOut(source: string, isReadOnly: boolean, isBesideBuild: 
     : undefined;
 }
 
-function grantedFiles(kind: 'secrets' | 'configs', { peer, facts, note }: ServiceContext): Keys {
-  const entries = (peer.source[kind] ?? []).flatMap((grant): [string, Keys][] => {
-    const { source, target = source } = grant;
-    const path = posix.resolve(kind === 'secrets' ? '/run/secrets' : '/', target);
-    const [file, content] = ['file', 'content'].map((key) => valueAt(facts.compose[kind], source, key));
-    if (keysOf(grant).some((key) => ['uid', 'gid', 'mode'].includes(key)))
-      note(kind, `${source} loses its owner and mode`);
-    if (typeof file === 'string' && facts.paths.get(file) === 'file') return [[path, { file }]];
-    if (typeof content === 'string' && !hasPlaceholder(content) && !/pass|secret|token/i.test(content))
-      return [[path, { value: content }]];
-    note(kind, `${source} is left out, because it is not an existing file; add ${path} to \`files\``);
-    return [];
+export function translateFiles(context: ServiceContext): Keys {
+  const { peer, note } = context;
+  for (const key of ['secrets', 'configs'] as const)
+    for (const grant of peer.source[key] ?? [])
+      if (keysOf(grant).some((name) => ['uid', 'gid', 'mode'].includes(name)))
+        note(key, `${grant.source} loses its owner and mode`);
+  const entries = peer.files.flatMap((mounted): [string, Keys][] => {
+    const { key, path, file, text } = mounted;
+    if ((file ?? text) === undefined) {
+      note(key, `${path} is left out, because it is not an existing file; add it to \`files\``);
+      return [];
+    }
+    if (mounted.isProgram === true && text?.startsWith('#!') !== false)
+      note(key, `${path} is no longer executable; start it through its interpreter`);
+    noteOldAccount(mounted, context);
+    return [[path, sourceOf(mounted, context)]];
   });
   return Object.fromEntries(entries);
+}
+
+function noteOldAccount({ key, path, file, text = '' }: MountedFile, context: ServiceContext): void {
+  const { database, provided, note } = context;
+  if (database === undefined) return;
+  if (pointsAt(text, database))
+    note(
+      key,
+      `${path} names the database, which is now ${clusterHost(database, context)}; an account in it must come from DATABASE_USER and DATABASE_PASSWORD`,
+    );
+  const isShared = database.files.some(
+    (other) => other.key === 'secrets' && other.file === file && other.text === text,
+  );
+  if (isShared && !provided.has('DATABASE_PASSWORD'))
+    note(key, `${path} no longer opens the database; the service must read DATABASE_PASSWORD instead`);
+}
+
+const MAY_HAVE_SECRET =
+  /(?<!proxy_?|cgi_|wsgi_|grpc_|by)pass|pwd|secret|token(?!s)|salt|(?<!certificate_)key|auth|credential|:\S*@/i;
+
+/** The project's file stays as it is, so that Compose keeps working. */
+function sourceOf({ key, path, file, text = '' }: MountedFile, context: ServiceContext): Keys {
+  const { note, secrets, peer } = context;
+  const content = withoutUnset(
+    key === 'secrets' ? text : filled(withHosts(text, key, context), 'provided'),
+    key,
+    context,
+  );
+  if (file !== undefined && content === text) return { file };
+  if (file !== undefined) note(key, `${path} is a copy of ${file} with the host names of the cluster`);
+  if (key !== 'secrets' && !hasPlaceholder(content) && !MAY_HAVE_SECRET.test(content))
+    return { value: content };
+  const isComplete = placeholdersIn(content).every(({ kind }) => kind === 'secret');
+  return secrets.add(
+    peer.name,
+    path.slice(1).replaceAll(/[^\w.-]/g, '_'),
+    isComplete ? revealed(content) : undefined,
+  );
 }

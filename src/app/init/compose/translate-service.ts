@@ -1,28 +1,37 @@
 /** Translates one Compose service. Pure. */
 import { defined } from '../../../base/defined.ts';
 import { entriesOf, valueAt } from '../../../base/raw-value.ts';
+import { DATABASE_PARTS } from '../../database-variables.ts';
 import { unlessEmpty } from '../../to-service.ts';
-import { SERVICE_KEYS } from './compose-schema.ts';
+import { SERVICE_KEYS } from './project/compose-schema.ts';
 import { isPlainTcp } from './peers.ts';
 import { translateEnvironment } from './translate-environment.ts';
-import { translateMounts } from './translate-mounts.ts';
-import { translateHealth, translateProcess } from './translate-process.ts';
+import { clusterHost } from './translate-addresses.ts';
+import { translateHealth } from './translate-health.ts';
+import { translateFiles, translateVolumes } from './translate-mounts.ts';
+import { translateProcess } from './translate-process.ts';
 import { noteOtherKeys, type Keys, type ServiceContext } from './translation.ts';
 
 export function translateService(context: ServiceContext): Keys {
-  const { peer, note, env } = context;
-  const { restart = 'always' } = peer.source;
-  noteOtherKeys(peer.source, SERVICE_KEYS, '', note);
-  if (restart !== 'always' && restart !== 'unless-stopped')
-    note('restart', 'left out; Holdfast always restarts an instance');
-  if (peer.source.hostname !== undefined) note('hostname', 'left out');
+  const { env } = context;
+  noteDifferences(context);
   const envFrom = translateEnvironment(context);
   const process = translateProcess(context);
   const health = translateHealth(context);
-  const { volumes, files } = translateMounts(context);
+  const [volumes, files] = [translateVolumes(context), translateFiles(context)];
   const needed = neededPeers(context);
   const usesDatabase =
-    needed.some(({ isDatabase }) => isDatabase) || JSON.stringify(env).includes('DATABASE_');
+    [...needed, ...context.reached].some(({ isDatabase }) => isDatabase) ||
+    [...context.provided].some((name) => name.startsWith('DATABASE_'));
+  if (usesDatabase) {
+    completeAccount(context);
+    noteAccount(context);
+  }
+  for (const other of needed.filter((one) => !one.isDatabase && !context.reached.has(one)))
+    context.note(
+      'depends_on',
+      `if the image or the code names the host ${other.composeName}, change that to ${clusterHost(other, context)}`,
+    );
   return {
     ...process,
     ...translatePorts(context),
@@ -34,11 +43,77 @@ export function translateService(context: ServiceContext): Keys {
       volumes: unlessEmpty(volumes),
       dependsOn: unlessEmpty(needed.flatMap(({ isDatabase, name }) => (isDatabase ? [] : [name]))),
       // Under Compose, the application's account may create its own tables.
-      changesSchema: usesDatabase && context.peers.some(({ isDatabase }) => isDatabase) ? true : undefined,
+      changesSchema: usesDatabase ? true : undefined,
+      databaseVariables: hasOtherServer(context) ? 'url' : undefined,
       resources: translateResources(context),
     }),
     ...translateInstances(context, Object.keys(volumes).length > 0),
   };
+}
+
+/** Holdfast's port and account must not complete the address of another server. */
+function hasOtherServer({ database, env, provided }: ServiceContext): boolean {
+  return (
+    database !== undefined && 'DATABASE_HOST' in env && !DATABASE_PARTS.some((name) => provided.has(name))
+  );
+}
+
+function noteDifferences({ peer: { source, image, ports, isServer }, note }: ServiceContext): void {
+  noteOtherKeys(source, SERVICE_KEYS, '', note);
+  const { restart = ports.length === 0 ? 'no' : 'always' } = source;
+  if (!/always|unless/.test(restart))
+    note(
+      'restart',
+      'Holdfast restarts it whenever it exits; if it should run once, remove it and use `jobs` or `migrations.run`',
+    );
+  if (source.hostname !== undefined) note('hostname', 'left out');
+  if (isServer)
+    note(
+      '',
+      'is a second MariaDB or MySQL server, so it stays a container, without the backups and failover of `database`',
+    );
+  if (image.problem !== undefined && image.name !== '')
+    note(
+      'image',
+      `${image.name} may declare a user, ports, volumes, variables or a health check that are missing here: ${image.problem}`,
+    );
+}
+
+/** Many projects leave the user or the password to the image's default. Its variable is usually named like the other. */
+function completeAccount({ env, provided, peer, note }: ServiceContext): void {
+  for (const [has, lacks] of [
+    ['USER', 'PASSWORD'],
+    ['PASSWORD', 'USER'],
+  ] as const) {
+    const known = Object.keys(env).find(
+      (name) => name.endsWith(`_${has}`) && valueAt(env, name, 'variable') === `DATABASE_${has}`,
+    );
+    const prefix = known?.slice(0, -has.length);
+    const [name, variable] = [`${prefix}${lacks}`, `DATABASE_${lacks}`];
+    if (!(`${prefix}HOST` in env) || provided.has(variable) || name in peer.variables) continue;
+    env[name] = { variable };
+    provided.add(variable);
+    note(`environment.${name}`, 'added for the generated account; check that the image reads this name');
+  }
+}
+
+function noteAccount({ provided, reached, env, note }: ServiceContext): void {
+  const hasHost = [...reached].some(({ isDatabase }) => isDatabase);
+  const missing = [...(hasHost ? [] : ['DATABASE_HOST']), 'DATABASE_USER', 'DATABASE_PASSWORD'].filter(
+    (name) => !provided.has(name),
+  );
+  if (missing.length > 0 && !provided.has('DATABASE_URL'))
+    note('', `the database has a new host and account; to log in, it must also read ${missing.join(', ')}`);
+  for (const name of Object.keys(env).filter(
+    (key) => /ROOT/i.test(key) && valueAt(env, key, 'variable') === 'DATABASE_PASSWORD',
+  ))
+    note(
+      `environment.${name}`,
+      'is now the password of DATABASE_USER, because no service can log in as root',
+    );
+  for (const name of provided)
+    if (Object.hasOwn(env, name))
+      note(`environment.${name}`, "hides Holdfast's variable of this name; check where the service uses it");
 }
 
 function neededPeers({ peer: { source }, peers }: ServiceContext): ServiceContext['peers'] {

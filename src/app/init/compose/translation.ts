@@ -1,5 +1,7 @@
 /** What the parts of the translation share. */
-import type { ComposeService } from './compose-schema.ts';
+import type { ComposeSecrets } from './compose-secrets.ts';
+import type { MountedFile } from './mounted-files.ts';
+import type { ComposeService } from './project/compose-schema.ts';
 import type { ComposeFacts } from './inspect-compose.ts';
 import type { ImageFacts } from './known-images.ts';
 
@@ -18,11 +20,14 @@ export interface Peer {
   readonly image: ImageFacts;
   /** The host names under which the other containers reach it. */
   readonly hosts: readonly string[];
-  /** Its variables, including those of its env files. */
+  /** Its variables, including those of its env files and its image. */
   readonly variables: Readonly<Record<string, string>>;
   /** The main port comes first, and has no name. A worker has none. */
   readonly ports: readonly PeerPort[];
   readonly isHttp: boolean;
+  readonly files: readonly MountedFile[];
+  /** Whether it is a MariaDB or MySQL server. One of them becomes the database. */
+  readonly isServer: boolean;
   readonly isDatabase: boolean;
 }
 
@@ -39,6 +44,18 @@ export interface ServiceContext {
   readonly peer: Peer;
   readonly peers: readonly Peer[];
   readonly facts: ComposeFacts;
+  /** The application's name. */
+  readonly app: string;
+  readonly database: Peer | undefined;
+  /** The database of that server which Holdfast takes over, as the project names it. */
+  readonly databaseName: string | undefined;
+  /** The host names of all containers, including those that are left out. */
+  readonly allHosts: readonly string[];
+  /** Collects the peers to which a reference was rewritten. */
+  readonly reached: Set<Peer>;
+  /** Collects the variables of Holdfast that the service uses. */
+  readonly provided: Set<string>;
+  readonly secrets: ComposeSecrets;
   /** Paths are relative to the service. */
   readonly note: Note;
   /** The service's `env`, to which commands add the variables that they use. */
@@ -57,6 +74,4 @@ export function noteOtherKeys(map: object, translated: readonly string[], path: 
 const HINTS: ReadonlyMap<string, string> = new Map([
   ['networks', 'left out; all services share one network'],
   ['labels', 'left out; see `routes` for the labels of a proxy, and `podLabels` for others'],
-  ['extends', 'not followed; `docker compose config` prints a file without it'],
-  ['include', 'not followed; `docker compose config` prints a file without it'],
 ]);

@@ -78,6 +78,11 @@ export function pushCommand(builder: Builder, image: string, hasTls: boolean): s
   return [builder, 'push', ...(hasTls || builder === 'docker' ? [] : ['--tls-verify=false']), image];
 }
 
+/** None of these pulls the image. */
+export function inspectCommand(builder: Builder, image: string): string[] {
+  return [builder, 'inspect', '--type=image', image];
+}
+
 export function saveCommand(builder: Builder, image: string, archive: string): string[] {
   return builder === 'buildah'
     ? [builder, 'push', image, `docker-archive:${archive}:${image}`]

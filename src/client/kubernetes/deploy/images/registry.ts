@@ -1,4 +1,4 @@
-/** Asks a registry for the digest of a tag (github.com/opencontainers/distribution-spec). The builder does the pushing. */
+/** Asks a registry for the digest of a tag, or an image's configuration (github.com/opencontainers/distribution-spec). The builder does the pushing. */
 import { request as secureRequest } from 'node:https';
 import { buffer } from 'node:stream/consumers';
 import { urlToHttpOptions } from 'node:url';
@@ -63,6 +63,39 @@ export async function digestOfTag(
   // Some registries issue a token for a valid login, and still hide whether a repository exists. The push will tell.
   if (registry.login !== undefined && /^bearer/i.test(response.challenge || 'bearer')) return undefined;
   throw refused(registry);
+}
+
+/**
+ * Returns the configuration document of the image `registry.prefix`. Of several platforms it prefers linux/amd64.
+ * @param reference a tag or a digest
+ * @throws UserError when the registry refuses the login, OperationError otherwise
+ */
+export async function imageDocument(
+  registry: Registry,
+  reference: string,
+  signal: AbortSignal,
+): Promise<unknown> {
+  const repository = registry.prefix.slice(registry.host.length + 1);
+  const headers: Record<string, string> = { accept: MANIFEST_TYPES };
+  const read = async (kind: string, name: unknown): Promise<unknown> => {
+    const url = `${originOf(registry)}/v2/${repository}/${kind}/${String(name)}`;
+    let response = await get(registry, url, headers, signal);
+    if (response.status === 401) {
+      headers['authorization'] = await authorize(registry, response.challenge, repository, signal);
+      response = await get(registry, url, headers, signal);
+    }
+    if (response.status === 401 || response.status === 403) throw refused(registry);
+    if (response.status !== 200) throw new OperationError(`${url} responded with ${response.status}`);
+    return new Response(response.body).json().catch(() => undefined);
+  };
+  const first = await read('manifests', reference);
+  const linux = [valueAt(first, 'manifests')]
+    .flat()
+    .filter((entry) => valueAt(entry, 'platform', 'os') === 'linux');
+  const chosen = linux.find((entry) => valueAt(entry, 'platform', 'architecture') === 'amd64') ?? linux[0];
+  const manifest = chosen === undefined ? first : await read('manifests', valueAt(chosen, 'digest'));
+  const digest = valueAt(manifest, 'config', 'digest');
+  return digest === undefined ? undefined : read('blobs', digest);
 }
 
 function originOf({ host, hasTls }: Registry): string {
@@ -144,6 +177,7 @@ async function get(
     throw new OperationError(
       `cannot reach ${new URL(url).origin} (${messageOf(error).trim()}). Check --registry. ` +
         'One without TLS is written http://HOST, and a private CA goes into NODE_EXTRA_CA_CERTS',
+      { cause: error },
     );
   }
 }

@@ -1,10 +1,9 @@
 /**
  * The parts of the Compose specification that `init` translates. Short and long syntaxes parse to one form. Every scalar
- * is a string, so that `1.10` and `022` stay as they were written. Other keys are kept, so that they can be listed.
+ * is a string. Other keys are kept, so that they can be listed.
  */
 import * as z from 'zod';
-import { placeholder } from './interpolate.ts';
-import { splitWords } from './shell-words.ts';
+import { splitCommand } from '../shell-words.ts';
 
 const text = z.string();
 const optional = text.optional();
@@ -24,20 +23,17 @@ function listOr<Long extends z.ZodType>(entry: (item: string) => [string, unknow
   );
 }
 
-/** A variable without a value comes from the shell. */
+/** A variable without a value comes from the shell or from `.env`. */
 const variables = listOr(
   (item) => {
     const [name = '', value = null] = item.split(/=(.*)/s);
     return [name, value];
   },
   z.record(text, text.nullable()),
-).transform((map) =>
-  Object.fromEntries(
-    Object.entries(map).map(([name, value]) => [name, value ?? placeholder(name.replace(/\W/g, '_'))]),
-  ),
 );
 
-const words = shortOr(splitWords, z.array(text));
+const texts = shortOr((one) => [one], z.array(text));
+const words = shortOr(splitCommand, z.array(text));
 
 const port = shortOr(
   (short) => {
@@ -59,11 +55,17 @@ const mount = shortOr(
 );
 
 const grant = shortOr((source) => ({ source }), z.looseObject({ source: text, target: optional }));
-const envFile = shortOr((path) => ({ path }), z.looseObject({ path: text, required: optional }));
+const envFile = shortOr(
+  (path) => ({ path }),
+  z.looseObject({ path: text, required: optional, format: optional }),
+);
 
 const service = z
   .looseObject({
     image: text,
+    extends: shortOr((name) => ({ service: name }), z.object({ service: text, file: optional })),
+    networks: listOr((name) => [name, null], z.record(text, z.unknown())),
+    volumes_from: z.array(text),
     build: shortOr(
       (context) => ({ context }),
       z.looseObject({ context: text, dockerfile: text, target: text, args: variables }).partial(),
@@ -77,7 +79,10 @@ const service = z
     volumes: z.array(mount),
     secrets: z.array(grant),
     configs: z.array(grant),
-    depends_on: listOr((name) => [name, {}], z.record(text, z.looseObject({ condition: optional }))),
+    depends_on: listOr(
+      (name) => [name, { condition: 'service_started' }],
+      z.record(text, z.looseObject({ condition: optional })),
+    ),
     links: z.array(text),
     healthcheck: z
       .looseObject({
@@ -104,11 +109,20 @@ const service = z
   })
   .partial();
 
-const definitions = z.record(text, z.looseObject({ file: optional, content: optional }).nullable());
+const definitions = z.record(
+  text,
+  z.looseObject({ file: optional, content: optional, environment: optional }).nullable(),
+);
 
 const compose = z
   .looseObject({
     name: text,
+    include: z.array(
+      shortOr(
+        (path) => ({ path }),
+        z.object({ path: texts, project_directory: optional, env_file: texts.optional() }),
+      ),
+    ),
     services: z.record(text, service),
     volumes: definitions.nullable(),
     secrets: definitions.nullable(),

@@ -1,0 +1,78 @@
+/** Works out which server and which of its databases a service's variables refer to. Pure. */
+import { filled } from './project/placeholder.ts';
+import { HOST_WORD, referencesIn } from './references.ts';
+import type { Peer } from './translation.ts';
+
+const DATABASE_WORD = /(^|_)DB|DATABASE|MYSQL|MARIADB|SQL|DATASOURCE/i;
+
+/** For each part of an account: the names that hold it in a client, and in the database's container. */
+const CREDENTIALS: readonly (readonly [part: string, client: RegExp, server: RegExp])[] = [
+  ['PASSWORD', /(PASS|PASSWD|PASSWORD|PWD|PW)(_+FILE)?$/i, /^(MYSQL|MARIADB)_(ROOT_)?PASSWORD(_FILE)?$/],
+  ['USER', /(USER(_?NAME)?|LOGIN)(_+FILE)?$/i, /^(MYSQL|MARIADB)_USER(_FILE)?$/],
+  ['NAME', /((DB|DATABASE|MYSQL)_*NAME|DATABASE|DB|SCHEMA)(_+FILE)?$/i, /^(MYSQL|MARIADB)_DATABASE(_FILE)?$/],
+];
+
+export function pointsAt(value: string, { hosts }: Peer): boolean {
+  return hosts.includes(value) || referencesIn(value, hosts).length > 0;
+}
+
+/** Returns the hosts and URLs that share the longest prefix with a variable, as `DB_HOST` does with `DB_PORT`. */
+export function hostsBeside(name: string, { variables }: Peer): { prefix: string; value: string }[] {
+  const found = Object.entries(variables)
+    .filter(([other, value]) => HOST_WORD.test(other) && value !== '' && !other.endsWith('_ROOT_HOST'))
+    .map(([other, value]) => ({ prefix: other.replace(HOST_WORD, ''), value }))
+    .filter(({ prefix }) => prefix !== '' && name.startsWith(prefix));
+  return found.filter(({ prefix }) => found.every((other) => other.prefix.length <= prefix.length));
+}
+
+/** Returns PASSWORD, USER or NAME if the variable holds that for the server `database`. */
+export function credentialPart(name: string, value: string, peer: Peer, database: Peer): string | undefined {
+  const [part, client, server] = CREDENTIALS.find(([, pattern]) => pattern.test(name)) ?? [];
+  if (client === undefined || peer.isServer || isSwitch(name, value)) return undefined;
+  // APP_URL says nothing about APP_DB_USER.
+  const beside = hostsBeside(name, peer).filter(
+    ({ prefix }) => DATABASE_WORD.test(prefix) || prefix === name.replace(client, ''),
+  );
+  if (beside.length > 0) return beside.some((host) => pointsAt(host.value, database)) ? part : undefined;
+  const isSame = Object.entries(database.variables).some(
+    ([key, own]) => server?.test(key) === true && filled(own, 'secret') === filled(value, 'secret'),
+  );
+  return isForDatabase(name, value, isSame) ? part : undefined;
+}
+
+function isSwitch(name: string, value: string): boolean {
+  return /EMPTY|RANDOM/i.test(name) || /^(true|false|yes|no|[01])$/i.test(value);
+}
+
+function isForDatabase(name: string, value: string, isSame: boolean): boolean {
+  return (
+    DATABASE_WORD.test(name) && !/POSTGRES|^PG|MONGO|REDIS|INFLUX/i.test(name) && (isSame || value === 'root')
+  );
+}
+
+/** Matches what precedes the database's name in a URL, a Go DSN or a list of keys and values, and then the name. */
+export const DATABASE_NAME =
+  /((?:\/\/[^/\s]+|tcp\([^)]*\))\/|\b(?:dbname|database|initial catalog)\s*=\s*)([^/?;&,\s"']+)/gi;
+
+export function databasesIn(connection: string): string[] {
+  return [...connection.matchAll(DATABASE_NAME)].map(([, , name = '']) => name);
+}
+
+/** Returns the databases on the server `database` that a service's variables name. */
+export function databasesOf(peer: Peer, database: Peer): string[] {
+  return Object.entries(peer.variables).flatMap(([name, value]) => {
+    if (value !== '' && credentialPart(name, value, peer, database) === 'NAME') return [value];
+    return pointsAt(value, database) ? databasesIn(value) : [];
+  });
+}
+
+/** Holdfast has one database: the one that the server creates, or else the first that a service names, if possible not for tests. */
+export function liveDatabase(peers: readonly Peer[], database: Peer): string | undefined {
+  const used = peers.flatMap((peer) => databasesOf(peer, database));
+  const created = ['MARIADB_DATABASE', 'MYSQL_DATABASE', 'MARIADB_DATABASE_FILE', 'MYSQL_DATABASE_FILE'];
+  return [
+    ...created.map((name) => database.variables[name]),
+    ...used.filter((name) => !/test/i.test(name)),
+    ...used,
+  ].find(Boolean);
+}

@@ -1,0 +1,59 @@
+/** Lists the files that a container gets from bind mounts, `secrets` and `configs`. Pure. */
+import { posix } from 'node:path';
+import { valueAt } from '../../../base/raw-value.ts';
+import type { ComposeFacts } from './inspect-compose.ts';
+import type { ComposeMount, ComposeService } from './project/compose-schema.ts';
+
+export interface MountedFile {
+  readonly key: 'volumes' | 'secrets' | 'configs';
+  /** The path in the container. */
+  readonly path: string;
+  /** The path in the project, if it is an existing file. */
+  readonly file?: string | undefined;
+  readonly text?: string | undefined;
+  readonly isProgram?: boolean;
+}
+
+export function mountedFiles(service: ComposeService, facts: ComposeFacts): MountedFile[] {
+  const granted = (['secrets', 'configs'] as const).flatMap((key) =>
+    (service[key] ?? []).map(({ source, target = source }): MountedFile => {
+      const { file = '', content } = (valueAt(facts.compose[key], source) ?? {}) as {
+        file?: string;
+        content?: string;
+      };
+      return {
+        key,
+        path: posix.resolve(key === 'secrets' ? '/run/secrets' : '/', target),
+        text: content,
+        ...fileAt(file, facts),
+      };
+    }),
+  );
+  return [...granted, ...(service.volumes ?? []).flatMap((mount) => boundFiles(mount, facts))];
+}
+
+function fileAt(file: string, { paths }: ComposeFacts): Partial<MountedFile> {
+  const found = paths.get(file);
+  return found?.kind === 'file' ? { file, text: found.text, isProgram: found.isProgram } : {};
+}
+
+/** A small folder counts as its files if the container only reads it. */
+export function boundFiles(mount: ComposeMount, facts: ComposeFacts): MountedFile[] {
+  const { type, source = '', target } = mount;
+  const found = facts.paths.get(source);
+  if (type !== 'bind' || found === undefined || /^\/|^\.\/?$/.test(source)) return [];
+  const at = (file: string, name = ''): MountedFile => ({
+    key: 'volumes',
+    path: posix.resolve('/', target, name),
+    ...fileAt(file, facts),
+  });
+  if (found.kind === 'file') return [at(source)];
+  return isOnlyRead(mount) ? (found.files ?? []).map((name) => at(posix.join(source, name), name)) : [];
+}
+
+function isOnlyRead({ read_only, target }: ComposeMount): boolean {
+  return (
+    read_only === 'true' ||
+    /\/etc\/(nginx|apache2|httpd|caddy|php|mysql|redis|haproxy|prometheus)|\.d\/?$/.test(target)
+  );
+}

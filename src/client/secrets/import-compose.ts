@@ -1,0 +1,43 @@
+/** Sets the secrets that `init` has kept out of `holdfast.yaml`. It translates the project again, so no value is stored in between. */
+import { composeFile } from '../../app/init/compose/compose-file.ts';
+import { SECRET_SUFFIX } from '../../app/init/compose/compose-secrets.ts';
+import { inspectCompose } from '../../app/init/compose/inspect-compose.ts';
+import { inspectFolder } from '../../app/init/inspect-folder.ts';
+import { loadApp } from '../../app/load.ts';
+import { neededSecrets } from '../../backup/needed-secrets.ts';
+import { UserError } from '../../base/errors.ts';
+import type { Target } from '../app-client.ts';
+import { secretEntries, type SecretStore } from './secrets.ts';
+
+export interface ImportedSecret {
+  readonly secret: string;
+  readonly key: string;
+  readonly state: 'set' | 'kept' | 'missing';
+}
+
+/** A key that is set may have been rotated since, so only `replace` overwrites it. @throws UserError without a Compose project */
+export async function importComposeSecrets(
+  store: SecretStore,
+  target: Target,
+  replace: boolean,
+): Promise<ImportedSecret[]> {
+  const { app, folder } = await loadApp(target.app, target.cwd, target.values);
+  const facts = await inspectFolder(folder);
+  const project = await inspectCompose(folder, facts.files, { shell: target.env });
+  if (project === undefined)
+    throw new UserError(`${folder} has no Compose file; set each key with: holdfast secret set SECRET KEY`);
+  // Host names in files depend on the application's name, which may have been edited.
+  const { secrets } = composeFile({ ...project, compose: { ...project.compose, name: app.name } }, facts);
+  const needed = neededSecrets(app).filter(({ secret }) => secret.endsWith(SECRET_SUFFIX));
+  const results: ImportedSecret[] = [];
+  for (const { secret, key, state, usedBy } of await secretEntries(store, needed)) {
+    if (key === null || usedBy.length === 0) continue;
+    const value = state === 'set' && !replace ? undefined : secrets.get(key);
+    if (value === undefined) results.push({ secret, key, state: state === 'set' ? 'kept' : 'missing' });
+    else {
+      await store.set(secret, key, Buffer.from(value));
+      results.push({ secret, key, state: 'set' });
+    }
+  }
+  return results;
+}
