@@ -95,7 +95,7 @@ function nextCommands({ text, secrets }: ComposeResult, folder: string | undefin
   return [
     ...new Set(unknown.map(({ secret, key }) => `holdfast secret set ${secret} ${key}${flags}`)),
     ...(needed.length > unknown.length ? [`holdfast secret import${flags}`] : []),
-    `holdfast ${needsCluster ? 'deploy' : 'up'}${flags}`,
+    `holdfast ${needsCluster ? 'deploy --create-namespace' : 'up'}${flags}`,
   ];
 }
 

@@ -4,6 +4,7 @@ import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import type { RowDataPacket } from 'mysql2/promise';
 import { soak } from '../support/soak.ts';
 import { endAgent } from './by-topology.ts';
 import { connected } from './connected.ts';

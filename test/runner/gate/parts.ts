@@ -168,9 +168,21 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'docs/kubernetes/clouds.md',
     ],
   },
+  'kubernetes-moving-in': {
+    tests: cluster('from-compose', 'moving-in', 'import', 'one-off-commands'),
+    sources: [
+      ...['app/init', 'app/jobs', 'migration', 'client/volumes', 'client/secrets', 'client/kubernetes'].map(
+        inSource,
+      ),
+      ...DATABASE,
+      ...ROUTING,
+      ...OPERATOR,
+      'docs/getting-started/from-compose-to-a-cluster.md',
+    ],
+  },
   'kubernetes-database': {
     tests: [
-      ...cluster('galera', 'replication', 'database-settings', 'import'),
+      ...cluster('galera', 'replication', 'database-settings'),
       ...cluster('lost-volumes', 'rotation', 'storage-faults'),
     ],
     sources: [...DATABASE, 'src/platform/kubernetes/', 'src/migration/'],
