@@ -121,7 +121,7 @@ spec:
                           - http
                           - h2c
                           - tcp
-                        description: The protocol of `port`. h2c is HTTP/2 without TLS, as gRPC servers speak it. A tcp service has no route, and only other services reach it.
+                        description: The protocol of `port`, with h2c for gRPC. A tcp service has no route, so only services reach it.
                       ports:
                         type: object
                         maxProperties: 10

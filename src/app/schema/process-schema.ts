@@ -82,7 +82,7 @@ export const processShape = {
     .enum(['http', 'h2c', 'tcp'], { error: 'http, h2c (for gRPC and HTTP/2) or tcp' })
     .optional()
     .describe(
-      'The protocol of `port`. h2c is HTTP/2 without TLS, as gRPC servers speak it. A tcp service has no route, and only other services reach it.',
+      'The protocol of `port`, with h2c for gRPC. A tcp service has no route, so only services reach it.',
     ),
   ports: mapOf(portName, namedPort, { error: 'a map such as ssh: { port: 2222 }', most: 10 })
     .optional()
