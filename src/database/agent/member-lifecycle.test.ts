@@ -1,4 +1,4 @@
-/** What a primary does between its stop signal and the shutdown of its server. */
+/** What a primary does before the shutdown of its server, after a stop signal or for a restore. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NO_LEASE, type DatabaseLease, type LeaseChange } from '../cluster/lease.ts';
@@ -75,4 +75,37 @@ test('it waits for a standby while a replica could become one', async () => {
   assert.equal((await stopPrimary({ at, lease })).primary, 'b');
   for (const other of [{ role: 'replica', isStopping: true }, { role: 'down' }])
     assert.ok((await stopPrimary({ at, lease, other })).second < 5);
+});
+
+test('a Galera primary commits a restore although a joining server would hang it in read_only', async () => {
+  const stop = new AbortController();
+  const lease = { ...NO_LEASE, primary: 'a', state: 'active', topology: 'galera' };
+  const swapped: unknown[] = [];
+  const session = {
+    run: async (sql = '') => assert.doesNotMatch(sql, /read_only/),
+    rows: async () => [],
+    close: () => undefined,
+  };
+  await new MemberLifecycle({
+    self: 'a',
+    desired: 'galera',
+    isArchived: true,
+    others: [],
+    admin: { user: 'admin' },
+    server: { connect: async () => session, kill: () => undefined },
+    log: () => undefined,
+    newKeeper: () => ({
+      lease,
+      stored: lease,
+      insist: async (change: object) => Object.assign(lease, change),
+    }),
+    newMember: () => ({ acceptsWrites: !stop.signal.aborted, run: async () => undefined }),
+    repair: { isActive: false, reconcile: () => false },
+    installRepair: async () => undefined,
+    pendingRestore: async () => 1,
+    stopServer: async () => stop.abort(),
+    swapInRestore: async () => swapped.push(lease.restore),
+    signal: stop.signal,
+  } as unknown as LifecycleDependencies).run();
+  assert.deepEqual(swapped, [1]);
 });

@@ -13,6 +13,7 @@ import { longWrite } from '../cluster/switchover-gate.ts';
 import { mayDiffer } from '../verify/comparison-record.ts';
 import {
   allDesire,
+  becomesReadOnly,
   CHANGE_POLL,
   hasReplica,
   hasSuccessor,
@@ -191,7 +192,7 @@ export class MemberLifecycle {
       if (change.restore !== undefined)
         await killConnections(session, await connectionsExcept(session, [admin.user]));
       // This waits for writes in progress, and rejects new ones with a definite error.
-      await session.run('SET GLOBAL read_only = 1');
+      if (becomesReadOnly(change)) await session.run('SET GLOBAL read_only = 1');
       await killConnections(session, await connectionsExcept(session, [admin.user]));
       await session.run('FLUSH NO_WRITE_TO_BINLOG ENGINE LOGS');
     } finally {

@@ -99,6 +99,14 @@ export function allDesire(topology: SeveralServers, others: readonly (MemberStat
   return others.every((state) => state?.wanted === topology && state.galera?.isSynced !== false);
 }
 
+/**
+ * A restore must not wait for joining Galera members, which may never finish, so its primary stays writable until it stops.
+ * The restore undoes those writes anyway, like those to other members with `writers: all`.
+ */
+export function becomesReadOnly({ topology, restore }: Partial<Generation>): boolean {
+  return restore === undefined || topology !== 'galera';
+}
+
 /** Returns whether the other members have a primary and a replica that stay, so that a standby can pass its role on. */
 export function hasSuccessor(others: readonly (MemberState | undefined)[]): boolean {
   return others.some((state) => state?.role === 'primary' && isUsable(state)) && hasReplica(others);
