@@ -1,6 +1,7 @@
 /** Imports, dumps and queries a real server with the migrator's account. The commands reach it as an external database. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
@@ -14,6 +15,7 @@ import { connectionOptions } from '../../src/database/connection-url.ts';
 import { importDump, type ImportOptions, type ImportReport } from '../../src/migration/import/import-dump.ts';
 import { SourceDatabase } from '../../src/migration/import/source/source-database.ts';
 import { lockName } from '../../src/database/lock-name.ts';
+import { streamRows } from '../../src/database/stream-rows.ts';
 import { readMigrations } from '../../src/migration/files/source.ts';
 import { runMigrations } from '../../src/migration/run/run.ts';
 import { AppFolder } from '../support/app-folder.ts';
@@ -393,4 +395,10 @@ test('a copy is one snapshot, and nothing changes if a value differs, the source
   await assert.rejects(copy(String, 'reader:word'), /belongs to another account/);
   assert.deepEqual(await ask(url, "SELECT 1 FROM customer WHERE name = 'Latecomer'"), []);
   await assertShop(url);
+});
+
+test('reading rows fails if the connection was lost before the query', async () => {
+  const connection = await createConnection(connectionOptions(url));
+  await Promise.all([once(connection, 'error'), ask(server.url(), `KILL ${connection.threadId}`)]);
+  await assert.rejects(streamRows(connection, 'SELECT 1').next(), /closed state/);
 });

@@ -1,9 +1,9 @@
 /** Copies the rows of a table from one server to another, bit for bit and with their history. A dump would round FLOAT values. */
-import { createConnection as createStreaming } from 'mysql2';
-import type { Connection } from 'mysql2/promise';
+import { createConnection, type Connection } from 'mysql2/promise';
 import { noteStreamed } from '../../base/buffer-garbage.ts';
 import { quotedName } from '../../database/accounts.ts';
 import type { ServerRow, ServerSession } from '../../database/server/server-session.ts';
+import { streamRows, type RawRow } from '../../database/stream-rows.ts';
 
 export interface CopiedColumn {
   readonly name: string;
@@ -27,8 +27,6 @@ export const COPY_SESSION = `SET SESSION time_zone = '+00:00', sql_mode = 'NO_AU
 const BATCH_BYTES = 512 * 1024;
 /** A larger value is sent by itself, because in hex it might not fit the live server's `max_allowed_packet`. */
 const MAX_LITERAL_BYTES = 8 * 1024;
-/** The rows that are read ahead. */
-const ROWS_AHEAD = 2;
 
 export async function describeRows(session: ServerSession, table: string): Promise<RowSource> {
   const where = 'WHERE TABLE_SCHEMA = DATABASE() AND BINARY TABLE_NAME = ?';
@@ -90,22 +88,14 @@ export async function copyRows(request: CopyRequest): Promise<void> {
   await batch.send();
 }
 
-type Values = readonly (Buffer | null)[];
-
-async function* rowsOf({ from, table, columns, history }: CopyRequest): AsyncGenerator<Values, void> {
-  const source = createStreaming(from);
+async function* rowsOf({ from, table, columns, history }: CopyRequest): AsyncGenerator<RawRow, void> {
+  const source = await createConnection(from);
   try {
     source.on('error', () => undefined);
-    await source
-      .promise()
-      .query(`${COPY_SESSION}, character_set_results = binary, net_write_timeout = 86400`);
+    await source.query(`${COPY_SESSION}, character_set_results = binary, net_write_timeout = 86400`);
     const list = columns.map(({ expression }) => expression).join() || 'NULL';
     const sql = `SELECT ${list} FROM ${quotedName(table)}${history === 'time' ? ' FOR SYSTEM_TIME ALL' : ''}`;
-    const stream = source
-      .query({ sql, rowsAsArray: true, typeCast: false })
-      .stream({ highWaterMark: ROWS_AHEAD });
-    source.once('error', (error: Error) => stream.destroy(error));
-    yield* stream as AsyncIterable<Values>;
+    yield* streamRows(source, sql);
   } finally {
     source.destroy();
   }
@@ -123,7 +113,7 @@ class Batch {
   }
 
   /** @returns whether the batch was sent */
-  async add(values: Values, columns: readonly CopiedColumn[]): Promise<boolean> {
+  async add(values: RawRow, columns: readonly CopiedColumn[]): Promise<boolean> {
     const literals: string[] = [];
     for (const [index, column] of columns.entries()) {
       const value = values[index] ?? null;

@@ -3,7 +3,6 @@
  * that, because its snapshot ends with it.
  */
 import { randomUUID } from 'node:crypto';
-import type { Connection as StreamingConnection } from 'mysql2';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { messageOf, OperationError, UserError } from '../../../base/errors.ts';
 import { listed, printable } from '../../../base/format.ts';
@@ -11,6 +10,7 @@ import { quotedName } from '../../../database/accounts.ts';
 import { checksumOf, isSameChecksum } from '../../../database/compare/checksums.ts';
 import type { ListedTable } from '../../../database/compare/compared-table.ts';
 import { columnOf, listTables, readColumns, type Queryable } from '../../../database/compare/read-objects.ts';
+import { streamRows } from '../../../database/stream-rows.ts';
 import { connect, type DatabaseTarget } from '../../connection/connect.ts';
 import { ByteSession, OWN_SETTINGS } from '../byte-session.ts';
 import { toBytes } from '../byte-string.ts';
@@ -193,14 +193,4 @@ export class SourceDatabase implements Disposable {
 
 function queryable(connection: Connection): Queryable {
   return { rows: async (sql) => (await connection.query<RowDataPacket[]>(sql))[0] };
-}
-
-function streamRows(wrapper: Connection, sql: string): AsyncIterable<(Buffer | null)[]> {
-  // Only the driver's callback interface can stream, and its types leave out the way to it.
-  const { connection } = wrapper as unknown as { readonly connection: StreamingConnection };
-  const rows = connection.query({ sql, rowsAsArray: true, typeCast: false }).stream();
-  // The driver reports a lost connection only to the connection.
-  const fail = (error: Error): void => void rows.destroy(error);
-  connection.once('error', fail);
-  return rows.once('close', () => connection.off('error', fail));
 }
