@@ -1,10 +1,15 @@
 /** What an existing application brings along: a gRPC service, and files for its volumes. */
 import assert from 'node:assert/strict';
+import { execFile, execFileSync } from 'node:child_process';
+import { globSync } from 'node:fs';
 import { chmod, chown, readdir, stat, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { promisify } from 'node:util';
 import { stringify } from 'yaml';
 import { importVolume } from '../../src/client/volumes/transfer.ts';
+import { END_MARKER, IMPORT_SCRIPT } from '../../src/client/volumes/volume-scripts.ts';
+import { until } from '../cluster/until.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { channel, ECHO_COMMAND, echoCall } from '../support/http2-service.ts';
 import { checkTransfers } from '../support/volume-transfers.ts';
@@ -79,4 +84,18 @@ test('root gives the files to the owner of the folder that they go to', async ()
   await app.must('volume', 'import', 'uploads', 'other', '--path', 'content/images');
   for (const path of ['content', 'content/images/new'])
     assert.equal((await stat(join(uploads, path))).uid, 33);
+});
+
+test('a second import cancels one that is still unpacking, and only its own files arrive', async () => {
+  const uploads = join(app.state.volumes, 'uploads');
+  const names = ['early', 'late', END_MARKER];
+  for (const name of names) await app.write(`slow/${name}`, 'x'.repeat(50_000));
+  const archive = execFileSync('tar', ['-cf', '-', '-C', join(app.path, 'slow'), ...names]);
+  const first = promisify(execFile)('sh', ['-c', IMPORT_SCRIPT, 'holdfast', uploads, '.', 'true']);
+  first.child.stdin?.write(archive.subarray(0, 40_000));
+  await until('it unpacks', 60_000, async () => globSync('.*/new/early', { cwd: uploads }).length > 0);
+  await app.must('volume', 'import', 'uploads', 'other', '--replace');
+  first.child.stdin?.end(archive.subarray(40_000));
+  await assert.rejects(first, { stderr: /^another import into this volume has cancelled this one/ });
+  assert.deepEqual(await readdir(uploads), await readdir(join(app.path, 'other')));
 });

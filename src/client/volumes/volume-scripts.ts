@@ -28,6 +28,7 @@ exec tar -cf - ${OWN_NAMES.map((name) => `'--exclude=./${name}'`).join(' ')} .`;
 /**
  * Unpacks beside the present files, and then exchanges the two sets. The third argument says whether there may be any. A service that
  * starts as root usually gives its folder to the user that it then becomes, so root gives the files to the owner of the nearest folder.
+ * Another import's files are renamed before they are deleted, so that it cannot install what is left of them if it is still running.
  */
 export const IMPORT_SCRIPT = `${START}
 path=./$2 replace=$3
@@ -43,17 +44,23 @@ require_empty() {
     refuse 'the volume already has files there. Add --replace to delete them, or choose another folder in it with --path'
 }
 remove() { chmod -R u+rwX "$@" 2>/dev/null || :; rm -rf "$@"; }
+cancel_others() {
+  for other in ${IMPORT_FOLDER}*; do ! mv "$other/new" "$other/cancelled" 2>/dev/null || remove "$other/cancelled" || :; done
+}
 undo() { each mv "$work/old" "$path" && remove "$work"; }
 
 nearest=$path; until [ -e "$nearest" ]; do created=$nearest nearest=\${nearest%/*}; done
 [ -d "$nearest" ] || refuse "$nearest in the volume is not a folder"
 require_inside "$nearest"
 require_empty
-remove ${IMPORT_FOLDER}*/new
+cancel_others
 work=$(mktemp -d "$root/${IMPORT_FOLDER}XXXXXX")
 trap undo EXIT; trap 'exit 1' HUP INT TERM PIPE
 mkdir "$work/new" "$work/old"
-tar -xpf - -C "$work/new"
+errors=$(tar -xpf - -C "$work/new" 2>&1) && is_unpacked=true || is_unpacked=false
+[ -d "$work/new" ] || refuse 'another import into this volume has cancelled this one, which changed nothing'
+printf %s "$errors" >&2
+$is_unpacked
 chmod u+rwx "$work/new"
 rm "$work/new/${END_MARKER}" 2>/dev/null || { echo 'the files have not all arrived' >&2; exit 1; }
 require_empty
@@ -62,8 +69,10 @@ owner=$(stat -Lc %u:%g "$nearest")
 [ "$(id -u)" != 0 ] || [ "\${owner%:*}" = 0 ] || chown -hR "$owner" "$work/new" "\${created:-$work/old}"
 sync -f "$work" 2>/dev/null || sync
 trap '' HUP INT TERM PIPE
+mv "$work/new" "$work/whole"
 each mv "$path" "$work/old"
-each mv "$work/new" "$path" || { each mv "$path" "$work/new"; exit 1; }
+each mv "$work/whole" "$path" || { each mv "$path" "$work/whole"; exit 1; }
 trap - EXIT
 sync -f "$work" 2>/dev/null || sync
+cancel_others
 remove ${IMPORT_FOLDER}* || :`;
