@@ -32,6 +32,8 @@ test('keys that contradict each other are refused, each with its reason', () => 
     ],
     [{ health: { tcp: true, command: 'true' } }, /health.tcp: remove it: the readiness check is a command/],
     [{ protocol: 'tcp', health: { live: '/' } }, /health.live: remove it/],
+    [{ protocol: 'h2c', health: { live: '/' } }, /health.live: remove it: probes use HTTP/],
+    [{ protocol: 'h2c', stateful: { ...STICKY, handoff: true } }, /stateful.handoff: remove it/],
     [{ protocol: 'tcp', instances: { requests: 5 } }, /instances.requests: remove it/],
     [{ stateful: STICKY, strategy: 'recreate' }, /stateful: remove it: .* strategy: recreate prevents/],
     [{ stateful: STICKY, volumes: own }, /stateful: remove it: .* perInstance volume prevents/],

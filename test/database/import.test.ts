@@ -307,6 +307,7 @@ test("MySQL's own clauses keep their meaning or are named, and its routines work
     /`initial` became a check/,
     /`code` became visible/,
     /routines took/,
+    /In `z_inner`, text converted to utf8mb4/,
   ])
     assert.match(notes.join('\n'), change);
   assert.deepEqual(await ask(url, 'SELECT * FROM member WHERE name = first_name()'), [

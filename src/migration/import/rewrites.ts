@@ -47,7 +47,11 @@ export function innodbEdits(words: readonly Word[]): Edit[] {
 }
 
 /** Names the collation wherever only the character set `utf8mb4` is named, because MariaDB has another default for it than MySQL 8. */
-export function impliedCollationEdits(words: readonly Word[], collation: string): Edit[] {
+export function impliedCollationEdits(
+  words: readonly Word[],
+  collation: string,
+  onConversion: () => void,
+): Edit[] {
   return words.flatMap(({ key }, index) => {
     const before = key === 'UTF8MB4' ? shapeBefore(words, index) : '';
     if (!/\b(?:CHARSET|CHARACTER SET|USING)$/.test(before)) return [];
@@ -55,6 +59,8 @@ export function impliedCollationEdits(words: readonly Word[], collation: string)
     const isConversion = /\b(?:AS CHAR\b|USING$)/.test(before) && words[index + 1]?.key === ')';
     const [last, next] = words.slice(index + Number(isConversion), index + 3);
     if (last === undefined || /^(?:COLLATE|BINARY)$/.test(next?.key ?? '')) return [];
+    // An explicit collation takes precedence over that of a column, and MySQL's implied one did not.
+    if (isConversion) onConversion();
     return [replacing(last, `${last.value} COLLATE ${collation} `)];
   });
 }

@@ -226,7 +226,15 @@ export class Translator {
         note(printable(toText(`In table ${quotedName(name)}, ${change}.`))),
       );
     const implied = nearestCollation(MYSQL_8_COLLATION, collations) ?? MYSQL_8_COLLATION;
-    return this.#isFromMysql8 ? impliedCollationEdits(words, implied) : [];
+    const onConversion = (): void =>
+      note(
+        printable(
+          toText(
+            `In ${quotedName(name)}, text converted to utf8mb4 now ignores case even when compared with a _bin column.`,
+          ),
+        ),
+      );
+    return this.#isFromMysql8 ? impliedCollationEdits(words, implied, onConversion) : [];
   }
 
   #collationEdits(words: readonly Word[]): Edit[] {

@@ -84,7 +84,7 @@ export class SourceDatabase implements Disposable {
         `the copied rows differ from the source in ${listed(differing)}. The snapshot covers only InnoDB, so stop the writes to any other table`,
       );
     this.notes.push(
-      'All rows were compared with the snapshot, and are the same. Later writes to the source were not copied.',
+      'All rows were compared with the snapshot, apart from generated columns and sequences, and are the same. Later writes to the source were not copied.',
     );
   }
 
