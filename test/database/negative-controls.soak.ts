@@ -19,7 +19,7 @@ import { underWrites } from './under-writes.ts';
 import { redundant, spoilLease, takeSnapshot, whileDown } from './volumes.ts';
 import { Writers } from './writers.ts';
 
-type Fault = (database: ReplicatedDatabase, lease: DatabaseLease, isBroken: boolean) => Promise<void>;
+type Fault = (database: ReplicatedDatabase, lease: DatabaseLease, isBroken?: boolean) => Promise<void>;
 
 /** The number of consecutive faults, of which one must lose a write. */
 const TIMES = 4;
