@@ -105,7 +105,10 @@ test("Gitea keeps its SSH port, and a driver that has the database service's nam
   assert.deepEqual(at('services.server.env.GITEA__database__DB_TYPE'), { value: 'mysql' });
   assert.deepEqual(at('services.server.env.GITEA__database__HOST'), DATABASE_ADDRESS);
   assert.deepEqual(at('services.server.env.GITEA__mailer__PASSWD'), secret('GITEA__mailer__PASSWD'));
-  assert.match(said, /without the contents of \.\/gitea\n.*\/etc\/localtime is left out/);
+  assert.match(
+    said,
+    /without the contents of \.\/gitea; .* volume import gitea .*\n.*\/etc\/localtime is left out/,
+  );
 });
 
 test("Nextcloud's env file is overridden where it names the database, and Redis runs alone", async () => {
@@ -562,4 +565,51 @@ test('whatever the Compose file says, the result is valid', async () => {
     }),
     { numRuns: inSoak(500, 30) },
   );
+});
+
+const BUILT = { build: '.', ports: ['3000:3000'] };
+const DOCKERFILE = { Dockerfile: 'FROM node\nCOPY . /app\n' };
+
+test('an application that has the database only in its code is told what it must read', async () => {
+  const db = { image: 'mariadb' };
+  const { said, at } = await translate(project({ web: WEB, admin: { image: 'adminer' }, db }));
+  assert.match(said, /web: .*read DATABASE_HOST, DATABASE_USER, DATABASE_PASSWORD, DATABASE_NAME/);
+  assert.equal(at('services.web.changesSchema'), true);
+  const beside = await translate(project({ web: WEB, api: { ...WEB, depends_on: ['db'] }, db }));
+  assert.equal(beside.at('services.web.changesSchema'), undefined);
+});
+
+test('variables override the hosts and the account in a .env beside the code', async () => {
+  const { at } = await translate({
+    ...project({ web: BUILT, db: DB }),
+    ...DOCKERFILE,
+    '.env': 'DB_HOST=DB.\nDB=shop\nDB_USER=ann\nDB_PASSWORD=hunter2\nMAIL_KEY=hunter2\nCOPY=${MAIL_KEY}\n',
+  });
+  assert.deepEqual(at('services.web.envFrom'), [{ file: '.env' }]);
+  assert.deepEqual(at('services.web.env'), {
+    DB_HOST: { variable: 'DATABASE_HOST' },
+    DB: { variable: 'DATABASE_NAME' },
+    COPY: secret('COPY'),
+    DB_USER: { variable: 'DATABASE_USER' },
+    DB_PASSWORD: { variable: 'DATABASE_PASSWORD' },
+  });
+});
+
+test('a development setup keeps its packages, and learns what its image lacks', async () => {
+  const volumes = ['.:/app', './lib:/opt/lib', 'gems:/usr/local/bundle'];
+  const web = { ...BUILT, volumes, environment: { APP_URL: 'http://server:3000' } };
+  const { said, at } = await translate({ ...project({ web }), ...DOCKERFILE, 'lib/a.rb': '' });
+  assert.equal(at('services.web.volumes'), undefined);
+  assert.deepEqual(said.match(/COPY of .*/g), ['COPY of ./lib to /opt/lib']);
+  assert.match(said, /APP_URL: server:3000 is a port that Compose published/);
+});
+
+test("one import loads all of the database's SQL files, in the image's order", async () => {
+  const volumes = ['./a.sql:/docker-entrypoint-initdb.d/2.sql', './b.sql:/docker-entrypoint-initdb.d/1.sql'];
+  const { said } = await translate({
+    ...project({ web: WEB, db: { ...DB, volumes } }),
+    'a.sql': '',
+    'b.sql': '',
+  });
+  assert.match(said, /for file in \.\/b\.sql \.\/a\.sql; .* \| holdfast database import - /);
 });

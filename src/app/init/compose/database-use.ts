@@ -1,6 +1,6 @@
 /** Works out which server and which of its databases a service's variables refer to. Pure. */
 import { filled } from './project/placeholder.ts';
-import { HOST_WORD, referencesIn } from './references.ts';
+import { HOST_WORD, isOneOf, referencesIn } from './references.ts';
 import type { Peer } from './translation.ts';
 
 const DATABASE_WORD = /(^|_)DB|DATABASE|MYSQL|MARIADB|SQL|DATASOURCE/i;
@@ -12,8 +12,8 @@ const CREDENTIALS: readonly (readonly [part: string, client: RegExp, server: Reg
   ['NAME', /((DB|DATABASE|MYSQL)_*NAME|DATABASE|DB|SCHEMA)(_+FILE)?$/i, /^(MYSQL|MARIADB)_DATABASE(_FILE)?$/],
 ];
 
-export function pointsAt(value: string, { hosts }: Peer): boolean {
-  return hosts.includes(value) || referencesIn(value, hosts).length > 0;
+export function pointsAt(value: string, { hosts }: Pick<Peer, 'hosts'>): boolean {
+  return isOneOf(hosts, value) || referencesIn(value, hosts).length > 0;
 }
 
 /** Returns the hosts and URLs that share the longest prefix with a variable, as `DB_HOST` does with `DB_PORT`. */
@@ -21,7 +21,7 @@ export function hostsBeside(name: string, { variables }: Peer): { prefix: string
   const found = Object.entries(variables)
     .filter(([other, value]) => HOST_WORD.test(other) && value !== '' && !other.endsWith('_ROOT_HOST'))
     .map(([other, value]) => ({ prefix: other.replace(HOST_WORD, ''), value }))
-    .filter(({ prefix }) => prefix !== '' && name.startsWith(prefix));
+    .filter(({ prefix }) => prefix !== '' && `${name}_`.startsWith(prefix));
   return found.filter(({ prefix }) => found.every((other) => other.prefix.length <= prefix.length));
 }
 

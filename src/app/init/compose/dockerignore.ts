@@ -10,6 +10,9 @@ export function dockerignores({ compose, dockerfiles, envFiles }: ComposeFacts):
     build !== undefined && dockerfiles.has(dockerfileOf(build)) ? [build] : [],
   );
   const secrets = Object.values(compose.secrets ?? {}).flatMap((secret) => secret?.file ?? []);
+  const envPaths = Object.values(compose.services ?? {})
+    .flatMap(({ env_file = [] }) => env_file.map(({ path }) => path))
+    .filter((path) => envFiles.has(path));
   const isInside = (path: string): boolean => !/^(\/|\.\.)/.test(path);
   // A build that names a file would fail without it.
   const named = new Set([...dockerfiles.values()].flatMap((text) => text.split(/[\s"',/]+/)));
@@ -18,7 +21,7 @@ export function dockerignores({ compose, dockerfiles, envFiles }: ComposeFacts):
       .map(({ context = '.' }) => posix.normalize(context))
       .filter(isInside)
       .map((context) => {
-        const files = [APP_FILE_NAME, '.env', ...envFiles.keys(), ...secrets]
+        const files = [APP_FILE_NAME, '.env', ...envPaths, ...secrets]
           .map((path) => posix.relative(context, path))
           .filter((path) => isInside(path) && !named.has(posix.basename(path)));
         return [posix.join(context, '.dockerignore'), ['**/.holdfast', ...new Set(files)]];

@@ -74,12 +74,17 @@ export async function inspectCompose(
       (name) => /^(docker-)?compose\b.*\.ya?ml$/.test(name) && !project.names.includes(name),
     ),
     paths: new Map([...paths, ...(await mapOf(inFolders, inspect))]),
-    envFiles: await mapOf(envFiles, (path) =>
+    envFiles: await mapOf([...envFiles, ...services.flatMap((service) => dotenvOf(service) ?? [])], (path) =>
       readEnvFile(resolve(folder, path), 'env_file').catch(() => undefined),
     ),
     dockerfiles,
     images: await mapOf(images, async (image) => (image === 'scratch' ? {} : lookUpImage?.(image))),
   };
+}
+
+/** The file that a dotenv library would read in a built image. */
+export function dotenvOf({ build }: ComposeService): string | undefined {
+  return build && join(build.context ?? '.', '.env');
 }
 
 export function isActive({ profiles = [] }: ComposeService, project: Project): boolean {

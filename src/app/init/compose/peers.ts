@@ -7,6 +7,7 @@ import type { ComposeMount, ComposePort, ComposeService } from './project/compos
 import { isActive, type ComposeFacts } from './inspect-compose.ts';
 import { imageFacts, isDatabaseServer, speaksHttp, type ImageFacts } from './known-images.ts';
 import { mountedFiles } from './mounted-files.ts';
+import { withOwnDotenv } from './own-dotenv.ts';
 import { HOST_WORD, referencesIn } from './references.ts';
 import type { Note, Peer, PeerPort } from './translation.ts';
 
@@ -18,9 +19,21 @@ export function findPeers(facts: ComposeFacts, note: Note): Peer[] {
       note(`services.${composeName}`, `left out, because ${reason}`);
       return [];
     }
-    const source = { ...written, volumes: mountsOf(written, facts) };
-    const image = imageFacts(source, facts);
-    const own = facts.variables.get(composeName) ?? {};
+    const given = {
+      source: { ...written, volumes: mountsOf(written, facts) },
+      variables: facts.variables.get(composeName) ?? {},
+    };
+    const others = all.flatMap(([name, other]) => (name === composeName ? [] : hostsOf(name, other, all)));
+    const image = imageFacts(given.source, facts);
+    const extended = isDatabaseServer(given.source, image, given.variables)
+      ? undefined
+      : withOwnDotenv(given, others, facts);
+    if (extended !== undefined)
+      note(
+        `services.${composeName}`,
+        'gets the .env of its build as variables, with new hosts and accounts; its code must prefer variables to that file',
+      );
+    const { source, variables: own } = extended ?? given;
     const defaults = Object.entries(image.variables).filter(
       ([name]) => !(name in own) && !(`${name}_FILE` in own),
     );

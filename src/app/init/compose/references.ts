@@ -43,6 +43,11 @@ export function replaceReferences(
   });
 }
 
+/** DNS ignores case and a final dot. */
+export function isOneOf(hosts: readonly string[], value: string): boolean {
+  return hosts.some((host) => host.toLowerCase() === value.toLowerCase().replace(/\.$/, ''));
+}
+
 export function referencesIn(text: string, hosts: readonly string[]): Reference[] {
   const found: Reference[] = [];
   replaceReferences(text, hosts, (reference) => String(found.push(reference)));

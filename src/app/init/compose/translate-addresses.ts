@@ -1,7 +1,7 @@
 /** Rewrites what points at another container, so that it uses the variables that Holdfast sets. Pure. */
 import { credentialPart, DATABASE_NAME, databasesIn, hostsBeside, pointsAt } from './database-use.ts';
 import { placeholder } from './project/placeholder.ts';
-import { HOST_WORD, referencesIn, replaceReferences } from './references.ts';
+import { HOST_WORD, isOneOf, referencesIn, replaceReferences } from './references.ts';
 import type { Peer, ServiceContext } from './translation.ts';
 
 /** Variables of well-known images that take `host:port`, and have no companion for the port. */
@@ -59,7 +59,7 @@ function reachable({ peers, peer: self }: ServiceContext): Peer[] {
 
 /** The name must say that it is a host, because `CACHE_DRIVER: redis` does not point at a service called redis. */
 function bareHost(name: string, value: string, context: ServiceContext): string | undefined {
-  const peer = reachable(context).find(({ hosts }) => hosts.includes(value));
+  const peer = reachable(context).find(({ hosts }) => isOneOf(hosts, value));
   const note = (message: string): void => context.note(`environment.${name}`, message);
   if (peer === undefined) {
     if (HOST_WORD.test(name)) noteUnreachable(`//${value}`, `environment.${name}`, context);
@@ -109,8 +109,22 @@ function isLive(names: readonly string[], path: string, { databaseName, note }: 
   return other === undefined;
 }
 
+function isPublished(port: number, { peers }: ServiceContext): boolean {
+  return peers.some(({ ports }) => ports.some(({ published }) => published === port));
+}
+
 /** A name with a dot may also be a public one, which keeps working. */
 function noteUnreachable(text: string, path: string, context: ServiceContext): void {
+  for (const [, host = '', port] of text.matchAll(/\bhttps?:\/\/([\w.-]+):(\d+)(?![^/\s]*@)/g))
+    if (
+      path.startsWith('environment.') &&
+      !context.allHosts.includes(host) &&
+      isPublished(Number(port), context)
+    )
+      context.note(
+        path,
+        `${host}:${port} is a port that Compose published; on a cluster, use the application's URL`,
+      );
   const working = reachable(context).flatMap(({ hosts }) => hosts);
   const lost = context.allHosts.filter((host) => !working.includes(host) && !host.includes('.'));
   for (const { host } of referencesIn(text, lost)) {

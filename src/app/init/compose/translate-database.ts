@@ -69,13 +69,10 @@ function noteLeftOut({ source, files }: Peer, note: Note): void {
       `environment.${name}`,
       name === 'TZ' ? 'left out; see `time_zone` in `database.settings`' : 'left out',
     );
-  for (const { key, path, file = path } of files.filter((one) => one.key !== 'secrets' && !isOptionFile(one)))
-    note(
-      key,
-      /\.sql(\.\w+)?$/.test(path)
-        ? `${path} is not run; to load it: holdfast database import ${shellWord(file)} --context .`
-        : `${path} is left out`,
-    );
+  noteFiles(
+    files.filter((one) => one.key !== 'secrets' && !isOptionFile(one)),
+    note,
+  );
   const others = (source.volumes ?? []).filter(
     ({ target }) =>
       !/^\/(var\/lib\/mysql|bitnami(\/\w+)*)\/?$/.test(target) &&
@@ -86,6 +83,23 @@ function noteLeftOut({ source, files }: Peer, note: Note): void {
       'volumes',
       `${target} is left out; use \`migrations\` for SQL files, and \`database.settings\` for options`,
     );
+}
+
+/** An import needs an empty database, so one command loads all SQL files, in the order in which the image ran them. */
+function noteFiles(files: Peer['files'], note: Note): void {
+  const scripts = files
+    .filter(({ path }) => /\.sql(\.\w+)?$/.test(path))
+    .toSorted((a, b) => (a.path < b.path ? -1 : 1));
+  for (const { key, path } of files.filter((one) => !scripts.includes(one))) note(key, `${path} is left out`);
+  const [first, second] = scripts;
+  const names = scripts.map(({ path, file = path }) => shellWord(file)).join(' ');
+  if (second !== undefined)
+    note(
+      second.key,
+      `its SQL files are not run; to load them: for file in ${names}; do gzip -dcf "$file"; echo; done | holdfast database import - --context .`,
+    );
+  else if (first !== undefined)
+    note(first.key, `${first.path} is not run; to load it: holdfast database import ${names} --context .`);
 }
 
 function commandOptions(command: readonly string[], note: Note): Option[] {

@@ -1,6 +1,7 @@
 /** Translates `volumes`, `secrets` and `configs` into `volumes` and `files`. Pure. */
 import { posix } from 'node:path';
 import { keysOf } from '../../../base/raw-value.ts';
+import { shellWord } from '../../../base/shell-command.ts';
 import { pointsAt } from './database-use.ts';
 import { belongsToHost } from './inspect-compose.ts';
 import { boundFiles, type MountedFile } from './mounted-files.ts';
@@ -21,11 +22,14 @@ export function translateVolumes(context: ServiceContext): Keys {
     const { source = anonymousSource(peer.composeName, path) } = mount;
     const name = (): string => context.volumeName(source);
     const reason = whyLeftOut(mount, context);
-    if (reason !== undefined) note(`is left out, because ${reason}`);
+    if (reason !== undefined) note(`is left out, because ${reason}${copyAdvice(mount, context)}`);
     else if (Object.hasOwn(volumes, name())) note('is left out, because a service mounts a volume only once');
     else {
       volumes[name()] = { path };
-      if (mount.type === 'bind') note(`became the volume ${name()}, without the contents of ${source}`);
+      if (mount.type === 'bind')
+        note(
+          `became the volume ${name()}, without the contents of ${source}; to copy them: holdfast volume import ${name()} ${shellWord(source)} --context .`,
+        );
       else if (peer.source.build !== undefined)
         note("starts empty, while Docker copies the image's files into a new volume");
       if (mount.read_only === 'true') note('is writable');
@@ -33,6 +37,17 @@ export function translateVolumes(context: ServiceContext): Keys {
     }
   }
   return volumes;
+}
+
+/** A development setup often has its code only in a mount. */
+function copyAdvice({ type, source = '', target }: ComposeMount, { peer, facts }: ServiceContext): string {
+  const path = posix.join(target, '/');
+  const isCopied = peer.image.copied?.some(
+    (to) => posix.join(to, '/').startsWith(path) || path.startsWith(posix.join(to, '/')),
+  );
+  return type !== 'bind' || facts.paths.get(source)?.kind !== 'folder' || isCopied === true
+    ? ''
+    : `. No Dockerfile of this service copies anything there, so add a COPY of ${source} to ${target}`;
 }
 
 /** Compose keeps the volumes that an image declares across restarts and new versions. */
@@ -47,6 +62,7 @@ function imageVolumes({ peer: { source, image } }: ServiceContext): ComposeMount
     .map((target) => ({ type: 'volume', target }));
 }
 
+const PACKAGE_FOLDER = /\/(node_modules|vendor|\.venv|\.next|(local|vendor)\/bundle)\/$/;
 const DATA_FOLDER =
   /(^|[/_.-])(uploads?|data|media|files|attachments|backups?|logs?|storage\/app(\/public)?)\/?$/;
 
@@ -55,10 +71,11 @@ function whyLeftOut(mount: ComposeMount, context: ServiceContext): string | unde
   if (mount.type !== 'volume') return `its type is ${mount.type}`;
   const { copied = [] } = context.peer.image;
   const path = posix.join(mount.target, '/');
+  // A volume with a name may hold data, unless it is where a package manager installs.
   const hasFiles =
-    copied.some((to) => `${to}/`.startsWith(path)) || /\/(node_modules|vendor|\.venv|\.next)\/$/.test(path);
-  const isCode = context.peer.source.build !== undefined && hasFiles && !DATA_FOLDER.test(path);
-  return isCode && mount.source === undefined
+    (mount.source === undefined && copied.some((to) => `${to}/`.startsWith(path))) ||
+    PACKAGE_FOLDER.test(path);
+  return context.peer.source.build !== undefined && hasFiles && !DATA_FOLDER.test(path)
     ? 'an empty volume would hide what the image has there; files written there are lost with each release'
     : undefined;
 }

@@ -4,13 +4,15 @@ import { entriesOf, valueAt } from '../../../base/raw-value.ts';
 import { DATABASE_PARTS } from '../../database-variables.ts';
 import { unlessEmpty } from '../../to-service.ts';
 import { SERVICE_KEYS } from './project/compose-schema.ts';
-import { isPlainTcp } from './peers.ts';
+import { pointsAt } from './database-use.ts';
+import { isTool } from './known-images.ts';
+import { isPlainTcp, textsOf } from './peers.ts';
 import { translateEnvironment } from './translate-environment.ts';
 import { clusterHost } from './translate-addresses.ts';
 import { translateHealth } from './translate-health.ts';
 import { translateFiles, translateVolumes } from './translate-mounts.ts';
 import { translateProcess } from './translate-process.ts';
-import { noteOtherKeys, type Keys, type ServiceContext } from './translation.ts';
+import { noteOtherKeys, type Keys, type Peer, type ServiceContext } from './translation.ts';
 
 export function translateService(context: ServiceContext): Keys {
   const { env } = context;
@@ -22,7 +24,8 @@ export function translateService(context: ServiceContext): Keys {
   const needed = neededPeers(context);
   const usesDatabase =
     [...needed, ...context.reached].some(({ isDatabase }) => isDatabase) ||
-    [...context.provided].some((name) => name.startsWith('DATABASE_'));
+    [...context.provided].some((name) => name.startsWith('DATABASE_')) ||
+    isLikelyClient(context);
   if (usesDatabase) {
     completeAccount(context);
     noteAccount(context);
@@ -49,6 +52,17 @@ export function translateService(context: ServiceContext): Keys {
     }),
     ...translateInstances(context, Object.keys(volumes).length > 0),
   };
+}
+
+/** If the Compose file shows no client of the database, the application has its address in its code. */
+function isLikelyClient({ peer, peers, database }: ServiceContext): boolean {
+  if (database === undefined) return false;
+  const programs = peers.filter(({ isServer, image }) => !isServer && !isTool(image));
+  const isClient = (other: Peer): boolean =>
+    neededPeers({ peer: other, peers }).includes(database) ||
+    textsOf(other).some((text) => pointsAt(text, database));
+  const isApplication = peer.isHttp || peer.image.isFpm || peer.source.build !== undefined;
+  return programs.includes(peer) && isApplication && !programs.some(isClient);
 }
 
 /** Holdfast's port and account must not complete the address of another server. */
@@ -97,11 +111,14 @@ function completeAccount({ env, provided, peer, note }: ServiceContext): void {
   }
 }
 
-function noteAccount({ provided, reached, env, note }: ServiceContext): void {
+function noteAccount({ provided, reached, env, databaseName, note }: ServiceContext): void {
   const hasHost = [...reached].some(({ isDatabase }) => isDatabase);
-  const missing = [...(hasHost ? [] : ['DATABASE_HOST']), 'DATABASE_USER', 'DATABASE_PASSWORD'].filter(
-    (name) => !provided.has(name),
-  );
+  const parts = [
+    'DATABASE_USER',
+    'DATABASE_PASSWORD',
+    ...(databaseName === undefined ? ['DATABASE_NAME'] : []),
+  ];
+  const missing = [...(hasHost ? [] : ['DATABASE_HOST']), ...parts.filter((name) => !provided.has(name))];
   if (missing.length > 0 && !provided.has('DATABASE_URL'))
     note('', `the database has a new host and account; to log in, it must also read ${missing.join(', ')}`);
   for (const name of Object.keys(env).filter(
@@ -116,7 +133,7 @@ function noteAccount({ provided, reached, env, note }: ServiceContext): void {
       note(`environment.${name}`, "hides Holdfast's variable of this name; check where the service uses it");
 }
 
-function neededPeers({ peer: { source }, peers }: ServiceContext): ServiceContext['peers'] {
+function neededPeers({ peer: { source }, peers }: Pick<ServiceContext, 'peer' | 'peers'>): Peer[] {
   const names = [
     ...Object.keys(source.depends_on ?? {}),
     ...(source.links ?? []).map((link) => link.split(':')[0]),
