@@ -41,7 +41,10 @@ describe('migrations on a cluster', () => {
   let files: Files;
 
   before(async () => {
-    example = await startExample('migrations', () => undefined);
+    // The tests count instances, which an autoscaler would add and remove on a busy machine.
+    example = await startExample('migrations', ({ services }) => {
+      services.community.instances = { min: 2, max: 2 };
+    });
     ({ holdfast, app } = example);
     files = base = await migrationsWithMembers();
   });

@@ -16,7 +16,7 @@ export interface PodMoment {
 }
 
 export class PodHistory implements Disposable {
-  /** Waits until `count` instances each own a share, and every slot has a backup owner. */
+  /** The changes of the services' pods. */
   readonly moments: PodMoment[] = [];
   /** Of all else: routers, the database, Jobs. */
   readonly others: PodMoment[] = [];
