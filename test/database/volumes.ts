@@ -98,21 +98,12 @@ export async function spoilLease(
 
 /** Resolves when every member has what the primary has now, so that the next volume may fail. */
 export async function redundant(database: ReplicatedDatabase): Promise<void> {
-  const memberStates = () => Promise.all(database.members.map(({ id }) => database.stateOf(id)));
-  // Galera's servers start one after the other, so each gets its own time limit.
-  for (let count = 1; count < database.members.length; count += 1)
-    await until(
-      () => `${count} servers take part: ${database.logs()}`,
-      async () =>
-        (await memberStates()).filter((one) => one?.role === 'primary' || one?.applies === true).length >=
-        count,
-    );
   let reached: number | undefined;
   await until(
     () => `every member has caught up: ${database.logs()}`,
     async () => {
       const { state, standby, epoch } = await database.lease();
-      const states = await memberStates();
+      const states = await Promise.all(database.members.map(({ id }) => database.stateOf(id)));
       const primary = states.find((one) => one?.role === 'primary');
       if (state !== 'active' || standby === null || primary === undefined) return false;
       const least = (reached ??= numberOf(primary.gtid));
