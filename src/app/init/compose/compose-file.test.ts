@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, mkdtempDisposable, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
+import { gzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { parse, stringify } from 'yaml';
 import { inSoak } from '../../../../test/support/soak.ts';
@@ -98,7 +100,11 @@ test('WordPress gets its port, volume, file and database account', async () => {
 });
 
 test("Gitea keeps its SSH port, and a driver that has the database service's name", async () => {
-  const { at, said } = await translate({ 'compose.yml': sample('gitea'), '.env': 'GITEA_VERSION=1.20\r\n' });
+  const { at, said } = await translate({
+    'compose.yml': sample('gitea'),
+    'gitea/app.ini': '',
+    '.env': 'GITEA_VERSION=1.20\r\n',
+  });
   assert.equal(at('services.server.image'), 'docker.gitea.com/gitea:1.20');
   assert.deepEqual([at('services.server.port'), at('router.port')], [3000, 3000]);
   assert.deepEqual(at('services.server.ports'), { ssh: { port: 22, publish: 222 } });
@@ -604,12 +610,52 @@ test('a development setup keeps its packages, and learns what its image lacks', 
   assert.match(said, /APP_URL: server:3000 is a port that Compose published/);
 });
 
-test("one import loads all of the database's SQL files, in the image's order", async () => {
-  const volumes = ['./a.sql:/docker-entrypoint-initdb.d/2.sql', './b.sql:/docker-entrypoint-initdb.d/1.sql'];
+test("one import loads all of the database's SQL files in the image's order, or none if one is damaged", async () => {
+  const volumes = [
+    './a.sql.gz:/docker-entrypoint-initdb.d/2.sql.gz',
+    './b.sql:/docker-entrypoint-initdb.d/1.sql',
+    './b.sql:/docker-entrypoint-initdb.d/3.sql.off',
+  ];
+  const files = { 'a.sql.gz': gzipSync('DO 2;'), 'b.sql': 'DO 1 -- no semicolon' };
+  const { said } = await translate({ ...project({ web: WEB, db: { ...DB, volumes } }), ...files });
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'holdfast-compose-'));
+  const script = `TMPDIR=.; export TMPDIR; holdfast() { cat "$3"; }; ${/to load them: (.*)/.exec(said)?.[1]}`;
+  const imported = (): string =>
+    spawnSync('sh', ['-c', script], { cwd: folder.path, encoding: 'utf8' }).stdout;
+  for (const [name, bytes] of Object.entries(files)) await writeFile(join(folder.path, name), bytes);
+  assert.equal(imported(), 'DO 1 -- no semicolon\n;\nDO 2;');
+  await writeFile(join(folder.path, 'a.sql.gz'), files['a.sql.gz'].subarray(0, -4));
+  assert.equal(imported(), '');
+});
+
+test('only a folder with files is recommended for an import', async () => {
+  const volumes = ['./full:/a', './empty:/b', './missing:/c'];
   const { said } = await translate({
-    ...project({ web: WEB, db: { ...DB, volumes } }),
-    'a.sql': '',
-    'b.sql': '',
+    ...project({ web: { ...WEB, volumes } }),
+    'full/a': '',
+    'empty/.gitkeep': '',
   });
-  assert.match(said, /for file in \.\/b\.sql \.\/a\.sql; .* \| holdfast database import - /);
+  assert.deepEqual(said.match(/volume import \w+|found in .*/g), [
+    'volume import full',
+    'found in ./empty',
+    'found in ./missing',
+  ]);
+});
+
+test("another database's seed or migration is never recommended for the live one", async () => {
+  for (const command of ['app migrate:fresh', 'app migrate', 'app setup']) {
+    const task = { image: WEB.image, command, environment: { DB_HOST: 'db', DB_NAME: 'shop_test' } };
+    const { said, at } = await translate(project({ web: WEB, task, db: DB }));
+    assert.match(said, /task: left out, because it runs once and uses another database$/m);
+    assert.equal(at('migrations'), undefined);
+  }
+});
+
+test("a URL's host is found in any letter case", async () => {
+  const environment = { API: 'http://Api:80/v1', CODE: 'host = API //Api' };
+  const { at } = await translate(project({ web: { ...WEB, environment }, api: WEB }));
+  assert.deepEqual(at('services.web.env'), {
+    API: { template: 'http://${HOLDFAST_API_ADDRESS}/v1' },
+    CODE: { value: 'host = API //Api' },
+  });
 });

@@ -56,7 +56,9 @@ export function translateOneShots(
   for (const task of inStartOrder(tasks)) {
     const host = [chosen ?? [], services].flat().find(({ peer }) => canRun(peer, task.peer));
     const reason = whyNoMigration(task, isAwaited(task.peer, all));
-    if (host === undefined)
+    // In a service, the same command would reach the live database, so `holdfast run` is no advice for it.
+    if (usesOtherDatabase(task)) task.note('', 'left out, because it runs once and uses another database');
+    else if (host === undefined)
       task.note(
         '',
         'left out, because it runs once and exits, and no service has its image, user and mounts; run it yourself, or see `migrations`',
@@ -100,20 +102,20 @@ function canRun({ source: host }: Peer, { source: task }: Peer): boolean {
   );
 }
 
-function whyNoMigration(
-  { peer, database, databaseName, peers }: ServiceContext,
-  awaited: boolean,
-): string | undefined {
+function whyNoMigration({ peer, database }: ServiceContext, awaited: boolean): string | undefined {
   const text = `${peer.composeName} ${ownCommand(peer)}`;
   if (REPLACES_DATA.test(text)) return 'may replace data';
   if (database === undefined || !(awaited || MIGRATES.test(text))) return 'is no migration';
+  return ownCommand(peer) === '' ? 'has no command of its own' : undefined;
+}
+
+function usesOtherDatabase({ peer, database, databaseName, peers }: ServiceContext): boolean {
+  if (database === undefined) return false;
   const others = peers.filter(({ isServer, isDatabase }) => isServer && !isDatabase);
   const usesOtherServer = others.some((server) =>
     Object.values(peer.variables).some((value) => pointsAt(value, server)),
   );
-  if (usesOtherServer || databasesOf(peer, database).some((name) => name !== databaseName))
-    return 'uses another database';
-  return ownCommand(peer) === '' ? 'has no command of its own' : undefined;
+  return usesOtherServer || databasesOf(peer, database).some((name) => name !== databaseName);
 }
 
 function lineOf(task: ServiceContext, host: ServiceContext): string {

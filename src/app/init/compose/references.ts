@@ -28,19 +28,27 @@ export function replaceReferences(
   if (names === '') return text;
   const pattern = new RegExp(
     String.raw`(?:(?<![\w.$-])|(?<=\s-h))(${names})(?::(\d{2,5}))?(?![\w.-]|:\/\/|(?::[^/\s@]*)?@)`,
-    'g',
+    'gi',
   );
   // In nginx, a name without a port may be that of an upstream block.
   const upstreams = new Set([...text.matchAll(/\bupstream\s+([\w.-]+)/g)].map(([, name]) => name));
-  return text.replace(pattern, (match, host: string, port: string | undefined, at: number) => {
+  return text.replace(pattern, (match, written: string, port: string | undefined, at: number) => {
     const before = text.slice(text.lastIndexOf('\n', at) + 1, at);
     const isUrl = IN_URL.test(before);
+    const host = hostWritten(written, before, hosts);
+    if (host === undefined) return match;
     if (port !== undefined)
       return isUrl || !before.endsWith('/') ? replace({ host, port: Number(port), isUrl }) : match;
     if (upstreams.has(host) && /_pass\s/.test(before)) return match;
     const hasOtherPort = text[at + match.length] === ':';
     return isUrl || AS_HOST.test(before) ? replace({ host, port, isUrl: isUrl && !hasOtherPort }) : match;
   });
+}
+
+/** Except after a URL's scheme, a word in another letter case is more likely a constant or a comment than a host. */
+function hostWritten(word: string, before: string, hosts: readonly string[]): string | undefined {
+  const hasScheme = /\w:\/\/([^/\s]*@)?$/.test(before);
+  return hosts.find((host) => (hasScheme ? isOneOf([host], word) : host === word));
 }
 
 /** DNS ignores case and a final dot. */

@@ -1,4 +1,5 @@
 /** Translates the MariaDB or MySQL service into `database`. Pure. */
+import { posix } from 'node:path';
 import { defined } from '../../../base/defined.ts';
 import { settingNumber } from '../../database-settings.ts';
 import { unlessEmpty } from '../../to-service.ts';
@@ -88,18 +89,31 @@ function noteLeftOut({ source, files }: Peer, note: Note): void {
 /** An import needs an empty database, so one command loads all SQL files, in the order in which the image ran them. */
 function noteFiles(files: Peer['files'], note: Note): void {
   const scripts = files
-    .filter(({ path }) => /\.sql(\.\w+)?$/.test(path))
+    .filter(({ path }) => /\.sql(\.(gz|zst|xz|bz2))?$/.test(path))
     .toSorted((a, b) => (a.path < b.path ? -1 : 1));
   for (const { key, path } of files.filter((one) => !scripts.includes(one))) note(key, `${path} is left out`);
+  const command = importCommand(scripts.map(({ path, file = path }) => file));
   const [first, second] = scripts;
-  const names = scripts.map(({ path, file = path }) => shellWord(file)).join(' ');
-  if (second !== undefined)
-    note(
-      second.key,
-      `its SQL files are not run; to load them: for file in ${names}; do gzip -dcf "$file"; echo; done | holdfast database import - --context .`,
-    );
-  else if (first !== undefined)
-    note(first.key, `${first.path} is not run; to load it: holdfast database import ${names} --context .`);
+  if (second !== undefined) note(second.key, `its SQL files are not run; to load them: ${command}`);
+  else if (first !== undefined) note(first.key, `${first.path} is not run; to load it: ${command}`);
+}
+
+/** The formats that the official images unpack. */
+const UNPACKERS: ReadonlyMap<string, string> = new Map([
+  ['.gz', 'gzip -dc'],
+  ['.zst', 'zstd -dc'],
+  ['.xz', 'xz -dc'],
+  ['.bz2', 'bzip2 -dc'],
+]);
+
+/** A pipe would import the other files even if one could not be read. The semicolon ends a file's last statement. */
+function importCommand(files: readonly string[]): string {
+  const [first = '', second] = files;
+  if (second === undefined && !/\.(xz|bz2)$/.test(first))
+    return `holdfast database import ${shellWord(first)} --context .`;
+  const reads = files.map((file) => `${UNPACKERS.get(posix.extname(file)) ?? 'cat'} ${shellWord(file)}`);
+  const joined = reads.join(String.raw` && printf '\n;\n' && `);
+  return `sql=$(mktemp) && (${joined}) > "$sql" && holdfast database import "$sql" --context . && rm "$sql"`;
 }
 
 function commandOptions(command: readonly string[], note: Note): Option[] {

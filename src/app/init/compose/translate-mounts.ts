@@ -27,9 +27,7 @@ export function translateVolumes(context: ServiceContext): Keys {
     else {
       volumes[name()] = { path };
       if (mount.type === 'bind')
-        note(
-          `became the volume ${name()}, without the contents of ${source}; to copy them: holdfast volume import ${name()} ${shellWord(source)} --context .`,
-        );
+        note(`became the volume ${name()}, ${importAdvice(name(), source, context)}`);
       else if (peer.source.build !== undefined)
         note("starts empty, while Docker copies the image's files into a new volume");
       if (mount.read_only === 'true') note('is writable');
@@ -37,6 +35,14 @@ export function translateVolumes(context: ServiceContext): Keys {
     }
   }
   return volumes;
+}
+
+/** `volume import` refuses a folder that is missing or empty. */
+function importAdvice(volume: string, source: string, { facts }: ServiceContext): string {
+  const found = facts.paths.get(source);
+  return found?.kind === 'folder' && found.files?.length !== 0
+    ? `without the contents of ${source}; to copy them: holdfast volume import ${volume} ${shellWord(source)} --context .`
+    : `which starts empty; no files were found in ${source}`;
 }
 
 /** A development setup often has its code only in a mount. */
