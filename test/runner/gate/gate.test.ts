@@ -52,6 +52,7 @@ test('a change touches the parts that test its code or use its helper, and no ot
   assert.deepEqual(touched('src/ledger/guard.ts'), [
     'life-cycle',
     'kubernetes-life-cycle',
+    'kubernetes-long-lives',
     'kubernetes-cloud',
     'migration',
   ]);

@@ -18,6 +18,22 @@ const MACHINE_DATABASE = [...DATABASE, 'src/platform/machine/database/'];
 const BACKUP = ['src/backup/', 'src/database/backup/', 'src/client/backup/', 'src/daemon/backup.ts'];
 const ROUTING = ['src/routing/', 'src/protocol/', 'src/daemon/router/', 'src/daemon/drain/'];
 const OPERATOR = ['src/platform/kubernetes/', 'src/daemon/operator/', 'src/controller/', 'src/kube/'];
+const CLUSTER_LIFE = ['src/', 'bin/', 'charts/', 'images/'];
+const DEPLOYMENT = [
+  'src/client/kubernetes/',
+  'src/kube/',
+  'charts/',
+  'images/',
+  '.github/',
+  'docs/getting-started/kubernetes-quick-start.md',
+  'docs/kubernetes/installation.md',
+  'docs/kubernetes/clouds.md',
+];
+const RELEASES = [
+  ...ROUTING,
+  ...OPERATOR,
+  ...['migration', 'capacity', 'drill', 'load', 'daemon/load'].map(inSource),
+];
 
 export const PARTS: Readonly<Record<string, Part>> = {
   'life-cycle': {
@@ -25,19 +41,16 @@ export const PARTS: Readonly<Record<string, Part>> = {
     sources: ['src/', 'bin/', 'package-lock.json', 'scripts/bundle.js'],
   },
   'kubernetes-life-cycle': {
-    tests: cluster(
-      'cloud-lost-node',
-      'life-upgrade',
-      'life-deploy',
-      'life-helm',
-      'lost-machine',
-      'volume-claims',
-    ),
-    sources: ['src/', 'bin/', 'charts/', 'images/'],
+    tests: cluster('life-deploy', 'life-helm', 'lost-machine', 'volume-claims'),
+    sources: CLUSTER_LIFE,
+  },
+  'kubernetes-long-lives': {
+    tests: cluster('life-upgrade', 'cloud-lost-node'),
+    sources: CLUSTER_LIFE,
   },
   'kubernetes-cloud': {
     tests: cluster('cloud-autoscaler', 'cloud-new-node'),
-    sources: ['src/', 'bin/', 'charts/', 'images/', 'test/cluster/'],
+    sources: [...CLUSTER_LIFE, 'test/cluster/'],
   },
   'kubernetes-counterparts': {
     tests: ['test/cluster/arm64.', ...cluster('builders', 'traefik', 'prometheus-operator')],
@@ -142,9 +155,13 @@ export const PARTS: Readonly<Record<string, Part>> = {
     ],
     counts: { CONTROLLER_KILLS: 10 },
   },
+  'kubernetes-install': {
+    tests: cluster('upgrade', 'install', 'first-deploy'),
+    sources: DEPLOYMENT,
+  },
   'kubernetes-deploy': {
     tests: [
-      ...cluster('upgrade', 'first-deploy', 'install', 'documented-commands'),
+      ...cluster('documented-commands'),
       'test/cluster/',
       ...cluster(
         'registry',
@@ -157,16 +174,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       ),
       'test/charts/',
     ],
-    sources: [
-      'src/client/kubernetes/',
-      'src/kube/',
-      'charts/',
-      'images/',
-      '.github/',
-      'docs/getting-started/kubernetes-quick-start.md',
-      'docs/kubernetes/installation.md',
-      'docs/kubernetes/clouds.md',
-    ],
+    sources: DEPLOYMENT,
   },
   'kubernetes-moving-in': {
     tests: cluster('from-compose', 'moving-in', 'import', 'one-off-commands'),
@@ -199,26 +207,16 @@ export const PARTS: Readonly<Record<string, Part>> = {
     ),
     sources: [...BACKUP, ...ROUTING, 'src/client/kubernetes/restore/', 'src/platform/kubernetes/'],
   },
+  'kubernetes-rollouts': {
+    tests: cluster('migrations', 'handoff'),
+    sources: RELEASES,
+  },
   'kubernetes-releases': {
     tests: [
-      ...cluster(
-        'migrations',
-        'handoff',
-        'nodes',
-        'capacity',
-        'pods',
-        'release',
-        'address-family',
-        'scaling-by-load',
-        'zones',
-      ),
+      ...cluster('nodes', 'capacity', 'pods', 'release', 'address-family', 'scaling-by-load', 'zones'),
       ...cluster('https', 'host-routes'),
     ],
-    sources: [
-      ...ROUTING,
-      ...OPERATOR,
-      ...['migration', 'capacity', 'drill', 'load', 'daemon/load'].map(inSource),
-    ],
+    sources: RELEASES,
   },
   'kubernetes-drills': {
     tests: cluster('network-policies', 'drills'),
