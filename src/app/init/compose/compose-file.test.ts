@@ -623,7 +623,7 @@ test("one import loads all of the database's SQL files in the image's order, or 
   const imported = (): string =>
     spawnSync('sh', ['-c', script], { cwd: folder.path, encoding: 'utf8' }).stdout;
   for (const [name, bytes] of Object.entries(files)) await writeFile(join(folder.path, name), bytes);
-  assert.equal(imported(), 'DO 1 -- no semicolon\n;\nDO 2;');
+  assert.equal(imported(), 'DO 1 -- no semicolon\n;\nDO 2;\n;\n');
   await writeFile(join(folder.path, 'a.sql.gz'), files['a.sql.gz'].subarray(0, -4));
   assert.equal(imported(), '');
 });

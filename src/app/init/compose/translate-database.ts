@@ -106,13 +106,13 @@ const UNPACKERS: ReadonlyMap<string, string> = new Map([
   ['.bz2', 'bzip2 -dc'],
 ]);
 
-/** A pipe would import the other files even if one could not be read. The semicolon ends a file's last statement. */
+/** A pipe would import the other files even if one could not be read. The image also ran a last statement without a semicolon. */
 function importCommand(files: readonly string[]): string {
   const [first = '', second] = files;
   if (second === undefined && !/\.(xz|bz2)$/.test(first))
     return `holdfast database import ${shellWord(first)} --context .`;
   const reads = files.map((file) => `${UNPACKERS.get(posix.extname(file)) ?? 'cat'} ${shellWord(file)}`);
-  const joined = reads.join(String.raw` && printf '\n;\n' && `);
+  const joined = reads.flatMap((read) => [read, String.raw`printf '\n;\n'`]).join(' && ');
   return `sql=$(mktemp) && (${joined}) > "$sql" && holdfast database import "$sql" --context . && rm "$sql"`;
 }
 
