@@ -414,7 +414,7 @@ test('the SQL files of a Compose project load with the command that init prints'
   const cwd = join(app.path, 'old');
   execFileSync('gzip', ['sql/2.sql'], { cwd });
   const { stdout } = await app.must('init', '--offline', '--app', cwd);
-  const [, loop = ''] = /to load them: (.*) \| holdfast database import - /.exec(stdout) ?? [];
-  await load(execFileSync('sh', ['-c', loop], { cwd }));
+  const [, command = ''] = /to load them: (.* holdfast database import .*)/.exec(stdout) ?? [];
+  await load(execFileSync('sh', ['-c', `holdfast() { cat "$3"; }; ${command}`], { cwd }));
   assert.deepEqual(await ask(url, 'SELECT * FROM seeded'), [[7]]);
 });
