@@ -37,6 +37,9 @@ const TIMING = {
   successor: 100,
 } as const;
 
+/** How many times a stopping member asks another one before it considers that one down. */
+const STATE_ATTEMPTS = 5;
+
 export interface LifecycleDependencies extends Pick<
   MemberDependencies,
   'others' | 'admin' | 'fetchState' | 'clock' | 'log'
@@ -239,19 +242,42 @@ export class MemberLifecycle {
 
   /** A standby keeps acknowledging writes until another replica has its role, because they would wait for that otherwise. */
   async #resign(): Promise<void> {
-    const [{ self, log }, { keeper }] = [this.#deps, this];
+    const [{ self, clock, log }, { keeper }] = [this.#deps, this];
     const isStandby = ({ standby, state, wanted: target }: DatabaseLease): boolean =>
       standby?.id === self && state === 'active' && target === null;
-    if (keeper.lease === undefined || !isStandby(keeper.lease) || !hasSuccessor(await this.otherStates()))
+    const began = clock();
+    if (keeper.lease === undefined || !isStandby(keeper.lease) || !(await this.#confirms(hasSuccessor)))
       return;
-    const { lease } = keeper;
-    if (!isStandby(lease) || !(await keeper.change({ standby: null }, lease))) return;
     log('resigns as the standby before it stops');
-    const isOver = async (): Promise<boolean> =>
-      keeper.lease?.standby !== null || !hasSuccessor(await this.otherStates());
-    await pollUntil(isOver, { interval: TIMING.successor, timeout: TIMING.switchover });
-    const { standby } = keeper.lease ?? lease;
-    if (standby !== null && standby.id !== self) log(`${standby.id} has the role now`);
+    const isOver = async (): Promise<boolean> => {
+      if (clock() - began >= TIMING.switchover) {
+        log(`stops although no other standby was appointed within ${TIMING.switchover / 1_000} s`, 'warn');
+        return true;
+      }
+      if (!(await this.#confirms(hasSuccessor))) return true;
+      const { lease } = keeper;
+      if (lease === undefined || !isStandby(lease)) return lease?.standby !== null;
+      // The change can conflict with the primary's own or time out, so only the lease shows whether it is done.
+      await keeper.change({ standby: null }, lease);
+      return false;
+    };
+    await pollUntil(isOver, { interval: TIMING.successor });
+    const successor = keeper.lease?.standby?.id ?? self;
+    if (successor !== self) log(`${successor} has the role now`);
+  }
+
+  /**
+   * Returns whether the other members meet the condition. On a busy host a response can be late and a primary can be
+   * fenced for a moment, so a member that seems to be down is asked again.
+   */
+  async #confirms(condition: (others: readonly (MemberState | undefined)[]) => boolean): Promise<boolean> {
+    for (let attempt = 1; ; attempt += 1) {
+      const states = await this.otherStates();
+      if (condition(states)) return true;
+      const isCertain = states.every((state) => state !== undefined && state.role !== 'down');
+      if (isCertain || attempt === STATE_ATTEMPTS) return false;
+      await sleep(TIMING.successor);
+    }
   }
 
   /** Switches over before a primary stops, so that writes barely pause. Resolves when that is done or impossible. */
@@ -290,7 +316,7 @@ export class MemberLifecycle {
    * @returns whether a replica is left that could take over
    */
   async #requestAgain(): Promise<boolean> {
-    if (!hasReplica(await this.otherStates())) return false;
+    if (!(await this.#confirms(hasReplica))) return false;
     await this.#requestSwitchover();
     await sleep(TIMING.successor);
     return true;
