@@ -101,11 +101,19 @@ test('a standby that is busy with one transaction is reported as behind, and a f
     const third = database.members.find(({ id }) => id !== primary && id !== standby?.id)?.id ?? '';
     const holder = await connected(database, standby?.id ?? '');
     await holder.query('LOCK TABLES written READ');
+    // On a busy host a longer timeout alone makes a failover slow, so the reason must be the lag.
     await until(
       () => `a failover would be slow: ${database.logs()}`,
-      async () => /would be slow/.test(failoverReadiness('replication', await database.lease()).sentence),
+      async () =>
+        /would be slow.*The standby is \d+ s behind/.test(
+          failoverReadiness('replication', await database.lease()).sentence,
+        ),
     );
-    assert.ok(((await database.stateOf(third))?.behind ?? 0) >= 5, 'its replica is behind with it');
+    // The replica polls the standby at its own pace, and may learn of the lag after the primary.
+    await until(
+      () => `its replica is behind with it: ${database.logs()}`,
+      async () => ((await database.stateOf(third))?.behind ?? 0) >= 5,
+    );
     holder.destroy();
   }));
 
