@@ -52,7 +52,12 @@ async function stopMember(self: 'a' | 'b', story: Story) {
     },
     log: (text: string) => logged.push(text),
     newKeeper: () => keeper,
-    newMember: () => ({ acceptsWrites: self === 'a', run: async () => undefined }),
+    newMember: () => ({
+      get acceptsWrites() {
+        return keeper.lease.primary === self;
+      },
+      run: async () => undefined,
+    }),
     repair: { isActive: false },
     signal: AbortSignal.abort(),
   } as unknown as LifecycleDependencies).run();
@@ -120,6 +125,12 @@ test('a stopping standby keeps its role if no replica stays, or a switchover to 
     const { standby, logged } = await stopStandby(story);
     assert.deepEqual([standby, logged], ['b', []]);
   }
+});
+
+test('a standby that is promoted while it resigns switches over before it stops', async () => {
+  const at: Story['at'] = (second, lease) =>
+    second === 2 ? { primary: 'b', standby: { id: 'c', life: '1' } } : takesOver(lease);
+  assert.equal((await stopStandby({ at })).primary, 'c');
 });
 
 test('a standby stops within its grace period while the store is down', async () => {

@@ -126,8 +126,9 @@ export class MemberLifecycle {
       });
       if (this.generation.topology !== topology) log(`switches to the ${this.generation.topology} topology`);
     }
+    if (!this.member.acceptsWrites && this.generation.topology === 'replication') await this.#resign();
+    // A standby may have been promoted while it tried to resign.
     if (this.member.acceptsWrites) await this.#switchOver();
-    else if (this.generation.topology === 'replication') await this.#resign();
     await this.#stopMember();
     await this.member.prepareStop?.().catch((error: unknown) => log(messageOf(error), 'warn'));
   }
