@@ -97,7 +97,7 @@ async function prepareBinlog(
 
 /**
  * From 11.4 on, a server without a certificate generates an RSA key at each start, which takes a second of CPU or
- * more, and delays its recovery from a crash. An elliptic-curve key is cheap. Members have their group's certificate.
+ * more, and delays its recovery from a crash. An elliptic-curve key is cheap.
  * @returns whether the server has got one
  */
 async function prepareCertificate(
@@ -105,7 +105,8 @@ async function prepareCertificate(
   { replication, galera }: DesiredServer,
   version: ServerVersion,
 ): Promise<boolean> {
-  if ((replication ?? galera) !== undefined || compareSeries(version, '11.4') < 0) return false;
+  const hasGroupCertificate = galera !== undefined || replication?.isEncrypted === true;
+  if (hasGroupCertificate || compareSeries(version, '11.4') < 0) return false;
   await writeFile(serverPaths(folder, scratch).certificate, makeGroupCertificate(), { mode: 0o600 });
   return true;
 }

@@ -25,7 +25,7 @@ export interface ServerPaths {
   readonly defaults: string;
   /** The file with the SQL from `accountsSql`. It contains password hashes, so its mode is 0600. */
   readonly accounts: string;
-  /** The key and certificate of a single server that needs its own. */
+  /** The key and certificate of a server that has none from a group. */
   readonly certificate: string;
 }
 
