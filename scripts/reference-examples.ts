@@ -100,6 +100,15 @@ database:
     health: { ready: /ready, live: /live, start: 2m, headers: { Host: shop.example } }`,
   },
   {
+    title: 'Canary releases',
+    keys: ['services.NAME.rollout'],
+    guide: 'guides/canary-releases.md',
+    example: `services:
+  web:
+    run: node web.js
+    rollout: { steps: [10, 50], hold: 2m }`,
+  },
+  {
     title: 'Sticky sessions',
     keys: ['services.NAME.stateful'],
     guide: 'guides/sticky-sessions.md',

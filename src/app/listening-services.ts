@@ -1,4 +1,5 @@
 import type { App, Service } from './model.ts';
+import { hasOwnVolumes } from './volumes.ts';
 
 /** Returns whether the router knows a service, which it does unless that is a worker or a TCP service. */
 export function isRouted({ isWorker, isTcp }: Service): boolean {
@@ -8,4 +9,9 @@ export function isRouted({ isWorker, isTcp }: Service): boolean {
 /** Returns the services that can receive HTTP requests. */
 export function listeningServices({ services }: Pick<App, 'services'>): Service[] {
   return services.filter(isRouted);
+}
+
+/** Returns whether the router can divide a service's users between two versions that run side by side. */
+export function canSplitUsers(service: Service): boolean {
+  return isRouted(service) && service.strategy !== 'recreate' && !hasOwnVolumes(service);
 }

@@ -59,6 +59,19 @@ export interface Stateful {
   readonly handoff: boolean;
 }
 
+/** The steps of a canary release. */
+export interface RolloutSteps {
+  /** The percentages of users that get the new version before all do, in ascending order. */
+  readonly steps: readonly number[];
+  /** How long each step is compared, in ms. */
+  readonly hold: number;
+  /** The steps that wait for `rollout promote`. */
+  readonly pauseAt: readonly number[];
+  readonly lowTraffic: 'continue' | 'wait' | 'abort';
+  /** The request header that identifies a user of a stateless service, instead of a cookie. */
+  readonly userHeader?: string | undefined;
+}
+
 /** The Kubernetes resources of one container. */
 export interface Resources {
   /** The CPU request, in millicores. */
@@ -136,6 +149,7 @@ export interface Service {
   readonly health: Health;
   /** Present when instances keep their users' sessions in memory. */
   readonly stateful?: Stateful;
+  readonly rollout?: RolloutSteps;
   /** Set for a worker, which has no address, gets no requests, and is ready while it runs. */
   readonly isWorker?: true;
   /** Set if the service uses the migrator's account instead of its own. */

@@ -32,7 +32,7 @@ export function toService(name: string, service: ServiceInFile, file: AppFile): 
   };
   return {
     name,
-    ...defined({ run, image, build: toBuild(service), databaseVariables }),
+    ...defined({ run, image, build: toBuild(service), databaseVariables, rollout: service.rollout }),
     env: mapValues(service.env, toSource),
     health: toHealth(service),
     ...defined({ resources: toResources(reserved, file.resources, service.resources) }),

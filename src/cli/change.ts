@@ -44,7 +44,7 @@ export async function restart(
   context: CommandContext,
 ): Promise<number> {
   const client = await connect(targetOf(options, context));
-  return change(options, context, { client, send: () => client.restart(service), about: [service] });
+  return change(options, context, { client, send: () => client.restart(service, true), about: [service] });
 }
 
 export interface ChangeRequest {

@@ -19,6 +19,7 @@ import { addSecret } from './commands/secret.ts';
 import { optionsOf } from './environment-options.ts';
 import { addSession, addTests } from './commands/tests.ts';
 import { addVolume } from './commands/volume.ts';
+import { addRollout } from './commands/rollout.ts';
 
 /** @param done receives the exit code of the command that ran */
 export function commandLine(
@@ -58,6 +59,7 @@ export function commandLine(
   addExport(add);
   program.commandsGroup('Operate (on this machine, or on a cluster with --context):');
   addOperate(add);
+  addRollout(below('rollout', 'follow, promote or abort a canary release'));
   addJob(below('job', 'run a scheduled job now'));
   addSecret(below('secret', 'set, list and remove the secrets that the file refers to'));
   program.commandsGroup('Manage data:');

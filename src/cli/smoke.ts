@@ -7,7 +7,7 @@ import { defined } from '../base/defined.ts';
 import { EXIT_FAILED, UserError } from '../base/errors.ts';
 import type { RouterAccess } from '../client/app-client.ts';
 import { connect } from '../client/connect.ts';
-import { sendSmokeRequest, withDefaultHost, type SmokeResult } from '../client/smoke-request.ts';
+import { sendSmokeRequest, withDefaultHost, type SmokeResult } from '../platform/smoke-request.ts';
 import { requireContextForNamespace } from './cluster-flags.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';

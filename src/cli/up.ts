@@ -108,11 +108,11 @@ async function applyToRunning(call: UpCall): Promise<number> {
   await local.apply();
   const progress = new Progress(context.stderr);
   const quit = AbortSignal.any([AbortSignal.timeout(local.startTimeout), context.interrupted]);
-  const settled = (): Promise<Status | undefined> =>
-    follow(() => local.status(), { progress, until: isDecided, quit, pace: local.pace });
-  let status = await settled();
+  const settled = (until: (status: Status) => boolean = isDecided): Promise<Status | undefined> =>
+    follow(() => local.status(), { progress, until, quit, pace: local.pace });
+  let status = await settled(options.restart === true ? mayRestart : isDecided);
   // New code may depend on its migrations, so instances are restarted only once those are applied.
-  const isActive = status !== undefined && ['applied', 'none'].includes(status.migrations.state);
+  const isActive = status !== undefined && isMigrated(status);
   if (options.restart === true && isActive) {
     await local.restartAll();
     status = await settled();
@@ -120,6 +120,19 @@ async function applyToRunning(call: UpCall): Promise<number> {
   if (options.json !== true && isActive)
     print(context, describeApplied(options, status?.state === 'ready'), 'stderr');
   return report(status, call);
+}
+
+function isMigrated({ migrations }: Status): boolean {
+  return ['applied', 'none'].includes(migrations.state);
+}
+
+/** A restart begins a canary again, so it does not wait for the steps of one. */
+function mayRestart(status: Status): boolean {
+  const hasCanary = status.services.some(({ rollout }) => rollout?.preview !== undefined);
+  return (
+    isDecided(status) ||
+    (hasCanary && isMigrated(status) && status.waiting.every(({ part }) => part !== 'migrations'))
+  );
 }
 
 function describeApplied({ restart }: UpOptions, isReady: boolean): string {

@@ -18,6 +18,7 @@ import { followLogs, lastLines } from './machine/log-reader.ts';
 import { runningMismatch } from './machine/running-version.ts';
 import { shellValues } from './machine/shell-values.ts';
 import { startController, type StartedController } from './machine/start-controller.ts';
+import type { RolloutSteps } from '../app/model.ts';
 
 /** The polling interval for the controller, in ms. */
 const POLL_INTERVAL = 80;
@@ -49,7 +50,10 @@ export class LocalApp {
 
   /** How long it is worth waiting for the application to become ready, in ms. */
   get startTimeout(): number {
-    return START_GRACE + Math.max(...this.setup.app.services.map(({ health }) => health.start));
+    return (
+      START_GRACE +
+      Math.max(...this.setup.app.services.map(({ health, rollout }) => health.start + canaryTime(rollout)))
+    );
   }
 
   get #control(): MachineControl {
@@ -109,7 +113,7 @@ export class LocalApp {
 
   async restartAll(): Promise<void> {
     for (const { name } of this.setup.app.services)
-      await this.#control.restart(name).catch(requireStillRunning);
+      await this.#control.restart(name, true).catch(requireStillRunning);
   }
 
   async lastLines(id: string, count: number): Promise<string[]> {
@@ -165,4 +169,9 @@ export class LocalApp {
   async #isRunning(): Promise<boolean> {
     return (await this.#control.status().then(() => true, unlessGone)) ?? false;
   }
+}
+
+/** A step may wait for `promote` or for traffic, so `up` follows a canary for an hour beyond its steps. */
+function canaryTime(rollout: RolloutSteps | undefined): number {
+  return rollout === undefined ? 0 : rollout.steps.length * rollout.hold + 3_600_000;
 }

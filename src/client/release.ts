@@ -2,7 +2,7 @@
 import { UserError } from '../base/errors.ts';
 import { RESOURCE_TYPES } from '../kube/kube-object.ts';
 import { historyOf } from '../platform/kubernetes/state/config-map-state-store.ts';
-import { namesOf } from '../platform/kubernetes/objects/names.ts';
+import { namesOf, ANNOTATIONS } from '../platform/kubernetes/objects/names.ts';
 import type { AppObject, ConfigMap } from '../platform/kubernetes/observe/kinds.ts';
 import type { Target } from './app-client.ts';
 import { onPlatform } from './connect.ts';
@@ -11,6 +11,8 @@ import { findClusterApp, type ClusterApp } from './kubernetes/connection.ts';
 import { differences, mayShowOfSpec } from './kubernetes/deploy/differences.ts';
 import { releaseBefore, rollbackBlocker, withImages } from './kubernetes/deploy/releases.ts';
 import { rolloutOf, type Rollout } from './rollout.ts';
+import { appFromData } from '../app/parse.ts';
+import { commandSetOf, migrationCommand } from '../platform/kubernetes/objects/command-job.ts';
 
 /** @param images the new images by service, or for `migrations` */
 export async function releaseImages(
@@ -37,7 +39,14 @@ export async function rollBack(target: Target): Promise<Rollout> {
     target.notify(`Rolling back to the release that was ready at ${past.at}`);
     return past.spec;
   };
-  return changeSpec(app, previous, target);
+  return changeSpec(app, previous, target, withoutMigrationCommand);
+}
+
+/** An older image's command does not know the newer schema, and could change it back. */
+function withoutMigrationCommand(spec: unknown): Record<string, string> {
+  const app = appFromData(spec);
+  const command = migrationCommand(app);
+  return command === undefined ? {} : { [ANNOTATIONS.migrated]: commandSetOf(app, command) };
 }
 
 /** @param alternative what to do instead on a machine, which has no images or release history */
@@ -56,12 +65,15 @@ async function changeSpec(
   app: ClusterApp,
   next: (spec: unknown, status: unknown) => unknown,
   target: Target,
+  annotate?: (spec: unknown) => Record<string, string>,
 ): Promise<Rollout> {
   let old: unknown;
   const object = await changeApp(app.client, app.ref, (found) => {
     old = found.spec;
     const spec = next(found.spec, found.status);
-    return differences(found.spec, spec, mayShowOfSpec).length === 0 ? undefined : { spec };
+    return differences(found.spec, spec, mayShowOfSpec).length === 0
+      ? undefined
+      : { spec, ...(annotate && { annotations: annotate(spec) }) };
   });
   for (const { path, before = 'nothing', after = 'nothing' } of differences(old, object.spec, mayShowOfSpec))
     target.notify(`${path}: ${before} -> ${after}`);

@@ -14,6 +14,7 @@ import { instanceCount } from '../scaling/instance-count.ts';
 import type { Desired } from './desired.ts';
 import { olderRuns } from './jobs.ts';
 import type { Waiting } from './phase.ts';
+import { hasAborted, keepsOldVersion } from '../scaling/canary/canary.ts';
 
 export interface ContractFacts {
   readonly desired: Desired;
@@ -60,6 +61,8 @@ export function contractBlocker({ desired, observed }: ContractFacts): string | 
   const { active, accepted } = desired;
   if (active === undefined) return 'waits until a version is active';
   if (hasBegunContract(desired)) return undefined;
+  if (Object.values(desired.canaries ?? {}).some(keepsOldVersion))
+    return 'waits until the canary has all users';
   const older = observed.instances
     .filter((instance) => isOlder(instance, active))
     .map(({ id }) => id)
@@ -142,7 +145,8 @@ export function waitsForContract(facts: ContractFacts): string | undefined {
 
 const COMES_BY_ITSELF: ReadonlySet<string> = new Set(['unknown', 'pending', 'running', 'retry']);
 
-function isFailing({ app, templates }: ResolvedApp, { observed }: ContractFacts): boolean {
+function isFailing({ app, templates }: ResolvedApp, { desired, observed }: ContractFacts): boolean {
+  if (hasAborted(desired.canaries)) return true;
   const { rollouts = {}, instances } = observed;
   if (app.services.some(({ name }) => rollouts[name]?.state === 'stuck')) return true;
   return instances.some(

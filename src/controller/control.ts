@@ -4,6 +4,7 @@ import type { History } from '../platform/history.ts';
 import type { Status } from '../platform/status.ts';
 import type { Explanation, ExplainRequest } from '../routing/explain.ts';
 import type { NamedPhasePlan } from './plan.ts';
+import type { RolloutRequests } from '../scaling/canary/canary.ts';
 
 /**
  * A status as a client reports it. On a cluster, `problem` is the message of the `Stalled` condition, which a person
@@ -25,8 +26,13 @@ export interface ApplicationControl {
   explain(question: ExplainRequest): Promise<Explanation>;
   /** Sets instance counts, by service. */
   scale(counts: Readonly<Record<string, number>>): Promise<AppStatus | undefined>;
-  /** Replaces every instance of a service. */
-  restart(service: string): Promise<AppStatus | undefined>;
+  /**
+   * Replaces every instance of a service.
+   * @param isRelease on a machine the code may have changed, so a service with `rollout` gets a canary
+   */
+  restart(service: string, isRelease?: boolean): Promise<AppStatus | undefined>;
+  /** Promotes or aborts canaries, by service. */
+  steerRollouts(requests: RolloutRequests): Promise<unknown>;
   /** Retries migrations that have failed. */
   migrate(): Promise<AppStatus | undefined>;
 }

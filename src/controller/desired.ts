@@ -4,6 +4,7 @@
  * leaves the old ones alone.
  */
 import type { ResolvedApp } from '../platform/platform.ts';
+import type { Canaries, RolloutRequests } from '../scaling/canary/canary.ts';
 
 export interface Desired {
   /** The desired version. */
@@ -15,6 +16,8 @@ export interface Desired {
   readonly refused?: string;
   /** The set of migrations whose contract has begun. */
   readonly contracting?: string;
+  readonly canaries?: Canaries;
+  readonly rolloutRequests?: RolloutRequests;
   /** The instance counts that `scale` has set, by service. */
   readonly scale: Readonly<Record<string, number>>;
 }

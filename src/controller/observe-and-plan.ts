@@ -8,12 +8,14 @@ import type { Desired } from './desired.ts';
 import type { LoadScaling } from './load-scaling.ts';
 import type { PhaseInput } from './phase.ts';
 import { plan, type NamedPhasePlan, type Phase } from './plan.ts';
+import type { CanaryWatch } from './canary-watch.ts';
 
 export interface PlanDependencies<P extends ResolvedApp, S extends Step> {
-  readonly platform: Pick<Platform<P>, 'observe' | 'tables'>;
+  readonly platform: Pick<Platform<P>, 'observe' | 'tables' | 'canaryAccess'>;
   readonly phases: readonly Phase<S>[];
-  /** It is kept between reconciliations. */
+  /** These are kept between reconciliations. */
   readonly scaling: LoadScaling;
+  readonly canaries?: CanaryWatch | undefined;
 }
 
 export interface ReconcilePlan<S extends Step> extends PhaseInput {
@@ -24,10 +26,14 @@ export interface ReconcilePlan<S extends Step> extends PhaseInput {
 
 export async function observeAndPlan<P extends ResolvedApp, S extends Step>(
   desired: Desired & { readonly latest: P; readonly active?: P },
-  { platform, phases: all, scaling }: PlanDependencies<P, S>,
+  { platform, phases: all, scaling, canaries }: PlanDependencies<P, S>,
 ): Promise<ReconcilePlan<S>> {
   const observed = await platform.observe(desired.latest, desired.active);
-  const input = { desired, observed, tables: platform.tables() };
+  const seen = { desired, observed, tables: platform.tables() };
+  const input = {
+    ...seen,
+    evidence: await canaries?.observe(seen, () => desired.active && platform.canaryAccess?.(desired.active)),
+  };
   const phases = plan(all, input);
   const scaled = Object.entries(scaling.follow(desired, observed)).map(([service, advice]): ScaleStep => ({
     kind: 'scale-service',

@@ -3,12 +3,15 @@ import type { Observation } from '../platform/observation.ts';
 import type { Step } from '../platform/step.ts';
 import type { OwnerTable } from '../routing/owner-table.ts';
 import type { Desired } from './desired.ts';
+import type { CanaryEvidence } from '../scaling/canary/verdict.ts';
 
 export interface PhaseInput {
   readonly desired: Desired;
   readonly observed: Observation;
   /** The owner tables that were last published, by service. */
   readonly tables: Readonly<Record<string, OwnerTable>>;
+  /** What has been seen of each canary, by service. */
+  readonly evidence?: ReadonlyMap<string, CanaryEvidence> | undefined;
 }
 
 export interface Waiting {

@@ -10,7 +10,7 @@ import type {
   RouterObservation,
 } from '../platform/observation.ts';
 import type { ResolvedApp } from '../platform/platform.ts';
-import { componentOfStep, type AdmitStep, type MachineStep } from '../platform/step.ts';
+import { componentOfStep, type AdmitStep, type MachineStep, type CanaryStep } from '../platform/step.ts';
 import { ownerOf, slotCounts, type OwnerTable } from '../routing/owner-table.ts';
 import { SLOTS } from '../protocol/slot.ts';
 import { equallyWeighted } from '../routing/tables/member.ts';
@@ -295,7 +295,7 @@ class SimulatedMachine {
     return observation({ now: this.now, instances: [...this.#instances.values()], router: this.#router });
   }
 
-  apply(step: AdmitStep | MachineStep): void {
+  apply(step: AdmitStep | CanaryStep | MachineStep): void {
     switch (step.kind) {
       case 'start-instance': {
         const id = `${step.service}-${step.ordinal}`;

@@ -14,6 +14,7 @@ import {
   type MachineStep,
   type ReleaseStep,
   type Step,
+  type CanaryStep,
 } from '../platform/step.ts';
 import type { PhaseInput, PhasePlan } from './phase.ts';
 import { planBackup } from './phases/backup.ts';
@@ -30,6 +31,7 @@ import { planMigrations } from './phases/migrations.ts';
 import { planRelease } from './phases/release.ts';
 import { planRoutes } from './phases/routes.ts';
 import { planServices } from './phases/services.ts';
+import { planCanaries } from './phases/canaries.ts';
 
 export interface NamedPhasePlan<S extends Step = Step> extends PhasePlan<S> {
   readonly name: string;
@@ -43,10 +45,11 @@ export interface Phase<S extends Step> {
 }
 
 /** The phases on a machine, where Holdfast starts and stops every process. */
-export const MACHINE_PHASES: readonly Phase<AdmitStep | MachineStep>[] = [
+export const MACHINE_PHASES: readonly Phase<AdmitStep | CanaryStep | MachineStep>[] = [
   { name: 'database', plan: planDatabase },
   { name: 'migrations', plan: planMigrations },
   { name: 'ledger', plan: planLedger },
+  { name: 'canaries', plan: planCanaries, isOptional: true },
   { name: 'services', plan: planServices },
   { name: 'routes', plan: planRoutes },
   { name: 'backup', plan: planBackup },
@@ -61,6 +64,7 @@ export const CLUSTER_PHASES: readonly Phase<ReleaseStep | ClusterStep>[] = [
   { name: 'jobs', plan: planClusterJobs, isOptional: true },
   { name: 'migrations', plan: planMigrations },
   { name: 'ledger', plan: planClusterLedger },
+  { name: 'canaries', plan: planCanaries, isOptional: true },
   { name: 'services', plan: planClusterServices },
   { name: 'routes', plan: planClusterRoutes },
   { name: 'release', plan: planRelease },

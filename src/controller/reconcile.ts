@@ -12,6 +12,7 @@ import {
   type ResolvedApp,
   type ControllerState,
   type ControllerStateStore,
+  type CanaryAccess,
 } from '../platform/platform.ts';
 import type { Status } from '../platform/status.ts';
 import { componentOfStep, type ClusterStep, type ReleaseStep, type Upkeep } from '../platform/step.ts';
@@ -25,6 +26,9 @@ import { observeAndPlan } from './observe-and-plan.ts';
 import { CLUSTER_PHASES } from './plan.ts';
 import { statusOf } from './status.ts';
 import { unreadyInstances } from './unready-instances.ts';
+import type { CanaryWatch } from './canary-watch.ts';
+import { canariesAfter, withdrawn, type Canaries } from '../scaling/canary/canary.ts';
+import { randomUUID } from 'node:crypto';
 
 /** What a reconciliation needs from the cluster. */
 export interface ReconcilePlatform<P extends ResolvedApp> {
@@ -37,6 +41,7 @@ export interface ReconcilePlatform<P extends ResolvedApp> {
    */
   confirm(): Promise<void>;
   apply(step: ClusterStep, desired: P, active: P | undefined): Promise<void>;
+  canaryAccess?(): CanaryAccess | undefined;
   tables(): Readonly<Record<string, OwnerTable>>;
   /** Returns the changes of a service's owner table, newest first. */
   history(service: string): readonly TableChange[];
@@ -50,8 +55,9 @@ export interface ReconcileInput<P extends ResolvedApp> {
   readonly upkeep?: Upkeep;
   /** Called for a denied upkeep step. */
   readonly warn?: (text: string) => void;
-  /** It is kept between reconciliations. */
+  /** These are kept between reconciliations. */
   readonly scaling: LoadScaling;
+  readonly canaries?: CanaryWatch | undefined;
   /** Checked before each step. It is false once this controller no longer leads. */
   readonly mayAct: () => boolean;
   /** Called before each step. */
@@ -85,16 +91,16 @@ export interface ReconcileResult extends HealthFacts {
 
 /** @throws the platform's error when a step fails; the caller must then reconcile again */
 export async function reconcile<P extends ResolvedApp>(input: ReconcileInput<P>): Promise<ReconcileResult> {
-  const { platform, store, scaling } = input;
+  const { platform, store, scaling, canaries } = input;
   await keepUp(input);
   const settings = await store.load();
   const { desired, ...wrong } = prepared(input, settings);
   const known = { ...wrong, ...defined({ refused: settings.refused }) };
   if (desired === undefined) return { leaving: false, awaitsRouters: false, ...known };
-  const round = await observeAndPlan(desired, { platform, phases: CLUSTER_PHASES, scaling });
+  const round = await observeAndPlan(desired, { platform, phases: CLUSTER_PHASES, scaling, canaries });
   const { observed, steps } = round;
   const status = statusOf({ ...round, history: (service) => platform.history(service), atWork: false });
-  const denied = await carryOut(steps, { ...input, settings, desired });
+  const denied = await carryOut(steps, { ...input, settings, desired, observed });
   const problem = known.problem ?? preflightRefusal(observed);
   const isWrong = (problem ?? known.refused) !== undefined;
   return {
@@ -144,6 +150,7 @@ type PlannedStep = ReleaseStep | ClusterStep;
 
 interface Work<P extends ResolvedApp> extends ReconcileInput<P> {
   readonly settings: ControllerState;
+  readonly observed: Observation;
   readonly desired: Desired & { readonly latest: P; readonly active?: P };
 }
 
@@ -153,7 +160,7 @@ interface Work<P extends ResolvedApp> extends ReconcileInput<P> {
  */
 async function carryOut<P extends ResolvedApp>(
   steps: readonly PlannedStep[],
-  { platform, store, settings, desired, mayAct, tell, done }: Work<P>,
+  { platform, store, settings, desired, observed, mayAct, tell, done }: Work<P>,
 ): Promise<string | undefined> {
   if (steps.length === 0 || !mayAct()) return undefined;
   await platform.confirm();
@@ -164,7 +171,7 @@ async function carryOut<P extends ResolvedApp>(
     tell(step);
     if (isRelease(step)) {
       // The remaining steps were planned for the old state, so the next reconciliation plans them again.
-      await store.save(settingsAfter(step, settings, desired));
+      await store.save(settingsAfter(step, settings, desired, observed));
       done(step);
       break;
     }
@@ -238,12 +245,14 @@ function prepared<P extends ResolvedApp>(
       ? { problem: attempted.message, lacksSecret: attempted instanceof SecretIsMissing }
       : {};
   if (desired === undefined) return problem;
-  const { scale, refused, contracting } = settings;
+  const { scale, refused, contracting, canaries, rolloutRequests } = settings;
   const known = defined({
     active,
     accepted: usable(platform, settings.accepted),
     refused,
     contracting,
+    canaries,
+    rolloutRequests,
   });
   return { desired: { latest: desired, scale, ...known }, ...problem };
 }
@@ -267,24 +276,59 @@ function attempt<P extends ResolvedApp>(platform: ReconcilePlatform<P>, app: App
 }
 
 function isRelease(step: ReleaseStep | ClusterStep): step is ReleaseStep {
-  return step.kind === 'admit' || step.kind === 'accept' || step.kind === 'roll-back';
+  return ['admit', 'accept', 'roll-back', 'update-canaries'].includes(step.kind);
 }
 
-function settingsAfter(step: ReleaseStep, settings: ControllerState, desired: Desired): ControllerState {
+function settingsAfter(
+  step: ReleaseStep,
+  settings: ControllerState,
+  desired: Desired,
+  observed: Observation,
+): ControllerState {
   const { refused: _, ...kept } = settings;
   const { latest, active, accepted } = desired;
   switch (step.kind) {
     case 'admit': {
       const { contracting, ...others } = kept;
-      return { ...(contracting === latest.migrationSet ? kept : others), inForce: latest.app };
+      return {
+        ...(contracting === latest.migrationSet ? kept : others),
+        inForce: latest.app,
+        canaries: begunCanaries(desired, observed),
+      };
     }
+    case 'update-canaries':
+      return { ...settings, canaries: step.canaries };
     case 'accept':
       return { ...kept, ...defined({ accepted: active?.app }) };
     case 'roll-back':
       // Only the active version is refused. A newer desired version has not been tried yet.
       return {
         ...kept,
+        canaries: withdrawnCanaries(desired, step.reason),
         ...defined({ inForce: accepted?.app, refused: active === latest ? step.reason : undefined }),
       };
   }
+}
+
+function begunCanaries(
+  { latest, active, accepted, canaries = {} }: Desired,
+  { instances, now }: Observation,
+): Canaries {
+  // The users of a promoted canary have left the last known good version, so they must not be compared with it.
+  const isNewVersion = ({ name }: { name: string }): boolean =>
+    active === accepted || canaries[name]?.phase !== 'promoted';
+  return canariesAfter(canaries, {
+    stable: accepted,
+    next: latest,
+    isNewVersion,
+    instances,
+    now,
+    token: randomUUID,
+  });
+}
+
+/** A promoted canary's old instances may be gone, so its users go back by an ordinary rolling update. */
+function withdrawnCanaries({ canaries = {} }: Desired, reason: string): Canaries {
+  const unfinished = Object.entries(canaries).filter(([, { phase }]) => phase !== 'promoted');
+  return Object.fromEntries(unfinished.map(([name, canary]) => [name, withdrawn(canary, reason)]));
 }

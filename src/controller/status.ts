@@ -24,12 +24,12 @@ import type { Desired } from './desired.ts';
 import { jobStatuses } from './jobs.ts';
 import { lacksHandoffProtocol } from './phases/sessions.ts';
 import { isSettled, type NamedPhasePlan } from './plan.ts';
+import { canaryStatus } from './canary-status.ts';
+import type { PhaseInput } from './phase.ts';
+import { hasAborted } from '../scaling/canary/canary.ts';
 
-export interface StatusInput {
-  readonly desired: Desired;
-  readonly observed: Observation;
+export interface StatusInput extends PhaseInput {
   readonly phases: readonly NamedPhasePlan[];
-  readonly tables: Readonly<Record<string, OwnerTable>>;
   /** Returns the changes of a service's owner table, newest first. */
   readonly history: (service: string) => readonly TableChange[];
   /** A step is in progress. */
@@ -96,6 +96,7 @@ function hasFailed(input: StatusInput): boolean {
   const { desired, observed } = input;
   return (
     desired.active?.app.services.some((service) => lacksHandoffProtocol(service, input)) === true ||
+    (hasAborted(desired.canaries) && desired.active === desired.latest) ||
     // The application serves and can be released without its backups.
     COMPONENT_NAMES.some((name) => name !== 'backup' && isFailedState(observed[name]?.state)) ||
     observed.instances.some(
@@ -135,7 +136,7 @@ function serviceStatus(name: string, input: StatusInput): ServiceStatus {
     ...(table === undefined
       ? {}
       : defined({ epoch: table.epoch, lost: recentLoss(history(name), observed.now) })),
-    ...defined({ copies: copiesOf(service, instances, table) }),
+    ...defined({ copies: copiesOf(service, instances, table), rollout: canaryStatus(name, input) }),
     instances: instancesStatus(instances, service, input),
   };
 }

@@ -1,5 +1,5 @@
-/** Reduces a history to the four lines that the page draws, whatever the number of services. Pure. */
-import type { History, ServiceTraffic } from '../platform/history.ts';
+/** Reduces a history to the lines that the page draws, whatever the number of services. Pure. */
+import { type History, type ServiceTraffic, highestPercentiles } from '../platform/history.ts';
 import type { Series, Traffic } from './view.ts';
 
 /** @param service the default is the sum of all */
@@ -19,6 +19,10 @@ export function trafficOf({ times, traffic, events, notes }: History, service?: 
     errors: sum((one, index) => one.errors[index]),
     latency: weights.map((weight, index) => (weight ? (spent[index] ?? 0) / weight : null)),
     sessions: sum((one, index) => one.sessions?.[index]),
+    ...highestPercentiles(
+      times.length,
+      chosen.map((own) => ({ own, offset: 0 })),
+    ),
     events,
     notes,
   };

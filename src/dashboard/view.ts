@@ -1,6 +1,6 @@
 /** What the dashboard's server sends to its page. */
 import type { FailoverReadiness } from '../database/cluster/failover-readiness.ts';
-import type { TimelineEvent } from '../platform/history.ts';
+import type { TimelineEvent, Percentiles } from '../platform/history.ts';
 import type { Status } from '../platform/status.ts';
 
 export interface Problem {
@@ -31,7 +31,7 @@ export interface Snapshot {
 export type Series = readonly (number | null)[];
 
 /** The traffic of one service, or of all. The units are those of `ServiceTraffic`. */
-export interface Traffic {
+export interface Traffic extends Percentiles {
   readonly times: readonly number[];
   readonly requests: Series;
   readonly errors: Series;

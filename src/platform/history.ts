@@ -4,8 +4,28 @@
 export const HISTORY_SPAN = 3_600_000;
 export const SAMPLE_INTERVAL = 10_000;
 
+/** The percentiles of the response time in ms: of the stable version, and of a canary. Each is absent if it has no value. */
+export const PERCENTILES = ['p50', 'p95', 'p99', 'canaryP95'] as const;
+
+export type Percentiles = Readonly<Partial<Record<(typeof PERCENTILES)[number], readonly (number | null)[]>>>;
+
+/** Percentiles cannot be added up, so several routers or services are shown by their highest. */
+export function highestPercentiles(
+  length: number,
+  parts: readonly { own: Percentiles; offset: number }[],
+): Percentiles {
+  const present = PERCENTILES.filter((name) => parts.some(({ own }) => own[name] !== undefined));
+  const highest = (name: keyof Percentiles, index: number): number | null => {
+    const values = parts.flatMap(({ own, offset }) => own[name]?.[index + offset] ?? []);
+    return values.length === 0 ? null : Math.max(...values);
+  };
+  return Object.fromEntries(
+    present.map((name) => [name, Array.from({ length }, (_, index) => highest(name, index))]),
+  );
+}
+
 /** A service's traffic. Each list has one value for each of `History.times`, and null where nothing was recorded. */
-export interface ServiceTraffic {
+export interface ServiceTraffic extends Percentiles {
   readonly service: string;
   /** Requests per second. */
   readonly requests: readonly (number | null)[];

@@ -3,11 +3,14 @@
  * only observes and executes steps, and holds no desired state of its own.
  */
 import { OperationError, UserError } from '../base/errors.ts';
-import type { App } from '../app/model.ts';
+import type { App, SmokeRequest } from '../app/model.ts';
 import type { OwnerTable } from '../routing/owner-table.ts';
 import type { TableChange } from '../routing/table-history.ts';
 import type { Observation } from './observation.ts';
 import type { MachineStep } from './step.ts';
+import type { Canaries, RolloutRequests } from '../scaling/canary/canary.ts';
+import type { VersionCounters } from '../routing/router/router-state.ts';
+import type { SmokeResult } from './smoke-request.ts';
 
 /** An application with everything resolved that depends on the platform. */
 export interface ResolvedApp {
@@ -25,6 +28,15 @@ export interface ResolvedApp {
   readonly contract?: string;
   /** The hash of the router's structure, which covers the listener, services and routes but not the instances. */
   readonly structure: string;
+  /** The canaries that `structure` covers. */
+  readonly canaries?: Canaries;
+}
+
+/** The controller's access to the routers during a canary. Neither method throws. */
+export interface CanaryAccess {
+  /** Returns the counters of the routers that respond. */
+  counters(): Promise<readonly VersionCounters[]>;
+  smoke(request: SmokeRequest): Promise<SmokeResult>;
 }
 
 /** The state that the active application keeps when it is resolved again. */
@@ -50,6 +62,7 @@ export interface Platform<P extends ResolvedApp = ResolvedApp> {
    * @throws OperationError when the step fails; the next reconciliation plans again
    */
   apply(step: MachineStep, desired: P, active: P | undefined): Promise<void>;
+  canaryAccess?(active: P): CanaryAccess | undefined;
   /** Returns the last published owner table of each service. */
   tables(): Readonly<Record<string, OwnerTable>>;
   /** Returns the id of the instance that this user's sticky session points to, if there is one. */
@@ -86,6 +99,8 @@ export interface ControllerState {
   readonly refused?: string;
   /** The migration set whose contract phase has started. */
   readonly contracting?: string;
+  readonly canaries?: Canaries;
+  readonly rolloutRequests?: RolloutRequests;
   readonly scale: Readonly<Record<string, number>>;
   /** The number of manual restarts of each service, which is part of its revision hash. */
   readonly restarts: Readonly<Record<string, number>>;

@@ -17,7 +17,16 @@ type KeysByPlatform = Readonly<Record<'kubernetes' | 'machine', readonly Service
 
 /** Keys that never restart a service: only the router or the controller reads them, or the platform ignores them. */
 export const NO_RESTART_KEYS: KeysByPlatform = {
-  kubernetes: ['name', 'run', 'build', 'strategy', 'instances', 'stateful.table', 'stateful.warmup'],
+  kubernetes: [
+    'name',
+    'run',
+    'build',
+    'strategy',
+    'rollout',
+    'instances',
+    'stateful.table',
+    'stateful.warmup',
+  ],
   machine: [
     'name',
     'image',
@@ -30,6 +39,7 @@ export const NO_RESTART_KEYS: KeysByPlatform = {
     'placement',
     'podPatch',
     'strategy',
+    'rollout',
     'instances',
     'stateful.table',
     'stateful.warmup',

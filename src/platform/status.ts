@@ -7,6 +7,7 @@ import * as z from 'zod';
 import { backupStatusSchema } from '../backup/report.ts';
 import { jobStatusSchema } from './job-status.ts';
 import { comparisonStatusSchema } from '../database/verify/comparison-status.ts';
+import { rolloutStatusSchema } from './rollout-status.ts';
 
 const text = (description: string): z.ZodString => z.string().describe(description);
 const integer = (description: string): z.ZodInt => z.int().describe(description);
@@ -71,6 +72,7 @@ const service = z
     epoch: integer('The epoch of its owner table.').exactOptional(),
     copies: copies.exactOptional(),
     lost: loss.exactOptional(),
+    rollout: rolloutStatusSchema.exactOptional(),
     instances: list(instance),
   })
   .describe('One service.')

@@ -7,15 +7,25 @@ import { jobId } from '../app/jobs/job-id.ts';
 import type { HandoffStep } from '../routing/handoff/next-change.ts';
 import type { OwnerTable } from '../routing/owner-table.ts';
 import type { InstanceStep } from '../scaling/rollout.ts';
+import type { Canaries } from '../scaling/canary/canary.ts';
 
 /** Makes the desired spec active, so that instances are started from it from now on. */
 export interface AdmitStep {
   readonly kind: 'admit';
 }
 
+/** Stores the next state of all canaries. */
+export interface CanaryStep {
+  readonly kind: 'update-canaries';
+  readonly canaries: Canaries;
+  /** One sentence for each change of a phase or share. */
+  readonly changes: readonly string[];
+}
+
 /** The steps in the life of a release. Only Kubernetes accepts and rolls back releases. */
 export type ReleaseStep =
   | AdmitStep
+  | CanaryStep
   /** Marks the active release, which is now ready, as the last known good one. */
   | { readonly kind: 'accept' }
   /** Makes the last known good release active again, because the current one did not become ready. */
@@ -175,6 +185,7 @@ export function componentOfStep(step: Step): string {
       return 'migrations';
     case 'contract':
       return 'contract';
+    case 'update-canaries':
     case 'accept':
     case 'roll-back':
       return 'release';
@@ -235,6 +246,8 @@ export function describeStep(step: Step): string {
       return `apply ${step.files.length === 0 ? 'the contract, if there is one' : step.files.join(', ')}; then there is no way back`;
     case 'admit':
       return 'activate the configuration';
+    case 'update-canaries':
+      return step.changes.join('; ') || 'update the instances of each version';
     case 'accept':
       return 'everything is ready: this is now the last known good release';
     case 'roll-back':

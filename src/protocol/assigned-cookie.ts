@@ -12,9 +12,9 @@ const IS_ASSIGNED = `{ ${ASSIGNED} -m found }`;
 const ATTRIBUTES = 'Path=/; HttpOnly; SameSite=Lax';
 const UUID = '[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}';
 
-/** Whether a cookie with this name only reserves a value, and identifies no session. */
-export function isReservation(cookie: string): boolean {
-  return /^(?:__\w+-)?holdfast\..+\.next$/.test(cookie);
+/** Whether a cookie with this name only reserves a value or records a canary's version, and identifies no session. */
+export function isRouterCookie(cookie: string): boolean {
+  return /^(?:__\w+-)?holdfast\..+\.(next|version)$/.test(cookie);
 }
 
 /**

@@ -7,3 +7,8 @@ export const SLOTS = 65_537;
 export function slotOf(key: string | Uint8Array): number {
   return xxh32(typeof key === 'string' ? Buffer.from(key, 'utf8') : key) % SLOTS;
 }
+
+/** Returns the number of slots, from slot 0 on, whose users a canary with this percentage has. */
+export function slotsOfShare(percent: number): number {
+  return Math.floor((SLOTS * percent) / 100);
+}

@@ -36,6 +36,8 @@ export interface DesiredRollout {
   readonly replacement?: 'recreate' | 'in-place';
   /** Whether new instances must wait for something, so that no serving one may be stopped to make room. */
   readonly isHeld?: boolean;
+  /** The ordinals of the service's instances that another plan looks after. */
+  readonly reserved?: readonly number[];
   /** The number of instances that may start concurrently while others are serving. */
   readonly startsAtOnce: number;
   /** How long an instance may take to become ready, in ms. */
@@ -58,6 +60,8 @@ export type InstanceStep =
       readonly service: string;
       readonly ordinal: number;
       readonly reason: string;
+      /** During a canary: the revision to start, if it is not the active one. */
+      readonly revision?: string;
     }
   | {
       readonly kind: 'retire-instance';
@@ -245,7 +249,7 @@ function additions(
   const returning = instances
     .filter((i) => i.state === 'leaving' && i.template === desired.template && !i.hung)
     .slice(0, room);
-  const taken = new Set(instances.map((i) => i.ordinal));
+  const taken = new Set([...instances.map((i) => i.ordinal), ...(desired.reserved ?? [])]);
   const reason = alive > 0 ? 'replaces an outdated one' : 'wanted';
   return [
     ...returning.map(({ id }): InstanceStep => ({ kind: 'rejoin-instance', id })),

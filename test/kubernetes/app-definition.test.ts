@@ -204,6 +204,17 @@ const STATUS: Complete<Status> = {
       wanted: 2,
       ready: 1,
       epoch: 3,
+      rollout: {
+        state: 'serving',
+        share: 10,
+        steps: [10],
+        since: 1,
+        stage: 'a',
+        message: 'b',
+        preview: 'c',
+        stable: { instances: ['a'], requests: 2, errors: 1, p50: 1, p95: 2, p99: 3 },
+        canary: { instances: ['b'], requests: 2, errors: 1, p50: 1, p95: 2, p99: 3 },
+      },
       copies: { alone: 1, incomplete: 2, pending: 3, silent: ['community-login-1'] },
       lost: { slots: 9, epoch: 6, at: 1_700_000_000_000, reason: 'login-1 has ended' },
       instances: [

@@ -229,6 +229,13 @@ function cacheOf(application: Application, surroundings: Surroundings): object {
   };
 }
 
+/** Each release then takes half a minute longer, so only one application on each platform has canaries. */
+function rolloutOf({ migrations, handoff, job, upgrade }: Application): object {
+  return migrations === 'command' && handoff && job && !upgrade
+    ? { rollout: { steps: [50], hold: '1s' } }
+    : {};
+}
+
 function serviceOf(application: Application, release: Release, surroundings: Surroundings): object {
   const { migrations, volume, secrets, handoff, platform, upgrade } = application;
   return {
@@ -237,6 +244,7 @@ function serviceOf(application: Application, release: Release, surroundings: Sur
     health: { ready: '/ready', start: '20s' },
     stateful: { key: { header: 'x-user' }, handoff, drain: handoff ? '1m' : '1s' },
     ...(secrets && !upgrade && { envFrom: [{ secret: 'mail' }] }),
+    ...rolloutOf(application),
     databaseVariables: 'url',
     ...(hasCache(application) && { dependsOn: ['cache'] }),
     ...(migrations === 'command' && volume && { changesSchema: true }),

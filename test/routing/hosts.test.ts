@@ -7,7 +7,7 @@ import { after, before, test } from 'node:test';
 import * as fc from 'fast-check';
 import { parseApp } from '../../src/app/parse.ts';
 import { matches } from '../../src/app/request-match.ts';
-import { sendSmokeRequest } from '../../src/client/smoke-request.ts';
+import { sendSmokeRequest } from '../../src/platform/smoke-request.ts';
 import { defaultScenario } from '../../src/load/scenario/default-scenario.ts';
 import { answeredScenario } from '../../src/load/working-steps.ts';
 import { routerSpec } from '../../src/platform/machine/routing/router-spec.ts';

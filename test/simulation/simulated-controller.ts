@@ -23,6 +23,7 @@ import type { AppObject } from '../../src/platform/kubernetes/observe/kinds.ts';
 import type { SimulatedApi } from './simulated-api.ts';
 import { verbsOf } from './simulated-client.ts';
 import type { SimulatedRouters } from './simulated-routers.ts';
+import { CanaryWatch } from '../../src/controller/canary-watch.ts';
 
 export const KINDS: readonly ResourceKind[] = [
   'App',
@@ -68,6 +69,7 @@ export class SimulatedController {
   readonly #loadLooks = new PerApp(() => new LoadSampler(() => this.#api.now));
   readonly #computed: () => ReconcileCache;
   readonly #scaling = new PerApp(() => new LoadScaling());
+  readonly #canaries = new PerApp(() => new CanaryWatch());
   readonly #databaseTurns = new DatabaseUpgradeQueue(() => undefined);
   /** No application in this simulation uses handoff. */
   readonly #sessions = new ClusterSessions({
@@ -161,6 +163,7 @@ export class SimulatedController {
       loadLooks: this.#loadLooks,
       computed: new PerApp(this.#computed),
       scaling: this.#scaling,
+      canaries: this.#canaries,
       identity: 'simulated',
       log: () => undefined,
       now: () => this.#api.now,
@@ -194,7 +197,7 @@ export class SimulatedController {
 
   /** The next process knows only what the cluster keeps. */
   #die(): never {
-    for (const kept of [this.#confirmed, this.#sessions, this.#loadLooks, this.#scaling])
+    for (const kept of [this.#confirmed, this.#sessions, this.#loadLooks, this.#scaling, this.#canaries])
       kept.forget(`default/${this.#app}`);
     this.mishaps += 1;
     throw new Killed();

@@ -7,6 +7,7 @@ import type { ReconcileCache } from '../../src/platform/kubernetes/reconcile-cac
 import { decodeStructure } from '../../src/routing/router/published-structure.ts';
 import type { RouterState } from '../../src/routing/router/router-state.ts';
 import type { SimulatedApi } from './simulated-api.ts';
+import type { CanaryAccess } from '../../src/platform/platform.ts';
 
 export class SimulatedRouters {
   readonly #api: SimulatedApi;
@@ -16,6 +17,8 @@ export class SimulatedRouters {
   readonly stuck = new Set<string>();
   /** The number of requests so far. */
   questions = 0;
+  /** The traffic during a canary. */
+  canary: CanaryAccess | undefined;
   readonly #computed: () => ReconcileCache;
 
   constructor(api: SimulatedApi, computed: () => ReconcileCache) {
@@ -25,6 +28,7 @@ export class SimulatedRouters {
 
   /** The interface through which controllers query them. */
   readonly ask: ConnectRouters = () => ({
+    canary: this.canary,
     users: () => Promise.resolve(undefined),
     state: ({ metadata }) => {
       this.questions += 1;

@@ -24,6 +24,7 @@ import { SYNC_SCRIPT, SYNC_SCRIPT_FILE } from '../../src/routing/router/config/w
 import { keepLog } from './kept-logs.ts';
 import { Looks } from './looks.ts';
 import { freePort } from './free-port.ts';
+import { LATENCY_MAP, LATENCY_MAP_FILE } from '../../src/routing/router/config/latency-lines.ts';
 
 export const HOST = '127.0.0.1';
 /** Long enough for a machine that does twenty other things. */
@@ -190,6 +191,7 @@ export class TestRouter {
     }
     await writeFile(join(this.folder, SYNC_SCRIPT_FILE), SYNC_SCRIPT);
     await writeFile(join(this.folder, INSTANCE_SCRIPT_FILE), INSTANCE_SCRIPT);
+    await writeFile(join(this.folder, LATENCY_MAP_FILE), LATENCY_MAP);
     await writeFile(this.configFile, this.change(config));
   }
 

@@ -129,6 +129,27 @@ const instances = group('min, max, cpu, memory, sessions, requests', {
     .describe('The autoscaling target in requests per second per instance.'),
 });
 
+const shares = listOf(wholeNumber(0, 99).describe('A percentage of the users.'), '[10, 50]', 10);
+
+const rollout = group('steps, hold, pauseAt, lowTraffic, userHeader', {
+  steps: shares
+    .min(1, { error: 'at least one step, such as [10, 50]' })
+    .prefault([10, 50])
+    .describe('The percentages of users that get the new version before all do, in ascending order.'),
+  hold: duration('1s', '24h', '2m').describe('How long the versions are compared in each step.'),
+  pauseAt: shares.prefault([]).describe('The steps that wait for `holdfast rollout promote`.'),
+  lowTraffic: z
+    .enum(['continue', 'wait', 'abort'], { error: 'continue, wait or abort' })
+    .default('continue')
+    .describe('What a step does if the new version got too few requests to be judged.'),
+  userHeader: headerName
+    .toLowerCase()
+    .optional()
+    .describe(
+      'The request header that identifies a user, for a stateless service whose clients keep no cookies.',
+    ),
+});
+
 const variables = mapOf(
   variableName.refine((name) => !RESERVED_VARIABLES.includes(name), {
     error: `a name other than ${RESERVED_VARIABLES.join(', ')}, which Holdfast sets for each instance`,
@@ -177,6 +198,11 @@ export const service = group('run, image and more', {
   stateful: stateful
     .optional()
     .describe('Enables sticky sessions, for a service that keeps sessions in memory.'),
+  rollout: rollout
+    .optional()
+    .describe(
+      'Enables canary releases: a new version gets its users in steps, and is rolled back if it is worse.',
+    ),
   changesSchema: z
     .boolean({ error: 'true or false' })
     .default(false)

@@ -9,6 +9,7 @@ import { hasOwnVolumes } from '../volumes.ts';
 import { refused, unknownService } from './cross-field.ts';
 import type { ValidationFinding } from './finding.ts';
 import { templateFindings } from './template-rules.ts';
+import { canSplitUsers } from '../listening-services.ts';
 
 /** @param data the raw file, which tells a key that was written from a default */
 export function serviceFindings(app: App, data: unknown): ValidationFinding[] {
@@ -18,6 +19,7 @@ export function serviceFindings(app: App, data: unknown): ValidationFinding[] {
       ...checkProcess(service, data),
       ...checkHealth(service, data),
       ...checkStateful(service, data),
+      ...checkRollout(app, service, data),
       ...checkPorts(app, service),
       ...checkMounts(service),
       ...checkSharing(app, service, data),
@@ -111,6 +113,35 @@ function checkStateful(service: Service, data: unknown): ValidationFinding[] {
           'another port',
         ),
       ),
+  ];
+}
+
+function checkRollout({ services }: App, service: Service, data: unknown): ValidationFinding[] {
+  if (service.rollout === undefined) return [];
+  const refuse = (why: string): ValidationFinding[] => refused(data, pathOf(service), ['rollout'], why);
+  if (!canSplitUsers(service))
+    return refuse(
+      'a canary needs an HTTP service whose versions run side by side, without strategy: recreate or a perInstance volume',
+    );
+  if (services.some(({ name }) => name === `${service.name}-canary`))
+    return refuse(`its canary would have the name of the service ${service.name}-canary`);
+  const [{ steps, pauseAt }, path] = [service.rollout, pathOf(service, 'rollout')];
+  return [
+    ...(steps.every((share, index) => share > (steps[index - 1] ?? -1))
+      ? []
+      : [
+          wrong(
+            [...path, 'steps'],
+            'users would go back to the old version',
+            'ascending steps, such as [10, 50]',
+          ),
+        ]),
+    ...pauseAt
+      .filter((share) => !steps.includes(share))
+      .map((share) => wrong([...path, 'pauseAt'], `there is no step ${share}`, `one of ${steps.join(', ')}`)),
+    ...(service.stateful === undefined
+      ? []
+      : refused(data, path, ['userHeader'], 'stateful.key identifies the user')),
   ];
 }
 

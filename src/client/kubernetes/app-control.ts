@@ -9,7 +9,11 @@ import type { ApplicationControl, AppStatus } from '../../controller/control.ts'
 import { KubeUnreachable } from '../../kube/kube-error.ts';
 import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
 import { appCondition } from '../../platform/kubernetes/observe/readiness.ts';
-import { restartAnnotations, scaleAnnotations } from '../../platform/kubernetes/state/overrides.ts';
+import {
+  restartAnnotations,
+  scaleAnnotations,
+  rolloutAnnotations,
+} from '../../platform/kubernetes/state/overrides.ts';
 import type { Explanation, ExplainRequest } from '../../routing/explain.ts';
 import { changeApp, readApp } from './app-access.ts';
 import {
@@ -22,6 +26,7 @@ import {
 import type { ClusterApp } from './connection.ts';
 import { explainUser } from './explain-user.ts';
 import { retryMigrations } from './retry-migrations.ts';
+import type { RolloutRequests } from '../../scaling/canary/canary.ts';
 
 /** The polling interval for an App, in ms. */
 export const PACE = 400;
@@ -80,6 +85,13 @@ export class ClusterControl implements ApplicationControl {
     const instances = found?.instances.map(podUidOf) ?? [];
     this.#pending = { ...this.#pending, replaced: { ...this.#pending.replaced, [service]: instances } };
     return this.status();
+  }
+
+  async steerRollouts(requests: RolloutRequests): Promise<void> {
+    await changeApp(this.#app.client, this.#app.ref, (object) => {
+      changeable(object);
+      return { annotations: rolloutAnnotations(object, requests) };
+    });
   }
 
   async migrate(): Promise<AppStatus> {

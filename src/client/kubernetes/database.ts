@@ -31,7 +31,12 @@ export function clusterDatabase(app: ClusterApp, target: Target): DatabaseClient
       Promise.resolve(new ConfigMapLease({ client, namespace, name: namesOf(ref.name).database })),
     url: (request) => urlOf(request, app),
     access: async (request) => (await import('./database-access.ts')).clusterAccess(app, target, request),
-    rerunMigrations: () => removeMigrationJobs(client, ref),
+    async rerunMigrations() {
+      await changeApp(client, ref, ({ metadata: { annotations = {} } }) =>
+        ANNOTATIONS.migrated in annotations ? { annotations: { [ANNOTATIONS.migrated]: null } } : undefined,
+      );
+      return removeMigrationJobs(client, ref);
+    },
     async holdMigrationCommand(reason) {
       await changeApp(client, ref, ({ spec, metadata }) => {
         const hold = valueAt(spec, 'migrations', 'run') === undefined ? undefined : reason;

@@ -29,6 +29,7 @@ import { hasController } from './doctor/cluster-checks.ts';
 import { appPods, CONTROLLER_PODS, readPodLogs } from './logs/logs.ts';
 import { findLogSources, lastLogLines } from './logs/pod-logs.ts';
 import { withoutController } from './without-controller.ts';
+import type { RolloutRequests } from '../../scaling/canary/canary.ts';
 
 export async function connectKubernetes(target: Target): Promise<KubernetesClient> {
   return new KubernetesClient(await connectCluster(target), target);
@@ -67,6 +68,10 @@ export class KubernetesClient implements AppClient {
 
   async restart(service: string): Promise<AppStatus> {
     return (await this.#appControl()).restart(service);
+  }
+
+  async steerRollouts(requests: RolloutRequests): Promise<void> {
+    await (await this.#appControl()).steerRollouts(requests);
   }
 
   async migrate(): Promise<AppStatus> {

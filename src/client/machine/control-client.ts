@@ -62,7 +62,8 @@ export function controlClient(path: string): MachineControl {
       return get(`/explain?${query.toString()}`);
     },
     scale: async (counts) => (await post('/scale', { counts })) ?? undefined,
-    restart: async (service) => (await post('/restart', { service })) ?? undefined,
+    restart: async (service, isRelease) => (await post('/restart', { service, isRelease })) ?? undefined,
+    steerRollouts: (requests) => post('/rollouts', requests),
     migrate: async () => (await post('/migrate')) ?? undefined,
     apply: async (shell) => (await post('/apply', { shell })) ?? undefined,
     preview: (shell) => post('/preview', { shell }),

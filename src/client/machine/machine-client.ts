@@ -23,6 +23,7 @@ import { findAppFolder, notRunning, type AppFolder } from './app-folder.ts';
 import { controlClient, NotRunning, requireStillRunning } from './control-client.ts';
 import { lastLines, readLogs } from './log-reader.ts';
 import { warnOfOtherController } from './running-version.ts';
+import type { RolloutRequests } from '../../scaling/canary/canary.ts';
 
 export async function connectMachine(target: Target): Promise<MachineClient> {
   const location = await findAppFolder(target);
@@ -57,8 +58,12 @@ export class MachineClient implements AppClient {
     return this.#request((control) => control.scale(counts));
   }
 
-  restart(service: string): Promise<AppStatus | undefined> {
-    return this.#request((control) => control.restart(service));
+  restart(service: string, isRelease?: boolean): Promise<AppStatus | undefined> {
+    return this.#request((control) => control.restart(service, isRelease));
+  }
+
+  steerRollouts(requests: RolloutRequests): Promise<unknown> {
+    return this.#request((control) => control.steerRollouts(requests));
   }
 
   migrate(): Promise<AppStatus | undefined> {

@@ -14,11 +14,12 @@ import * as z from 'zod';
 import { UserError } from '../../base/errors.ts';
 import { ownBuild } from '../../base/own-build.ts';
 import type { MachineControl } from '../control.ts';
+import { rolloutRequestsSchema } from '../../platform/rollout-status.ts';
 
 const applyBody = z.object({ shell: z.record(z.string(), z.string()) });
 const scaleBody = z.object({ counts: z.record(z.string(), z.int()) });
 const jobBody = z.object({ name: z.string() });
-const restartBody = z.object({ service: z.string() });
+const restartBody = z.object({ service: z.string(), isRelease: z.boolean().optional() });
 
 /** Returns the API as a Hono application, which can be tested without a socket. */
 export function controlApi(control: MachineControl): Hono {
@@ -43,8 +44,12 @@ export function controlApi(control: MachineControl): Hono {
   api.post('/scale', async (c) =>
     c.json((await control.scale(scaleBody.parse(await c.req.json()).counts)) ?? null),
   );
-  api.post('/restart', async (c) =>
-    c.json((await control.restart(restartBody.parse(await c.req.json()).service)) ?? null),
+  api.post('/restart', async (c) => {
+    const { service, isRelease } = restartBody.parse(await c.req.json());
+    return c.json((await control.restart(service, isRelease)) ?? null);
+  });
+  api.post('/rollouts', async (c) =>
+    c.json((await control.steerRollouts(rolloutRequestsSchema.parse(await c.req.json()))) ?? null),
   );
   api.post('/migrate', async (c) => c.json((await control.migrate()) ?? null));
   api.post('/run-job', async (c) => c.json(await control.runJob(jobBody.parse(await c.req.json()).name)));

@@ -21,6 +21,7 @@ import {
   type AdmitStep,
   type MachineStep,
   type ScaleStep,
+  type CanaryStep,
 } from '../../platform/step.ts';
 import type { Explanation, ExplainRequest } from '../../routing/explain.ts';
 import type { TableChange } from '../../routing/table-history.ts';
@@ -37,12 +38,17 @@ import { firstSteps } from './first-steps.ts';
 import { Pause } from './pause.ts';
 import { RunningSteps } from './running-steps.ts';
 import { withUsers } from './user-counts.ts';
+import { CanaryWatch } from '../canary-watch.ts';
+import { withCanaries } from '../../platform/canary-routing.ts';
+import type { PhaseInput } from '../phase.ts';
 
 /** The longest pause between two reconciliations, during a change and at rest, in ms. */
 const BUSY_INTERVAL = 100;
 const IDLE_INTERVAL = 2_000;
 /** How long the loop stays fast after the last event, in ms. */
 const BUSY_FOR = 5_000;
+
+type PlannedStep = AdmitStep | CanaryStep | MachineStep;
 
 export class Controller<P extends ResolvedApp> {
   readonly store: DesiredStore<P>;
@@ -51,12 +57,14 @@ export class Controller<P extends ResolvedApp> {
   readonly #listeners = new Set<(event: ControllerEvent) => void>();
   readonly #pause = new Pause();
   readonly #scaling = new LoadScaling();
+  readonly #canaries = new CanaryWatch();
   readonly #atWork = new RunningSteps({
     failed: (part, error) => this.#failed(part, error),
     ended: () => this.#pause.end(),
   });
   #observed: Observation | undefined;
-  #phases: readonly NamedPhasePlan<AdmitStep | MachineStep>[] = [];
+  #phases: readonly NamedPhasePlan<PlannedStep>[] = [];
+  #evidence: PhaseInput['evidence'];
   #lastChange = 0;
   #roundWaiters: (() => void)[] = [];
 
@@ -92,7 +100,15 @@ export class Controller<P extends ResolvedApp> {
     const tables = this.#platform.tables();
     const atWork = this.#atWork.parts.some((part) => part !== 'contract' && !isJobId(part));
     const history = (service: string): readonly TableChange[] => this.#platform.history(service);
-    return statusOf({ desired, observed: this.#observed, phases: this.#phases, tables, history, atWork });
+    return statusOf({
+      desired,
+      observed: this.#observed,
+      phases: this.#phases,
+      evidence: this.#evidence,
+      tables,
+      history,
+      atWork,
+    });
   }
 
   /** Returns the status with sticky session counts. This is slower, because the router reads its whole stick table. */
@@ -119,7 +135,10 @@ export class Controller<P extends ResolvedApp> {
     const desired = this.store.desiredWith(await this.store.prepare(app));
     // Observing for another version would disturb a running controller, so its last observation is used.
     const observed = this.#observed ?? (await this.#platform.observe(desired.latest, desired.active));
-    return firstSteps({ desired, observed, tables: this.#platform.tables() });
+    return firstSteps(
+      { desired, observed, tables: this.#platform.tables() },
+      this.store.canariesWith(desired.latest),
+    );
   }
 
   /**
@@ -164,15 +183,27 @@ export class Controller<P extends ResolvedApp> {
   }
 
   async #planAndBegin(desired: MachineDesired<P>): Promise<void> {
-    const platform: Pick<Platform<P>, 'observe' | 'tables'> = {
+    const platform: Pick<Platform<P>, 'observe' | 'tables' | 'canaryAccess'> = {
       observe: async (latest, active) =>
-        withUsers(await this.#platform.observe(latest, active), desired, (service) => this.#usersOf(service)),
+        withUsers(
+          await this.#platform.observe(latest, active && withCanaries(active, desired.canaries)),
+          desired,
+          (service) => this.#usersOf(service),
+        ),
+      canaryAccess: (active) => this.#platform.canaryAccess?.(active),
       tables: () => this.#platform.tables(),
     };
-    const round = await observeAndPlan(desired, { platform, phases: MACHINE_PHASES, scaling: this.#scaling });
+    const round = await observeAndPlan(desired, {
+      platform,
+      phases: MACHINE_PHASES,
+      scaling: this.#scaling,
+      canaries: this.#canaries,
+    });
     for (const event of changesBetween(this.#observed, round.observed)) this.#notify(event);
     this.#observed = round.observed;
     this.#phases = round.phases;
+    this.#evidence = round.evidence;
+    this.store.instances = round.observed.instances;
     for (const step of round.steps)
       if (step.kind === 'scale-service') this.#scale(step);
       else this.#begin(step, desired);
@@ -186,13 +217,24 @@ export class Controller<P extends ResolvedApp> {
   }
 
   /** Starts a step, unless the same component has one in progress or has just failed one. */
-  #begin(step: AdmitStep | MachineStep, { latest, active }: MachineDesired<P>): void {
+  #begin(step: PlannedStep, desired: MachineDesired<P>): void {
     const part = componentOfStep(step);
     if (!this.#atWork.mayBegin(part)) return;
     this.#emit(part, 'step', describeStep(step));
-    this.#atWork.begin(part, () =>
-      step.kind === 'admit' ? this.store.admit(latest) : this.#platform.apply(step, latest, active),
-    );
+    this.#atWork.begin(part, () => this.#apply(step, desired));
+  }
+
+  async #apply(step: PlannedStep, { latest, active, canaries }: MachineDesired<P>): Promise<void> {
+    if (step.kind === 'admit') return this.store.admit(latest);
+    if (step.kind === 'update-canaries') return this.store.updateCanaries(canaries, step.canaries);
+    const routed = active && withCanaries(active, canaries);
+    if (routed !== undefined && step.kind === 'start-instance' && step.revision !== undefined)
+      return this.#platform.apply(
+        step,
+        latest,
+        await this.store.withOldVersion(routed, step.service, step.revision),
+      );
+    return this.#platform.apply(step, latest, routed);
   }
 
   async #failed(part: string, error: unknown): Promise<void> {

@@ -2,7 +2,7 @@
  * Holds the desired version, the active version and the overrides of an application on a machine. Changes are
  * serialised, and are saved before they take effect.
  */
-import type { App } from '../../app/model.ts';
+import type { App, Service } from '../../app/model.ts';
 import { defined } from '../../base/defined.ts';
 import { UserError } from '../../base/errors.ts';
 import type {
@@ -14,6 +14,13 @@ import type {
 import { requireService, requireWithinBounds } from '../../scaling/override-checks.ts';
 import type { Desired } from '../desired.ts';
 import { keptScale } from './kept-scale.ts';
+import { randomUUID } from 'node:crypto';
+import {
+  canariesAfter,
+  type Canaries,
+  type Release,
+  type RolloutRequests,
+} from '../../scaling/canary/canary.ts';
 
 export type MachineDesired<P> = Desired & { readonly latest: P; readonly active?: P };
 
@@ -25,6 +32,8 @@ export class DesiredStore<P extends ResolvedApp> {
   #turn: Promise<void> = Promise.resolve();
   #desired: P | undefined;
   #active: P | undefined;
+  /** The instances that were last observed. A service without a running one needs no canary. */
+  instances: Release['instances'] = [];
 
   constructor(platform: Platform<P>, store: ControllerStateStore, onChange: () => void) {
     this.#platform = platform;
@@ -38,8 +47,10 @@ export class DesiredStore<P extends ResolvedApp> {
   }
 
   desiredWith(desired: P): MachineDesired<P> {
-    const [scale, active] = [this.#settings.scale, this.#active];
-    return active === undefined ? { latest: desired, scale } : { latest: desired, scale, active };
+    const [{ scale, canaries, rolloutRequests }, active] = [this.#settings, this.#active];
+    return active === undefined
+      ? { latest: desired, scale }
+      : { latest: desired, scale, active, ...defined({ canaries, rolloutRequests }) };
   }
 
   /**
@@ -90,14 +101,15 @@ export class DesiredStore<P extends ResolvedApp> {
     });
   }
 
-  /** Replaces every instance of a service. Each new instance starts before an old one stops. */
-  async restart(service: string): Promise<void> {
+  /** See `ApplicationControl.restart`. Each new instance starts before an old one stops. */
+  async restart(service: string, isRelease = false): Promise<void> {
     await this.#inTurn(async () => {
       const { name } = requireService(this.app, service);
       const restarts = { ...this.#settings.restarts, [name]: (this.#settings.restarts[name] ?? 0) + 1 };
       const desired = await this.#platform.prepare(this.app, restarts);
       const active = await this.#prepareActiveAgain(restarts);
-      await this.#save({ ...this.#settings, restarts });
+      const canaries = active && this.canariesWith(active, (before) => isRelease && before.name === name);
+      await this.#save({ ...this.#settings, restarts, ...canaries });
       [this.#active, this.#desired] = [active, desired];
     });
   }
@@ -116,9 +128,56 @@ export class DesiredStore<P extends ResolvedApp> {
     await this.#inTurn(async () => {
       if (this.#desired !== desired) return;
       const { contract: _, ...settings } = this.#settings;
-      await this.#save({ ...settings, inForce: desired.app, ...defined({ contract: desired.contract }) });
+      await this.#save({
+        ...settings,
+        inForce: desired.app,
+        ...defined({ contract: desired.contract }),
+        ...this.canariesWith(desired),
+      });
       this.#active = desired;
     });
+  }
+
+  /** Returns the canaries that activating `next` would leave. By default, only a change of the file begins one. */
+  canariesWith(next: P, isNewVersion?: Release['isNewVersion']): Pick<ControllerState, 'canaries'> {
+    const [stable, before] = [this.#active, this.#settings.canaries];
+    const isChanged = (old: Service, service: Service): boolean =>
+      stable?.contract !== next.contract || JSON.stringify(old) !== JSON.stringify(service);
+    const release = { stable, next, instances: this.instances, now: Date.now(), token: randomUUID };
+    const after = Object.entries(
+      canariesAfter(before ?? {}, { ...release, isNewVersion: isNewVersion ?? isChanged }),
+    ).map(
+      ([name, canary]) =>
+        [
+          name,
+          { ...defined({ stable: stable?.app.services.find((one) => one.name === name) }), ...canary },
+        ] as const,
+    );
+    return before === undefined && after.length === 0 ? {} : { canaries: Object.fromEntries(after) };
+  }
+
+  /** @param planned the canaries that the change was planned from. If a release has replaced them, nothing changes. */
+  async updateCanaries(planned: Canaries | undefined, canaries: Canaries): Promise<void> {
+    await this.#inTurn(async () => {
+      if (this.#settings.canaries === planned) await this.#save({ ...this.#settings, canaries });
+    });
+  }
+
+  async steerRollouts(requests: RolloutRequests): Promise<void> {
+    await this.#inTurn(() =>
+      this.#save({ ...this.#settings, rolloutRequests: { ...this.#settings.rolloutRequests, ...requests } }),
+    );
+  }
+
+  /** Returns `active` with the version of a service that its canary is compared with. */
+  async withOldVersion(active: P, name: string, revision: string): Promise<P> {
+    const { stable } = active.canaries?.[name] ?? {};
+    const services = active.app.services.map((service) =>
+      service.name === name ? (stable ?? service) : service,
+    );
+    const state = { contract: active.contract, prepared: active };
+    const old = await this.#platform.prepare({ ...active.app, services }, this.#settings.restarts, state);
+    return { ...old, templates: { ...old.templates, [name]: revision } };
   }
 
   async #prepareActiveAgain(restarts: ControllerState['restarts']): Promise<P | undefined> {

@@ -36,13 +36,13 @@ export function recordHistory<P extends ResolvedApp>(
     clearInterval(timer);
   });
   const read = async (): Promise<TrafficCounters> => {
-    const { worker, services } = await readCounters(router, signal);
+    const { services, ...others } = await readCounters(router, signal);
     const all = new Map(services);
     for (const [name, sessions] of handoffSessions(controller.status()?.services ?? [])) {
       const counters = services.get(name);
       if (counters !== undefined) all.set(name, { ...counters, sessions });
     }
-    return { worker, services: all };
+    return { ...others, services: all };
   };
   const traffic = recordTraffic(read, signal);
   return () => ({ ...traffic(), events: timeline.events(Date.now()), notes: [] });

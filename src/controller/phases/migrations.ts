@@ -3,6 +3,7 @@ import type { InstanceState } from '../../platform/observation.ts';
 import type { AdmitStep, SharedStep } from '../../platform/step.ts';
 import { hasBegunContract, waitsForContract } from '../contract.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
+import { awaitsPromotion } from './canaries.ts';
 
 /**
  * The migrations phase applies the desired set of migrations, and only then activates the desired version. While the
@@ -15,8 +16,13 @@ export function planMigrations(input: PhaseInput): PhasePlan<AdmitStep | SharedS
   if (set !== undefined && !(observed.migrations.state === 'applied' && observed.migrations.set === set))
     return applySet(set, input);
   const contract = hasBegunContract(desired) ? waitsForContract(input) : undefined;
-  if (contract !== undefined) return wait(contract);
-  const isDue = desired.active !== desired.latest && !isDatabaseHeld(input);
+  return contract === undefined ? admit(input) : wait(contract);
+}
+
+function admit(input: PhaseInput): PhasePlan<AdmitStep> {
+  const isDue = input.desired.active !== input.desired.latest && !isDatabaseHeld(input);
+  if (isDue && awaitsPromotion(input))
+    return wait('wait until the previous release has replaced its old instances');
   return { steps: isDue ? [{ kind: 'admit' }] : [], waiting: [] };
 }
 

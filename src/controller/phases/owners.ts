@@ -13,6 +13,9 @@ import { kindOf, makeTable } from '../../routing/tables/make-table.ts';
 import { equallyWeighted, type WeightedMember } from '../../routing/tables/member.ts';
 import { WARM, warmingMembers } from '../../routing/warm-up.ts';
 import type { PhaseInput } from '../phase.ts';
+import { canaryOf } from '../../scaling/canary/canary.ts';
+import { mayOwnSlots, slotSplit } from '../../platform/canary-routing.ts';
+import { splitTable, type SlotSplit } from '../../routing/version-slots.ts';
 
 /** Publishes a table when the instances have changed, or when the router has another epoch than the stored table. */
 export function planOwners(
@@ -23,9 +26,10 @@ export function planOwners(
   const table = input.tables[service.name];
   const backend = input.observed.router.backends[service.name] ?? { servers: [] };
   const owners = new Set(table?.owners);
-  const candidates = instances.filter((i) => isMember(i, backend, owners));
+  const canary = canaryOf(input.desired.canaries, service.name);
+  const candidates = instances.filter((i) => isMember(i, backend, owners) && mayOwnSlots(canary, i));
   const members = membersOf(service, candidates, { table, now: input.observed.now });
-  const planned = plannedTable(table, service, members);
+  const planned = plannedTable(table, service, members, slotSplit(canary, candidates));
   if (planned === undefined) return [];
   // The router is ahead when the stored tables were lost. A new table must not reuse an epoch that the router has seen.
   const active = backend.epoch ?? 0;
@@ -54,7 +58,10 @@ function plannedTable(
   table: OwnerTable | undefined,
   { name, stateful }: Service,
   members: readonly WeightedMember[],
+  split: SlotSplit | undefined,
 ): OwnerTable | undefined {
+  if (split !== undefined && members.length > 0)
+    return splitTable(table ?? makeTable('steady', table, name, members), members.map(idOf), split);
   const kind = stateful?.table ?? 'steady';
   if (members.length === 0 || isFor(table, kind, members)) return table;
   const areAlike = members.every(({ weight }) => weight === WARM);

@@ -16,6 +16,8 @@ import { instanceCount } from '../../scaling/instance-count.ts';
 import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
 import { awaitedService } from './dependencies.ts';
 import { recreateHint } from './recreate-hint.ts';
+import { canaryOf, keepsOldVersion, type Canary } from '../../scaling/canary/canary.ts';
+import { planSideBySide } from '../../scaling/canary/side-by-side.ts';
 
 /**
  * The services phase on a machine rolls each active service out to its desired instances, and stops the instances of
@@ -61,6 +63,11 @@ function countOf(service: Service, { desired, observed }: PhaseInput): number {
   return observed.stopped?.includes(service.name) === true ? 0 : instanceCount(service, desired.scale);
 }
 
+function holdingCanary({ name }: Service, { desired }: PhaseInput): Canary | undefined {
+  const canary = canaryOf(desired.canaries, name);
+  return canary !== undefined && keepsOldVersion(canary) ? canary : undefined;
+}
+
 function planService(service: Service, input: PhaseInput): PhasePlan<InstanceStep> {
   const { desired, observed } = input;
   const table = input.tables[service.name];
@@ -80,7 +87,10 @@ function planService(service: Service, input: PhaseInput): PhasePlan<InstanceSte
     leaveWithin: service.stateful?.drain ?? service.stop,
     stopWithin: stopWithin(service),
   };
-  const due = planRollout(rollout, own, (id) => traffic(id, service, input), observed.now);
+  const canary = holdingCanary(service, input);
+  const due = planSideBySide(canary, rollout, own, (goal, instances) =>
+    planRollout(goal, instances, (id) => traffic(id, service, input), observed.now),
+  );
   const hold = lacking !== undefined || isTableFirst(service, own, input);
   const steps = hold ? due.filter((step) => step.kind !== 'start-instance') : due;
   const held: Waiting[] =
@@ -90,11 +100,7 @@ function planService(service: Service, input: PhaseInput): PhasePlan<InstanceSte
       : [];
   return {
     steps,
-    waiting: [
-      ...held,
-      ...waitingFor(service.name, count, own, rollout.template),
-      ...recreateHint(service, own),
-    ],
+    waiting: [...held, ...waitingFor(rollout, own, canary), ...recreateHint(service, own)],
   };
 }
 
@@ -162,11 +168,12 @@ function isTableFirst(
 }
 
 function waitingFor(
-  service: string,
-  count: number,
+  { service, count, template }: DesiredRollout,
   own: readonly InstanceObservation[],
-  template: string,
+  canary: Canary | undefined,
 ): Waiting[] {
+  if (canary !== undefined)
+    return own.filter((i) => i.state !== 'ready').map((i) => ({ part: i.id, reason: describeInstance(i) }));
   const settled = own.filter((i) => i.state === 'ready' && i.template === template).length;
   const others = own.filter((i) => i.state !== 'ready' || i.template !== template);
   const outdated = own.filter((i) => i.state === 'ready' && i.template !== template).length;

@@ -14,6 +14,9 @@ import type { Participant, HandoffState } from '../../routing/handoff/handoff-st
 import { BATCH_LIMITS, type BatchLimits } from '../../routing/handoff/batch-size.ts';
 import { movedSlots, type OwnerTable } from '../../routing/owner-table.ts';
 import type { PhaseInput, Waiting } from '../phase.ts';
+import { canaryOf, type Canary } from '../../scaling/canary/canary.ts';
+import { mayOwnSlots, slotSplit } from '../../platform/canary-routing.ts';
+import type { SlotSplit } from '../../routing/version-slots.ts';
 
 export interface HandoffPace {
   readonly stepSizes: BatchLimits;
@@ -62,7 +65,7 @@ const MUTE =
  * Whether the instances have had time to start and have never answered the handoff protocol. Each user would then reach
  * a random instance.
  */
-export function lacksHandoffProtocol(service: Service, input: Seen): boolean {
+export function lacksHandoffProtocol(service: Service, input: PhaseInput): boolean {
   const ready = service.stateful?.handoff === true ? readyWithoutOwners(viewOf(service, input)) : [];
   const isLate = ({ startedAt }: InstanceObservation): boolean =>
     input.observed.now - startedAt > service.health.start;
@@ -116,18 +119,22 @@ interface ServiceView {
   readonly activity: HandoffActivity;
   /** A table is being distributed right now. */
   readonly isTelling: boolean;
+  readonly canary: Canary | undefined;
+  readonly split: SlotSplit | undefined;
 }
 
-type Seen = Pick<PhaseInput, 'observed' | 'tables'>;
-
-function viewOf({ name }: Service, { observed, tables }: Seen): ServiceView {
+function viewOf({ name }: Service, { desired, observed, tables }: PhaseInput): ServiceView {
+  const canary = canaryOf(desired.canaries, name);
+  const instances = observed.instances.filter((instance) => instance.service === name);
   const stored = tables[name];
   const backend = observed.router.backends[name];
   const activity = observed.handOvers?.[name] ?? { isBusy: false, isPublishing: false, postponed: [] };
   return {
     stored,
     active: isReplicated(stored) ? stored : undefined,
-    instances: observed.instances.filter((instance) => instance.service === name),
+    instances,
+    canary,
+    split: slotSplit(canary, instances),
     routed: new Set(backend?.servers.map((server) => server.name)),
     backendEpoch: backend?.epoch,
     activity,
@@ -142,6 +149,7 @@ function situationOf({ name }: Service, view: ServiceView): Omit<HandoffState, '
     service: name,
     active,
     participants: participantsOf(view),
+    boundary: view.split?.boundary,
     isBusy: activity.isBusy,
     isFrozen: answers.some(({ frozenFor }) => frozenFor > (active?.epoch ?? Infinity)),
     postponed: new Set(activity.postponed),
@@ -160,7 +168,11 @@ function sendTableToAll({ active, instances, isTelling }: ServiceView): SessionS
 }
 
 function participantsOf(view: ServiceView): Map<string, Participant> {
-  const found = view.instances.flatMap((instance) => participant(instance, view) ?? []);
+  const found = view.instances
+    .flatMap((instance) => participant(instance, view) ?? [])
+    .map((one): Participant =>
+      view.split?.canaryIds.includes(one.member.id) === true ? { ...one, isCanary: true } : one,
+    );
   const missing = (view.activity.missing ?? []).map(silentMember);
   return new Map([...missing, ...found].map((participant) => [participant.member.incarnation, participant]));
 }
@@ -176,7 +188,7 @@ function participant(instance: InstanceObservation, view: ServiceView): Particip
   const { node, zone, session } = instance;
   const { epoch = 0, lacking = [], sessions } = session?.answer ?? {};
   const isNamed = view.active?.members.some(({ incarnation }) => incarnation === member.incarnation) === true;
-  const state = isNamed ? namedState(instance) : newState(instance, view);
+  const state = isNamed ? namedState(instance, view) : newState(instance, view);
   return state && { member, state, epoch, lacking: new Set(lacking), ...defined({ node, zone, sessions }) };
 }
 
@@ -193,14 +205,16 @@ function memberOf(
 function newState(instance: InstanceObservation, view: ServiceView): 'member' | undefined {
   const { active, routed } = view;
   const knowsTable = active === undefined || (instance.session?.answer?.epoch ?? 0) > 0;
-  return isThere(instance) && routed.has(instance.id) && knowsTable ? 'member' : undefined;
+  return isThere(instance) && mayOwnSlots(view.canary, instance) && routed.has(instance.id) && knowsTable
+    ? 'member'
+    : undefined;
 }
 
 function isThere(instance: InstanceObservation): boolean {
   return instance.state === 'ready' && instance.session?.isSilent === false && !isDrainingInstance(instance);
 }
 
-function namedState(instance: InstanceObservation): Participant['state'] {
+function namedState(instance: InstanceObservation, { canary }: ServiceView): Participant['state'] {
   if (instance.session?.isSilent === true) return 'silent';
-  return isDrainingInstance(instance) ? 'leaving' : 'member';
+  return isDrainingInstance(instance) || !mayOwnSlots(canary, instance) ? 'leaving' : 'member';
 }

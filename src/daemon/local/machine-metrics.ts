@@ -11,7 +11,7 @@ import { adminUser } from '../../database/accounts.ts';
 import { serverMetrics } from '../../database/metrics/server-metrics.ts';
 import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
 import { DATABASE, LEDGER, ROUTER } from '../../platform/machine/processes/process-record.ts';
-import type { StateFolder } from '../../platform/machine/state/state-folder.ts';
+import { type StateFolder, routerSocket } from '../../platform/machine/state/state-folder.ts';
 import type { Status } from '../../platform/status.ts';
 import { routerMetrics } from '../../routing/router/runtime/router-metrics.ts';
 
@@ -39,7 +39,7 @@ export async function machineMetrics(
   const { topology, members = [] } = status.database;
   const sources: MetricsSource[] = [
     { id: 'controller', labels, read: () => exposition(own) },
-    { id: ROUTER, labels, read: () => routerMetrics(state.sockets) },
+    { id: ROUTER, labels, read: () => routerMetrics(routerSocket(state)) },
     ...members.map(({ id }) => ({
       id,
       labels: { ...labels, member: id },

@@ -154,7 +154,8 @@ function controlOf(
     },
     explain: (question) => controller.explain(question),
     scale: (counts) => statusAfter(controller.store.scale(counts)),
-    restart: (service) => statusAfter(controller.store.restart(service)),
+    restart: (service, isRelease) => statusAfter(controller.store.restart(service, isRelease)),
+    steerRollouts: (requests) => statusAfter(controller.store.steerRollouts(requests)),
     migrate: () => statusAfter(wantFile()),
     apply: (shell) => statusAfter(wantFile(shell)),
     async preview(shell) {

@@ -27,6 +27,8 @@ import type { UnreadyProbes } from '../../platform/kubernetes/observe/unready-pr
 import type { ServiceStatus, Status } from '../../platform/status.ts';
 import { describeStep, componentOfStep, type ClusterStep, type ReleaseStep } from '../../platform/step.ts';
 import type { LoadSampler } from '../../scaling/load-sampler.ts';
+import type { CanaryWatch } from '../../controller/canary-watch.ts';
+import { SAMPLE_MS } from '../../scaling/canary/compare.ts';
 
 /** The requeue interval while an instance drains or warms up, in ms. */
 const LEAVING_INTERVAL = 2_000;
@@ -59,6 +61,7 @@ export interface ReconcileContext {
   readonly loadLooks: PerApp<LoadSampler>;
   readonly computed: PerApp<ReconcileCache>;
   readonly scaling: PerApp<LoadScaling>;
+  readonly canaries: PerApp<CanaryWatch>;
   /** The reporting instance of Events. */
   readonly identity: string;
   readonly log: (about: string, text: string, level?: LogLevel) => void;
@@ -94,6 +97,7 @@ export async function reconcileApp(
     result = await reconcile({
       ...inputs,
       scaling: scaling.of(key),
+      canaries: context.canaries.of(key),
       mayAct: () => !paused && mayAct(),
       warn: (text) => log(key, text, 'warn'),
       tell: (step) => log(key, `${componentOfStep(step)}: ${describeStep(step)}`),
@@ -117,17 +121,20 @@ export async function reconcileApp(
 function forget(key: string, context: ReconcileContext): void {
   const { confirmed, sessions, loadLooks, computed, scaling, agents, probes } = context;
   for (const kept of [confirmed, sessions, loadLooks, computed, scaling, agents, probes]) kept?.forget(key);
+  context.canaries.forget(key);
   context.primaries?.forget(key);
 }
 
-/** Returns the time until instances and routers must be polled for sessions and load, which no watch reports, in ms. */
+/** Returns the time until instances and routers must be polled for sessions, load and canaries, which no watch reports, in ms. */
 function untilNextPoll(
   key: string,
   result: ReconcileResult,
   { loadLooks, sessions }: ReconcileContext,
 ): number {
   const nextSample = result.followsLoad === true ? loadLooks.of(key).pause : Infinity;
-  return Math.min(nextSample, sessions.of(key).pause ?? Infinity);
+  const hasCanary =
+    result.status?.services.some(({ rollout }) => (rollout?.state ?? 'aborted') !== 'aborted') === true;
+  return Math.min(nextSample, hasCanary ? SAMPLE_MS : Infinity, sessions.of(key).pause ?? Infinity);
 }
 
 /** No watch event announces that a manual run has waited long enough, or that a run takes too long to start. */

@@ -23,6 +23,7 @@ import { UnreadyProbes, type SendProbe } from '../../platform/kubernetes/observe
 import { LoadSampler } from '../../scaling/load-sampler.ts';
 import type { OperatorMetrics } from './operator-metrics.ts';
 import { reconcileApp, type ReconcileContext, type ReconciledApp } from './reconcile-app.ts';
+import { CanaryWatch } from '../../controller/canary-watch.ts';
 
 /** How many Apps are reconciled at the same time. */
 const CONCURRENCY = 4;
@@ -112,6 +113,7 @@ async function reconcileAll(
     primaries: new PerApp(() => ({})),
     computed: new PerApp(() => new ReconcileCache()),
     scaling: new PerApp(() => new LoadScaling()),
+    canaries: new PerApp(() => new CanaryWatch()),
   };
   const shared = {
     ...kept,

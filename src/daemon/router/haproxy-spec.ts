@@ -57,9 +57,9 @@ function routerSpec(
     fleet: { self: selfOf(settings), others },
     routes: structure.routes,
     backends: structure.backends.map((backend) => {
-      const { service, readyPath, hasTcpCheck, isHttp2, checkMs, stateful } = backend;
+      const { service, readyPath, hasTcpCheck, isHttp2, checkMs, stateful, split } = backend;
       const { servers } = desiredServers(view, backend, present[service]?.servers ?? []);
-      return { service, readyPath, servers, ...defined({ hasTcpCheck, isHttp2, checkMs, stateful }) };
+      return { service, readyPath, servers, ...defined({ hasTcpCheck, isHttp2, checkMs, stateful, split }) };
     }),
   };
 }

@@ -50,6 +50,7 @@ export function routerQueries(parts: RouterQueryDependencies): RouterQueries {
       return instanceState(parts, service, name);
     },
     release,
+    versions: () => haproxy.versionCounters(),
     pinOf: (service, key) => haproxy.pinOf(service, key),
   };
 }

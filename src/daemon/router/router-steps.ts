@@ -12,7 +12,12 @@ import { xxh32 } from '../../protocol/xxh32.ts';
 import type { ObservedRouter } from '../../routing/router/runtime/haproxy-router.ts';
 import { slotCounts, type OwnerTable } from '../../routing/owner-table.ts';
 import type { PublishedBackend } from '../../routing/router/published-structure.ts';
-import { hasStickySessions, isSticky, type ServerSpec } from '../../routing/router/config/router-spec.ts';
+import {
+  hasStickySessions,
+  isSticky,
+  type ServerSpec,
+  isBalanced,
+} from '../../routing/router/config/router-spec.ts';
 import type { ConfiguredPeer, ObservedServer } from '../../routing/router/runtime/runtime-replies.ts';
 import type { RouterChange } from '../../routing/router/router-changes.ts';
 import { planServers } from '../../routing/router/router-plan.ts';
@@ -179,7 +184,11 @@ function serverSteps(
         ? {
             kind,
             service,
-            server: { ...server, stateful: isSticky(backend), ...(backend.isHttp2 && { isHttp2: true }) },
+            server: {
+              ...server,
+              stateful: !isBalanced(backend, server.name),
+              ...(backend.isHttp2 && { isHttp2: true }),
+            },
           }
         : { kind, service, name: server.name },
     ),

@@ -54,7 +54,7 @@ export async function runRouter({ settings, watch, log, interrupted, hurried }: 
   const asked = routerQueries({ haproxy, pins, view: () => source.view(), isReady, token, release });
   const runtime = new RuntimeSocket(runtimeSocket(settings));
   const traffic = recordTraffic(() => readCounters(runtime, rounds.signal), rounds.signal);
-  const api = stateApi(asked, traffic, () => routerMetrics(settings.folder));
+  const api = stateApi(asked, traffic, () => routerMetrics(runtimeSocket(settings)));
   const { fetch } = api;
   const [server, local] = [
     createAdaptorServer({ fetch }) as Server,

@@ -10,6 +10,7 @@ import {
   TOKEN_HEADER,
   type RoutedInstanceState,
   type RouterState,
+  type VersionCounters,
 } from '../../routing/router/router-state.ts';
 
 /** The queries behind the API. Each rejects while HAProxy does not respond. */
@@ -17,6 +18,7 @@ export interface RouterQueries {
   readonly isReady: boolean;
   readonly token: () => Promise<string>;
   state(): Promise<RouterState>;
+  versions(): Promise<VersionCounters>;
   instance(service: string, name: string): Promise<RoutedInstanceState>;
   /** Releases an instance's users to other instances, and resolves when that is done. */
   release(service: string, name: string): Promise<void>;
@@ -53,6 +55,7 @@ export function stateApi(
     if (key === undefined) return c.json({ error: 'a key is needed: ?key=…' }, 400);
     return c.json({ instance: (await router.pinOf(c.req.param('service'), key)) ?? null });
   });
+  api.get('/versions', async (c) => c.json(await router.versions()));
   api.get('/traffic', (c) => c.json(traffic()));
   api.onError((error, c) => c.json({ error: error.message }, 503));
   return api;

@@ -23,7 +23,7 @@ export function Chart(props: ChartProps): VNode {
   const current = useRef(props);
   current.current = props;
   const [cursor, setCursor] = useState<number | null>(null);
-  const values = traffic[measure.name];
+  const values = traffic[measure.name] ?? [];
   useEffect(() => {
     const element = frame.current;
     if (element === null) return undefined;

@@ -25,4 +25,12 @@ export const MEASURES = [
   { name: 'sessions', title: 'Sessions', unit: '' },
 ] as const;
 
-export type Measure = (typeof MEASURES)[number];
+export const CHARTS = [
+  ...MEASURES,
+  { name: 'p50', title: 'Median latency', unit: 'ms' },
+  { name: 'p95', title: 'p95 latency', unit: 'ms' },
+  { name: 'canaryP95', title: 'p95 of the canary', unit: 'ms' },
+  { name: 'p99', title: 'p99 latency', unit: 'ms' },
+] as const;
+
+export type Measure = (typeof CHARTS)[number];

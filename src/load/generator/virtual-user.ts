@@ -10,7 +10,7 @@ import {
   type Template,
 } from '../scenario/template.ts';
 import { placeholdersOf, type Headers, type Scenario, type UserRequest } from '../scenario/scenario.ts';
-import { isReservation } from '../../protocol/assigned-cookie.ts';
+import { isRouterCookie } from '../../protocol/assigned-cookie.ts';
 import type { HttpResponse } from './response-reader.ts';
 import type { HttpMessage } from './connections.ts';
 import { parseCookie } from './cookie.ts';
@@ -91,7 +91,7 @@ export class VirtualUser {
   losesCookie({ cookies }: HttpResponse): boolean {
     return cookies.some((cookie) => {
       const { name, value } = parseCookie(cookie);
-      return !isReservation(name) && this.#cookies.has(name) && this.#cookies.get(name) !== value;
+      return !isRouterCookie(name) && this.#cookies.has(name) && this.#cookies.get(name) !== value;
     });
   }
 

@@ -1,5 +1,5 @@
 /** Combines the traffic that several routers have recorded. Pure. */
-import { SAMPLE_INTERVAL, type ServiceTraffic } from '../history.ts';
+import { SAMPLE_INTERVAL, type ServiceTraffic, highestPercentiles } from '../history.ts';
 import { rounded, timesBetween, type Traffic } from './traffic-recorder.ts';
 
 interface Sample {
@@ -37,6 +37,10 @@ function merged(service: string, times: readonly number[], routers: readonly Tra
     requests: total('requests'),
     errors: total('errors'),
     latency: samples.map(meanLatency),
+    ...highestPercentiles(
+      times.length,
+      parts.map(({ first, own }) => ({ own, offset: ((times[0] ?? 0) - first) / SAMPLE_INTERVAL })),
+    ),
     ...(hasSessions ? { sessions: samples.map(mostSessions) } : {}),
   };
 }

@@ -1,11 +1,20 @@
 /** Turns successive readings of a router's counters into the traffic of the last hour. Pure. */
 import type { ServiceCounters, TrafficCounters } from '../../routing/router/runtime/traffic-counters.ts';
-import { HISTORY_SPAN, SAMPLE_INTERVAL, type History, type ServiceTraffic } from '../history.ts';
+import {
+  HISTORY_SPAN,
+  SAMPLE_INTERVAL,
+  type History,
+  type ServiceTraffic,
+  PERCENTILES,
+  type Percentiles,
+} from '../history.ts';
+import { growthOf, percentile, type Histogram } from '../../base/latency-buckets.ts';
 
 export type Traffic = Pick<History, 'times' | 'traffic'>;
 
 const SLOTS = HISTORY_SPAN / SAMPLE_INTERVAL;
-const FIGURES = ['requests', 'errors', 'latency', 'sessions'] as const;
+const OPTIONAL = ['sessions', ...PERCENTILES] as const;
+const FIGURES = ['requests', 'errors', 'latency', ...OPTIONAL] as const;
 
 type Figure = (typeof FIGURES)[number];
 /** One ring buffer for each figure, in which NaN means that nothing was recorded. */
@@ -41,10 +50,13 @@ export class TrafficRecorder {
     const slot = slotOf(sampleTime(at));
     this.#times[slot] = sampleTime(at);
     this.#clear(slot, counters);
-    const before = last.counters.worker === counters.worker ? last.counters.services : undefined;
+    const before = last.counters.worker === counters.worker ? last.counters : undefined;
     for (const [service, now] of counters.services) {
       const rings = this.#ringsOf(service);
-      const figures = figuresOf(before?.get(service), now, (at - last.at) / 1_000);
+      const figures = {
+        ...figuresOf(before?.services.get(service), now, (at - last.at) / 1_000),
+        ...percentilesOf(service, before, counters),
+      };
       for (const figure of FIGURES) rings[figure][slot] = figures[figure];
     }
   }
@@ -64,7 +76,12 @@ export class TrafficRecorder {
       requests: values(rings.requests),
       errors: values(rings.errors),
       latency: values(rings.latency),
-      ...(rings.sessions.every(Number.isNaN) ? {} : { sessions: values(rings.sessions) }),
+      ...Object.fromEntries(
+        OPTIONAL.filter((name) => !rings[name].every(Number.isNaN)).map((name) => [
+          name,
+          values(rings[name]),
+        ]),
+      ),
     }));
     return { times, traffic };
   }
@@ -78,12 +95,9 @@ export class TrafficRecorder {
   }
 
   #ringsOf(service: string): Rings {
-    const rings = this.#services.get(service) ?? {
-      requests: emptyRing(),
-      errors: emptyRing(),
-      latency: emptyRing(),
-      sessions: emptyRing(),
-    };
+    const rings =
+      this.#services.get(service) ??
+      (Object.fromEntries(FIGURES.map((name) => [name, emptyRing()])) as Rings);
     this.#services.set(service, rings);
     return rings;
   }
@@ -102,7 +116,7 @@ function figuresOf(
   before: ServiceCounters | undefined,
   now: ServiceCounters,
   seconds: number,
-): Record<Figure, number> {
+): Record<Exclude<Figure, keyof Percentiles>, number> {
   const base =
     before !== undefined && before.responses <= now.responses ? before : { responses: 0, errors: 0 };
   const responses = now.responses - base.responses;
@@ -111,5 +125,21 @@ function figuresOf(
     errors: Math.max(0, now.errors - base.errors) / seconds,
     latency: responses === 0 ? NaN : now.latency,
     sessions: now.sessions ?? NaN,
+  };
+}
+
+function percentilesOf(
+  service: string,
+  before: TrafficCounters | undefined,
+  now: TrafficCounters,
+): Record<keyof Percentiles, number> {
+  const growth = (key: string): Histogram =>
+    growthOf(before?.histograms?.[key] ?? [], now.histograms?.[key] ?? []);
+  const [stable, canary] = [growth(`${service}:stable`), growth(`${service}:canary`)];
+  return {
+    p50: percentile(stable, 50),
+    p95: percentile(stable, 95),
+    p99: percentile(stable, 99),
+    canaryP95: percentile(canary, 95),
   };
 }

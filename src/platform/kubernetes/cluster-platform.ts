@@ -13,7 +13,7 @@ import { HISTORY_KEY } from '../../routing/router/published-structure.ts';
 import type { TableChange } from '../../routing/table-history.ts';
 import { instanceCount } from '../../scaling/instance-count.ts';
 import type { Observation } from '../observation.ts';
-import { StepRefused } from '../platform.ts';
+import { StepRefused, type CanaryAccess } from '../platform.ts';
 import type { ClusterStep } from '../step.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { isNamespaceTerminating, isNotFound, KubeApiError } from '../../kube/kube-error.ts';
@@ -32,7 +32,7 @@ import { isScaledByLoad } from './objects/service-objects.ts';
 import type { Images } from './objects/container-settings.ts';
 import type { ClusterResolvedApp } from './objects/resolved-app.ts';
 import { NO_GATEWAY_API, routerProblem } from './observe/router-problems.ts';
-import type { AppObject, ConfigMap, Secret } from './observe/kinds.ts';
+import type { AppObject, ConfigMap, Secret, Pod } from './observe/kinds.ts';
 import type { AgentReport } from './database/single-agents.ts';
 import type { DatabaseUpgradeQueue } from './database/upgrade-queue.ts';
 import { isIsolatedByDefault } from './state/config-map-state-store.ts';
@@ -42,10 +42,12 @@ import { observeApplication } from './observe/observe-application.ts';
 import { databaseNameIn, leaseOf, presentMembers, runsSingleServer } from './observe/observe-members.ts';
 import { lacksZones } from './observe/placement.ts';
 import type { ReconcileCache } from './reconcile-cache.ts';
-import type { ConnectRouters } from './routers/router-states.ts';
+import { type ConnectRouters, tokenSecret } from './routers/router-states.ts';
 import type { UnreadyProbes } from './observe/unready-probes.ts';
 import { appCondition } from './observe/readiness.ts';
 import type { LoadSampler } from '../../scaling/load-sampler.ts';
+import type { Canaries } from '../../scaling/canary/canary.ts';
+import { defined } from '../../base/defined.ts';
 
 export interface ClusterPlatformInput {
   readonly client: KubeClient;
@@ -60,6 +62,7 @@ export interface ClusterPlatformInput {
   readonly restarts: Readonly<Record<string, number>>;
   /** The last known good release. */
   readonly accepted: App | undefined;
+  readonly canaries?: Canaries | undefined;
   /** The user's own Secrets, fetched for this reconciliation. */
   readonly userSecrets: ReadonlyMap<string, Secret>;
   readonly userConfigMaps?: ReadonlyMap<string, ConfigMap>;
@@ -124,10 +127,15 @@ export class ClusterPlatform {
     if (app.database !== undefined && app.database.topology !== 'external')
       requireSameName(databaseNameIn(this.#input.view, this.#ref()), app.database.name);
     requireSharing(app, storageIn(this.#input.view, this.#ref()));
-    const { accepted = app } = this.#input;
-    const context = { ...this.#renderContext(), isBeingReleased: accepted !== app };
+    const { accepted = app, canaries } = this.#input;
+    const context = {
+      ...this.#renderContext(),
+      isBeingReleased: accepted !== app,
+      ...(canaries && { canaries, accepted }),
+    };
     const prepared = {
       app,
+      ...defined({ canaries }),
       ...this.#input.computed.rendered(app, context),
       ...migrationsOf(app),
       ...((this.#hold ?? this.#emptyStart(app)) === undefined
@@ -149,6 +157,7 @@ export class ClusterPlatform {
       active: active ?? desired,
       scale,
       tables: this.tables(),
+      migrated: object.metadata.annotations?.[ANNOTATIONS.migrated],
       lastEpochs: epochsOf(object),
       now: now(),
       routers,
@@ -176,6 +185,12 @@ export class ClusterPlatform {
       migrations: { ...observed.migrations, ...held },
       database: { ...databaseTurns.seen(key, observed.database, now()), ...this.#emptyStart(desired.app) },
     };
+  }
+
+  canaryAccess(): CanaryAccess | undefined {
+    const { view, routers } = this.#input;
+    const token = view.get<Secret>('Secret', { namespace: this.#namespace, name: tokenSecret(this.#name) });
+    return routers(view.of<Pod>('Pod', this.#ref()), token).canary;
   }
 
   #emptyStart(app: App): ReturnType<typeof emptyStartHold> {

@@ -84,7 +84,7 @@ export async function reconcileInputs(
     now: shared.now,
     parse: computed.app,
   });
-  const { scale, restarts, inForce, accepted } = await store.load();
+  const { scale, restarts, inForce, accepted, canaries } = await store.load();
   const apps = [app, inForce, accepted].filter((known) => known !== undefined);
   const current = app ?? inForce;
   const agent = agents?.of(key, singlePod(current, view, namespace));
@@ -96,6 +96,7 @@ export async function reconcileInputs(
     scale,
     restarts,
     accepted,
+    canaries,
     userSecrets: await userSecrets(client, apps, namespace),
     userConfigMaps: await userConfigMaps(client, apps, namespace),
     sessions: sessions.of(key),

@@ -8,7 +8,7 @@ import { isReplicated } from '../../routing/handoff/replicated-table.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import type { TableChange } from '../../routing/table-history.ts';
 import type { InstanceObservation, Observation } from '../observation.ts';
-import type { Platform, ActiveAppState } from '../platform.ts';
+import type { Platform, ActiveAppState, CanaryAccess } from '../platform.ts';
 import { isJobStep, type MachineStep } from '../step.ts';
 import { SavedPorts } from './ports/saved-ports.ts';
 import { startLogRotation } from './processes/log-file.ts';
@@ -31,6 +31,7 @@ import { ProcessTable } from './processes/process-table.ts';
 import { scopeOf, type StateFolder } from './state/state-folder.ts';
 import { TableFiles } from './routing/table-files.ts';
 import { ownerOfProcess } from './processes/process-owner.ts';
+import { canaryOf } from '../../scaling/canary/canary.ts';
 
 export interface MachinePlatformOptions {
   /** The folder of `holdfast.yaml`, where instances run. */
@@ -238,6 +239,10 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
     }
   }
 
+  canaryAccess(active: MachineResolvedApp): CanaryAccess {
+    return this.#router.canaryAccess(active);
+  }
+
   tables(): Readonly<Record<string, OwnerTable>> {
     return this.#tables.all();
   }
@@ -336,10 +341,11 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
   }
 }
 
-function activeServices({ app, environments, templates }: MachineResolvedApp): ActiveService[] {
+function activeServices({ app, environments, templates, canaries }: MachineResolvedApp): ActiveService[] {
   return app.services.map((service) => ({
     service,
     env: environments[service.name] ?? {},
     template: templates[service.name] ?? '',
+    oldHealth: canaryOf(canaries, service.name)?.stable?.health,
   }));
 }

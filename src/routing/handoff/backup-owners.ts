@@ -42,7 +42,9 @@ function apartFrom(
   candidates: readonly number[],
   places: readonly InstancePlacement[],
 ): readonly number[] {
-  const others = candidates.filter((index) => index !== owner);
+  const all = candidates.filter((index) => index !== owner);
+  const proven = all.filter((index) => places[index]?.isCanary !== true);
+  const others = proven.length > 0 ? proven : all;
   const apart = (['zone', 'node'] as const)
     .map((what) => others.filter((index) => places[index]?.[what] !== places[owner]?.[what]))
     .find((found) => found.length > 0);

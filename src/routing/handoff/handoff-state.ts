@@ -10,6 +10,8 @@ export interface InstancePlacement {
   readonly node?: string;
   /** They are also placed in different zones if possible. */
   readonly zone?: string;
+  /** A new version that is still on trial holds replicas only if no other instance can. */
+  readonly isCanary?: true;
 }
 
 /** An instance that is not known to have exited. */
@@ -45,6 +47,8 @@ export interface HandoffState {
   readonly stepSizes: BatchLimits;
   /** The highest epoch that any instance knows. */
   readonly after: number;
+  /** During a canary's step, the slots below this one belong to the new version. */
+  readonly boundary?: number | undefined;
 }
 
 /** The planner's input, indexed like a draft of the active table. */

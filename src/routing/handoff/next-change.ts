@@ -16,6 +16,7 @@ import { chooseMove, countsOf, evenShares } from './shares.ts';
 import { isResponding, placementsOf, viewOf, type HandoffState, type HandoffView } from './handoff-state.ts';
 import { batchSize } from './batch-size.ts';
 import type { ReplicatedTable } from './replicated-table.ts';
+import { moveWithinVersions } from '../version-slots.ts';
 
 /** Asks the owner `from` to send slots to `to`, for the epoch after the active one. */
 export interface HandoffStep {
@@ -67,7 +68,7 @@ function decisiveInput(situation: HandoffState): string | undefined {
     node,
     zone,
   ]);
-  return JSON.stringify([isBusy, isFrozen, after, members]);
+  return JSON.stringify([isBusy, isFrozen, after, members, situation.boundary]);
 }
 
 function plannedChange(situation: HandoffState): HandoffChange | undefined {
@@ -99,13 +100,19 @@ function cancelUnfinished({ situation, draft }: HandoffView): PublishChange | un
 /** Moves slots from one owner to another. */
 function moveOwners(view: HandoffView, from: From): HandoffStep | undefined {
   const { draft, able, participants, situation } = view;
-  const { postponed } = situation;
+  const { postponed, boundary } = situation;
   if (able.length === 0) return undefined;
-  const shares = evenShares(draft, able);
   const givers = [...participants.keys()].filter(
     (place) => isResponding(view, place) && (from === 'anybody' || isLeaving(view, place)),
   );
-  const move = chooseMove(draft, shares, { givers, postponed });
+  const { canary = [], stable = [] } = Object.groupBy(able, (place) =>
+    participants[place]?.isCanary ? 'canary' : 'stable',
+  );
+  // Without an old instance that can take them, sessions are better on the new version than lost.
+  const move =
+    boundary === undefined || stable.length === 0
+      ? chooseMove(draft, evenShares(draft, able), { givers, postponed })
+      : moveWithinVersions(draft, { boundary, canary, stable }, { givers, postponed });
   if (move === undefined) return undefined;
   const reason = isLeaving(view, move.from) ? '{from} leaves' : '{to} gets its share';
   return requestOf(view, { ...move, as: 'owner', reason });

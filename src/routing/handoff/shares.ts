@@ -7,15 +7,23 @@ import { SLOTS } from '../../protocol/slot.ts';
 import { assignFreeSlots, slotsOfShortestRanges, rangesOf } from '../tables/range-assignment.ts';
 import type { TableDraft } from './table-draft.ts';
 
+export interface Ownership extends Pick<TableDraft, 'owners' | 'seconds'> {
+  readonly members: readonly unknown[];
+}
+
 /** Returns the number of slots that each member should own. It is 0 for members that are not in `able`. */
-export function evenShares({ owners, members }: TableDraft, able: readonly number[]): Uint32Array {
+export function evenShares(
+  { owners, members }: Ownership,
+  able: readonly number[],
+  slots: number = SLOTS,
+): Uint32Array {
   const counts = countsOf(owners, members.length);
   const shares = new Uint32Array(members.length);
-  const spare = SLOTS % able.length;
+  const spare = slots % able.length;
   // The members that own the most keep the remainder, so that rounding moves nothing.
   able
     .toSorted((a, b) => (counts[b] ?? 0) - (counts[a] ?? 0))
-    .forEach((place, rank) => (shares[place] = Math.floor(SLOTS / able.length) + (rank < spare ? 1 : 0)));
+    .forEach((place, rank) => (shares[place] = Math.floor(slots / able.length) + (rank < spare ? 1 : 0)));
   return shares;
 }
 
@@ -51,7 +59,7 @@ export interface SlotTransfer {
 
 /** Returns the next move, from the member with the largest surplus to the one with the largest deficit. */
 export function chooseMove(
-  draft: TableDraft,
+  draft: Ownership,
   shares: Uint32Array,
   choice: MoveConstraints,
 ): SlotTransfer | undefined {
@@ -71,7 +79,7 @@ export function chooseMove(
 
 /** Prefers slots whose replica is not on the target, because those keep their backup owner. */
 function slotsToMove(
-  { owners, seconds }: TableDraft,
+  { owners, seconds }: Ownership,
   { from, to, postponed }: { from: number; to: number; postponed: ReadonlySet<number> },
   count: number,
 ): number[] {

@@ -70,6 +70,22 @@ const publishedStructure = z.object({
       checkMs: z.int().min(1).optional(),
       /** The user key, the idle timeout of a session in ms, and whether sessions are sticky (true by default). */
       stateful: z.object({ key: userKey, idleMs: z.int().min(1), pins: z.boolean().optional() }).optional(),
+      /** See `VersionSplit`. */
+      split: z
+        .object({
+          balanced: z.array(name).readonly(),
+          canary: z
+            .object({
+              instances: z.array(name).readonly(),
+              share: z.int(),
+              id: name,
+              token: name,
+              userHeader: name.optional(),
+              failures: z.int().optional(),
+            })
+            .optional(),
+        })
+        .optional(),
     }),
   ),
 });

@@ -10,6 +10,7 @@ import { changesFile, EPOCH_ENTRY, freedFile, freedList, mapFile, ownerMap } fro
 import { CERTIFICATE_LIST_FILE, certificateFile, certificateList } from './config/router-tls.ts';
 import { INSTANCE_SCRIPT, INSTANCE_SCRIPT_FILE } from './config/wait-for-instance.ts';
 import { SYNC_SCRIPT, SYNC_SCRIPT_FILE } from './config/wait-for-sync.ts';
+import { LATENCY_MAP, LATENCY_MAP_FILE } from './config/latency-lines.ts';
 
 type Validate = (file: string) => Promise<void>;
 
@@ -45,10 +46,11 @@ export class RouterFiles {
     });
   }
 
-  /** Writes the Lua scripts that the configuration loads. */
+  /** Writes the Lua scripts and the latency buckets, which the configuration loads. */
   async writeScripts(): Promise<void> {
     await this.#write(join(this.#folder, SYNC_SCRIPT_FILE), SYNC_SCRIPT);
     await this.#write(join(this.#folder, INSTANCE_SCRIPT_FILE), INSTANCE_SCRIPT);
+    await this.#write(join(this.#folder, LATENCY_MAP_FILE), LATENCY_MAP);
   }
 
   /** Returns the certificate file including the private key, or undefined if it does not exist. */

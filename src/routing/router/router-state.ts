@@ -45,6 +45,16 @@ export const instanceState = z.object({
 
 export const pinState = z.object({ instance: z.string().nullable() });
 
+export const versionCounters = z.object({
+  /** Identifies the worker process. Each one counts from zero. */
+  worker: z.string(),
+  /** By `SERVICE:INSTANCE`. */
+  servers: z.record(z.string(), z.object({ requests: z.int(), errors: z.int() })),
+  /** Histograms by `SERVICE:stable` and `SERVICE:canary`. */
+  latency: z.record(z.string(), z.array(z.int())),
+});
+
+export type VersionCounters = z.infer<typeof versionCounters>;
 export type RoutedServerState = z.infer<typeof routedServer>;
 export type RouterState = z.infer<typeof routerState>;
 export type RoutedInstanceState = z.infer<typeof instanceState>;

@@ -211,6 +211,11 @@ export const PARTS: Readonly<Record<string, Part>> = {
     tests: cluster('migrations', 'handoff'),
     sources: RELEASES,
   },
+  canaries: {
+    tests: [...cluster('canary'), 'test/canary/'],
+    sources: [...RELEASES, ...['scaling', 'platform', 'client'].map(inSource)],
+    isSerial: true,
+  },
   'kubernetes-releases': {
     tests: [
       ...cluster('nodes', 'capacity', 'pods', 'release', 'address-family', 'scaling-by-load', 'zones'),

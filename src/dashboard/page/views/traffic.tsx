@@ -6,7 +6,7 @@ import type { Traffic } from '../../view.ts';
 import { request, usePoll } from '../api.ts';
 import { Chart } from '../chart.tsx';
 import { EventLane, EventList } from '../events.tsx';
-import { MEASURES } from '../format.ts';
+import { CHARTS } from '../format.ts';
 import { Card, Choice, Empty, Failure, Loading } from '../parts.tsx';
 import type { ViewProps } from '../view-props.ts';
 
@@ -43,7 +43,7 @@ function Charts({ traffic }: { traffic: Traffic }): VNode {
   const end = Math.max(...moments);
   const span = [Math.max(end - HISTORY_SPAN, Math.min(end - SHORTEST_SPAN, ...moments)), end] as const;
   const shown = { ...traffic, events: events.filter(({ at }) => at >= span[0]) };
-  const measures = MEASURES.filter(({ name }) => traffic[name].some((value) => value !== null));
+  const measures = CHARTS.filter(({ name }) => traffic[name]?.some((value) => value !== null) === true);
   return (
     <>
       {notes.map((note) => (

@@ -14,7 +14,7 @@ import { backupObjects, type Provisioning } from './backup-objects.ts';
 import { databaseObjects } from './database-objects.ts';
 import { ledgerObjects } from './ledger-objects.ts';
 import { digest, type DesiredObject } from './manifest.ts';
-import { ANNOTATIONS } from './names.ts';
+import { ANNOTATIONS, canaryName } from './names.ts';
 import { networkPolicies, type PolicyContext } from './network-policies.ts';
 import type { Images } from './container-settings.ts';
 import { routerObjects } from './router-objects.ts';
@@ -23,7 +23,14 @@ import { secretObjects } from './secrets.ts';
 import { MIGRATOR_KEY, secretsOf, urlSource, type SecretKey } from './service-environment.ts';
 import { fileObjects } from './service-mounts.ts';
 import { userObjectDigests, type FindUserObject, type UserObject } from './user-objects.ts';
-import { serviceObjects, revisionHashOf, type ServiceInput } from './service-objects.ts';
+import {
+  serviceObjects,
+  revisionHashOf,
+  type ServiceInput,
+  canaryDeployment,
+  isScaledByLoad,
+} from './service-objects.ts';
+import { canaryOf, keepsOldVersion, type Canaries } from '../../../scaling/canary/canary.ts';
 
 /** The inputs of rendering other than the application itself. */
 export interface RenderContext extends PolicyContext {
@@ -50,6 +57,9 @@ export interface RenderContext extends PolicyContext {
   readonly isActive: boolean;
   /** Whether this spec is replacing a known good one and is not yet known good itself. */
   readonly isBeingReleased?: boolean;
+  /** The canaries, and the last known good spec, with which they are compared. */
+  readonly canaries?: Canaries;
+  readonly accepted?: App;
   /** Returns the annotations of a service's live Deployment or StatefulSet. */
   readonly deployed: (service: string) => Readonly<Record<string, string>> | undefined;
   readonly random: (bytes: number) => string;
@@ -84,12 +94,37 @@ export function foundationLayer(app: App, context: RenderContext): DesiredObject
 /** Returns the objects of all services and jobs. */
 export function serviceLayer(app: App, context: RenderContext): DesiredObject[] {
   const jobs = app.jobs === undefined ? [] : jobObjects(app, context, revisionHashes(app, context));
-  return [...app.services.flatMap((service) => serviceObjects(inputOf(app, service, context))), ...jobs];
+  return [...app.services.flatMap((service) => objectsOf(app, service, context)), ...jobs];
+}
+
+/**
+ * During a canary the service's own objects stay as they were, and the new version has a second Deployment. Afterwards
+ * that is an orphan, which serves until the release is accepted or rolled back.
+ */
+function objectsOf(app: App, service: Service, context: RenderContext): DesiredObject[] {
+  const { accepted = app } = context;
+  const canary = canaryOf(context.canaries, service.name);
+  const stable = accepted.services.find(({ name }) => name === service.name);
+  if (canary === undefined || !keepsOldVersion(canary) || stable === undefined)
+    return serviceObjects(inputOf(app, service, context));
+  const old = serviceObjects(inputOf(accepted, stable, context));
+  if (canary.phase === 'preparing') return old;
+  const input = inputOf(app, service, { ...context, deployed: (name) => context.deployed(canaryName(name)) });
+  // The autoscaler sees the load of both versions, and scales the old one.
+  const count = Math.max(
+    input.count,
+    isScaledByLoad(stable) && input.count > 0 ? canary.stableIds.length : 0,
+  );
+  return [...old, canaryDeployment({ ...input, count, ...(canary.isDrill && { hash: canary.revision }) })];
 }
 
 /** Returns the objects of the routers. */
 export function routerLayer(app: App, context: RenderContext): DesiredObject[] {
-  return routerObjects({ app, ...context, structure: routingStructure(app, context.namespace) });
+  return routerObjects({
+    app,
+    ...context,
+    structure: routingStructure(app, context.namespace, context.canaries),
+  });
 }
 
 /** Returns the revision hash of each service. */

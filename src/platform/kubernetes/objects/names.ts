@@ -8,6 +8,8 @@ import { migratorUser } from '../../../database/accounts.ts';
 export const APP_LABEL = 'holdfast.dev/app';
 /** The label on a service's objects and pods. */
 export const SERVICE_LABEL = 'holdfast.dev/service';
+/** The label on the pods of a canary's Deployment. */
+export const CANARY_LABEL = 'holdfast.dev/canary';
 /** The label on the Secrets that `secret set` has written. Only those are listed and backed up. */
 export const SECRET_LABEL = 'holdfast.dev/secret';
 /** The label that holds a node's zone. */
@@ -42,6 +44,10 @@ export const ANNOTATIONS = {
   scale: 'holdfast.dev/scale',
   /** On an App: the number of manual restarts of each service, as JSON. */
   restarts: 'holdfast.dev/restarts',
+  /** On an App: the requests from `holdfast rollout`, as JSON. */
+  rollout: 'holdfast.dev/rollout',
+  /** On an App: the hash of a migration command that must not run, because `rollback` has returned to its image. */
+  migrated: 'holdfast.dev/migrated',
   /**
    * On an App: the whole spec of the last Helm release as JSON, and the digest of the release that was last adopted.
    */
@@ -141,6 +147,11 @@ export function namesOf(app: string): ObjectNames {
     contract: (hash) => `${app}-contract-${hash.slice(0, 12)}`,
     trial: (hash) => `${app}-trial-${hash.slice(0, 12)}`,
   };
+}
+
+/** A canary's Deployment is named as a service of this name would be. */
+export function canaryName(service: string): string {
+  return `${service}-canary`;
 }
 
 /** Returns the pod and volume claim names of a managed database's servers, as the StatefulSet assigns them. */

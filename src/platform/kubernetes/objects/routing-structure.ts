@@ -9,8 +9,11 @@ import { isProxied } from '../../../routing/router/config/load-balancer.ts';
 import type { PublishedStructure } from '../../../routing/router/published-structure.ts';
 import { digest } from './manifest.ts';
 import { namesOf } from './names.ts';
+import type { Canaries } from '../../../scaling/canary/canary.ts';
+import { structureWith, versionSplits } from '../../canary-routing.ts';
 
-export function routingStructure(app: App, namespace: string): PublishedStructure {
+export function routingStructure(app: App, namespace: string, canaries?: Canaries): PublishedStructure {
+  const splits = versionSplits(app, canaries);
   const { routes } = app;
   const services = listeningServices(app);
   const { trustedProxies, redirects, rateLimits, accessLog, maxHeaderSize, retryReads } = app.router;
@@ -22,7 +25,7 @@ export function routingStructure(app: App, namespace: string): PublishedStructur
     ...proxied,
     routes,
     ...rules,
-    backends: backendsOf(app),
+    backends: backendsOf(app, splits),
   };
   // A new readiness path does not justify a reload, because a 404 from the old path shows just as well that an instance
   // is up. It takes effect at the next reload.
@@ -42,7 +45,7 @@ export function routingStructure(app: App, namespace: string): PublishedStructur
     ...((app.router.ingress ?? app.router.gateway) === undefined ? [] : [proxied]),
     ...Object.entries(rules),
   ];
-  return { generation: digest(about), ...content };
+  return { generation: structureWith(digest(about), splits), ...content };
 }
 
 const HTTPS_PORT = 443;

@@ -16,7 +16,7 @@ import {
   type Manifest,
   type DesiredObject,
 } from './manifest.ts';
-import { ANNOTATIONS, labelsOf, namesOf, selectorOf } from './names.ts';
+import { ANNOTATIONS, labelsOf, namesOf, selectorOf, CANARY_LABEL, canaryName } from './names.ts';
 import { serviceEnvironment } from './service-environment.ts';
 import { claimTemplates } from './service-mounts.ts';
 import { instancePod, type InstancePodInput } from './service-pod.ts';
@@ -25,6 +25,8 @@ export interface ServiceInput extends InstancePodInput {
   readonly count: number;
   /** A digest of its secret values, its manual restart count and the pull secrets. */
   readonly revision: string;
+  /** Replaces the revision hash, for the copy that a drill runs. */
+  readonly hash?: string;
   /** The deployed pod template for this revision hash, which is reused until the service itself changes. */
   readonly kept?: PodTemplateSpec;
   /** Whether its Deployment or StatefulSet exists. */
@@ -56,13 +58,28 @@ export function serviceObjects(input: ServiceInput): DesiredObject[] {
   const name = namesOf(app.name).service(service.name);
   const selector = selectorOf(app.name, service.name, service.name);
   const objects = [
-    workload(input),
+    workload(input, service.name, {}),
     ...internalService(service, name, about, selector),
     ...publishedService(input, about, selector),
     disruptionBudget(name, about, selector),
     ...(isScaledByLoad(service) ? [autoscaler(input, name, about)] : []),
   ];
   return objects.map((object) => ({ phase: 'services', part: service.name, manifest: object }));
+}
+
+/** Its pods have the service's labels too, so they share its Service, its NetworkPolicies and its disruption budget. */
+export function canaryDeployment(input: ServiceInput): DesiredObject {
+  const { name } = input.service;
+  // No autoscaler owns its replica count.
+  return {
+    phase: 'services',
+    part: name,
+    manifest: workload({ ...input, exists: false }, canaryName(name), { [CANARY_LABEL]: 'true' }),
+  };
+}
+
+function withLabels(pod: PodTemplateSpec, labels: Readonly<Record<string, string>>): PodTemplateSpec {
+  return { ...pod, metadata: { ...pod.metadata, labels: { ...pod.metadata?.labels, ...labels } } };
 }
 
 /** Only a StatefulSet can give each instance a volume that its successor gets too. */
@@ -130,12 +147,12 @@ function aboutOf({ app, service, namespace, owner }: ServiceInput): ManifestMeta
   };
 }
 
-function workload(input: ServiceInput): Manifest {
+function workload(input: ServiceInput, part: string, labels: Readonly<Record<string, string>>): Manifest {
   const { app, service, count, exists, deleteData } = input;
-  const name = namesOf(app.name).service(service.name);
-  const selector = { matchLabels: selectorOf(app.name, service.name, service.name) };
-  const hash = revisionHashOf(input);
-  const template = input.kept ?? withSortedKeys(instancePod(input, hash));
+  const name = namesOf(app.name).service(part);
+  const selector = { matchLabels: { ...selectorOf(app.name, service.name, service.name), ...labels } };
+  const hash = input.hash ?? revisionHashOf(input);
+  const template = input.kept ?? withSortedKeys(withLabels(instancePod(input, hash), labels));
   const about = {
     ...aboutOf(input),
     annotations: { [ANNOTATIONS.template]: hash, [ANNOTATIONS.pod]: JSON.stringify(template) },

@@ -23,7 +23,7 @@ import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { observeJobs } from '../jobs/observe-jobs.ts';
 import { migrationSource } from '../objects/application-objects.ts';
 import { migrationCommand } from '../objects/command-job.ts';
-import { ANNOTATIONS, databaseServers, namesOf, PORTS, SERVICE_LABEL } from '../objects/names.ts';
+import { ANNOTATIONS, databaseServers, namesOf, PORTS, SERVICE_LABEL, canaryName } from '../objects/names.ts';
 import type { ClusterResolvedApp } from '../objects/resolved-app.ts';
 import { progressDeadline, workloadKind } from '../objects/service-objects.ts';
 import { missingUserObject, type FindUserObject } from '../objects/user-objects.ts';
@@ -65,6 +65,7 @@ import { expectedRouting, servingRouters } from '../routers/routing-lag.ts';
 import { changeProblems, storageIn } from '../volumes/volume-problems.ts';
 import { comparisonStatus } from '../../../database/verify/comparison-record.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
+import { canaryOf, keepsOldVersion, versionOf } from '../../../scaling/canary/canary.ts';
 
 export interface ApplicationInput extends AppRef {
   readonly view: ClusterView;
@@ -76,6 +77,8 @@ export interface ApplicationInput extends AppRef {
   readonly tables: Readonly<Record<string, OwnerTable>>;
   /** The last reported epoch of each owner table. The replacement of a deleted table continues from there. */
   readonly lastEpochs: Readonly<Record<string, number>>;
+  /** See `ANNOTATIONS.migrated`. */
+  readonly migrated?: string | undefined;
   readonly now: number;
   readonly routers: ConnectRouters;
   readonly confirmed: ConfirmedRouters;
@@ -162,14 +165,14 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
 }
 
 function rolloutOf(
-  { view, namespace, name, now, userObjects }: ApplicationInput,
+  { view, namespace, name, now, userObjects, active }: ApplicationInput,
   service: Service,
   instances: readonly InstanceObservation[],
   database: DatabaseObservation,
 ): RolloutObservation {
-  const own = instances.filter((instance) => instance.service === service.name);
+  const { part, own } = releasedPart(service, active, instances);
   const kind = workloadKind(service);
-  const live = view.get<Deployment>(kind, { namespace, name: namesOf(name).service(service.name) });
+  const live = view.get<Deployment>(kind, { namespace, name: namesOf(name).service(part) });
   const workload =
     live && kind === 'StatefulSet' ? withProgressDeadline(live, progressDeadline(service), own, now) : live;
   const missing = userObjects && missingUserObject(service, userObjects);
@@ -184,6 +187,18 @@ function rolloutOf(
     .of<Pod>('Pod', { namespace, name })
     .filter(({ metadata }) => metadata.labels?.[SERVICE_LABEL] === service.name);
   return { ...rollout, ...defined({ problem: missing ?? heldVolume(pods, view) }) };
+}
+
+/** Returns the name and the instances of the workload that has the service's active version. */
+function releasedPart(
+  { name }: Service,
+  { canaries }: ClusterResolvedApp,
+  instances: readonly InstanceObservation[],
+): { part: string; own: InstanceObservation[] } {
+  const [canary, own] = [canaryOf(canaries, name), instances.filter(({ service }) => service === name)];
+  if (canary === undefined || !keepsOldVersion(canary) || canary.phase === 'preparing')
+    return { part: name, own };
+  return { part: canaryName(name), own: own.filter((one) => versionOf(canary, one) === 'canary') };
 }
 
 function ledgerObservation(
@@ -309,6 +324,7 @@ function migrationsOf(input: ApplicationInput, pods: readonly Pod[]): Migrations
       : undefined;
   const observed = observeMigrations({
     set: desired.migrationSet,
+    skipped: input.migrated,
     active: active.migrationSet,
     files: Object.keys(map?.data ?? {}).filter((file) => file.endsWith('.sql')).length,
     jobs: view.of<Job>('Job', input).filter(({ metadata }) => metadata.annotations?.[ANNOTATIONS.template]),

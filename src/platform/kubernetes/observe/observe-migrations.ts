@@ -12,6 +12,8 @@ export interface MigrationsInput {
   readonly set: string | undefined;
   /** The hash of the active set, whose contract phase is observed. It is undefined without migrations. */
   readonly active: string | undefined;
+  /** The hash of a set that counts as applied without a Job. */
+  readonly skipped?: string | undefined;
   /** The number of files in the desired set, if it is known. */
   readonly files: number;
   readonly jobs: readonly Job[];
@@ -40,6 +42,8 @@ export function observeMigrations(input: MigrationsInput): MigrationsObservation
     return { state: 'running', ...about, applied: 0, pending: files, ...contract };
   }
   const job = jobs.find((candidate) => setOf(candidate) === set);
+  if (job === undefined && set === input.skipped)
+    return { set, state: 'applied', applied: 0, pending: 0, ...contract };
   return job === undefined
     ? { state: 'unknown', applied: 0, pending: files, ...contract }
     : { set, ...observeJob(job, input), ...contract };

@@ -6,10 +6,13 @@ import {
   routerState,
   TOKEN_HEADER,
   type RouterState,
+  versionCounters,
 } from '../../../routing/router/router-state.ts';
-import { namesOf, PORTS } from '../objects/names.ts';
+import { namesOf, PORTS, APP_LABEL } from '../objects/names.ts';
 import { conditionOf, type Pod, type Secret } from '../observe/kinds.ts';
 import { fetchPodState } from '../pod-state.ts';
+import type { CanaryAccess } from '../../platform.ts';
+import { sendOnce, withDefaultHost } from '../../smoke-request.ts';
 
 /** The request timeout, in ms. */
 const TIMEOUT = 1_000;
@@ -22,6 +25,8 @@ export interface RouterStates {
   users(service: string, instance: string): Promise<number | undefined>;
   /** Returns the configuration that one router is using. */
   state(router: Pod): Promise<RouterState | undefined>;
+  /** Absent while no router is ready. */
+  readonly canary?: CanaryAccess | undefined;
 }
 
 /**
@@ -40,6 +45,7 @@ export const routerStates: ConnectRouters = (pods, secret) => {
     return fetchPodState(`http://${inUrl(address)}:${PORTS.state}${path}`, schema, request);
   };
   const routers = pods.filter(isRouter);
+  const serving = routers.find(({ metadata }) => metadata.deletionTimestamp === undefined);
   return {
     async users(service, instance) {
       const asked = routers.map((pod) => ask(pod, `/instances/${service}/${instance}`, instanceState));
@@ -47,6 +53,20 @@ export const routerStates: ConnectRouters = (pods, secret) => {
       return counts.length === 0 ? undefined : Math.max(...counts);
     },
     state: (router) => ask(router, '/state', routerState),
+    canary: serving && {
+      counters: async () =>
+        (await Promise.all(routers.map((pod) => ask(pod, '/versions', versionCounters)))).filter(
+          (one) => one !== undefined,
+        ),
+      smoke(request) {
+        const { labels, namespace } = serving.metadata;
+        const host = `${namesOf(labels?.[APP_LABEL] ?? '').router}.${namespace}.svc`;
+        return sendOnce(
+          `http://${inUrl(serving.status?.podIP ?? '')}:${PORTS.service}`,
+          withDefaultHost(request, host),
+        );
+      },
+    },
   };
 };
 

@@ -14,6 +14,9 @@ import { digest, manifest } from '../objects/manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from '../objects/names.ts';
 import type { AppObject, ConfigMap } from '../observe/kinds.ts';
 import { encodeStateData, stateEntryValue } from './state-encoding.ts';
+import type { Canaries, RolloutRequests } from '../../../scaling/canary/canary.ts';
+import { rolloutRequestsSchema } from '../../rollout-status.ts';
+import { unlessEmpty } from '../../../app/to-service.ts';
 
 /** The number of known good specs that are kept for `rollback`. */
 const HISTORY = 5;
@@ -63,12 +66,13 @@ export class ConfigMapStateStore implements ControllerStateStore {
       ...(accepted === undefined ? {} : { accepted }),
       ...(isRefused ? { refused: refused.reason } : {}),
       ...this.#contracting(),
+      ...defined({ canaries: canariesIn(memory), rolloutRequests: rolloutRequestsOf(object) }),
       scale: scaleOf(object, [this.#input.desired, active]),
       restarts: restartsOf(object),
     });
   }
 
-  async save({ inForce, accepted, refused, contracting }: ControllerState): Promise<void> {
+  async save({ inForce, accepted, refused, contracting, canaries }: ControllerState): Promise<void> {
     const { client, object, memory, owner, now } = this.#input;
     const name = namesOf(object.metadata.name).memory;
     const before = historyOf(memory);
@@ -79,7 +83,10 @@ export class ConfigMapStateStore implements ControllerStateStore {
       ...this.#written('inForce', inForce),
       ...this.#written('accepted', accepted),
       ...isolationEntry(memory),
-      ...defined({ contracting: JSON.stringify(contracting) }),
+      ...defined({
+        contracting: JSON.stringify(contracting),
+        canaries: JSON.stringify(unlessEmpty(canaries)),
+      }),
       ...(refused === undefined
         ? {}
         : { refused: JSON.stringify({ spec: digest(object.spec), reason: refused }) }),
@@ -169,6 +176,16 @@ export interface ScaleOverride {
 
 export function restartsOf(object: AppObject): Record<string, number> {
   return mapIn(object.metadata.annotations?.[ANNOTATIONS.restarts]) as Record<string, number>;
+}
+
+function canariesIn(memory: ConfigMap | undefined): Canaries | undefined {
+  return unlessEmpty(mapIn(memory?.data?.['canaries']) as Canaries);
+}
+
+export function rolloutRequestsOf({ metadata }: AppObject): RolloutRequests | undefined {
+  return unlessEmpty(
+    rolloutRequestsSchema.safeParse(mapIn(metadata.annotations?.[ANNOTATIONS.rollout])).data,
+  );
 }
 
 function isRelease(value: unknown): value is PastRelease {

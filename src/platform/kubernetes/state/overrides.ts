@@ -1,9 +1,10 @@
-/** Builds the App annotations that hold manual overrides from `scale` and `restart`. Pure. */
+/** Builds the App annotations that hold manual overrides from `scale`, `restart` and `rollout`. Pure. */
 import type { App } from '../../../app/model.ts';
 import { requireService, requireWithinBounds } from '../../../scaling/override-checks.ts';
-import { restartsOf, scaleOf, type ScaleOverride } from './config-map-state-store.ts';
+import { restartsOf, scaleOf, type ScaleOverride, rolloutRequestsOf } from './config-map-state-store.ts';
 import { ANNOTATIONS } from '../objects/names.ts';
 import type { AppObject } from '../observe/kinds.ts';
+import type { RolloutRequests } from '../../../scaling/canary/canary.ts';
 
 type Annotations = Readonly<Record<string, string>>;
 
@@ -29,4 +30,8 @@ export function restartAnnotations(object: AppObject, app: App, service: string)
   const { name } = requireService(app, service);
   const before = restartsOf(object);
   return { [ANNOTATIONS.restarts]: JSON.stringify({ ...before, [name]: (before[name] ?? 0) + 1 }) };
+}
+
+export function rolloutAnnotations(object: AppObject, requests: RolloutRequests): Annotations {
+  return { [ANNOTATIONS.rollout]: JSON.stringify({ ...rolloutRequestsOf(object), ...requests }) };
 }

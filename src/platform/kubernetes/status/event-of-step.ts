@@ -12,6 +12,10 @@ export function eventOf(step: ReleaseStep | ClusterStep): AppEvent | undefined {
       return { reason: 'Contracting', action: 'Migrate', note, type: 'Normal' };
     case 'admit':
       return { reason: 'InForce', action: 'Release', note, type: 'Normal' };
+    case 'update-canaries':
+      return step.changes.length === 0
+        ? undefined
+        : { reason: 'Canary', action: 'Release', note, type: 'Normal' };
     case 'accept':
       return { reason: 'Accepted', action: 'Release', note, type: 'Normal' };
     case 'roll-back':

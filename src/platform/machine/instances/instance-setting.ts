@@ -13,6 +13,8 @@ export interface ActiveService {
   /** The variables that all its instances share. */
   readonly env: Readonly<Record<string, string>>;
   readonly template: string;
+  /** The health checks of the version that a canary is compared with, which may lack the new ones' paths. */
+  readonly oldHealth?: Service['health'] | undefined;
 }
 
 export function instanceSetting(

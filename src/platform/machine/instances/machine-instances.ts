@@ -35,6 +35,13 @@ function canProbe({ port }: ProcessRecord, { check }: Health): boolean {
   return port !== NO_PORT || check?.kind === 'command';
 }
 
+function healthOf(
+  record: ProcessRecord,
+  { service, template, oldHealth = service.health }: ActiveService,
+): Health {
+  return record.template === template ? service.health : oldHealth;
+}
+
 function portsIn({ port, sessionPort = port, namedPorts = {} }: InstancePorts): number[] {
   return [port, sessionPort, ...Object.values(namedPorts)];
 }
@@ -183,7 +190,7 @@ export class MachineInstances {
   #health(record: ProcessRecord): HealthWatch['report'] | undefined {
     const active = this.#services.get(record.service ?? '');
     if (record.exitedAt !== undefined || active === undefined) return undefined;
-    const { health, name } = active.service;
+    const [{ name }, health] = [active.service, healthOf(record, active)];
     const isProbed = canProbe(record, health);
     const known = this.#watches.get(record.id);
     if (known?.mark === record.mark && known.watch instanceof HealthWatch === isProbed) {

@@ -100,7 +100,7 @@ function stopVariable({ stateful, stop }: Service): Record<string, string> {
 }
 
 /** Returns the URL at which services on this machine reach each other. It is HTTP even when users get HTTPS. */
-function internalRouterUrl({ router }: App, port: number): string {
+export function internalRouterUrl({ router }: App, port: number): string {
   const { host } = router;
   return `http://${host === '0.0.0.0' ? '127.0.0.1' : host === '::' ? '[::1]' : inUrl(host)}:${port}`;
 }

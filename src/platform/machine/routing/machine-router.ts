@@ -2,13 +2,12 @@
 import { basename, join } from 'node:path';
 import { defined } from '../../../base/defined.ts';
 import { sleep } from '../../../base/sleep.ts';
-import { backendsOf } from '../../../routing/router/config/app-backends.ts';
 import { haproxyArguments } from '../../../routing/router/config/haproxy-config.ts';
 import { HaproxyRouter, type ObservedRouter } from '../../../routing/router/runtime/haproxy-router.ts';
 import type { OwnerTable } from '../../../routing/owner-table.ts';
 import { RouterChanges, type RouterStructure } from '../../../routing/router/router-changes.ts';
 import { RouterFiles } from '../../../routing/router/router-files.ts';
-import { isSticky, type RouterSpec } from '../../../routing/router/config/router-spec.ts';
+import { isBalanced, type RouterSpec } from '../../../routing/router/config/router-spec.ts';
 import { RouterUnreachable, RuntimeSocket } from '../../../base/haproxy/runtime-socket.ts';
 import { stateAfterEnd } from '../../../base/backoff.ts';
 import type {
@@ -17,7 +16,7 @@ import type {
   RoutedServer,
   RouterObservation,
 } from '../../observation.ts';
-import { ResolvedAppOutdated } from '../../platform.ts';
+import { ResolvedAppOutdated, type CanaryAccess } from '../../platform.ts';
 import { requireProgram } from '../../../base/programs.ts';
 import { MachineCertificates } from './machine-certificate.ts';
 import { logFile } from '../instances/machine-instances.ts';
@@ -28,6 +27,8 @@ import { routerSpec, routerUrl } from './router-spec.ts';
 import { routerSocket, type StateFolder } from '../state/state-folder.ts';
 import { exitedBeforeReady, takenPort } from '../ports/taken-port.ts';
 import type { TableFiles } from './table-files.ts';
+import { sendOnce } from '../../smoke-request.ts';
+import { internalRouterUrl } from '../instances/service-environment.ts';
 
 /** For this many ms after its start, HAProxy not responding is not reported as a problem. */
 const LISTENS_WITHIN = 2_000;
@@ -157,15 +158,16 @@ export class MachineRouter {
   ): Promise<void> {
     const instance = instances.find((candidate) => candidate.id === id);
     if (instance === undefined) return;
-    await this.#changes.writeServers(this.#spec(prepared, instances));
+    const spec = this.#spec(prepared, instances);
+    await this.#changes.writeServers(spec);
     const { service, host, port, ordinal } = instance;
-    const backend = backendsOf(prepared.app).find((one) => one.service === service);
+    const backend = spec.backends.find((one) => one.service === service);
     const server = {
       name: id,
       id: ordinal,
       host,
       port,
-      stateful: isSticky(backend ?? {}),
+      stateful: !isBalanced(backend ?? {}, id),
       isHttp2: backend?.isHttp2,
     };
     await this.#changes.apply({ kind: 'add', service, server });
@@ -184,6 +186,17 @@ export class MachineRouter {
   /** Makes HAProxy use a published table, now or from its next start. */
   async follow(table: OwnerTable): Promise<void> {
     await this.#changes.apply({ kind: 'publish', table });
+  }
+
+  canaryAccess({ app, routerPort }: MachineResolvedApp): CanaryAccess {
+    return {
+      counters: () =>
+        this.#haproxy.versionCounters().then(
+          (one) => [one],
+          () => [],
+        ),
+      smoke: (request) => sendOnce(internalRouterUrl(app, routerPort), request),
+    };
   }
 
   async pinOf(service: string, key: string): Promise<string | undefined> {

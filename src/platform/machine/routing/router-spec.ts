@@ -9,16 +9,17 @@ import type { RouterSpec, ServerSpec } from '../../../routing/router/config/rout
 import type { InstanceObservation } from '../../observation.ts';
 import { inUrl } from '../../../base/host-and-port.ts';
 import type { MachineResolvedApp } from '../resolve-app.ts';
+import { versionSplits } from '../../canary-routing.ts';
 
 /** The fields of a resolved application that the router depends on. */
 export type RoutedApp = Pick<
   MachineResolvedApp,
-  'app' | 'routerPort' | 'tlsPort' | 'acmeThumbprint' | 'structure'
+  'app' | 'routerPort' | 'tlsPort' | 'acmeThumbprint' | 'structure' | 'canaries'
 >;
 
 /** Returns the whole configuration, with the instances that may receive requests. */
 export function routerSpec(
-  { app, routerPort, tlsPort, acmeThumbprint, structure }: RoutedApp,
+  { app, routerPort, tlsPort, acmeThumbprint, structure, canaries }: RoutedApp,
   instances: readonly InstanceObservation[],
   sockets: RouterSpec['sockets'],
 ): RouterSpec {
@@ -33,7 +34,7 @@ export function routerSpec(
     ownNames: isIP(host) === 0 ? [host.toLowerCase()] : [],
     isProxied: isProxied(app.router),
     routes: app.routes,
-    backends: backendsOf(app).map((backend) => ({
+    backends: backendsOf(app, versionSplits(app, canaries)).map((backend) => ({
       ...backend,
       servers: instances.filter((i) => i.service === backend.service).flatMap(serverSpec),
     })),

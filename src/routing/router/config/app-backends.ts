@@ -2,15 +2,18 @@
 import { defined } from '../../../base/defined.ts';
 import { listeningServices } from '../../../app/listening-services.ts';
 import type { App } from '../../../app/model.ts';
-import type { BackendSpec } from './router-spec.ts';
+import type { BackendSpec, VersionSplit } from './router-spec.ts';
 
 /** A service with handoff has no sticky sessions, because its users always follow the owner table. */
-export function backendsOf(app: App): Omit<BackendSpec, 'servers'>[] {
+export function backendsOf(
+  app: App,
+  splits?: ReadonlyMap<string, VersionSplit>,
+): Omit<BackendSpec, 'servers'>[] {
   return listeningServices(app).map(({ name, health, stateful, isHttp2 }) => ({
     service: name,
     readyPath: health.ready,
     ...(health.check === undefined ? {} : { hasTcpCheck: true }),
-    ...defined({ checkMs: health.timeout, isHttp2 }),
+    ...defined({ checkMs: health.timeout, isHttp2, split: splits?.get(name) }),
     ...(stateful && {
       stateful: { key: stateful.key, idleMs: stateful.idle, ...(stateful.handoff ? { pins: false } : {}) },
     }),

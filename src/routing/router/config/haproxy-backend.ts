@@ -25,6 +25,7 @@ import {
   type RouterSpec,
   type ServerSpec,
   type StatefulSpec,
+  isBalanced,
 } from './router-spec.ts';
 import { xxh64 } from '../../tables/xxh64.ts';
 import { reserveLines } from '../../../protocol/assigned-cookie.ts';
@@ -33,6 +34,8 @@ import { rewriteLines } from './route-lines.ts';
 import { HAS_SUCCESSOR } from './router-shutdown.ts';
 import { WAIT_FOR_INSTANCE_LINE } from './wait-for-instance.ts';
 import { IS_SYNCED, WAIT_FOR_SYNC } from './wait-for-sync.ts';
+import { canaryServerLines, versionLines } from './canary-lines.ts';
+import { latencyLines } from './latency-lines.ts';
 
 /** The peers section over which stick tables are replicated. */
 export const PEERS = 'holdfast_peers';
@@ -65,7 +68,13 @@ const NEXT_WORKER_LINE = `  use-server ${NEXT_WORKER} if ${HAS_SUCCESSOR}`;
 
 /** These follow every rule that waits, so that the worker cannot begin to stop between them. */
 function lastLines(service: string, spec: RouterSpec): string[] {
-  return [...rewriteLines(service, spec), NEXT_WORKER_LINE];
+  const own = spec.backends.filter((backend) => backend.service === service);
+  return [
+    ...own.flatMap(versionLines),
+    ...rewriteLines(service, spec),
+    NEXT_WORKER_LINE,
+    ...own.flatMap(canaryServerLines),
+  ];
 }
 
 export function backendSection(backend: BackendSpec, spec: RouterSpec): string[] {
@@ -78,6 +87,7 @@ export function backendSection(backend: BackendSpec, spec: RouterSpec): string[]
     ...checkTimeout(backend),
     ...reserveLines(cookiesOfOthers(backend, spec)).map((line) => `  ${line}`),
     ...retryLines(backend, spec),
+    ...latencyLines(backend),
     ...(stateful === undefined
       ? [WAIT_FOR_INSTANCE_LINE, ...lastLines(service, spec)]
       : statefulLines(service, stateful, spec)),
@@ -109,10 +119,10 @@ function cookiesOfOthers({ stateful }: BackendSpec, { backends }: RouterSpec): s
  * Returns a server's parameters, for both the configuration and `add server`. A server that is added at runtime gets
  * none of the usual defaults: without the two pool settings, HAProxy opens a connection for every request, at three
  * times the cost. Idle connections are purged before Node.js would close them after 5 s.
- * @param isBalanced false if users only reach it through the stick table and the map
+ * @param hasWeight see `isBalanced`
  */
-export function serverParameters(id: number, isBalanced: boolean, isHttp2?: boolean): string {
-  const weight = isBalanced ? '' : ' weight 0';
+export function serverParameters(id: number, hasWeight: boolean, isHttp2?: boolean): string {
+  const weight = hasWeight ? '' : ' weight 0';
   const checks = 'check inter 1s fastinter 200ms downinter 300ms fall 2 rise 1';
   const pool = 'pool-max-conn -1 pool-purge-delay 2s';
   return `id ${id}${weight} ${checks} observe layer4 error-limit 1 on-error fastinter ${pool}${protocolOf(isHttp2)}`;
@@ -245,8 +255,9 @@ const FOLLOWS_MAP = '{ var(txn.follows) -m found }';
  * A draining stateless server starts as `disabled`. With weight 0 in the file, it would keep that weight when it
  * becomes ready again.
  */
-function serverLine({ name, id, host, port, state }: ServerSpec, { stateful, isHttp2 }: BackendSpec): string {
+function serverLine({ name, id, host, port, state }: ServerSpec, backend: BackendSpec): string {
+  const { stateful, isHttp2 } = backend;
   const disabled = state === 'drain' && stateful === undefined ? ' disabled' : '';
-  const parameters = serverParameters(id, stateful === undefined || stateful.pins === false, isHttp2);
+  const parameters = serverParameters(id, isBalanced(backend, name), isHttp2);
   return `  server ${token(name, 'instance')} ${address(host, port)} ${parameters}${disabled}`;
 }

@@ -22,6 +22,8 @@ import { tlsBindLines, tlsGlobalLines, tlsRules } from './router-tls.ts';
 import type { RouterSpec } from './router-spec.ts';
 import { INSTANCE_SCRIPT_LINE } from './wait-for-instance.ts';
 import { syncScriptLines, syncSection } from './wait-for-sync.ts';
+import { LATENCY_TABLE_LINE } from './latency-lines.ts';
+import { previewProtocolLines } from './canary-lines.ts';
 
 /** The peer name of a router that has no other peers. */
 export const LOCAL_PEER = 'local';
@@ -149,12 +151,14 @@ function frontendSection(spec: RouterSpec): string[] {
     ...tlsBindLines(host, spec.tls),
     `  bind ${quoted(`unix@${sockets.next}`)}`,
     '  option idle-close-on-response',
+    LATENCY_TABLE_LINE,
     // These come first because they include session rules, and HAProxy warns if those follow request rules.
     ...clientAddressLines(spec),
     ...accessLogLines(spec),
     ...READY_LINES,
     CROWDED_LINE,
     ...(fleet === undefined ? [] : [CLOSE_ON_SHUTDOWN_LINE]),
+    ...previewProtocolLines(spec),
     ...tlsRules(spec.tls),
     // The protocol that an upstream proxy reports is kept, like the address.
     '  http-request add-header X-Forwarded-Proto http unless { req.fhdr(x-forwarded-proto) -m found }',

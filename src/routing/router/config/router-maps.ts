@@ -14,7 +14,7 @@ interface OwnedRange {
  * Map keys are slot numbers written as IPv4 addresses. HAProxy looks up a four-byte number at half the cost of a
  * string, and it supports prefixes. This returns the fewest prefixes that cover exactly the range.
  */
-function linesOf({ from, to }: OwnedRange, owner: string): string[] {
+export function linesOf({ from, to }: Pick<OwnedRange, 'from' | 'to'>, owner: string): string[] {
   const lines: string[] = [];
   for (let at = from; at < to;) {
     const aligned = at === 0 ? MORE_THAN_SLOTS : at & -at;

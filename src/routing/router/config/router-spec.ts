@@ -82,7 +82,28 @@ export interface BackendSpec {
   /** The health check timeout in ms, if it differs from the default. */
   readonly checkMs?: number;
   readonly stateful?: StatefulSpec;
+  readonly split?: VersionSplit | undefined;
   readonly servers: readonly ServerSpec[];
+}
+
+/** How a service's users are divided while two of its versions run. An instance that it does not name gets none. */
+export interface VersionSplit {
+  /** The instances that requests are balanced over. */
+  readonly balanced: readonly string[];
+  readonly canary?: CanarySpec | undefined;
+}
+
+export interface CanarySpec {
+  readonly instances: readonly string[];
+  /** The percentage of the users that they get. */
+  readonly share: number;
+  /** The cookie value of a user who has reached them. */
+  readonly id: string;
+  /** The value of the preview header. */
+  readonly token: string;
+  readonly userHeader?: string | undefined;
+  /** For a drill: the percentage of their responses to GET that are replaced with an error. */
+  readonly failures?: number | undefined;
 }
 
 export interface StatefulSpec {
@@ -118,6 +139,11 @@ interface Service {
 /** Returns whether this service has sticky sessions. */
 export function isSticky({ stateful }: Service): boolean {
   return stateful !== undefined && stateful.pins !== false;
+}
+
+/** Returns whether HAProxy may choose this server by itself. Any other has weight 0, and is only reached by a rule. */
+export function isBalanced(backend: Service & Pick<BackendSpec, 'split'>, server: string): boolean {
+  return !isSticky(backend) && (backend.split?.balanced.includes(server) ?? true);
 }
 
 /** Returns whether any service has sticky sessions. */

@@ -28,6 +28,8 @@ import { ServerRemoval } from './server-removal.ts';
 import { TablePublisher } from './table-publisher.ts';
 import { RATE_TABLE_PREFIX } from '../config/rate-limits.ts';
 import { SYNC_BACKEND } from '../config/wait-for-sync.ts';
+import { readVersionCounters } from './version-counters.ts';
+import type { VersionCounters } from '../router-state.ts';
 
 export interface ObservedRouter {
   /** Identifies the active configuration. */
@@ -42,10 +44,7 @@ export interface ObservedBackend {
 }
 
 export interface NewServer extends Omit<ServerSpec, 'state'> {
-  /**
-   * Whether users only reach it through the stick table and the map. It is false with handoff, where any instance can
-   * take a request.
-   */
+  /** Whether users only reach it through a rule, such as the stick table. It is the opposite of `isBalanced`. */
   readonly stateful: boolean;
   readonly isHttp2?: boolean | undefined;
 }
@@ -87,6 +86,11 @@ export class HaproxyRouter {
       backends[service] = epoch === undefined ? { servers } : { epoch, servers };
     }
     return { generation: infoField(info, 'description'), backends };
+  }
+
+  /** @throws RouterUnreachable */
+  versionCounters(): Promise<VersionCounters> {
+    return readVersionCounters(this.#socket);
   }
 
   /** Tells clients with their next response to reconnect elsewhere. Those that stay are served as before. */

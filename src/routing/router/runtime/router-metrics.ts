@@ -2,9 +2,32 @@
 import { errorCode, OperationError } from '../../../base/errors.ts';
 import { readMetrics } from '../../../base/metrics/read-metrics.ts';
 import { EXPORTER_PATH, exporterSocket } from '../config/exporter.ts';
+import { RuntimeSocket } from '../../../base/haproxy/runtime-socket.ts';
+import { dirname } from 'node:path';
+import { LATENCY_BOUNDS, total } from '../../../base/latency-buckets.ts';
+import { LATENCY_COMMAND, latencyHistograms } from './version-counters.ts';
 
-/** @param folder the folder of the router's sockets */
-export function routerMetrics(folder: string): Promise<string> {
+const LATENCY = 'holdfast_response_seconds';
+
+export async function routerMetrics(runtimeSocket: string): Promise<string> {
+  const exported = await exporterMetrics(dirname(runtimeSocket));
+  const histograms = latencyHistograms(await new RuntimeSocket(runtimeSocket).ask(LATENCY_COMMAND));
+  const lines = Object.entries(histograms).flatMap(([key, counts]) => {
+    const [service, version] = key.split(':');
+    const labels = `service="${service}",version="${version}"`;
+    const bounds = [...LATENCY_BOUNDS.slice(0, -1).map((ms) => ms / 1_000), '+Inf'];
+    return [
+      ...bounds.map(
+        (bound, at) => `${LATENCY}_bucket{${labels},le="${bound}"} ${total(counts.slice(0, at + 1))}\n`,
+      ),
+      `${LATENCY}_count{${labels}} ${total(counts)}\n`,
+    ];
+  });
+  if (lines.length === 0) return exported;
+  return `${exported}# HELP ${LATENCY} The time until the response headers arrive.\n# TYPE ${LATENCY} histogram\n${lines.join('')}`;
+}
+
+function exporterMetrics(folder: string): Promise<string> {
   return readMetrics({ socketPath: exporterSocket(folder), path: EXPORTER_PATH }).catch((cause: unknown) => {
     if (errorCode(cause) !== 'ENOENT') throw cause;
     throw new OperationError(

@@ -1,6 +1,8 @@
 /** Reads the counters of a running HAProxy from which its traffic is computed. */
 import type { RuntimeSocket } from '../../../base/haproxy/runtime-socket.ts';
 import { infoField, sessionTables, table } from './runtime-replies.ts';
+import { LATENCY_COMMAND, latencyHistograms } from './version-counters.ts';
+import type { Histogram } from '../../../base/latency-buckets.ts';
 
 export interface ServiceCounters {
   /** The responses since the worker started, including those that the router generated for the service. */
@@ -17,6 +19,8 @@ export interface TrafficCounters {
   /** Identifies the worker process. Each one counts from zero. */
   readonly worker: string;
   readonly services: ReadonlyMap<string, ServiceCounters>;
+  /** The response times, by `SERVICE:VERSION`. */
+  readonly histograms?: Readonly<Record<string, Histogram>>;
 }
 
 /** The router's own backends start with this, and a service's name cannot. */
@@ -28,7 +32,8 @@ const RESPONSE_COLUMNS = ['1xx', '2xx', '3xx', '4xx', '5xx', 'other'].map((kind)
  * @throws RouterUnreachable
  */
 export async function readCounters(socket: RuntimeSocket, signal?: AbortSignal): Promise<TrafficCounters> {
-  return parseCounters(await socket.ask('show info; show stat -1 2 -1; show table', signal));
+  const reply = await socket.ask(`show info; show stat -1 2 -1; show table; ${LATENCY_COMMAND}`, signal);
+  return { ...parseCounters(reply), histograms: latencyHistograms(reply) };
 }
 
 export function parseCounters(reply: string): TrafficCounters {

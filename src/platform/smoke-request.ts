@@ -41,6 +41,10 @@ export async function sendSmokeRequest(
   }
 }
 
+export async function sendOnce(base: string, request: SmokeRequest): Promise<SmokeResult> {
+  return withoutHint(await send(base, request, new AbortController().signal));
+}
+
 /** A cluster's routers do not redirect to HTTPS under their own name, so a request through a local port uses that name. */
 export function withDefaultHost(request: SmokeRequest, host: string | undefined): SmokeRequest {
   if (host === undefined || namesHost(request)) return request;

@@ -1,0 +1,179 @@
+/**
+ * Collects the evidence on an application's canaries: it samples the routers' counters, and sends the smoke requests. It
+ * is only kept in memory, so a new controller watches the current step again instead of passing it unseen.
+ */
+import type { SmokeRequest } from '../app/model.ts';
+import { growthOf, total } from '../base/latency-buckets.ts';
+import type { CanaryAccess } from '../platform/platform.ts';
+import { PREVIEW_HEADER } from '../routing/router/config/canary-lines.ts';
+import type { VersionCounters } from '../routing/router/router-state.ts';
+import { canaryOf, isUnderWay, type Canaries, type Canary } from '../scaling/canary/canary.ts';
+import {
+  combined,
+  compareVersions,
+  SAMPLE_MS,
+  type TrafficSample,
+  type VersionTraffic,
+} from '../scaling/canary/compare.ts';
+import { stageOf, type CanaryEvidence, type CanaryFacts } from '../scaling/canary/verdict.ts';
+import type { PhaseInput } from './phase.ts';
+import { factsOf, hasDatabase, instancesOf } from './phases/canaries.ts';
+
+const MOST_SAMPLES = 300;
+/** A longer time between two samples is a jump of the clock or a pause of the controller. */
+const LONGEST_GAP_MS = 5 * SAMPLE_MS;
+/** The attempts span more than a failover that the controller has not noticed yet. */
+const SMOKE_ATTEMPTS = 5;
+
+/** Returns the value of the preview header that selects the new version of every service. */
+export function previewTokens(canaries: Canaries = {}): string {
+  return Object.values(canaries)
+    .filter(isUnderWay)
+    .map(({ token }) => token)
+    .join(',');
+}
+
+export class CanaryWatch {
+  #stages = new Map<string, StageWatch>();
+  #counters: readonly VersionCounters[] = [];
+  #sampledAt = -Infinity;
+
+  async observe(input: PhaseInput, connect: () => CanaryAccess | undefined): Promise<PhaseInput['evidence']> {
+    const watched = (input.desired.active?.app.services ?? []).flatMap((service) => {
+      const canary = canaryOf(input.desired.canaries, service.name);
+      const facts = canary && factsOf(service, canary, input);
+      if (facts === undefined) return [];
+      const stage = stageOf(facts.canary);
+      return [{ facts, stage, watch: this.#stages.get(stage) ?? new StageWatch(service.name) }];
+    });
+    this.#stages = new Map(watched.map(({ stage, watch }) => [stage, watch]));
+    const elapsed = Math.abs(input.observed.now - this.#sampledAt);
+    // A timer of the same interval may fire a moment early.
+    const access = watched.length > 0 && elapsed >= 0.9 * SAMPLE_MS ? connect() : undefined;
+    if (access !== undefined) {
+      const readings = { before: this.#counters, after: await access.counters() };
+      [this.#counters, this.#sampledAt] = [readings.after, input.observed.now];
+      const isUp =
+        hasDatabase(input) && watched.every(({ facts }) => facts.isRouted && facts.unready === undefined);
+      for (const { facts, watch } of watched) {
+        watch.sample(facts, input, readings, Math.min(elapsed, LONGEST_GAP_MS));
+        if (isUp && facts.canary.phase === 'starting') void watch.smokeTest(smokeRequests(input), access);
+      }
+    }
+    return new Map(watched.map(({ watch }) => [watch.service, watch.evidence]));
+  }
+}
+
+function smokeRequests({ desired }: PhaseInput): SmokeRequest[] {
+  const preview = { [PREVIEW_HEADER]: previewTokens(desired.canaries) };
+  return (desired.active?.app.smoke ?? []).map((request) => ({
+    ...request,
+    headers: { ...request.headers, ...preview },
+  }));
+}
+
+type Readings = Readonly<Record<'before' | 'after', readonly VersionCounters[]>>;
+
+/** Watches one phase or step of one canary. */
+class StageWatch {
+  readonly service: string;
+  evidence: CanaryEvidence = {
+    watchedFor: 0,
+    downFor: { stable: 0, canary: 0 },
+    crashes: { stable: 0, canary: 0 },
+    comparison: compareVersions([]),
+    smoke: { state: 'pending' },
+  };
+  #samples: readonly TrafficSample[] = [];
+  /** Little traffic is gathered until both versions have a request. */
+  #gathered = combined([]);
+  /** The run ids at the last sample, by instance. */
+  #runs: ReadonlyMap<string, string> | undefined;
+  #smoke = { isRunning: false, passed: 0, failures: 0 };
+
+  constructor(service: string) {
+    this.service = service;
+  }
+
+  sample({ canary, isRouted }: CanaryFacts, input: PhaseInput, readings: Readings, elapsed: number): void {
+    const runs = this.#runs;
+    const { instances } = input.observed;
+    this.#runs = hasDatabase(input)
+      ? new Map(instances.map(({ id, incarnation }) => [id, incarnation]))
+      : undefined;
+    if (runs === undefined || this.#runs === undefined) return;
+    const { watchedFor, downFor, crashes } = this.evidence;
+    const own = {
+      stable: instancesOf(this.service, canary, 'stable', input),
+      canary: instancesOf(this.service, canary, 'canary', input),
+    };
+    const isUp = eachVersion((version) => own[version].some(({ state }) => state === 'ready'));
+    const traffic = trafficBetween(readings, this.service, canary);
+    this.#gathered = combined([this.#gathered, ...traffic]);
+    if (this.#gathered.stable.requests > 0 && this.#gathered.canary.requests > 0)
+      [this.#samples, this.#gathered] = [
+        [...this.#samples, this.#gathered].slice(-MOST_SAMPLES),
+        combined([]),
+      ];
+    this.evidence = {
+      ...this.evidence,
+      watchedFor: watchedFor + (isRouted && traffic.length > 0 ? elapsed : 0),
+      downFor: eachVersion((version) =>
+        !isUp[version] && isUp.stable !== isUp.canary ? downFor[version] + elapsed : 0,
+      ),
+      crashes: eachVersion(
+        (version) =>
+          crashes[version] +
+          own[version].filter(({ id, incarnation }) => (runs.get(id) ?? incarnation) !== incarnation).length,
+      ),
+      comparison: compareVersions(this.#samples),
+    };
+  }
+
+  /** Continues with the request that failed last, because the earlier ones may not be safe to repeat. */
+  async smokeTest(requests: readonly SmokeRequest[], access: CanaryAccess): Promise<void> {
+    const progress = this.#smoke;
+    if (progress.isRunning || this.evidence.smoke.state !== 'pending') return;
+    progress.isRunning = true;
+    let smoke: CanaryEvidence['smoke'] = { state: 'passed' };
+    for (const request of requests.slice(progress.passed)) {
+      const { ok, method, path, found, expected } = await access.smoke(request);
+      progress[ok ? 'passed' : 'failures'] += 1;
+      if (ok) continue;
+      smoke = {
+        state: progress.failures < SMOKE_ATTEMPTS ? 'pending' : 'failed',
+        problem: `${method} ${path}: ${found}, expected ${expected}`,
+      };
+      break;
+    }
+    this.evidence = { ...this.evidence, smoke };
+    progress.isRunning = false;
+  }
+}
+
+function eachVersion<Value>(of: (version: 'stable' | 'canary') => Value): Record<'stable' | 'canary', Value> {
+  return { stable: of('stable'), canary: of('canary') };
+}
+
+/** Returns one sample for each HAProxy worker that is in both readings. */
+function trafficBetween({ before, after }: Readings, service: string, canary: Canary): TrafficSample[] {
+  return after.flatMap((now) => {
+    const last = before.find(({ worker }) => worker === now.worker);
+    if (last === undefined) return [];
+    return eachVersion((version): VersionTraffic => {
+      const servers = canary[`${version}Ids`].map((id) => `${service}:${id}`);
+      const growth = (figure: 'requests' | 'errors'): number =>
+        total(
+          servers.map((name) =>
+            Math.max(0, (now.servers[name]?.[figure] ?? 0) - (last.servers[name]?.[figure] ?? 0)),
+          ),
+        );
+      const key = `${service}:${version}`;
+      return {
+        requests: growth('requests'),
+        errors: growth('errors'),
+        latency: growthOf(last.latency[key] ?? [], now.latency[key] ?? []),
+      };
+    });
+  });
+}

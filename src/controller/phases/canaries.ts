@@ -1,0 +1,253 @@
+/**
+ * The canaries phase moves each canary through its steps, on both platforms. The canaries of one release are aborted
+ * together, and none gets all users before the others are ready for that.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import type { Service } from '../../app/model.ts';
+import { withCanaries } from '../../platform/canary-routing.ts';
+import type { InstanceObservation } from '../../platform/observation.ts';
+import type { CanaryStep } from '../../platform/step.ts';
+import {
+  ALL_USERS,
+  canaryOf,
+  isRolledBack,
+  isUnderWay,
+  keepsOldVersion,
+  restarted,
+  versionOf,
+  withdrawn,
+  type Canary,
+  isAbout,
+  type RolloutRequest,
+} from '../../scaling/canary/canary.ts';
+import { verdictOf, type CanaryFacts, type Verdict } from '../../scaling/canary/verdict.ts';
+import { instanceCount } from '../../scaling/instance-count.ts';
+import type { PhaseInput, PhasePlan } from '../phase.ts';
+import { asksForDrill, drillCanary, drillVerdict, isAwaited } from '../../scaling/canary/drill-canary.ts';
+
+export interface JudgedCanary {
+  readonly service: Service;
+  readonly canary: Canary;
+  /** Undefined once it has been promoted or aborted. */
+  readonly verdict: Verdict | undefined;
+}
+
+export function planCanaries(input: PhaseInput): PhasePlan<CanaryStep> {
+  const judged = judgeCanaries(input);
+  const planned = judged.map((one) => ({ ...one, next: nextState(one, input) }));
+  const canaries = {
+    ...Object.fromEntries(
+      planned.flatMap(({ service, next }) => (next === undefined ? [] : [[service.name, next] as const])),
+    ),
+    ...begunDrill(input),
+  };
+  const changes = planned
+    .filter(({ verdict }) => verdict?.kind === 'advance' || verdict?.kind === 'abort')
+    .map(
+      ({ service, canary, verdict, next = canary }) =>
+        `${service.name}: ${describeCanary({ service, canary: next, verdict })}`,
+    );
+  const isSame =
+    input.desired.active === undefined || isDeepStrictEqual(canaries, input.desired.canaries ?? {});
+  return {
+    steps: isSame ? [] : [{ kind: 'update-canaries', canaries, changes }],
+    waiting: judged
+      .filter(({ canary }) => keepsOldVersion(canary))
+      .map((one) => ({ part: one.service.name, reason: describeCanary(one) })),
+  };
+}
+
+function requestFor(service: string, { desired }: PhaseInput): RolloutRequest | undefined {
+  return new Map(Object.entries(desired.rolloutRequests ?? {})).get(service);
+}
+
+/** A drill begins only while no release and no other canary is in progress. */
+function begunDrill(input: PhaseInput): Record<string, Canary> {
+  const [{ latest, active, accepted = active, canaries = {} }, { instances, now }] = [
+    input.desired,
+    input.observed,
+  ];
+  if (active !== latest || active !== accepted || Object.keys(canaries).length > 0) return {};
+  const drills = latest.app.services.flatMap(({ name, rollout }) => {
+    const request = requestFor(name, input);
+    if (rollout === undefined || !asksForDrill(request, now)) return [];
+    const ids = instances.filter(({ service }) => service === name).map(({ id }) => id);
+    return [[name, drillCanary(latest.templates[name] ?? '', ids, request.stage, now)] as const];
+  });
+  return Object.fromEntries(drills);
+}
+
+function decide(facts: CanaryFacts, now: number): Verdict {
+  const [{ canary, steps }, verdict] = [facts, verdictOf(facts)];
+  return canary.isDrill ? drillVerdict(canary, verdict, steps.steps, now) : verdict;
+}
+
+export function describeCanary({ service, canary, verdict }: JudgedCanary): string {
+  if (isRolledBack(canary)) return `its canary was rolled back: ${canary.reason}`;
+  if (canary.phase === 'promoted') return 'the new version has all users';
+  const advice = verdict?.kind === 'pause' ? `. To continue: holdfast rollout promote ${service.name}` : '';
+  return `canary at ${canary.share} %${verdict === undefined ? '' : `: ${verdict.reason}`}${advice}`;
+}
+
+export function judgeCanaries(input: PhaseInput): JudgedCanary[] {
+  const judged = (input.desired.active?.app.services ?? []).flatMap((service) => {
+    const canary = canaryOf(input.desired.canaries, service.name);
+    const facts = canary && factsOf(service, canary, input);
+    return canary === undefined
+      ? []
+      : [{ service, canary, verdict: facts && decide(facts, input.observed.now) }];
+  });
+  const running = judged.filter(({ verdict }) => verdict !== undefined);
+  const reachesAll = ({ canary, verdict }: JudgedCanary): boolean =>
+    (verdict?.kind === 'advance' ? verdict.to : canary).share === ALL_USERS;
+  const failed = running.find(({ verdict }) => verdict?.kind === 'abort');
+  const behind = running.find((one) => !reachesAll(one));
+  return judged.map((one) => {
+    if (one.verdict === undefined || one.verdict.kind === 'abort') return one;
+    if (failed !== undefined)
+      return { ...one, verdict: { kind: 'abort', reason: `so was that of ${failed.service.name}` } };
+    return behind !== undefined && reachesAll(one)
+      ? { ...one, verdict: { kind: 'wait', reason: `waits for the canary of ${behind.service.name}` } }
+      : one;
+  });
+}
+
+/** Returns undefined for a canary that is not under way, or that is about to start again. */
+export function factsOf(service: Service, canary: Canary, input: PhaseInput): CanaryFacts | undefined {
+  const { desired, observed } = input;
+  const { name, rollout: steps } = service;
+  if (
+    steps === undefined ||
+    !isUnderWay(canary) ||
+    desired.active === undefined ||
+    !isAbout(canary, desired.active.templates[name])
+  )
+    return undefined;
+  const [stable, fresh] = [
+    instancesOf(name, canary, 'stable', input),
+    instancesOf(name, canary, 'canary', input),
+  ];
+  const formats = (instances: readonly InstanceObservation[]): number[] =>
+    instances.flatMap(({ session }) => session?.answer?.formatVersion ?? []);
+  const { structure, lacks = [], backends } = observed.router;
+  const isServed = ({ id, state }: InstanceObservation): boolean =>
+    canary.canaryIds.includes(id) &&
+    (state !== 'ready' || backends[name]?.servers.some((one) => one.name === id && one.up) === true);
+  return {
+    canary,
+    steps,
+    evidence: input.evidence?.get(name),
+    request: requestFor(name, input),
+    isRouted:
+      structure === withCanaries(desired.active, desired.canaries).structure &&
+      lacks.length === 0 &&
+      fresh.every(isServed),
+    ...readinessOf(service, fresh, input),
+    hasNewerSessions: Math.max(...formats(fresh)) > Math.min(...formats(stable)),
+  };
+}
+
+function readinessOf(
+  service: Service,
+  instances: readonly InstanceObservation[],
+  input: PhaseInput,
+): Pick<CanaryFacts, 'unready' | 'failure'> {
+  const count = instanceCount(service, input.desired.scale);
+  const ready = instances.filter(
+    ({ state, session }) =>
+      state === 'ready' && (service.stateful?.handoff !== true || session?.answer !== undefined),
+  );
+  // On a cluster, the release phase rolls back a version that does not start.
+  const mayFail = input.observed.rollouts === undefined && hasDatabase(input);
+  const failed = instances.find(({ failed, state }) => mayFail && failed && state !== 'ready');
+  return {
+    unready: ready.length < count ? `${ready.length} of ${count} ready` : undefined,
+    failure: failed && `the new version does not start: ${failed.id}: ${failed.problem ?? failed.state}`,
+  };
+}
+
+export function hasDatabase({ observed }: PhaseInput): boolean {
+  return ['none', 'ready'].includes(observed.database.state);
+}
+
+/** Returns a version's instances, without those that are being removed. */
+export function instancesOf(
+  service: string,
+  canary: Canary,
+  version: 'stable' | 'canary',
+  { observed }: PhaseInput,
+): InstanceObservation[] {
+  // A machine restarts a dead instance under its id, but a dead pod stays dead.
+  const gone = observed.rollouts === undefined ? ['leaving'] : ['leaving', 'dead'];
+  return observed.instances.filter(
+    (one) => one.service === service && !gone.includes(one.state) && versionOf(canary, one) === version,
+  );
+}
+
+/** Returns undefined when nothing is left to remember. */
+function nextState(
+  { service: { name }, canary, verdict }: JudgedCanary,
+  input: PhaseInput,
+): Canary | undefined {
+  const { now } = input.observed;
+  const revision = input.desired.active?.templates[name] ?? '';
+  if (keepsOldVersion(canary) && !isAbout(canary, revision))
+    return withRevision(name, canary, revision, input);
+  const ids = (version: 'stable' | 'canary'): string[] =>
+    instancesOf(name, canary, version, input)
+      .map(({ id }) => id)
+      .toSorted();
+  const next = { ...canary, stableIds: ids('stable'), canaryIds: ids('canary') };
+  if (verdict !== undefined) return following(next, verdict, now);
+  return isOver(next, revision, input) && !isAwaited(next, requestFor(name, input), now) ? undefined : next;
+}
+
+function following(canary: Canary, verdict: Verdict, now: number): Canary {
+  if (verdict.kind === 'advance') return { ...canary, ...verdict.to, since: now };
+  if (verdict.kind !== 'abort') return canary;
+  return {
+    ...canary,
+    phase: canary.isDrill ? 'withdrawn' : 'aborted',
+    share: 0,
+    since: now,
+    reason: verdict.reason,
+  };
+}
+
+/** A changed secret changes the revision without a release. */
+function withRevision(
+  name: string,
+  canary: Canary,
+  revision: string,
+  { desired, observed }: PhaseInput,
+): Canary {
+  const isOld = [canary.from, desired.accepted?.templates[name]].includes(revision);
+  return isOld || canary.isDrill ? withdrawn(canary) : restarted(canary, revision, observed.now);
+}
+
+function isOver(
+  { phase, revision, stableIds, canaryIds }: Canary,
+  active: string,
+  { desired }: PhaseInput,
+): boolean {
+  if (phase === 'withdrawn')
+    return revision === active || (canaryIds.length === 0 && desired.refused === undefined);
+  const isAccepted = (desired.accepted ?? desired.active) === desired.active;
+  return phase === 'promoted' && (revision !== active || (stableIds.length === 0 && isAccepted));
+}
+
+/** The longest that a promoted canary holds the next release back, which may be the fix for what blocks it, in ms. */
+const PROMOTION_MS = 600_000;
+
+/** The next canary is compared with the last known good release, which a promoted one is about to become. */
+export function awaitsPromotion({
+  desired: { active, accepted = active, canaries = {} },
+  observed,
+}: PhaseInput): boolean {
+  return (
+    active !== accepted &&
+    Object.values(canaries).some(
+      ({ phase, since }) => phase === 'promoted' && observed.now - since < PROMOTION_MS,
+    )
+  );
+}

@@ -1,0 +1,93 @@
+/**
+ * The lines that send some users to a service's new version. They are in the configuration only during a canary.
+ *
+ * A stateful service's owner table divides its users. A stateless service's users get a random cookie, which is hashed to
+ * a slot in the same way. A second cookie records that a user has moved, so a router that is still at an earlier step
+ * does not send them back. A browser moves when it loads a page, and its assets come from the version of that page.
+ */
+import { token } from '../../../base/haproxy/syntax.ts';
+import { SLOTS, slotsOfShare } from '../../../protocol/slot.ts';
+import { HAS_SUCCESSOR } from './router-shutdown.ts';
+import type { BackendSpec, CanarySpec, RouterSpec } from './router-spec.ts';
+
+export const PREVIEW_HEADER = 'Holdfast-Preview';
+
+const USER_COOKIE = 'holdfast.user';
+const ATTRIBUTES = 'Path=/; HttpOnly; SameSite=Lax';
+const isSet = (name: string): string => `{ var(txn.${name}) -m found }`;
+const IS_NEW = isSet('canary');
+
+/** Browsers send Sec-Fetch-Dest only over HTTPS and to localhost. Elsewhere the other headers and the path must do. */
+const KIND_LINES = [
+  '  acl has_destination req.fhdr(sec-fetch-dest) -m found',
+  '  http-request set-var(txn.page) bool(true) if { req.fhdr(sec-fetch-dest) -m str document iframe frame } || !has_destination { req.fhdr(accept) -m beg text/html }',
+  '  acl is_static path -i -m end .js .mjs .css .wasm .map .woff .woff2 .png .jpg .jpeg .gif .svg .webp .avif .ico',
+  `  http-request set-var(txn.asset) bool(true) if !${isSet('page')} has_destination !{ req.fhdr(sec-fetch-dest) -m str empty websocket } || !${isSet('page')} is_static`,
+];
+
+const isPreview = (canary: CanarySpec): string =>
+  `{ req.hdr(${PREVIEW_HEADER}) -m str ${token(canary.token, 'token')} }`;
+
+/** The controller sends the smoke requests over HTTP, where they must not be redirected. */
+export function previewProtocolLines({ tls, backends }: RouterSpec): string[] {
+  const canaries = tls?.redirect === undefined ? [] : backends.flatMap(({ split }) => split?.canary ?? []);
+  return canaries.map(
+    (canary) => `  http-request set-header X-Forwarded-Proto https if ${isPreview(canary)}`,
+  );
+}
+
+/** Returns the rules that choose the version. */
+export function versionLines({ service, stateful, split }: BackendSpec): string[] {
+  const canary = split?.canary;
+  if (canary === undefined) return [];
+  return [
+    ...(stateful === undefined ? userLines(service, canary) : []),
+    ...(canary.failures === undefined ? [] : canary.instances).map(
+      (name) =>
+        `  http-response deny deny_status 500 if METH_GET { srv_name -m str ${token(name, 'instance')} } { rand(100) lt ${canary.failures} }`,
+    ),
+    // The team's requests always go to the same instance, which may have their sessions.
+    `  http-request set-var(txn.canary) int(0) if ${isPreview(canary)}`,
+  ];
+}
+
+function userLines(service: string, { instances, share, id, userHeader }: CanarySpec): string[] {
+  const key =
+    userHeader === undefined ? `req.cook(${USER_COOKIE})` : `req.fhdr(${token(userHeader, 'header')})`;
+  const isDue =
+    slotsOfShare(share) === SLOTS
+      ? 'TRUE'
+      : `{ ${key},xxh32,mod(${SLOTS}) -m int lt ${slotsOfShare(share)} }`;
+  const choose = `  http-request set-var(txn.canary) rand(${Math.max(1, instances.length)}) if`;
+  if (userHeader !== undefined) return [`${choose} ${isDue}`];
+  const cookie = `holdfast.${service}.version`;
+  const [oldPage, newPage, newData] = ['old', `${token(id, 'canary')}.page`, id];
+  const has = (...values: readonly string[]): string => `{ req.cook(${cookie}) -m str ${values.join(' ')} }`;
+  const [page, asset, moved] = [isSet('page'), isSet('asset'), has(newPage, newData)];
+  // The next worker sets the cookies of a request that is forwarded to it.
+  const record = (variable: string, value: string, condition: string): string =>
+    `  http-request set-var(txn.${variable}) ${value} if ${condition} !${asset} !${HAS_SUCCESSOR}`;
+  return [
+    ...KIND_LINES,
+    `${choose} ${has(newPage)} || !${asset} ${moved} || ${page} ${isDue} || !${asset} !${has(oldPage)} ${isDue}`,
+    record('user', 'uuid', `!{ req.cook(${USER_COOKIE}) -m found }`),
+    record('version', `str(${newData})`, `${IS_NEW} !${moved}`),
+    record('version', `str(${newPage})`, `${IS_NEW} ${page} !${has(newPage)}`),
+    record('version', `str(${oldPage})`, `!${IS_NEW} ${page} !${has(oldPage)}`),
+    `  http-response add-header Set-Cookie '${USER_COOKIE}=%[var(txn.user)]; ${ATTRIBUTES}' if ${isSet('user')}`,
+    `  http-response add-header Set-Cookie '${cookie}=%[var(txn.version)]; ${ATTRIBUTES}' if ${isSet('version')}`,
+    // A shared cache must give neither a cookie nor the new version's pages to other users.
+    `  http-response add-header Cache-Control private if ${isSet('user')} || ${isSet('version')} || ${IS_NEW} !${asset}`,
+  ];
+}
+
+/** HAProxy skips a rule whose server is down or unknown, so another new instance is tried before the old version. */
+export function canaryServerLines({ split }: BackendSpec): string[] {
+  const rules = (split?.canary?.instances ?? []).map(
+    (name) => `  use-server %[str(${token(name, 'instance')})] if`,
+  );
+  return [
+    ...rules.map((rule, at) => `${rule} { var(txn.canary) -m int le ${at} }`),
+    ...rules.slice(0, -1).map((rule) => `${rule} ${IS_NEW}`),
+  ];
+}

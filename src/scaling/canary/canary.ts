@@ -1,0 +1,186 @@
+/**
+ * The stored state of a canary release, and how a new release changes it. Pure.
+ *
+ * ```text
+ * preparing ─▶ starting ─▶ serving (once for each step, then at 100 %) ─▶ promoted
+ *     └───────────┴───────────┴─▶ aborted ─▶ withdrawn
+ * ```
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { canSplitUsers } from '../../app/listening-services.ts';
+import type { App, Service } from '../../app/model.ts';
+
+export const ALL_USERS = 100;
+
+export interface Canary {
+  /**
+   * - `preparing`: the routers are being told to keep users away from new instances
+   * - `starting`: the new instances start, and get the smoke requests
+   * - `serving`: `share` percent of the users are on the new version
+   * - `promoted`: the old instances are being removed
+   * - `aborted`: the old version has all users again, although the active spec is still the new one
+   * - `withdrawn`: the active spec no longer has the new version, whose instances are being removed
+   */
+  readonly phase: 'preparing' | 'starting' | 'serving' | 'promoted' | 'aborted' | 'withdrawn';
+  readonly share: number;
+  /** When the phase or step began, in ms since the epoch. */
+  readonly since: number;
+  /** The revision hashes of the old and the new version. */
+  readonly from: string;
+  readonly revision: string;
+  /** The revisions of earlier canaries, whose remaining instances belong to neither version. */
+  readonly discarded: readonly string[];
+  /** The ids of the instances that the routers use for each version. */
+  readonly stableIds: readonly string[];
+  readonly canaryIds: readonly string[];
+  /** The random value of the preview header. */
+  readonly token: string;
+  /** A drill's canary is a copy of the active version, some of whose responses the routers replace with errors. */
+  readonly isDrill?: true;
+  /** Why it was aborted. */
+  readonly reason?: string;
+  /** Machine only: the old version, from which its instances are restarted. */
+  readonly stable?: Service;
+}
+
+/** By service. */
+export type Canaries = Readonly<Record<string, Canary>>;
+
+export const ROLLOUT_ACTIONS = ['promote', 'promote-all', 'abort', 'drill'] as const;
+
+/** A user's command. It names the stage that the user saw, so it takes effect once, and never on a later release. */
+export interface RolloutRequest {
+  readonly action: (typeof ROLLOUT_ACTIONS)[number];
+  readonly stage: string;
+  /** For `drill`, whose `stage` is random: when it was requested, in ms since the epoch. */
+  readonly at?: number | undefined;
+}
+
+export type RolloutRequests = Readonly<Record<string, RolloutRequest>>;
+
+/** Whether the old version's instances must stay, although they differ from the active spec. */
+export function keepsOldVersion({ phase }: Canary): boolean {
+  return phase !== 'promoted' && phase !== 'withdrawn';
+}
+
+export function isUnderWay({ phase }: { readonly phase: string }): boolean {
+  return phase === 'preparing' || phase === 'starting' || phase === 'serving';
+}
+
+export function isRolledBack({ phase }: { readonly phase: string }): boolean {
+  return phase === 'aborted' || phase === 'withdrawn';
+}
+
+/** Whether the canary is about this revision of the active spec. */
+export function isAbout({ isDrill, from, revision }: Canary, active: string | undefined): boolean {
+  return (isDrill ? from : revision) === active;
+}
+
+export function hasAborted(canaries: Canaries = {}): boolean {
+  return Object.values(canaries).some(({ phase }) => phase === 'aborted');
+}
+
+export function versionOf(
+  canary: Canary,
+  { template }: { readonly template: string },
+): 'stable' | 'canary' | 'discarded' {
+  if (template === canary.revision) return 'canary';
+  return canary.discarded.includes(template) ? 'discarded' : 'stable';
+}
+
+/** Starts again from the first step with another revision. */
+export function restarted(canary: Canary, revision: string, now: number): Canary {
+  const { reason: _, isDrill: __, ...kept } = canary;
+  const discarded = [...new Set([...canary.discarded, canary.revision])].filter((one) => one !== revision);
+  return { ...kept, phase: 'preparing', share: 0, since: now, revision, discarded, canaryIds: [] };
+}
+
+export function withdrawn(canary: Canary, reason = 'another release has replaced it'): Canary {
+  return { reason, ...canary, phase: 'withdrawn', share: 0 };
+}
+
+interface Version {
+  readonly app: App;
+  readonly templates: Readonly<Record<string, string>>;
+}
+
+export interface Release {
+  /** The version that has the users, and the one that becomes active. */
+  readonly stable: Version | undefined;
+  readonly next: Version;
+  /** Whether a change of this service's revision is a new version, and not only a new secret or address. */
+  readonly isNewVersion: (before: Service, after: Service) => boolean;
+  readonly instances: readonly { id: string; service: string; state: string; template: string }[];
+  readonly now: number;
+  readonly token: () => string;
+}
+
+/** Returns the canaries to store together with a new active version. */
+export function canariesAfter(canaries: Canaries, release: Release): Canaries {
+  const entries = release.next.app.services.flatMap((service) => {
+    const known = canaryOf(canaries, service.name);
+    const next =
+      known !== undefined && keepsOldVersion(known)
+        ? continued(known, service, release)
+        : (begun(known, service, release) ?? known);
+    return next === undefined ? [] : [[service.name, next] as const];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** A service may have the name of a property of every object, such as `constructor`. */
+export function canaryOf(canaries: Canaries | undefined, service: string): Canary | undefined {
+  return canaries !== undefined && Object.hasOwn(canaries, service) ? canaries[service] : undefined;
+}
+
+function continued(
+  canary: Canary,
+  service: Service,
+  { stable, next, now, token }: Release,
+): Canary | undefined {
+  const revision = next.templates[service.name] ?? '';
+  if (revision === canary.revision) return service.rollout && canary;
+  const before = canary.stable ?? stable?.app.services.find(({ name }) => name === service.name);
+  // A changed secret gives the last known good version another revision.
+  const isReverted = [canary.from, stable?.templates[service.name]].includes(revision);
+  return !isReverted && allowsCanary(before, service)
+    ? { ...restarted(canary, revision, now), token: token() }
+    : withdrawn(canary);
+}
+
+function begun(last: Canary | undefined, service: Service, release: Release): Canary | undefined {
+  const { stable, next, instances, now } = release;
+  const before = stable?.app.services.find(({ name }) => name === service.name);
+  const [from = '', revision = ''] = [stable?.templates[service.name], next.templates[service.name]];
+  if (from === revision || !allowsCanary(before, service) || !release.isNewVersion(before, service))
+    return undefined;
+  const discarded = revisionsOf(last).filter((one) => one !== from && one !== revision);
+  const stableIds = instances
+    .filter((one) => one.service === service.name && ['ready', 'unready'].includes(one.state))
+    .filter(({ template }) => template !== revision && !discarded.includes(template))
+    .map(({ id }) => id)
+    .toSorted();
+  if (stableIds.length === 0) return undefined;
+  return {
+    phase: 'preparing',
+    share: 0,
+    since: now,
+    from,
+    revision,
+    discarded,
+    stableIds,
+    canaryIds: [],
+    token: release.token(),
+  };
+}
+
+function revisionsOf(canary: Canary | undefined): string[] {
+  return canary === undefined ? [] : [...canary.discarded, canary.from, canary.revision];
+}
+
+/** Both versions are servers of one backend, so they must be routed in the same way. */
+function allowsCanary(before: Service | undefined, after: Service): before is Service {
+  if (before === undefined || after.rollout === undefined || !canSplitUsers(before)) return false;
+  const routing = ({ isHttp2, stateful }: Service): unknown[] => [isHttp2, stateful?.key, stateful?.handoff];
+  return isDeepStrictEqual(routing(before), routing(after));
+}

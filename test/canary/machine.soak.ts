@@ -1,0 +1,64 @@
+/** The goals of canary releases, with browsers and at 200 requests a second. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { chromium } from 'playwright-core';
+import { badRelease, exits, failedSmokeTest, onMachine, type Site } from './releases.ts';
+import { untilRollouts, Visitors } from './visitors.ts';
+
+test('a version that fails its smoke test reaches nobody, and one that fails 5 % only its first step', async (t) => {
+  await using site = await onMachine();
+  await failedSmokeTest(site);
+  t.diagnostic(`rolled back after ${await badRelease(site, { users: 200, fails: 20, share: 10 })} s`);
+  const before = site.folder.pids()['front-1'];
+  await exits(0, site.release({ version: '1' }));
+  assert.equal(site.folder.pids()['front-1'], before, 'going back to the old file restarts nothing');
+});
+
+test('new code in the same folder gets a canary, which a command aborts', async () => {
+  await using site = await onMachine();
+  await exits(0, site.release({ version: '1', rollout: { steps: [50] } }));
+  await using notes = new Visitors(`${site.url}notes/visit`, 20);
+  const restarted = site.run('up', '--detach', '--restart');
+  await untilRollouts(site.status, 'serving');
+  await exits(0, site.run('rollout', 'abort', 'notes'));
+  assert.match(await exits(1, restarted), /aborted on request/);
+  const again = site.run('up', '--detach', '--restart');
+  await untilRollouts(site.status, 'serving');
+  await exits(0, site.run('rollout', 'promote', '--all'));
+  await exits(0, again);
+  assert.deepEqual(notes.problems, []);
+});
+
+/** Returns the titles that each browser saw during a release, which name the versions of the page and of its script. */
+async function titlesDuring(site: Site, version: string, rollout?: object): Promise<string[]> {
+  // Under any other name than localhost, a browser sends no Sec-Fetch headers over HTTP.
+  const args = ['--no-sandbox', '--host-resolver-rules=MAP * 127.0.0.1'];
+  await using browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args });
+  const urls = [site.url, site.url.replace('127.0.0.1', 'shop.test')].flatMap((url) => [url, url]);
+  const visits = await Promise.all(
+    urls.map(async (url) => ({ url, page: await browser.newPage(), titles: [] as string[] })),
+  );
+  const load = (): Promise<unknown> =>
+    Promise.all(
+      visits.map(async ({ url, page, titles }) => {
+        await page.goto(url);
+        const title = await page.title();
+        if (title !== titles.at(-1)) titles.push(title);
+      }),
+    );
+  await load();
+  const over = new AbortController();
+  const released = site.release({ version, rollout }).finally(() => over.abort());
+  while (!over.signal.aborted) await load();
+  await exits(0, released);
+  await load();
+  return [...new Set(visits.map(({ titles }) => titles.join(', ')))];
+}
+
+test('no browser mixes two versions during a canary, as browsers do without one', async () => {
+  await using site = await onMachine();
+  assert.deepEqual(await titlesDuring(site, '2', { steps: [30, 60], hold: '4s' }), ['1 1, 2 2']);
+  const hasMissedScript = async (version: string): Promise<boolean> =>
+    /, \d,/.test((await titlesDuring(site, version)).join());
+  assert.ok((await hasMissedScript('3')) || (await hasMissedScript('4')) || (await hasMissedScript('5')));
+});

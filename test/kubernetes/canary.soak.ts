@@ -1,0 +1,65 @@
+/** Canary releases through `deploy`, with two routers. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { badRelease, exits, failedSmokeTest, fileOf, goodRelease, type Site } from '../canary/releases.ts';
+import { serverCode } from '../canary/visitors.ts';
+import { AppFolder } from '../support/app-folder.ts';
+import { DeployedFolder } from './support/deployed-folder.ts';
+import { startHoldfast } from './support/holdfast.ts';
+
+const PROCESS = {
+  image: 'localhost/notes:1',
+  command: 'node /srv/server.cjs',
+  files: { '/srv/server.cjs': { file: 'server.cjs' } },
+};
+
+describe('canaries on a cluster', () => {
+  const resources = new AsyncDisposableStack();
+  let site: Site;
+  let deployed: DeployedFolder;
+
+  before(async () => {
+    const holdfast = resources.use(await startHoldfast());
+    const { name: namespace } = resources.use(await holdfast.namespace('canary'));
+    const options = {
+      files: { 'server.cjs': await serverCode() },
+      env: { KUBECONFIG: holdfast.cluster.kubeconfig },
+    };
+    const folder = resources.use(await AppFolder.create(fileOf({ version: '1' }, PROCESS, {}), options));
+    deployed = new DeployedFolder(holdfast, folder, namespace);
+    await deployed.must('deploy');
+    const run: Site['run'] = (...words) =>
+      folder.run([...words, '--context', '.', '--namespace', namespace], 600_000);
+    site = {
+      run,
+      url: await deployed.url('shop'),
+      release: (change) =>
+        folder.write('holdfast.yaml', fileOf(change, PROCESS, {})).then(() => run('deploy')),
+      status: () => deployed.status('shop'),
+      killController: () =>
+        holdfast.cluster.kubectl([
+          'delete',
+          'pods',
+          '--all-namespaces',
+          '--selector',
+          'app.kubernetes.io/component=controller',
+        ]),
+    };
+  });
+  after(() => resources.disposeAsync());
+
+  it('a version that fails its smoke test reaches nobody', () => failedSmokeTest(site));
+
+  it('a version that fails 5 % of its requests reaches only its first step', async (t) => {
+    t.diagnostic(`rolled back after ${await badRelease(site, { users: 200, fails: 20, share: 10 })} s`);
+  });
+
+  it('a good version moves every user once, and leaves no second Deployment', async () => {
+    await goodRelease(site);
+    assert.deepEqual(await deployed.select(['deployments'], '.items[*].metadata.name'), [
+      'shop-front',
+      'shop-notes',
+      'shop-router',
+    ]);
+  });
+});

@@ -1,0 +1,104 @@
+/** Canary releases on the simulated cluster, while two controllers are killed, frozen and cut off. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import * as fc from 'fast-check';
+import { valueAt } from '../../src/base/raw-value.ts';
+import { decodeStructure } from '../../src/routing/router/published-structure.ts';
+import { inSoak } from '../support/soak.ts';
+import { disturb, disturbance } from './disturbance.ts';
+import { APP, Simulation, specOf } from './simulation.ts';
+
+const FIRST_SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
+const [GOOD, BAD] = [2, 3];
+const faults = disturbance.filter(({ act }) => act !== 'release' && act !== 'lose');
+
+function specWith(number: number, rollout: object | undefined): object {
+  const spec = specOf({ number, kind: 'good', files: number, more: false }) as {
+    services: Record<string, object>;
+  };
+  for (const service of Object.values(spec.services)) Object.assign(service, rollout && { rollout });
+  return spec;
+}
+
+const isNew = (pod: unknown): boolean =>
+  !String(valueAt(pod, 'spec', 'containers', '0', 'image')).endsWith(':1.1');
+
+/** Every pod gets 50 requests a second, and those of the bad release fail half of them. */
+function addTraffic({ api, routers }: Simulation): void {
+  const began = api.now;
+  routers.canary = {
+    smoke: () => assert.fail('there are no smoke requests'),
+    async counters() {
+      const requests = (api.now - began) / 20;
+      const servers = api.all('Pod').map((pod) => {
+        const isBad = valueAt(pod, 'spec', 'containers', '0', 'image') === `pages:${BAD}.${BAD}`;
+        return [
+          `${pod.metadata.labels?.['holdfast.dev/service']}:${pod.metadata.name}`,
+          { requests, errors: isBad ? requests / 2 : 0 },
+        ] as const;
+      });
+      return [{ worker: 'one', servers: Object.fromEntries(servers), latency: {} }];
+    },
+  };
+}
+
+/** Replays every write, and returns the successive percentages of the users of `pages` that had the new version. */
+function exposure({ api }: Simulation): (number | 'mixed')[] {
+  const [pods, shares] = [new Map<string, boolean>(), [] as (number | 'mixed')[]];
+  let structure: string | undefined;
+  for (const { kind, name, object } of api.history) {
+    if (name === `${APP}-routing`) structure = valueAt(object, 'data', 'structure') as string;
+    if (kind === 'Pod' && name.startsWith(`${APP}-pages`)) {
+      if (
+        valueAt(object, 'status', 'conditions', '0', 'status') === 'True' &&
+        valueAt(object, 'metadata', 'deletionTimestamp') === undefined
+      )
+        pods.set(name, isNew(object));
+      else pods.delete(name);
+    }
+    const share = structure === undefined ? undefined : shareOf(structure, pods);
+    if (share !== undefined && share !== shares.at(-1)) shares.push(share);
+  }
+  return shares;
+}
+
+function shareOf(structure: string, pods: ReadonlyMap<string, boolean>): number | 'mixed' | undefined {
+  const { balanced = [...pods.keys()], canary } =
+    decodeStructure(structure).backends.find(({ service }) => service === 'pages')?.split ?? {};
+  const versions = new Set(balanced.flatMap((name) => pods.get(name) ?? []));
+  if (versions.size === 2) return 'mixed';
+  return versions.has(true) ? 100 : (canary?.share ?? (versions.size === 0 ? undefined : 0));
+}
+
+async function released(seed: number, number: number, rollout?: object): Promise<Simulation> {
+  const simulation = new Simulation();
+  addTraffic(simulation);
+  simulation.want(specWith(1, undefined));
+  await simulation.settle();
+  simulation.want(specWith(number, rollout));
+  const isChanging = (): boolean =>
+    ['Ready', 'RolledBack'].every((type) => simulation.condition(type)?.status !== 'True');
+  // The calm ticks between the faults let the release reach every one of its steps.
+  for (let turn = 0; turn < 60 && (turn === 0 || isChanging()); turn += 1) {
+    if (turn < 25) await disturb(simulation, fc.sample(faults, { seed: seed * 100 + turn, numRuns: 4 }));
+    for (let calm = 0; calm < 4; calm += 1)
+      await disturb(simulation, [{ act: 'round', who: 0, hears: simulation.kinds }, { act: 'tick' }]);
+  }
+  await simulation.settle();
+  return simulation;
+}
+
+const ROLLOUT = { steps: [10, 50], hold: '6s' };
+
+for (let seed = FIRST_SEED; seed < FIRST_SEED + inSoak(15, 1); seed += 1)
+  test(`users only move forward to a good version, and a bad one stays in its first step (seed ${seed})`, async () => {
+    const [good, bad] = [await released(seed, GOOD, ROLLOUT), await released(seed, BAD, ROLLOUT)];
+    assert.deepEqual([exposure(good), good.condition('Ready')?.status], [[0, 10, 50, 100], 'True']);
+    assert.deepEqual(exposure(bad), [0, 10, 0]);
+    assert.match(bad.condition('RolledBack')?.message ?? '', /pages: the new version failed/);
+    for (const { deployments } of [good, bad]) assert.equal(deployments.length, 3);
+  });
+
+test('without rollout, users reach both versions at random', async () => {
+  assert.ok(exposure(await released(FIRST_SEED, GOOD)).includes('mixed'));
+});
