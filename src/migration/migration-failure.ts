@@ -60,7 +60,7 @@ export class MigrationFailure extends OperationError {
 }
 
 /** Recognizes a primary that is read-only during a switchover. Other server options use the same error number. */
-function isReadOnly(error: unknown): boolean {
+export function isReadOnly(error: unknown): boolean {
   return errorNumber(error) === forbiddenByOption && messageOf(error).includes('--read-only');
 }
 

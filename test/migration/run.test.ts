@@ -211,6 +211,19 @@ test('a setting that the server refuses inside a transaction is applied, and doe
     assert.deepEqual(await rows('SELECT format FROM t'), [['STATEMENT'], ['1']]);
   }));
 
+test('a schema change whose journal write fails is not run again', () =>
+  withDatabase(server, async ({ run, rows }) => {
+    await run(setOf(members));
+    await rows(
+      "ALTER TABLE holdfast_migration ADD CONSTRAINT refuses CHECK (version <> '2' OR state <> 'applied')",
+    );
+    const set = setOf({ ...members, 'V2__a.sql': 'ALTER TABLE member ADD a INT;' });
+    await assert.rejects(run(set), /refuses/);
+    await rows('ALTER TABLE holdfast_migration DROP CONSTRAINT refuses');
+    await run(set);
+    assert.deepEqual(await rows('SELECT state FROM holdfast_migration'), [['applied'], ['applied']]);
+  }));
+
 test('what the journal says does not depend on what a file sets', () =>
   withDatabase(server, async ({ run, rows }) => {
     const sql = "INSERT INTO m VALUES ('ü')";

@@ -17,7 +17,7 @@ import type { SchemaExpectation } from '../journal/journal-writing.ts';
 import type { Journal } from '../journal/journal.ts';
 import { MigrationLeaseLost, type HeldLease } from '../locks/lease.ts';
 import { warnOfLockedRows } from './locked-rows.ts';
-import { MigrationFailure } from '../migration-failure.ts';
+import { MigrationFailure, isReadOnly } from '../migration-failure.ts';
 import type { MigrationFile, Statement } from '../files/migration-set.ts';
 import type { OwnCommits } from '../journal/own-commits.ts';
 import type { ReportProgress } from '../progress.ts';
@@ -111,17 +111,19 @@ async function tryStatement(
   task: StatementTask,
 ): Promise<StatementFailure | undefined> {
   let expected = task.expected;
+  let mayBeCommitted = false;
   try {
     expected ??= { before: await fingerprintNow(work) };
     await open(work, { ...task, expected });
     work.signal.throwIfAborted();
-    const result = await send(work, task);
-    await finish(work, { ...task, expected }, transactionAfter(result));
+    const transaction = transactionAfter(await send(work, task));
+    mayBeCommitted = transaction !== 'open';
+    await finish(work, { ...task, expected }, transaction);
     return undefined;
   } catch (error) {
     if (error instanceof MigrationLeaseLost || error === work.signal.reason) throw error;
     if (isFatal(error)) throw connectionLost(task, error);
-    return await settle(work, task, { error, expected });
+    return await settle(work, task, { error, expected, mayBeCommitted });
   }
 }
 
@@ -178,12 +180,20 @@ export function transactionAfter(result: unknown): TransactionState {
   return (serverStatus & statusInTransaction) === 0 ? 'committed' : 'open';
 }
 
-/** Rolls back what it can, and records the outcome in the journal. */
+interface FailedAttempt {
+  readonly error: unknown;
+  readonly expected: SchemaExpectation | undefined;
+  /** The statement itself has succeeded, and may have ended its transaction. The error is the journal's. */
+  readonly mayBeCommitted?: boolean;
+}
+
+/** Rolls back what it can, and records the outcome in the journal. A row that stays `running` is judged by the next run. */
 export async function settle(
   work: MigrationContext,
   task: StatementTask,
-  { error, expected }: { error: unknown; expected: SchemaExpectation | undefined },
+  attempt: FailedAttempt,
 ): Promise<StatementFailure> {
+  const { error, expected } = attempt;
   const reason = explained(error);
   const wrap = (text: string): MigrationFailure =>
     new MigrationFailure(task.file, task.statement, text, { cause: error });
@@ -191,7 +201,7 @@ export async function settle(
     const undone = await rollBack(work.connection);
     const blocked = isBlocked(error);
     if (expected === undefined) return { blocked, error: wrap(reason) };
-    if (undone && (await leftNothing(work, task, expected.before))) {
+    if (undone && (await leftNothing(work, task, attempt))) {
       await work.journal.failed(task, { expected, message: reason }, work.lease);
       return { blocked, error: wrap(reason) };
     }
@@ -203,10 +213,19 @@ export async function settle(
 }
 
 /** A single statement that fails has done nothing, but one that runs other statements may have completed some. */
-async function leftNothing(work: MigrationContext, task: StatementTask, before: string): Promise<boolean> {
+async function leftNothing(
+  work: MigrationContext,
+  task: StatementTask,
+  { error, expected, mayBeCommitted }: FailedAttempt,
+): Promise<boolean> {
   const { sql } = task.statement;
-  const isSingle = task.expected?.isSingle ?? isAtomicSchemaChange(sql);
-  if (!(await work.journal.hasBegun(task)) || isSingle) return true;
-  const runsOthers = ['CALL', 'BEGIN', 'EXECUTE'].includes(leadingWords(sql, 1)[0] ?? '');
-  return !runsOthers && (await fingerprintNow(work)) === before;
+  if (!(await work.journal.hasBegun(task))) return true;
+  // MariaDB reports an error for a schema change that it has applied, if `read_only` is set just before its last commit.
+  if (mayBeCommitted === true || isReadOnly(error)) return false;
+  if (task.expected?.isSingle ?? isAtomicSchemaChange(sql)) return true;
+  return !runsOthers(sql) && (await fingerprintNow(work)) === expected?.before;
+}
+
+function runsOthers(sql: string): boolean {
+  return ['CALL', 'BEGIN', 'EXECUTE'].includes(leadingWords(sql, 1)[0] ?? '');
 }
