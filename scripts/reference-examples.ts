@@ -14,12 +14,13 @@ export interface ReferenceSection {
 export const SECTIONS: readonly ReferenceSection[] = [
   {
     title: 'Application',
-    keys: ['name', 'testing', 'paused', 'imagePullSecrets', 'logs'],
+    keys: ['name', 'testing', 'paused', 'imagePullSecrets', 'logs', 'acknowledge'],
     guide: 'getting-started/concepts.md',
     example: `name: shop
 testing: true
 imagePullSecrets: [{ name: registry }]
-logs: { size: 50Mi }`,
+logs: { size: 50Mi }
+acknowledge: [has no primary key]`,
   },
   {
     title: 'Network policies',

@@ -154,6 +154,8 @@ export interface App {
   readonly ledger?: Ledger;
   readonly backup?: Backup;
   readonly networkPolicy?: { readonly enabled?: boolean; readonly monitoringNamespaces?: readonly string[] };
+  /** Parts of the standing warnings that the user has accepted. */
+  readonly acknowledge?: readonly string[];
   /** Whether load tests and drills may run without `--yes`. */
   readonly testing: boolean;
   /** Whether the Kubernetes controller leaves the App alone. */

@@ -24,6 +24,7 @@ export function toApp(file: AppFile): App {
     ...(database === undefined ? {} : { database }),
     ...(file.migrations === undefined ? {} : { migrations: toMigrations(file.migrations) }),
     ...defined({
+      acknowledge: unlessEmpty(file.acknowledge ?? []),
       ledger: file.ledger,
       backup: file.backup,
       networkPolicy: toNetworkPolicy(file),

@@ -46,6 +46,11 @@ export function describeOmitted(
   return more === 0 ? lines : [...lines, `${more} more of the tables cannot be restored`];
 }
 
+/** Returns whether a warning is one of `describeOmitted`. */
+export function isOmittedTable(warning: string): boolean {
+  return /^(the table |\d+ more of the tables )/.test(warning);
+}
+
 export const NO_BACKUP =
   'the database is not backed up. To turn that on, add to holdfast.yaml: backup: { to: ./backups }';
 

@@ -46,3 +46,7 @@ export function megabytes(bytes: number): string {
 export function byCode(a = '', b = ''): number {
   return Number(a > b) - Number(a < b);
 }
+
+export function firstLine(text: string): string {
+  return text.trim().split('\n', 1).join('');
+}

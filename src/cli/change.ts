@@ -86,7 +86,7 @@ async function followChange(
   options: ChangeOptions,
   context: CommandContext,
 ): Promise<Status | undefined> {
-  const progress = new Progress(context.stderr, targetFlags(options));
+  const progress = new Progress(context.stderr, targetFlags(options), readinessOfParts);
   let before = first;
   const poll = async (): Promise<Status | undefined> => {
     const status = await client.status();

@@ -4,7 +4,7 @@ import type { UrlRequest } from '../client/app-client.ts';
 import { connect } from '../client/connect.ts';
 import { acceptData } from '../client/database/accept-data.ts';
 import { databaseHealth } from '../client/database/health.ts';
-import { replicationState } from '../client/database/members.ts';
+import { replicationState, withAlignedPositions } from '../client/database/members.ts';
 import { rotatePasswords } from '../client/database/rotate-passwords.ts';
 import { switchPrimary } from '../client/database/switchover.ts';
 import type { AppStatus } from '../controller/control.ts';
@@ -32,7 +32,11 @@ export async function databaseStatus(options: CommonOptions, context: CommandCon
     printJson(context, { ...database, ...standby, isSafe, failoverSeconds, outlook: sentence });
   } else {
     const comparison = database.comparison ? comparisonLines(database.comparison, targetFlags(options)) : [];
-    for (const line of [...(database.members ?? []).map(memberLine), ...comparison, sentence])
+    for (const line of [
+      ...withAlignedPositions(database.members ?? []).map(memberLine),
+      ...comparison,
+      sentence,
+    ])
       print(context, line);
   }
   return isSafe && !isDiffering(database.comparison) ? 0 : EXIT_FAILED;

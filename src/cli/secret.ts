@@ -32,7 +32,7 @@ export async function set(
     : await readInput();
   await store.set(secret, key, secretValue(input));
   if (options.json === true) printJson(context, { secret, key, state: 'set' });
-  else print(context, `${secret} ${key} is set. ${store.whenApplied}`);
+  else print(context, `${secret} ${key} is set. ${await store.whenApplied()}`);
   return 0;
 }
 

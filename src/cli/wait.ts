@@ -1,5 +1,5 @@
 /**
- * `holdfast wait` waits until an App is ready at its current generation. It is meant for a Helm hook Job, and needs
+ * `holdfast wait` waits until an App is ready at its current generation. A Helm hook Job runs it too, so it needs
  * permission to get that one App only.
  */
 import { OperationError } from '../base/errors.ts';
@@ -9,17 +9,17 @@ import { print, printJson } from './display/output.ts';
 import { durationOf } from './duration-option.ts';
 
 export interface WaitOptions extends CommonOptions {
-  /** The name of the App. */
-  readonly appResource: string;
+  /** The name of the App. The default is the one that the file names. */
+  readonly appResource?: string;
   /** A duration such as `10m`. */
   readonly timeout: string;
 }
 
 /** @returns 0 when the App is ready @throws OperationError when it stalls or is not ready in time */
 export async function wait(options: WaitOptions, context: CommandContext): Promise<number> {
-  const { appResource: name, timeout } = options;
+  const { appResource, timeout } = options;
   const quit = AbortSignal.any([AbortSignal.timeout(durationOf('--timeout', timeout)), context.interrupted]);
-  const reason = await waitForApp(targetOf(options, context), name, {
+  const { name, reason } = await waitForApp(targetOf(options, context), appResource, {
     quit,
     onChange: (text) => print(context, text),
   });

@@ -10,7 +10,7 @@ import type { DataStamp } from '../database/data-stamp.ts';
 import type { LeaseStore } from '../database/cluster/lease-store.ts';
 import type { CheckpointStore } from '../ledger/checkpoint-store.ts';
 import type { Ledger } from '../ledger/client/ledger.ts';
-import type { History } from '../platform/history.ts';
+import type { History, RestoreEvent } from '../platform/history.ts';
 import type { JobResult } from '../platform/job-status.ts';
 import type { Status } from '../platform/status.ts';
 import type { InstalledBackup } from './backup/backup-access.ts';
@@ -45,6 +45,8 @@ export interface AppClient extends ApplicationControl {
   inspect(): Promise<AppStatus>;
   /** Returns the traffic and the events of the last hour. What cannot be read is explained in `notes`. */
   history(): Promise<History>;
+  /** Adds an event to the history. */
+  record(event: RestoreEvent): Promise<void>;
   /** Returns the desired application: the file on a machine, and the App's spec on a cluster. */
   definition(): Promise<App>;
   /** Calls `onLine` for each selected line. With `follow` it resolves only when the target is interrupted. */

@@ -4,21 +4,21 @@ import { saveKeyAdvice, UNSAVED_KEY } from '../backup/messages.ts';
 import { withTargetFlags } from '../base/advice.ts';
 import { timeText } from '../base/format.ts';
 import type { AppStatus } from '../controller/control.ts';
+import { problemsOf } from '../controller/problems/find-problems.ts';
+import { affectsReadiness, isFault } from '../controller/problems/order-problems.ts';
+import { problemText } from '../controller/problems/problem-text.ts';
+import { withoutAcknowledged } from '../controller/problems/standing-warnings.ts';
 import type { Target } from './app-client.ts';
 
 type ClusterFlags = Pick<Target, 'context' | 'namespace' | 'values'>;
 
 /** Lists what keeps an application from being ready, and the command to run next. */
 export function describeProblems(status: AppStatus, options: ClusterFlags = {}): string {
-  const { problem = '' } = status;
-  const others = status.waiting.filter(({ reason }) => !problem.includes(reason));
-  const lines = others.map(({ part, reason }) => `  ${part}: ${reason}`);
-  const failing = status.services.find((service) => service.ready < service.wanted)?.name;
-  const next =
-    failing === undefined || status.migrations.state === 'running'
-      ? 'holdfast status'
-      : `holdfast logs ${failing}`;
-  const text = ['Not everything is ready:', ...(problem === '' ? [] : [problem]), ...lines].join('\n');
+  const problems = problemsOf(status).filter(affectsReadiness);
+  const next = `holdfast ${problems.find(isFault)?.command ?? 'status'}`;
+  const text = ['Not everything is ready:', ...problems.map((one, index) => problemText(one, index))].join(
+    '\n',
+  );
   return `${withTargetFlags(text, targetFlags(options))}\nSee: ${next}${targetFlags(options)}`;
 }
 
@@ -31,7 +31,8 @@ export function targetFlags({ context, namespace, values = [] }: ClusterFlags): 
 }
 
 /** Returns what the user has to do about the secrets, the backup key and the tables that are not backed up. None of it keeps the application from being ready. */
-export function backupWarnings({ name, backup }: AppStatus, options: ClusterFlags = {}): string[] {
+export function backupWarnings(status: AppStatus, options: ClusterFlags = {}): string[] {
+  const { name, backup } = withoutAcknowledged(status);
   const [{ keyExported, secretsLost, omitted = [] }, flags] = [backup ?? {}, targetFlags(options)];
   return [
     ...(secretsLost === undefined

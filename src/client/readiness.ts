@@ -24,6 +24,20 @@ export function readinessOfParts(status: AppStatus): PartReadiness[] {
   ];
 }
 
+/** Like `readinessOfParts`, but a service is not done while instances of an earlier revision serve, as they do during migrations. */
+export function readinessOfRelease(status: AppStatus): PartReadiness[] {
+  const behind = status.services
+    .filter(({ instances }) =>
+      instances.some(({ state, outdated }) => state === 'ready' && outdated === true),
+    )
+    .map(({ name }) => name);
+  return readinessOfParts(status).map((part) =>
+    part.done && status.state !== 'ready' && behind.includes(part.name)
+      ? { ...part, done: false, text: 'the previous version is running' }
+      : part,
+  );
+}
+
 function componentReadiness(
   { name, state, problem, isReady, whenReady }: Component,
   { waiting }: AppStatus,

@@ -3,6 +3,7 @@ import type { AppStatus } from '../controller/control.ts';
 import type { AppObject } from '../platform/kubernetes/observe/kinds.ts';
 import { ClusterControl } from './kubernetes/app-control.ts';
 import type { ClusterApp } from './kubernetes/connection.ts';
+import { readHealthOutput } from './kubernetes/health-output.ts';
 
 export interface Rollout {
   readonly name: string;
@@ -11,6 +12,8 @@ export interface Rollout {
   readonly pace: number;
   /** Returns undefined until the controller has observed this generation. */
   status(): Promise<AppStatus | undefined>;
+  /** Returns what the failing health checks have printed, as one paragraph for each service. */
+  healthOutput?(status: AppStatus): Promise<string[]>;
 }
 
 /** @param object the App as it was written */
@@ -21,6 +24,7 @@ export function rolloutOf(app: ClusterApp, object: AppObject): Rollout {
     name: app.ref.name,
     generation,
     pace: control.pace,
+    healthOutput: (status) => readHealthOutput(app, status),
     async status() {
       const observed = await control.observe();
       return observed.generation < generation ? undefined : observed.status;

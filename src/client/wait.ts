@@ -9,7 +9,7 @@ import { readinessOf, type Readiness } from '../platform/kubernetes/observe/read
 import type { Target } from './app-client.ts';
 import { onPlatform } from './connect.ts';
 import { requireAppType, type AppRef } from './kubernetes/app-access.ts';
-import { connectCluster, connectFromPod } from './kubernetes/connection.ts';
+import { connectCluster, connectFromPod, findClusterApp } from './kubernetes/connection.ts';
 
 /** The polling interval, in ms. */
 const PACE = 500;
@@ -43,19 +43,21 @@ async function readiness(
 /**
  * Without a context it uses the service account of the pod that it runs in.
  *
+ * @param named the App; the default is the one that the file names
  * @param onChange receives each new reason why the App is not ready
- * @returns undefined when the App is ready, or the last reason when `quit` is aborted first
+ * @returns the App's name, with the last reason if `quit` is aborted first
  * @throws OperationError when the App has stalled
  */
 export async function waitForApp(
   target: Target,
-  name: string,
+  named: string | undefined,
   { quit, onChange }: { readonly quit: AbortSignal; readonly onChange: (reason: string) => void },
-): Promise<string | undefined> {
+): Promise<{ readonly name: string; readonly reason?: string }> {
   const { client, namespace } = await onPlatform(target, {
     machine: () => connectFromPod(target),
     cluster: () => connectCluster(target),
   });
+  const name = named ?? (await findClusterApp(target, { client, namespace })).ref.name;
   const deadlines = { quit, rbacSettled: AbortSignal.timeout(RBAC_DELAY) };
   let reason = '';
   const isReady = async (): Promise<boolean> => {
@@ -66,5 +68,5 @@ export async function waitForApp(
     reason = message;
     return false;
   };
-  return (await pollUntil(isReady, { interval: PACE, signal: quit })) ? undefined : reason;
+  return (await pollUntil(isReady, { interval: PACE, signal: quit })) ? { name } : { name, reason };
 }

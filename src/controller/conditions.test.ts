@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { test } from 'node:test';
+import { OUTAGE } from '../../test/support/statuses.ts';
 import type { Status } from '../platform/status.ts';
 import { conditionsOf } from './conditions.ts';
 import type { ReconcileResult } from './reconcile.ts';
@@ -189,4 +190,14 @@ test('a database that is down has a condition with the cause', () => {
   const database = { topology: 'single', state: 'unready', problem: 'its volume is full' };
   const { status, message } = byType({ status: WAITING, database })['DatabaseReady'] ?? {};
   assert.deepEqual([status, message], ['False', 'its volume is full']);
+});
+
+test('Ready names an outage first, also while the application is stalled for another reason', () => {
+  assert.match(
+    byType({ status: OUTAGE })['Ready']?.message ?? '',
+    /^database: no primary.*worker-1: dead: exit code 1; web: 0 of 1 ready$/,
+  );
+  const { reason, message = '' } = byType({ status: OUTAGE, refused: 'web: too slow' })['Ready'] ?? {};
+  assert.equal(reason, 'RolledBack');
+  assert.match(message, /^database: no primary.*\nweb: too slow/);
 });

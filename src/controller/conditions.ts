@@ -4,10 +4,14 @@
  * act, what to do. Pure.
  */
 import { isEmptyStartRefusal, NOT_REPLACED_YET, NOT_RESTORED_YET } from '../backup/messages.ts';
+import { firstLine } from '../base/format.ts';
 import { isHoldReason } from '../database/migration-hold.ts';
 import { isDataLost } from '../database/recovery/lost-data.ts';
 import type { Status } from '../platform/status.ts';
 import { healthConditions } from './health-conditions.ts';
+import { problemsOf } from './problems/find-problems.ts';
+import { affectsReadiness } from './problems/order-problems.ts';
+import { causeText, headline } from './problems/problem-text.ts';
 import type { ReconcileResult } from './reconcile.ts';
 import type { StatusCondition } from './status-condition.ts';
 
@@ -22,12 +26,12 @@ export function conditionsOf(result: ReconcileResult, paused: boolean): StatusCo
   const { status, refused } = result;
   const stalled = stalledBy(result);
   const isReady = stalled === undefined && status?.state === 'ready';
-  const waits = status === undefined ? 'waiting for a usable spec' : waitingMessage(status);
+  const waits = waitingMessage(status);
   return [
     condition(
       'Ready',
       isReady,
-      isReady ? ['Ready', readyMessage(status)] : (stalled ?? unready(waits, paused)),
+      isReady ? ['Ready', readyMessage(status)] : afterOutage(stalled ?? unready(waits, paused), status),
     ),
     reconciling(!paused && !isReady && stalled === undefined, waits, paused),
     condition('Stalled', stalled !== undefined, stalled ?? ['Progressing', 'nothing is blocking it']),
@@ -114,7 +118,18 @@ function rolledBack(reason: string): string {
   return `${reason}. The last known good version is active again, until the spec changes.`;
 }
 
-function waitingMessage({ waiting }: Status): string {
-  if (waiting.length === 0) return 'being reconciled';
-  return waiting.map(({ part, reason }) => `${part}: ${reason}`).join('; ');
+function waitingMessage(status: Status | undefined): string {
+  if (status === undefined) return 'waiting for a usable spec';
+  const texts = problemsOf(status)
+    .filter(affectsReadiness)
+    .flatMap((one, index) => [causeText(one, index), ...one.symptoms.map(headline)]);
+  return texts.join('; ') || 'being reconciled';
+}
+
+/** A stall can last for days, and must not hide an outage that begins meanwhile. */
+function afterOutage([reason, message]: ReasonAndMessage, status: Status | undefined): ReasonAndMessage {
+  const first = status && problemsOf(status)[0];
+  if (first?.effect === undefined) return [reason, message];
+  const isNamed = message.includes(first.kind === 'service-down' ? first.part : firstLine(first.reason));
+  return [reason, isNamed ? message : `${headline(first)}\n${message}`];
 }

@@ -122,3 +122,11 @@ test("an instance's sticky users count as its sessions", () => {
     [4, undefined],
   );
 });
+
+test('only an instance of another revision is outdated', () => {
+  const instances = [instance('login-1', 'ready', { template: 'old' }), instance('login-2', 'ready', {})];
+  assert.deepEqual(
+    shown(instances, 0).map(({ outdated }) => outdated),
+    [true, undefined],
+  );
+});

@@ -50,7 +50,7 @@ export function statusOf(input: StatusInput): Status {
     url: observed.router.url ?? null,
     state: isSettled(phases) && !atWork ? 'ready' : hasFailed(input) ? 'failing' : 'changing',
     services: [...names].map((name) => serviceStatus(name, input)),
-    ...defined({ jobs: jobStatuses(input) }),
+    ...defined({ jobs: jobStatuses(input), acknowledge: app.acknowledge }),
     ...componentStatuses(input),
     waiting,
     ...redundancyWarnings(observed),
@@ -156,6 +156,7 @@ function instancesStatus(
       return {
         ...instanceStatus(instance),
         failed: failsAtDesiredRevision(instance, desired),
+        ...(instance.template !== desired.latest.templates[instance.service] && { outdated: true }),
         ...shareOf?.(instance.id),
         ...defined({ sessions: instance.session?.answer?.sessions, pinned }),
       };

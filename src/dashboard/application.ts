@@ -5,14 +5,15 @@ import { messageOf, UserError } from '../base/errors.ts';
 import { shellWord } from '../base/shell-command.ts';
 import type { AppClient, Target } from '../client/app-client.ts';
 import { failoverOf, readLease } from '../client/database/health.ts';
+import { withAlignedPositions } from '../client/database/members.ts';
 import { switchPrimary } from '../client/database/switchover.ts';
 import { targetFlags } from '../client/problems.ts';
+import { problemsOf } from '../controller/problems/find-problems.ts';
 import type { History } from '../platform/history.ts';
 import type { Status } from '../platform/status.ts';
 import type { Explanation } from '../routing/explain.ts';
 import { LogFeeds } from './log-feeds.ts';
 import { previewOf } from './preview.ts';
-import { problemsOf } from './problems.ts';
 import { SharedPoll } from './shared-poll.ts';
 import { trafficOf } from './traffic.ts';
 import type { Action, Preview, Snapshot, Traffic } from './view.ts';
@@ -81,12 +82,13 @@ export class Application {
   async #readSnapshot(): Promise<Snapshot> {
     const { client, target, allowsActions } = this.#options;
     const status = await client.inspect();
+    const { members } = status.database;
     const [at, flags] = [Date.now(), flagsOf(target)];
-    const problems = problemsOf(status, flags, at);
+    const problems = problemsOf(status, at);
     // A file that is being edited must not hide the running application.
     const { routes, services } = await this.#definition.get().catch((error: unknown) => {
-      const command = `holdfast doctor${flags}`;
-      problems.push({ severity: 'warning', part: 'routes', reason: messageOf(error), command });
+      const about = { part: 'routes', scope: 'routes', command: 'doctor', symptoms: [] };
+      problems.push({ ...about, kind: 'warning', severity: 'warning', reason: messageOf(error) });
       return { routes: [], services: [] };
     });
     return {
@@ -94,7 +96,10 @@ export class Application {
       where: target.context === undefined ? 'this machine' : `context ${target.context}`,
       flags,
       allowsActions,
-      status,
+      status: {
+        ...status,
+        database: { ...status.database, ...(members && { members: withAlignedPositions(members) }) },
+      },
       routes: routes.map(({ host = '', path, service }) => ({ match: `${host}${path}`, service })),
       drains: Object.fromEntries(
         services.flatMap(({ name, stateful }) => (stateful ? [[name, stateful.drain]] : [])),

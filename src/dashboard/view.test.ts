@@ -3,7 +3,6 @@ import { test } from 'node:test';
 import { appFromData } from '../app/parse.ts';
 import type { Status } from '../platform/status.ts';
 import { previewOf } from './preview.ts';
-import { problemsOf } from './problems.ts';
 import { trafficOf } from './traffic.ts';
 import type { Action } from './view.ts';
 
@@ -42,39 +41,6 @@ const app = appFromData({
     },
   },
   routes: { '/': 'cart' },
-});
-
-test('problems come worst first, once each, with a command for the same target', () => {
-  assert.deepEqual(problemsOf(status, '', 0), []);
-  const broken: Status = {
-    ...status,
-    services: [{ ...cart, instances: [{ ...instance, state: 'dead', problem: 'exit code 1' }] }],
-    router: { state: 'ready', problem: 'the certificate expires' },
-    waiting: [
-      { part: 'cart-1', reason: 'exit code 1' },
-      { part: 'cart', reason: 'cart-2 is starting' },
-    ],
-  };
-  assert.deepEqual(
-    problemsOf(broken, ' --context prod', 0).map((one) => Object.values(one).join(' | ')),
-    [
-      'failing | cart-1 | exit code 1 | holdfast logs cart-1 --context prod',
-      'warning | router | the certificate expires | holdfast logs router --context prod',
-      'waiting | cart | cart-2 is starting | holdfast status --watch --context prod',
-    ],
-  );
-});
-
-test('a server that differs is a problem, and a comparison that is running is none', () => {
-  const differences = [{ server: 'database-2', table: 'shop.orders', kind: 'rows' as const }];
-  const shown = (comparison: NonNullable<Status['database']['comparison']>): string[] =>
-    problemsOf({ ...status, database: { ...status.database, comparison } }, '', 0).map((one) =>
-      Object.values(one).join(' | '),
-    );
-  assert.deepEqual(shown({ state: 'differs', differences }), [
-    'failing | database | database-2 differs from the primary in shop.orders | holdfast database verify --repair',
-  ]);
-  assert.deepEqual(shown({ state: 'comparing', differences: [] }), []);
 });
 
 test('a preview says what is at stake, and refuses what the command would refuse', () => {

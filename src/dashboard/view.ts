@@ -1,15 +1,8 @@
 /** What the dashboard's server sends to its page. */
+import type { Problem } from '../controller/problems/order-problems.ts';
 import type { FailoverReadiness } from '../database/cluster/failover-readiness.ts';
 import type { TimelineEvent, Percentiles } from '../platform/history.ts';
 import type { Status } from '../platform/status.ts';
-
-export interface Problem {
-  /** `failing` needs a person, `warning` works for now, and `waiting` is expected to pass. */
-  readonly severity: 'failing' | 'warning' | 'waiting';
-  readonly part: string;
-  readonly reason: string;
-  readonly command: string;
-}
 
 export interface Snapshot {
   /** When it was collected, in ms since the epoch. */

@@ -3,6 +3,7 @@ import { hasSeveralServers } from '../app/several-servers.ts';
 import { defined } from '../base/defined.ts';
 import { messageOf, OperationError } from '../base/errors.ts';
 import { sleep } from '../base/sleep.ts';
+import { scopeOf } from '../controller/problems/find-problems.ts';
 import { DRILL_SCHEMA } from '../database/accounts.ts';
 import { failoverReadiness } from '../database/cluster/failover-readiness.ts';
 import { Interrupted } from '../load/interrupted.ts';
@@ -10,6 +11,7 @@ import type { Status } from '../platform/status.ts';
 import { checkedWrites } from './checked-writes.ts';
 import type { Drill } from './drills.ts';
 import { DrillNotApplicable, type ActiveDrill, type DrillEnvironment, type Fault } from './faults/fault.ts';
+import { watchFirstProblem, type FirstProblem } from './first-problem.ts';
 import { untilHealthy } from './health.ts';
 import { LedgerWrites } from './ledger-writes.ts';
 import { hasPassed, type DrillReport } from './report.ts';
@@ -92,13 +94,19 @@ async function untilSafe({ database }: Status, { lease, interrupted }: DrillEnvi
 async function injectAndObserve(drill: Drill, fault: Fault, environment: ActiveDrill): Promise<DrillReport> {
   const { target, load, steps, calm, writes, status: before } = environment;
   let after = before;
+  const victims = (fault.victims ?? [drill.writesTo ?? []].flat()).map((part) => scopeOf(part, before));
+  const over = new AbortController();
+  let watched = Promise.resolve<FirstProblem>({});
   const outcome = await runDrill({
     drill,
     load,
     calm,
     users: USERS,
     steps,
-    harm: fault.act,
+    harm: () => {
+      watched = watchFirstProblem(environment.control, victims, over.signal);
+      return fault.act();
+    },
     recovery: async () => {
       const notRecovered = await fault.recover?.();
       if (notRecovered !== undefined) return notRecovered;
@@ -108,11 +116,13 @@ async function injectAndObserve(drill: Drill, fault: Fault, environment: ActiveD
     },
     progress: (text) => target.notify(`  ${text}`),
     signal: target.interrupted,
-  });
+  }).finally(() => over.abort());
+  const { named, wrong: misnamed = [] } = await watched;
   const { found = { moved: [], lost: [] } } = fault;
   const moved = [...whatMoved(before, after), ...found.moved];
   const written = await checkedWrites(drill, writes, environment.interrupted);
   const lost = [...whatWasLost(before, after), ...found.lost, ...written.lost];
   const atRest = outcome.notBack === undefined ? fault.wrongAtRest?.(after) : undefined;
-  return { ...written, drill, outcome, moved, lost, wrong: [...written.wrong, ...(atRest ?? [])] };
+  const wrong = written.wrong.concat(atRest ?? [], misnamed);
+  return { ...written, drill, outcome, moved, lost, wrong, ...defined({ firstProblem: named }) };
 }

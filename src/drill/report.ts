@@ -15,6 +15,8 @@ export interface DrillReport {
   readonly wrong: readonly string[];
   /** How many of the drill's own writes were acknowledged, if it made any. */
   readonly writes?: number;
+  /** The line with which the status named the fault. It is absent if no sampled status did. */
+  readonly firstProblem?: string;
 }
 
 /** This many kinds of failure are printed. `--json` has all of them. */
@@ -30,6 +32,7 @@ export function textReport(shown: DrillReport): string {
   const { requests, lostSessions, failed, tolerated, askedAgain, latencies, notBack } = outcome;
   const { before, during, after } = latencies;
   return [
+    `  status     ${shown.firstProblem ?? 'the fault was not seen as its first problem'}`,
     ...moved.map((text) => `  moved      ${text}`),
     `  requests   ${requests}, of which ${lostSessions.length + failed.length + tolerated.length} failed`,
     ...(askedAgain === 0
@@ -59,6 +62,7 @@ export function jsonReport(shown: DrillReport): object {
     lost,
     wrong,
     ...(writes === undefined ? {} : { writes }),
+    firstProblem: shown.firstProblem ?? null,
     ...figures,
     lostSessions: summarize(lostSessions),
     failed: summarize(failed),

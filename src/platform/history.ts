@@ -40,10 +40,25 @@ export interface ServiceTraffic extends Percentiles {
 export interface TimelineEvent {
   /** The time in ms since the epoch. */
   readonly at: number;
-  readonly kind: 'release' | 'rollback' | 'scaling' | 'failover' | 'migration' | 'crash' | 'session-loss';
+  readonly kind:
+    | 'release'
+    | 'rollback'
+    | 'scaling'
+    | 'failover'
+    | 'migration'
+    | 'failed-migration'
+    | 'restore'
+    | 'failed-restore'
+    | 'crash'
+    | 'session-loss';
   /** A service, an instance or a component. */
   readonly part: string;
   readonly text: string;
+}
+
+/** An event that only the command which causes it knows about. */
+export interface RestoreEvent extends Omit<TimelineEvent, 'at'> {
+  readonly kind: 'restore' | 'failed-restore';
 }
 
 export interface History {

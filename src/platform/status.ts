@@ -29,6 +29,10 @@ const instance = z
     since: integer('When it entered this state, in ms since the epoch.'),
     failures: integer('How often it has crashed in a row.'),
     failed: z.boolean().describe('Whether the desired revision has failed in this instance.'),
+    outdated: z
+      .boolean()
+      .describe('It is set if the instance does not run the desired revision.')
+      .exactOptional(),
     share: z.number().describe('The share of the users that it owns, from 0 to 1.').exactOptional(),
     warm: z
       .number()
@@ -155,6 +159,7 @@ export const STATUS_SCHEMA = z
     jobs: list(jobStatusSchema).exactOptional(),
     ...COMPONENT_SCHEMAS,
     waiting: list(wait),
+    acknowledge: list(text('A part of a standing warning that the user has accepted.')).exactOptional(),
     redundancy: list(text('A warning about pods that are missing or share a node.')).exactOptional(),
   })
   .partial({ ledger: true, backup: true })

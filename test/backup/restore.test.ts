@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { connect } from '../../src/client/connect.ts';
 import type { AppFolder } from '../support/app-folder.ts';
 import { write } from '../support/database-sql.ts';
 import { soak } from '../support/soak.ts';
@@ -104,6 +105,15 @@ describe('an application with backups in S3', () => {
     undo = /To undo this: holdfast (.*)/.exec(said)?.[1]?.split(' ') ?? [];
     assert.equal(await idsIn(app), '1,2');
     assert.equal(app.pids()['web-1'], pid);
+    const { signal } = new AbortController();
+    const client = await connect({
+      cwd: app.path,
+      env: {},
+      interrupted: signal,
+      hurried: signal,
+      notify: () => undefined,
+    });
+    assert.equal((await client.history()).events.filter(({ kind }) => kind === 'restore').length, 1);
     assert.match(said, /payments continues under a new origin, and .*\b3\b/);
     assert.equal(await payloads(), 'kept,erased');
     assert.equal((await (await ledgerOf(app)).append('payments', { key: 'd', payload: 'new' })).seq, 3);

@@ -39,9 +39,12 @@ function platformOfFile(file: string): Platform | undefined {
   return (command && platformOfCommand(command)) ?? PLATFORMS.find((platform) => PLACES[platform].test(file));
 }
 
-/** The manual often leaves `holdfast` out, as in `up --dry-run`, and the dashboard puts it in front later. */
+/** The commands in these files get `holdfast` put in front later. */
+const COMPOSED = ['src/dashboard/preview.ts', 'src/controller/problems/find-problems.ts'];
+
+/** The manual often leaves `holdfast` out too, as in `up --dry-run`. */
 function shortLinesIn(file: string, text: string): CommandLine[] {
-  const isComposed = /^src\/dashboard\/(problems|preview)\.ts$/.test(file);
+  const isComposed = COMPOSED.includes(file);
   const spans =
     file.endsWith('.md') && !text.startsWith('```') ? text.split('`').filter((_, n) => n % 2) : [];
   return (isComposed ? [text] : spans).flatMap((span) => {
@@ -60,7 +63,7 @@ function wrongPlatform(file: string, { text, lead }: Passage, { needs, namesClus
 
 /** Returns each command line in a file, with what is wrong with it. */
 function check(file: string, source: string): { line: string; mistakes: string[] }[] {
-  if (file.startsWith('src/') && !source.includes('holdfast ')) return [];
+  if (file.startsWith('src/') && !source.includes('holdfast ') && !COMPOSED.includes(file)) return [];
   return passagesOf(file, source.replaceAll(NOT_COMMANDS, '')).flatMap((passage) => {
     const report = (line: CommandLine, more: (verdict: Verdict) => string[]) => {
       const verdict = checkLine(line);
@@ -90,7 +93,8 @@ test('every command line in a message or the manual exists, with its flags, on t
 test('command lines are found in every kind of file', (t) => {
   const least = {
     'src/': 200,
-    'src/dashboard/': 15,
+    'src/dashboard/': 6,
+    'src/controller/problems/': 9,
     'docs/': 400,
     'charts/': 10,
     'examples/': 10,
@@ -126,7 +130,7 @@ test('a wrong command, flag, argument or platform is caught', () => {
     ['src/client/kubernetes/a.ts', "f('Start it: holdfast up')", /only on a machine/],
     ['src/client/machine/a.ts', "f('Go back: holdfast rollback')", /only on Kubernetes/],
     ['src/client/machine/a.ts', "f('See: holdfast open --port 1')", /only on Kubernetes/],
-    ['src/dashboard/problems.ts', "f('holdfast ', 'backup lists')", /has no command lists/],
+    ['src/controller/problems/find-problems.ts', "f('backup lists')", /has no command lists/],
   ];
   for (const [file, text, mistake] of broken)
     assert.match(

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { loadAssets } from '../../src/dashboard/assets.ts';
 import { openPage } from '../example/browser.ts';
+import { OUTAGE } from '../support/statuses.ts';
 import { assertAccessible, findUser, show, VIEW_NAMES } from './browser.ts';
 import { FakeApplication } from './fake-application.ts';
 
@@ -47,6 +48,16 @@ test('every view is accessible in the dark and on a phone, and the page recovers
   await assertAccessible(page, 'disconnected');
   fake.failure = undefined;
   await page.locator('.outage').waitFor({ state: 'detached' });
+
+  fake.status = OUTAGE;
+  const cause = page.locator('.problems > li:first-child[data-problem=database-down]');
+  await cause.locator('.state.bad').waitFor();
+  await page.locator('[data-node=database].is-bad').waitFor();
+  assert.equal(await page.getByText('at frame30').isVisible(), false);
+  await cause.getByText('4 symptoms').click();
+  await cause.getByText('worker-1: dead').click();
+  await cause.getByText('at frame30').waitFor();
+  await assertAccessible(page, 'a database outage');
 });
 
 test('the page follows 100 services with 1,000 instances', async (t) => {

@@ -66,6 +66,7 @@ const REFUSED: readonly (readonly [args: readonly string[], word: RegExp])[] = [
   [['deploy', '--context', '.'], /No context is current/],
   [['deploy', '--context', '.', '--timeout', 'soon'], /--timeout is a time/],
   [['wait', '--app-resource', 'shop'], /Not in a pod/],
+  [['wait', '--context', 'nope'], /no context "nope"/i],
   [['smoke', '--url', 'somewhere'], /--url is a URL/],
 ];
 

@@ -184,6 +184,7 @@ type Complete<T> = { [K in keyof T]-?: T[K] };
 const STATUS: Complete<Status> = {
   name: 'community',
   url: null,
+  acknowledge: ['visits'],
   state: 'changing',
   jobs: [
     {
@@ -227,6 +228,7 @@ const STATUS: Complete<Status> = {
           since: 1_700_000_000_000,
           failures: 1,
           failed: true,
+          outdated: true,
           share: 0.5,
           sessions: 7,
           warm: 0.3,

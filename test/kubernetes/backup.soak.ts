@@ -149,6 +149,7 @@ describe('backups on a cluster', () => {
     await shop.sql('INSERT INTO orders VALUES (1)');
     await shop.sql('DELETE FROM orders WHERE id > 0');
     await shop.must('restore', '--before', 'DELETE FROM orders', '--yes');
+    assert.match(await shop.kubectl('get', 'events'), /Normal +Restored/);
     await shop.sql('INSERT INTO orders VALUES (2)');
     await shop.must('backup', 'list');
     await shop.kubectl('annotate', 'app/community', 'holdfast.dev/delete-data=true');

@@ -101,6 +101,7 @@ describe('the commands on a cluster', () => {
     assert.match(await must('logs', 'migrations'), /V1__members\.sql applied/);
     assert.match(await must('migrate', 'status'), /applied: 6 applied, 0 pending/);
     assert.match(await must('wait', '--app-resource', 'community'), /community is ready/);
+    assert.match(await must('wait'), /community is ready/);
   });
 
   it('scale stays within the bounds of the file', async () => {

@@ -104,6 +104,14 @@ describe('a first deploy from the installed package', () => {
     const { output } = await succeed(deploy());
     t.diagnostic(output.replaceAll(/^ {4}.*\n/gm, ''));
     await answers('first');
+    const [url = assert.fail(output)] = new RegExp(`^http://\\S+:${NODE_PORT}$`, 'm').exec(output) ?? [];
+    await until('the printed URL works', 20_000, () =>
+      fetch(url).then(
+        ({ ok }) => ok,
+        () => false,
+      ),
+    );
+    assert.doesNotMatch(output, /STEP 1\/4.*\n.*STEP 2\/4/);
     assert.match(output, /install the controller.*\[1\/\d+\] build/s);
     assert.ok(!output.includes(PASSWORD));
     const service = await read('app/shop --namespace=first', '.spec.services.shop');
@@ -128,10 +136,14 @@ describe('a first deploy from the installed package', () => {
     const failed = await run(deploy());
     assert.equal(failed.code, 1, failed.output);
     assert.match(failed.output, /cannot build \S+shop-shop.*again to resume/s);
+    assert.match(failed.output, /STEP 1\/5.*COPY missing/s);
+    const old = await read('app/shop --namespace=first', '.status.services[0].instances[0].id');
     await writeFile(join(folder, 'shop/Dockerfile'), FILES['shop/Dockerfile']);
     await writeFile(join(folder, 'shop/server.js'), server('second'));
     const { output } = await succeed(deploy());
     assert.equal(output.match(/\] build/g)?.length, 1, output);
+    assert.match(output, /✔ shop .* shop-shop-/);
+    assert.doesNotMatch(output, new RegExp(`✔ shop .*${old}`));
     await answers('second');
   });
 

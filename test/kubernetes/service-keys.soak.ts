@@ -197,5 +197,13 @@ describe('the keys for third-party images, on a cluster', () => {
       WITHIN,
       async () => (await app.select(['statefulset', 'keys-own'], '.status.readyReplicas'))[0] === '2',
     );
+
+    await app.folder.edit(
+      '    files: { /etc/x: { secret: absent, key: x } }',
+      '      command: echo no cache; false',
+    );
+    const unhealthy = await app.run('deploy');
+    assert.equal(unhealthy.code, 1);
+    assert.match(unhealthy.stderr, /The health check of keys-own-\d said:\n.*probe failed: no cache/);
   });
 });

@@ -110,6 +110,7 @@ export function fileOf(application: Application, release: Release, surroundings:
     }),
     ...(ledger && { ledger: { store: 'database' } }),
     logs: { size: '1Mi' },
+    ...(!application.upgrade && { acknowledge: ['has no primary key'] }),
     testing: true,
     smoke: [{ path: '/ready', headers: { 'x-user': 'smoke' } }],
     ...(platform && clusterKeys(surroundings)),

@@ -8,6 +8,7 @@ export interface Drilled {
   readonly moved: readonly string[];
   readonly lost: readonly string[];
   readonly wrong: readonly string[];
+  readonly firstProblem: string | null;
   readonly notBack?: string;
   readonly requests: number;
   readonly lostSessions: readonly { readonly user: number; readonly what: string }[];

@@ -42,6 +42,11 @@ test('an application with handoff passes all drills', async () => {
     'kill-ledger',
   ];
   assert.deepEqual([code, drills.map(({ name }) => name)], [0, names], output);
+  assert.match(
+    drills.find(({ name }) => name === 'kill-database')?.firstProblem ?? '',
+    /^database: /,
+    output,
+  );
   assert.match(output, /lose-disk is left out: it destroys data/);
   const { code: refusal, stderr } = await app.run(['drill', 'lose-disk']);
   assert.equal(refusal, 2, stderr);

@@ -29,6 +29,7 @@ test('a crash-looping service is reported with its last log lines, and the other
   for (let again = 0; again < 20 && !status.stdout.includes('exit code 1'); again += 1)
     status = await app.run(['status']);
   assert.equal(status.code, 1);
+  assert.match(status.stdout, /^shop .*\n {2}extra-1: .*\n {4}No instance of extra is ready/);
   assert.match(
     status.stdout,
     /extra-1 [^]*exit code 1[^]*last lines of extra-1\n +the configuration is missing/,

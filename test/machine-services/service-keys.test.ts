@@ -122,13 +122,14 @@ soak("a worker's health command decides when it is ready, and a failing one is n
   const worker = {
     run: services.reporter,
     port: 'none',
-    health: { command: 'test -e go', start: '2s' },
+    health: { command: 'echo looking for go; test -e go', start: '2s' },
     instances: { min: 1 },
   };
   await using app = await AppFolder.create(stringify({ name: 'checked', services: { worker } }));
   const failed = await app.run(['up', '--detach']);
   assert.equal(failed.code, 1);
   assert.match(failed.stdout + failed.stderr, /health.command exits with 1/);
+  assert.match((await app.must('logs', 'worker')).stdout, /health\.command: looking for go/);
   await app.write('go', '');
   await app.must('up', '--detach');
 });

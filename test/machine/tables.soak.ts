@@ -40,6 +40,19 @@ test('a single server with unsafe tables becomes several only once they are fixe
     return code === 0 && stdout.includes('`visits` has no primary key');
   });
 
+  await eventually('every server runs with its settings', async () =>
+    ((await app.status()).database.members ?? []).every(
+      ({ state, warnings = [] }) => state === 'ready' && !warnings.join().includes('restart'),
+    ),
+  );
+  const running = app.pids();
+  await app.edit('name: shop', 'name: shop\nacknowledge: [visits]');
+  await app.must('up', '--detach');
+  const { stdout: quiet } = await app.run(['status']);
+  assert.match(quiet, /1 acknowledged warning/);
+  assert.doesNotMatch(quiet, /has no primary key/);
+  assert.deepEqual(app.pids(), running);
+
   await app.edit('topology: replication', 'topology: galera');
   await refused(['up'], /ALTER TABLE `visits` ADD PRIMARY KEY/);
   await app.write('migrations/V3__more.sql', 'CREATE TABLE more (n INT);');

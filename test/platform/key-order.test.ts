@@ -213,3 +213,13 @@ test('no hash changes when keys are shuffled', () => {
     { seed: 52, numRuns: 40 },
   );
 });
+
+test('acknowledging a warning changes no pod template, and so restarts nothing', () => {
+  for (const spec of SPECS) {
+    const acknowledged = { ...spec, acknowledge: ['visits'] };
+    const [before, after] = [spec, acknowledged].map((one) =>
+      current.podTemplates(current.rendered(one, USER_OBJECTS)),
+    );
+    assert.deepEqual(after, before);
+  }
+});

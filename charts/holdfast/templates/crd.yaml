@@ -1629,6 +1629,15 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.all(key, key.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$') && size(key) <= 40)
                       message: each name in this map must match ^[a-z]([-a-z0-9]*[a-z0-9])?$ and have at most 40 characters
+                acknowledge:
+                  type: array
+                  maxItems: 100
+                  description: Hides each warning about a table that contains one of these texts from `status` and the dashboard.
+                  items:
+                    type: string
+                    pattern: \S
+                    maxLength: 500
+                    description: A part of a warning.
                 testing:
                   type: boolean
                   description: Whether `holdfast capacity` and `holdfast drill` may run without `--yes`.
@@ -1821,6 +1830,9 @@ spec:
                             failed:
                               type: boolean
                               description: Whether the desired revision has failed in this instance.
+                            outdated:
+                              type: boolean
+                              description: It is set if the instance does not run the desired revision.
                             share:
                               type: number
                               description: The share of the users that it owns, from 0 to 1.
@@ -2216,6 +2228,12 @@ spec:
                       reason:
                         type: string
                         description: What it waits for.
+                  x-kubernetes-list-type: atomic
+                acknowledge:
+                  type: array
+                  items:
+                    type: string
+                    description: A part of a standing warning that the user has accepted.
                   x-kubernetes-list-type: atomic
                 redundancy:
                   type: array

@@ -14,7 +14,7 @@ import { networkPolicy } from './network-policy-schema.ts';
 import { placementShape } from './placement-schema.ts';
 import { resources } from './resources-schema.ts';
 import { routeKey, router } from './router-schema.ts';
-import { group, label, mapOf, objectName, size } from './schema-terms.ts';
+import { group, label, listOf, mapOf, objectName, size, text } from './schema-terms.ts';
 import { service, serviceName } from './service-schema.ts';
 import { smoke } from './smoke-schema.ts';
 
@@ -71,6 +71,15 @@ export const appFileSchema = group('name, services and more', {
   environments: environments
     .optional()
     .describe('Named clusters and namespaces, for `holdfast deploy NAME`.'),
+  acknowledge: listOf(
+    text('a part of a warning', { pattern: /\S/, longest: 500 }).describe('A part of a warning.'),
+    '[has no primary key]',
+    100,
+  )
+    .optional()
+    .describe(
+      'Hides each warning about a table that contains one of these texts from `status` and the dashboard.',
+    ),
   testing: z
     .boolean({ error: 'true or false' })
     .optional()

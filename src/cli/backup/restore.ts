@@ -6,6 +6,7 @@ import { parseTarget, type RestoreTarget } from '../../backup/restore/restore-ta
 import type { VolumeChoice } from '../../backup/volumes/plan-volumes.ts';
 import { EXIT_FAILED, UserError } from '../../base/errors.ts';
 import { counted, timeText } from '../../base/format.ts';
+import { recordRestore } from '../../client/backup/record-restore.ts';
 import {
   flagsOfCopy,
   planRestore,
@@ -60,7 +61,10 @@ export async function restore(options: RestoreOptions, context: CommandContext):
   for (const line of [...describePlan(plan, isCopy), ...describeVolumes(volumes, plan), ...notes]) say(line);
   if (options.yes !== true && losesSomething(planned, isCopy)) await requireConsent(context);
 
-  const finished = await planned.apply(progress.show);
+  const finished = await recordRestore(planned.apply(progress.show), plan.time, async (event) => {
+    // A copy changes nothing in the application that the target names.
+    if (!isCopy) await (await connect(progress.targetOf(options))).record(event);
+  });
   progress.pause();
   for (const line of [...describeResult(finished, planned, options), ...describeCaveats(finished, options)])
     say(line);

@@ -64,7 +64,7 @@ export function addDeploy(add: AddCommand): void {
       (await import('../wait.ts')).wait(o, c),
     ),
   )
-    .requiredOption('--app-resource <name>', 'the name of the App')
+    .option('--app-resource <name>', 'the name of the App (default: the one in holdfast.yaml)')
     .option('--timeout <time>', 'how long to wait', '10m');
 }
 

@@ -48,7 +48,10 @@ export async function followRollout(
   const quit = AbortSignal.any([limit, context.interrupted]);
   try {
     const status = await follow(poll, { progress, until: isDecided, quit, pace });
-    return report(status && (await settleBackup(status, options, context)), options, context);
+    const code = report(status && (await settleBackup(status, options, context)), options, context);
+    if (code !== 0 && status !== undefined)
+      for (const text of (await rollout.healthOutput?.(status)) ?? []) print(context, text, 'stderr');
+    return code;
   } finally {
     clearTimeout(reminder);
   }

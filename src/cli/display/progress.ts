@@ -4,8 +4,9 @@
  */
 import { withTargetFlags } from '../../base/advice.ts';
 import { duration } from '../../base/format.ts';
-import { readinessOfParts, type PartReadiness } from '../../client/readiness.ts';
+import { readinessOfRelease, type PartReadiness } from '../../client/readiness.ts';
 import type { AppStatus } from '../../controller/control.ts';
+import { folded } from '../../controller/problems/problem-text.ts';
 import { LiveDisplay } from './live-display.ts';
 import { painter, type Paint } from './render-status.ts';
 
@@ -15,6 +16,7 @@ const FIRST_REMINDER = 5_000;
 export class Progress {
   readonly #stream: NodeJS.WriteStream;
   readonly #flags: string;
+  readonly #partsOf: typeof readinessOfRelease;
   readonly #paint: Paint;
   readonly #picture: LiveDisplay | undefined;
   readonly #begun = Date.now();
@@ -28,8 +30,8 @@ export class Progress {
   #migratingSince: number | undefined;
 
   /** @param flags point the commands that it shows at a cluster */
-  constructor(stream: NodeJS.WriteStream, flags = '') {
-    [this.#stream, this.#flags] = [stream, flags];
+  constructor(stream: NodeJS.WriteStream, flags = '', partsOf = readinessOfRelease) {
+    [this.#stream, this.#flags, this.#partsOf] = [stream, flags, partsOf];
     this.#paint = painter(stream);
     this.#picture = stream.isTTY ? new LiveDisplay(stream) : undefined;
   }
@@ -37,7 +39,7 @@ export class Progress {
   /** Shows the current status. */
   show(status: AppStatus | undefined): void {
     if (status === undefined) return;
-    const parts = readinessOfParts(status);
+    const parts = this.#partsOf(status);
     for (const { name, done } of parts) {
       if (!done) this.#doneAt.delete(name);
       else if (!this.#doneAt.has(name)) this.#doneAt.set(name, Date.now());
@@ -72,7 +74,7 @@ export class Progress {
         ? this.#paint('red', '✘')
         : this.#paint('yellow', '◐◓◑◒'.charAt(this.#frame % 4));
     const took = part.done ? duration((this.#doneAt.get(part.name) ?? 0) - this.#begun) : '';
-    return `  ${mark} ${part.name.padEnd(12)} ${took.padStart(7)}  ${this.#paint('dim', withTargetFlags(part.text, this.#flags))}`;
+    return `  ${mark} ${part.name.padEnd(12)} ${took.padStart(7)}  ${this.#paint('dim', withTargetFlags(folded(part.text), this.#flags))}`;
   }
 
   /** Without a terminal, prints a component once when it is ready and once for each distinct failure. */

@@ -3,8 +3,12 @@ import { styleText } from 'node:util';
 import { NO_BACKUP } from '../../backup/messages.ts';
 import { defined } from '../../base/defined.ts';
 import { counted, duration } from '../../base/format.ts';
-import { replicationState } from '../../client/database/members.ts';
+import { replicationState, withAlignedPositions } from '../../client/database/members.ts';
 import type { AppStatus } from '../../controller/control.ts';
+import { problemsOf } from '../../controller/problems/find-problems.ts';
+import { isFault, type Problem } from '../../controller/problems/order-problems.ts';
+import { causeText, folded, problemText } from '../../controller/problems/problem-text.ts';
+import { acknowledgedWarnings, withoutAcknowledged } from '../../controller/problems/standing-warnings.ts';
 import { needsOperator } from '../../database/recovery/data-report.ts';
 import { COMPONENT_NAMES, componentsOf, type Component } from '../../platform/components.ts';
 import type { ContractStatus, InstanceStatus, MemberStatus, ServiceStatus } from '../../platform/status.ts';
@@ -18,31 +22,51 @@ export function painter(stream: NodeJS.WriteStream): Paint {
   return (format, text) => styleText(format, text, { stream });
 }
 
+/** The lines below the summary have all the others. */
+const MOST_SYMPTOMS = 3;
+
 /** @param now in ms since the epoch */
-export function renderStatus(status: AppStatus, now: number, paint: Paint): string {
+export function renderStatus(reported: AppStatus, now: number, paint: Paint): string {
+  const status = withoutAcknowledged(reported);
+  const problems = problemsOf(status, now);
+  // Without a fault, the summary is what the application waits for first.
+  const summary = problems.filter((one, index) => isFault(one) || (index === 0 && one.kind === 'wait'));
   return [
     `${paint('bold', status.name)}  ${paintState(status.state, paint)}  ${status.url ?? ''}`,
-    ...(status.problem === undefined ? [] : [`  ${paint('yellow', indent(status.problem, 2))}`]),
+    ...summary.map((one, index) =>
+      paint(one.severity === 'failing' ? 'red' : 'yellow', problemText(one, index, MOST_SYMPTOMS)),
+    ),
     '',
-    ...componentsOf(status).flatMap((component) => renderComponent(component, paint)),
+    ...componentsOf(status).flatMap((component) => renderComponent(component, summary, paint)),
     ...renderNoBackup(status, paint),
     ...status.services.flatMap((service) => renderService(service, now, paint)),
     ...renderJobs(status.jobs ?? [], now, paint),
     ...renderRedundancy(status, paint),
     ...renderWaits(status, paint),
+    ...renderAcknowledged(reported, paint),
   ].join('\n');
 }
 
-function renderComponent(component: Component, paint: Paint): string[] {
-  const { detail, members = [], contract } = component;
+function renderComponent(component: Component, summary: readonly Problem[], paint: Paint): string[] {
+  const { name, state, problem, detail, members = [], contract } = component;
+  const isSaid =
+    problem === undefined ||
+    summary.some((one, index) => one.part === name && causeText(one, index).includes(problem));
   return [
-    part({ ...component, text: detail }, paint),
+    part({ name, state, text: detail, ...(!isSaid && { problem }) }, paint),
     ...renderMembers(members, paint),
     ...members.flatMap(({ id, warnings = [] }) =>
       warnings.map((text) => paint('yellow', `    warning: ${id}: ${text}`)),
     ),
     ...(contract === undefined ? [] : [renderContract(contract, paint)]),
   ];
+}
+
+function renderAcknowledged(status: AppStatus, paint: Paint): string[] {
+  const { length } = acknowledgedWarnings(status);
+  return length === 0
+    ? []
+    : ['', paint('dim', `${counted(length, 'acknowledged warning')}, which --json shows`)];
 }
 
 function renderNoBackup({ database: { topology }, backup }: AppStatus, paint: Paint): string[] {
@@ -63,14 +87,14 @@ function renderWaits({ migrations, waiting }: AppStatus, paint: Paint): string[]
   );
   const waits = waiting
     .filter(({ part: about }) => !shownAbove.includes(about))
-    .map(({ part: about, reason }) => paint('dim', `  ${about}: ${reason}`));
+    .map(({ part: about, reason }) => paint('dim', `  ${about}: ${indent(folded(reason))}`));
   return waits.length === 0 ? [] : ['', 'waits for', ...waits];
 }
 
 /** A single member is already covered by the database's own line. */
 function renderMembers(members: readonly MemberStatus[], paint: Paint): string[] {
   if (members.length < 2) return [];
-  return members.map((member) => {
+  return withAlignedPositions(members).map((member) => {
     const { id, role, state, address = '', problem } = member;
     const text = [role, address, replicationState(member)].filter((words) => words !== '').join(', ');
     return part(
@@ -146,7 +170,7 @@ function renderInstance(instance: InstanceStatus, { now, paint, width }: Instanc
     instance.failures > 0 ? `failed ${instance.failures} in a row` : undefined,
   ].filter((fact) => fact !== undefined);
   const problem =
-    instance.problem === undefined ? '' : `\n      ${paint('yellow', indent(instance.problem))}`;
+    instance.problem === undefined ? '' : `\n      ${paint('yellow', indent(folded(instance.problem)))}`;
   return `  ${instance.id.padEnd(width)}${paintState(instance.state, paint)}  ${paint('dim', facts.join(', '))}${problem}`;
 }
 
@@ -167,8 +191,8 @@ function part({ name, state, text, problem }: Part, paint: Paint): string {
   return `${name.padEnd(12)} ${paintState(state, paint)}  ${paint('dim', text)}${words}`;
 }
 
-function indent(text: string, by = 6): string {
-  return text.trimEnd().replaceAll('\n', `\n${' '.repeat(by)}`);
+function indent(text: string): string {
+  return text.trimEnd().replaceAll('\n', '\n      ');
 }
 
 /** Colours a state: green is healthy, red needs attention, and yellow is in progress. */

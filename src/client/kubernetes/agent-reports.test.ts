@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { HEALTHY } from '../../../test/support/statuses.ts';
 import { replicationState } from '../database/members.ts';
 import { withAgentReports } from './agent-reports.ts';
 
@@ -30,4 +31,15 @@ test('a single server on a cluster is shown with a warning when its volume fills
   } as const;
   const { members = [] } = await withAgentReports(database, client, 'team');
   assert.match(String(members[0]?.warnings), /85 % full/);
+});
+
+test('a server is not called ready while only the agents of the others respond, or its own says that it is down', async () => {
+  const states = async (path: string, role: string): Promise<string[]> => {
+    const database = await withAgentReports(HEALTHY.database, proxying(path, { role }), 'team');
+    return [database, ...(database.members ?? [])].map(({ state }) => state);
+  };
+  assert.deepEqual(await states('db-0:8081/proxy/member', 'primary'), ['ready', 'ready', 'unknown']);
+  assert.deepEqual(await states('db-1:8081/proxy/member', 'replica'), ['unknown', 'unknown', 'ready']);
+  assert.deepEqual(await states('/member', 'down'), ['unready', 'unready', 'unready']);
+  assert.deepEqual(await states('/nothing', 'replica'), ['ready', 'ready', 'ready']);
 });

@@ -9,7 +9,8 @@ import type { MemberState } from '../../database/cluster/member.ts';
 import { volumeWarnings } from '../../database/storage/volume-warning.ts';
 import { fetchFromPod, type PodClient } from '../../kube/pod-http.ts';
 import { PORTS } from '../../platform/kubernetes/objects/names.ts';
-import type { Status } from '../../platform/status.ts';
+import type { MemberStatus, Status } from '../../platform/status.ts';
+import { withMembers } from '../database/members.ts';
 
 /** The timeout for an agent's response, in ms. */
 const ANSWER_TIMEOUT = 2_000;
@@ -31,22 +32,39 @@ export async function withAgentReports(
       return undefined;
     }
   };
-  const members = (database.members ?? []).map(async (member) => {
-    if (database.topology === 'single') {
-      const { volume, state, problem } = (await ask<AgentState>(member.id, 'state')) ?? {};
-      const warnings = [
-        ...volumeWarnings(volume),
-        ...(state === 'ready' && problem !== undefined ? [problem] : []),
-      ];
-      return warnings.length === 0 ? member : { ...member, warnings };
-    }
-    const {
-      gtid,
-      behind,
-      warnings,
-      problem = member.problem,
-    } = (await ask<MemberState>(member.id, 'member')) ?? {};
-    return { ...member, ...defined({ gtid, behind, problem, warnings }) };
+  const { members = [] } = database;
+  if (database.topology === 'single') {
+    const asked = members.map(async (member) =>
+      withVolume(member, await ask<AgentState>(member.id, 'state')),
+    );
+    return { ...database, members: await Promise.all(asked) };
+  }
+  const reports = await Promise.all(members.map(({ id }) => ask<MemberState>(id, 'member')));
+  // If no agent responds, the likely cause is the user's permissions or network, which says nothing about the servers.
+  if (reports.every((report) => report === undefined)) return database;
+  const checked = members.map(async (member, index) => {
+    // A busy server gets a second chance before its readiness is doubted.
+    const isDoubted = reports[index] === undefined && member.state === 'ready';
+    return withReport(member, isDoubted ? await ask<MemberState>(member.id, 'member') : reports[index]);
   });
-  return { ...database, members: await Promise.all(members) };
+  return withMembers(database, await Promise.all(checked));
+}
+
+function withVolume(member: MemberStatus, agent: AgentState | undefined): MemberStatus {
+  const { volume, state, problem } = agent ?? {};
+  const warnings = [
+    ...volumeWarnings(volume),
+    ...(state === 'ready' && problem !== undefined ? [problem] : []),
+  ];
+  return warnings.length === 0 ? member : { ...member, warnings };
+}
+
+/** A pod stays ready for most of a minute after its node has gone off, so the agent's word counts for more. */
+function withReport(member: MemberStatus, report: MemberState | undefined): MemberStatus {
+  const isReady = member.state === 'ready';
+  if (report === undefined)
+    return isReady ? { ...member, state: 'unknown', problem: 'its agent does not respond' } : member;
+  const { role, gtid, behind, warnings, problem } = report;
+  const state = isReady && role === 'down' ? 'unready' : member.state;
+  return { ...member, state, ...defined({ gtid, behind, problem, warnings }) };
 }

@@ -6,12 +6,18 @@ import * as z from 'zod';
 import { messageOf } from '../../base/errors.ts';
 import { isForbidden } from '../../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
-import type { History } from '../../platform/history.ts';
+import type { History, RestoreEvent } from '../../platform/history.ts';
 import { mergeTraffic } from '../../platform/history/merge-traffic.ts';
 import { handoffSessions } from '../../platform/history/status-changes.ts';
 import type { Traffic } from '../../platform/history/traffic-recorder.ts';
-import { timelineOf, type StoredEvent } from '../../platform/kubernetes/status/timeline-events.ts';
+import { writeEvent } from '../../platform/kubernetes/status/events.ts';
+import {
+  restoreEvent,
+  timelineOf,
+  type StoredEvent,
+} from '../../platform/kubernetes/status/timeline-events.ts';
 import type { ServiceStatus } from '../../platform/status.ts';
+import { readApp } from './app-access.ts';
 import type { ClusterApp } from './connection.ts';
 import { reachRouters, type ReachableRouter } from './router-requests.ts';
 
@@ -54,6 +60,10 @@ export async function clusterHistory(app: Reach, services: readonly ServiceStatu
     events: timeline.events,
     notes: [...routed.notes, ...timeline.notes, ...(reported.size === 0 ? [] : [unrecorded])],
   };
+}
+
+export async function recordEvent({ client, ref }: Reach, event: RestoreEvent): Promise<void> {
+  await writeEvent(client, await readApp(client, ref), restoreEvent(event), 'holdfast-restore');
 }
 
 async function routersTraffic({ client, ref }: Reach): Promise<Traffic & Pick<History, 'notes'>> {

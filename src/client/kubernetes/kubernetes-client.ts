@@ -5,7 +5,7 @@ import { appFromData } from '../../app/parse.ts';
 import { logLineAsText } from '../../base/log.ts';
 import type { MetricsReport } from '../../base/metrics/merge.ts';
 import type { AppStatus } from '../../controller/control.ts';
-import type { History } from '../../platform/history.ts';
+import type { History, RestoreEvent } from '../../platform/history.ts';
 import type { JobResult } from '../../platform/job-status.ts';
 import type { Explanation, ExplainRequest } from '../../routing/explain.ts';
 import type {
@@ -83,9 +83,14 @@ export class KubernetesClient implements AppClient {
     const { client, ref } = app;
     await (this.#versionCheck ??= warnOfOtherVersions(app, this.#target));
     const status = await this.status();
-    if (await hasController(client))
-      return { ...status, database: await withAgentReports(status.database, client, ref.namespace) };
-    return withoutController(status, await listPods(client, ref));
+    if (!(await hasController(client))) return withoutController(status, await listPods(client, ref));
+    const database = await withAgentReports(status.database, client, ref.namespace);
+    const isStale = status.state === 'ready' && database.state !== status.database.state;
+    return { ...status, database, state: isStale ? 'changing' : status.state };
+  }
+
+  async record(event: RestoreEvent): Promise<void> {
+    await (await import('./history.ts')).recordEvent(await this.app(), event);
   }
 
   async history(): Promise<History> {

@@ -1,6 +1,6 @@
 /** The Secrets in an application's namespace. */
 import { UserError } from '../../base/errors.ts';
-import { KubeApiError } from '../../kube/kube-error.ts';
+import { KubeApiError, isNotFound } from '../../kube/kube-error.ts';
 import { RESOURCE_TYPES, versionOf } from '../../kube/kube-object.ts';
 import { manifest } from '../../platform/kubernetes/objects/manifest.ts';
 import { APP_LABEL, SECRET_LABEL } from '../../platform/kubernetes/objects/names.ts';
@@ -21,8 +21,16 @@ export function clusterSecrets(cluster: Cluster): SecretStore {
     );
   };
   return {
-    whenApplied:
-      'Running instances that use it are replaced within five minutes, or at once by `holdfast restart SERVICE`.',
+    whenApplied: async () => {
+      // Without the CRD there is no App, whereas a user who may not list Apps may well have one.
+      const mayRun = await client.list(RESOURCE_TYPES.App, { namespace }).then(
+        ({ items }) => items.length > 0,
+        (error: unknown) => !isNotFound(error),
+      );
+      return mayRun
+        ? 'Any running instances that use it are replaced within five minutes, or at once by `holdfast restart SERVICE`.'
+        : 'The application gets it when it is deployed.';
+    },
     names: async () =>
       (await client.list(type, { namespace, labelSelector: SECRET_LABEL })).items.map(
         ({ metadata }) => metadata.name,

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { HEALTHY } from '../../../test/support/statuses.ts';
 import type { AppStatus } from '../../controller/control.ts';
 import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
 import { withoutController } from './without-controller.ts';
@@ -63,4 +64,9 @@ test('without a controller the ledger is ready only while one of its pods is', (
   const stateWith = (isReady: boolean): string | undefined =>
     withoutController({ ...SEEN, ledger: { state: 'ready' } }, [pod('l', 'ledger', isReady)]).ledger?.state;
   assert.deepEqual([stateWith(true), stateWith(false)], ['ready', 'unknown']);
+});
+
+test('without a controller a ready replica does not make the primary ready', () => {
+  const { state, members = [] } = withoutController(HEALTHY, [pod('db-1', 'database', true)]).database;
+  assert.deepEqual([state, ...members.map((member) => member.state)], ['unknown', 'unknown', 'ready']);
 });

@@ -4,6 +4,7 @@ import type { AppStatus } from '../../controller/control.ts';
 import { SERVICE_LABEL } from '../../platform/kubernetes/objects/names.ts';
 import { isConditionTrue, mainPortOf, time, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
 import type { InstanceStatus, ServiceStatus } from '../../platform/status.ts';
+import { withMembers } from '../database/members.ts';
 
 const REASON =
   'no controller is ready (holdfast doctor), so nothing reconciles this application. Its pods are shown as they are now, and everything else as last reported';
@@ -18,13 +19,24 @@ export function withoutController(status: AppStatus, pods: readonly Pod[]): AppS
   return {
     ...status,
     state: 'changing',
-    database: database.topology === 'external' ? database : partOf('database', database),
+    database:
+      database.topology === 'external' ? database : withServerPods(partOf('database', database), pods),
     ...(ledger && { ledger: partOf('ledger', ledger) }),
     ...(backup && { backup: partOf('backup', backup) }),
     router: partOf('router', router),
     services: services.map((service) => withPods(service, pods)),
     waiting: [{ part: 'controller', reason: REASON }, ...waiting],
   };
+}
+
+function withServerPods(database: AppStatus['database'], pods: readonly Pod[]): AppStatus['database'] {
+  const ready = new Set(pods.filter(isReady).map(({ metadata }) => metadata.name));
+  const members = database.members?.map((member) =>
+    member.state !== 'ready' || ready.has(member.id)
+      ? member
+      : { ...member, state: 'unknown', problem: 'its pod is not ready' },
+  );
+  return members === undefined ? database : withMembers(database, members);
 }
 
 function withPods(service: ServiceStatus, pods: readonly Pod[]): ServiceStatus {

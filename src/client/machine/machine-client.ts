@@ -3,7 +3,7 @@ import type { App } from '../../app/model.ts';
 import { UserError } from '../../base/errors.ts';
 import type { MetricsReport } from '../../base/metrics/merge.ts';
 import type { AppStatus, Detail, MachineControl, MetricsEndpoint } from '../../controller/control.ts';
-import type { History } from '../../platform/history.ts';
+import type { History, RestoreEvent } from '../../platform/history.ts';
 import type { JobResult } from '../../platform/job-status.ts';
 import { checkStateFolder } from '../../platform/machine/state/open-state-folder.ts';
 import { controlSocket } from '../../platform/machine/state/state-folder.ts';
@@ -22,6 +22,7 @@ import type { InstalledBackup } from '../backup/backup-access.ts';
 import { findAppFolder, notRunning, type AppFolder } from './app-folder.ts';
 import { controlClient, NotRunning, requireStillRunning } from './control-client.ts';
 import { lastLines, readLogs } from './log-reader.ts';
+import { recordedEvents, recordEvent } from './recorded-events.ts';
 import { warnOfOtherController } from './running-version.ts';
 import type { RolloutRequests } from '../../scaling/canary/canary.ts';
 
@@ -78,8 +79,15 @@ export class MachineClient implements AppClient {
     return status;
   }
 
-  history(): Promise<History> {
-    return this.#request((control) => control.history());
+  async history(): Promise<History> {
+    const history = await this.#request((control) => control.history());
+    const recorded = await recordedEvents(this.location.state.logs, Date.now());
+    return { ...history, events: [...history.events, ...recorded].toSorted((a, b) => a.at - b.at) };
+  }
+
+  async record(event: RestoreEvent): Promise<void> {
+    await checkStateFolder(this.location.state);
+    await recordEvent(this.location.state.logs, { at: Date.now(), ...event });
   }
 
   async definition(): Promise<App> {

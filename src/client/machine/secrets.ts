@@ -17,7 +17,7 @@ export async function machineSecrets({ app, cwd }: Target): Promise<SecretStore>
 
 export function secretsIn(state: StateFolder): SecretStore {
   return {
-    whenApplied: 'A running application gets it with the next `holdfast up`.',
+    whenApplied: () => Promise.resolve('A running application gets it with the next `holdfast up`.'),
     names: async () => (await readdir(state.secrets).catch(unlessMissing)) ?? [],
     keys: (secret) => readdir(join(state.secrets, secret)).catch(unlessMissing),
     set: async (secret, key, value) => {

@@ -11,7 +11,7 @@ import { neededSecrets, type NeededSecret } from '../../backup/needed-secrets.ts
 /** Where a platform keeps secrets. */
 export interface SecretStore {
   /** Says when instances get a changed value. */
-  readonly whenApplied: string;
+  whenApplied(): Promise<string>;
   /** Returns the names of the secrets that were set through Holdfast. */
   names(): Promise<string[]>;
   /** Returns undefined if there is no such secret. */

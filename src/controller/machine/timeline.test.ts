@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { HEALTHY } from '../../../test/support/statuses.ts';
+import { holdReason } from '../../database/migration-hold.ts';
 import { HISTORY_SPAN } from '../../platform/history.ts';
 import type { InstanceStatus, ServiceStatus } from '../../platform/status.ts';
 import { Timeline, type Snapshot } from './timeline.ts';
@@ -94,4 +96,15 @@ test('a crash loop does not push other events out, but an hour does', () => {
   const timeline = timelineOf([{}, ...loop]);
   assert.deepEqual([timeline.events(0).length, timeline.events(0)[0]?.kind], [500, 'scaling']);
   assert.deepEqual(timeline.events(HISTORY_SPAN + 600), []);
+});
+
+test('a failed migration appears once, and the hold of a restore is no failure', () => {
+  const timeline = new Timeline();
+  for (const problem of ['V2 failed\nDROP x', 'V2 failed\nDROP x', holdReason('noon')]) {
+    const migrations = { ...HEALTHY.migrations, state: 'held', problem };
+    timeline.observe(1, { status: { ...HEALTHY, migrations }, revisions: {} });
+  }
+  assert.deepEqual(timeline.events(1), [
+    { at: 1, kind: 'failed-migration', part: 'migrations', text: 'V2 failed' },
+  ]);
 });

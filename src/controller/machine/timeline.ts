@@ -3,6 +3,7 @@ import { HISTORY_SPAN, type TimelineEvent } from '../../platform/history.ts';
 import { sessionLosses } from '../../platform/history/session-losses.ts';
 import {
   crashes,
+  failedMigrations,
   failovers,
   primaryOf,
   scalings,
@@ -34,6 +35,7 @@ export class Timeline {
     const primary = primaryOf(status.database);
     const changes = [
       ...this.#migrations(status),
+      ...failedMigrations(this.#last?.status.migrations, status.migrations),
       ...this.#releases(last, snapshot),
       ...scalings(last.status.services, status.services),
       ...failovers(this.#primary, primary),

@@ -136,8 +136,9 @@ function Instance({ instance, isNamed }: { instance: InstanceStatus; isNamed: bo
   );
 }
 
-function Data({ snapshot: { status } }: { snapshot: Snapshot }): VNode {
+function Data({ snapshot: { status, problems } }: { snapshot: Snapshot }): VNode {
   const { database, ledger } = status;
+  const isDown = problems.some(({ kind, severity }) => kind === 'database-down' && severity === 'failing');
   const primary = database.members?.find(({ role }) => role === 'primary');
   const detail = `${primary === undefined ? 'MariaDB' : 'primary'} · ${database.topology}`;
   return (
@@ -146,7 +147,12 @@ function Data({ snapshot: { status } }: { snapshot: Snapshot }): VNode {
       {database.topology === 'none' ? (
         <p class="dim">No database</p>
       ) : (
-        <Node id="database" name={primary?.id ?? 'database'} state={database.state} detail={detail} />
+        <Node
+          id="database"
+          name={primary?.id ?? 'database'}
+          state={isDown ? 'down' : database.state}
+          detail={detail}
+        />
       )}
     </Column>
   );

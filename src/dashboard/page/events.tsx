@@ -9,6 +9,9 @@ const SIGNS: Readonly<Record<TimelineEvent['kind'], string>> = {
   scaling: 'M2.500 10V7M6 10V4.500M9.500 10V2',
   failover: 'M2 4h8L8 2M10 8H2l2 2',
   migration: 'M2 3h8M2 6h8M2 9h5',
+  'failed-migration': 'M2 3h8M2 6h3M2 9h3m2-3 3 3m0-3L7 9',
+  restore: 'M4 2 2 4l2 2M2 4h5a3 3 0 0 1 0 6H4',
+  'failed-restore': 'M4 1 2 3l2 2M2 3h8M6 6l4 4m0-4-4 4',
   crash: 'm3 3 6 6M9 3 3 9',
   'session-loss': 'M6 2v5M6 9.500v.5',
 };

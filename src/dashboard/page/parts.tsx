@@ -6,7 +6,7 @@ export type Tone = 'good' | 'busy' | 'warn' | 'bad';
 const TONES: Readonly<Record<Exclude<Tone, 'busy'>, readonly string[]>> = {
   good: ['ready', 'applied', 'none', 'safe', 'scheduled', 'equal'],
   warn: ['unready', 'warning', 'retry', 'at risk', 'repairing'],
-  bad: ['dead', 'failed', 'failing', 'held', 'disconnected', 'differs'],
+  bad: ['dead', 'down', 'failed', 'failing', 'held', 'disconnected', 'differs'],
 };
 
 export function toneOf(state: string): Tone {

@@ -107,6 +107,11 @@ export function tableWarnings(
 
 const IN_A_FILE = " (in a migration file, so that the primary's rows are then copied to the other servers)";
 
+/** Returns whether a member's warning is one of `tableWarnings`. */
+export function isTableWarning(warning: string): boolean {
+  return /^(table `|and \d+ more; )/.test(warning);
+}
+
 /** Returns whether a member's warning says that it has rows which the next primary would lack. */
 export function warnsOfLostRows(warning: string): boolean {
   return warning.includes(LOST_AT_FAILOVER);

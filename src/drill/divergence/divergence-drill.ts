@@ -18,6 +18,7 @@ import { comparisonSentence, isDiffering, progressText } from '../../database/ve
 import { connect as connectDatabase, disconnect } from '../../migration/connection/connect.ts';
 import type { MemberStatus } from '../../platform/status.ts';
 import { registerUndo, withUndo } from '../faults/undo.ts';
+import { judgeFirstProblem, type FirstProblem } from '../first-problem.ts';
 import { requireFreeSchema } from '../writes.ts';
 import { judgeArchive, judgeServers, ownDifferences, type Judgement } from './judge.ts';
 import type { ServerAccess } from './server-access.ts';
@@ -134,7 +135,17 @@ async function onServer(drilled: Drilled, victim: MemberStatus, servers: ServerA
     drilled,
     (status) => ownDifferences(status.differences).length > 0,
   );
-  return judgeServers(differences, victim.id);
+  const { found, wrong } = judgeServers(differences, victim.id);
+  return { found, wrong: wrong.concat((await misnamed(drilled)) ?? []) };
+}
+
+/** Returns what the status puts first, if that is not the difference. */
+async function misnamed({ client, target }: Drilled): Promise<string | undefined> {
+  const whenShown = async (): Promise<FirstProblem | false> => {
+    const status = await client.status();
+    return status?.database.comparison?.state === 'differs' && judgeFirstProblem(status, ['database']);
+  };
+  return (await pollUntil(whenShown, { ...PATIENCE, signal: target.interrupted }))?.wrong;
 }
 
 /** Removes the drill's schema, and waits until the status has forgotten the difference in it. It is safe to run at any time. */

@@ -45,6 +45,8 @@ export interface ActiveDrill extends DrillEnvironment {
 }
 
 export interface Fault {
+  /** The instances, services or components that the status must name first. The default is what the drill writes to. */
+  readonly victims?: readonly string[];
   /** Injects the fault. Resolves once the victim is unreachable, or with a description of what went wrong. */
   readonly act: () => Promise<string | undefined>;
   /** Waits for the part of the recovery that the status does not show. Resolves with what did not recover. */
@@ -97,6 +99,7 @@ export function allAreReady(status: Status): boolean {
 export function restart({ status, control }: ActiveDrill): Fault {
   const before = new Set(instancesOf(status).map(({ incarnation }) => incarnation));
   return {
+    victims: status.services.map(({ name }) => name),
     act: async () => {
       for (const { name } of status.services) await control.restart(name);
       return undefined;

@@ -44,7 +44,7 @@ test('the drill fails when the number of instances has stayed the same', async (
 });
 
 test('the drill continues until the surplus instance has stopped', () => {
-  const { isNoticed = assert.fail() } = scale({} as ActiveDrill);
+  const { isNoticed = assert.fail() } = scale({ status: { services: [] } } as unknown as ActiveDrill);
   const statusWith = (...states: string[]): Status =>
     ({ services: [{ instances: states.map((state) => ({ state })) }] }) as unknown as Status;
   assert.deepEqual(

@@ -12,6 +12,7 @@ export function scale(drilled: ActiveDrill, undoWith = registerUndo): Fault {
   const { app, control } = drilled;
   const uneven: string[] = [];
   return {
+    victims: drilled.status.services.map(({ name }) => name),
     act: async () => {
       const { service, count, undo } = await scaled(drilled, undoWith);
       const { name, wanted } = service;

@@ -48,6 +48,7 @@ export function badRelease(
     return undefined;
   };
   return {
+    victims: [name],
     act: async () => {
       // Another release may have happened since the drill began.
       const image = imageOf(await readApp(client, ref), name);

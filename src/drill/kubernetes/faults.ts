@@ -78,6 +78,7 @@ function isReady(instance: InstanceStatus): instance is InstanceStatus {
 
 function killInstance({ client, namespace, load }: DrilledCluster, { id, address }: InstanceStatus): Fault {
   return {
+    victims: [id],
     act: async () => {
       const pod = { namespace, name: id };
       if ((await client.get(RESOURCE_TYPES.Pod, pod)) === undefined)
@@ -133,6 +134,9 @@ async function drainNode(cluster: DrilledCluster, drilled: ActiveDrill): Promise
     return evictFrom(place, node, limit);
   };
   return {
+    victims: instancesOf(drilled.status)
+      .filter((one) => one.node === node)
+      .map(({ id }) => id),
     act: () =>
       withUndo(
         registerUndo(['drill', '--release-node', node, ...drilled.options], drilled.target.env),

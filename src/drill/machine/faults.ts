@@ -36,8 +36,8 @@ export function machineFault(
     case 'kill-instance':
       return killInstance(victimOf(drilled, isVictim));
     case 'freeze-instance': {
-      const { pid } = victimOf(drilled, isVictim);
-      return { act: () => injectFault(pid, freeze()) };
+      const { id, pid } = victimOf(drilled, isVictim);
+      return { victims: [id], act: () => injectFault(pid, freeze()) };
     }
     case 'restart':
       return restart(drilled);
@@ -61,6 +61,7 @@ type Victim = InstanceStatus & { readonly pid: number };
 
 function killInstance({ id, pid, address, incarnation }: Victim): Fault {
   return {
+    victims: [id],
     act: async () => {
       killAll(pid);
       // A worker has no address to wait on.

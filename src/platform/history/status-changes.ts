@@ -1,4 +1,7 @@
 /** Derives the events of the timeline from two successive statuses, for both platforms. Pure. */
+import { NOT_REPLACED_YET, NOT_RESTORED_YET } from '../../backup/messages.ts';
+import { firstLine } from '../../base/format.ts';
+import { isHoldReason } from '../../database/migration-hold.ts';
 import type { TimelineEvent } from '../history.ts';
 import type { InstanceStatus, ServiceStatus, Status } from '../status.ts';
 
@@ -43,6 +46,24 @@ function hasCrashed(was: InstanceStatus | undefined, now: InstanceStatus): boole
 function hasExited(was: InstanceStatus, now: InstanceStatus): boolean {
   if (now.state === 'dead') return now.problem !== undefined;
   return now.state === 'starting' || now.incarnation !== was.incarnation;
+}
+
+type Migrations = Status['migrations'] | undefined;
+
+/** Reports each new failure of the migrations or of their contract. */
+export function failedMigrations(before: Migrations, now: Migrations): Change[] {
+  const known = failuresOf(before);
+  return failuresOf(now)
+    .filter((text) => !known.includes(text))
+    .map((text) => ({ kind: 'failed-migration', part: 'migrations', text }));
+}
+
+/** A restore holds the migrations on purpose, which is no failure. */
+function failuresOf(migrations: Migrations): string[] {
+  const { state, problem = 'a migration failed', contract } = migrations ?? {};
+  return [...(state === 'held' ? [problem] : []), ...(contract?.state === 'held' ? [contract.reason] : [])]
+    .filter((text) => !isHoldReason(text) && ![NOT_RESTORED_YET, NOT_REPLACED_YET].includes(text))
+    .map(firstLine);
 }
 
 export function primaryOf(database: Status['database'] | undefined): string | undefined {

@@ -25,7 +25,7 @@ import { loadCommand, nodeStore, registryStore, taggedName, type ImageStore } fr
 import { migrationsImage } from './images/migrations-image.ts';
 import { basicAuth, findLogin, type Login } from './images/registry-login.ts';
 import { parseRegistry, type Registry } from './images/registry.ts';
-import { runTool } from './images/run-tool.ts';
+import { runFolded } from './images/run-tool.ts';
 import { ownImages, ownTag, serviceImages, type DesiredImage } from './images/desired-images.ts';
 import {
   architectureIn,
@@ -192,7 +192,7 @@ async function imageSteps(
     return [
       {
         description: `build ${name} for ${platform} with ${builder}`,
-        run: () => image.withInput((input) => runTool(buildCommand(builder, name, input), target)),
+        run: () => image.withInput((input) => runFolded(buildCommand(builder, name, input), target)),
       },
       {
         description: `${store.verb} ${name}`,

@@ -1,9 +1,10 @@
 /** Problems first, then the current traffic and the diagram. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { counted } from '../../../base/format.ts';
+import { counted, firstLine, listed } from '../../../base/format.ts';
+import type { Problem } from '../../../controller/problems/order-problems.ts';
 import type { JobStatus } from '../../../platform/job-status.ts';
-import type { Problem, Series, Traffic } from '../../view.ts';
+import type { Series, Snapshot, Traffic } from '../../view.ts';
 import { request, usePoll } from '../api.ts';
 import { Diagram } from '../diagram.tsx';
 import { EventList } from '../events.tsx';
@@ -12,6 +13,7 @@ import { Card, State } from '../parts.tsx';
 import type { ViewProps } from '../view-props.ts';
 
 const FIRST_PROBLEMS = 5;
+const FIRST_CHARACTERS = 300;
 const LAST_EVENTS = 4;
 
 export function Overview(props: ViewProps): VNode {
@@ -21,7 +23,7 @@ export function Overview(props: ViewProps): VNode {
   const facts = [status.url, counted(status.services.length, 'service'), counted(instances, 'instance')];
   return (
     <>
-      {problems.length > 0 && <Problems problems={problems} />}
+      {problems.length > 0 && <Problems snapshot={props.snapshot} />}
       <div class="tiles">
         {MEASURES.map(({ name, title, unit }) => (
           <div key={name} class={`card tile ${name}`}>
@@ -46,7 +48,7 @@ export function Overview(props: ViewProps): VNode {
   );
 }
 
-function Problems({ problems }: { problems: readonly Problem[] }): VNode {
+function Problems({ snapshot: { problems, flags } }: { snapshot: Snapshot }): VNode {
   const [showsAll, setShowsAll] = useState(false);
   const toggle = problems.length > FIRST_PROBLEMS && (
     <button onClick={() => setShowsAll(!showsAll)}>
@@ -57,18 +59,47 @@ function Problems({ problems }: { problems: readonly Problem[] }): VNode {
   return (
     <Card title={isProgress ? 'In progress' : 'Needs attention'} aside={toggle}>
       <ul class="problems rows">
-        {problems
-          .slice(0, showsAll ? undefined : FIRST_PROBLEMS)
-          .map(({ severity, part, reason, command }, index) => (
-            <li key={index}>
-              <State state={severity} />
-              <strong>{part}</strong>
-              <span class="reason">{reason}</span>
-              <code>{command}</code>
-            </li>
-          ))}
+        {problems.slice(0, showsAll ? undefined : FIRST_PROBLEMS).map((problem, index) => (
+          <li key={index} data-problem={problem.kind}>
+            <State state={problem.severity} />
+            <strong>{problem.part}</strong>
+            <Explanation problem={problem} />
+            <code>{`holdfast ${problem.command}${flags}`}</code>
+          </li>
+        ))}
       </ul>
     </Card>
+  );
+}
+
+function Explanation({ problem: { effect, reason, symptoms } }: { problem: Problem }): VNode {
+  return (
+    <div class="reason">
+      {effect !== undefined && <strong class="bad">{effect}</strong>}
+      <Folded text={reason} />
+      {symptoms.length > 0 && (
+        <details class="symptoms">
+          <summary class="dim">
+            {counted(symptoms.length, 'symptom')}: {listed([...new Set(symptoms.map(({ scope }) => scope))])}
+          </summary>
+          {symptoms.map((symptom, index) => (
+            <Folded key={index} text={`${symptom.part}: ${symptom.reason}`} />
+          ))}
+        </details>
+      )}
+    </div>
+  );
+}
+
+function Folded({ text }: { text: string }): VNode {
+  const whole = text.trim();
+  const start = firstLine(whole).slice(0, FIRST_CHARACTERS);
+  if (start === whole) return <p>{whole}</p>;
+  return (
+    <details>
+      <summary>{start} …</summary>
+      <p>{whole.slice(start.length).replace(/^\n/, '')}</p>
+    </details>
   );
 }
 

@@ -30,6 +30,7 @@ import { missingUserObject, type FindUserObject } from '../objects/user-objects.
 import { databaseClaim, impossibleChange } from './claim-change.ts';
 import type { ConfirmedRouters } from '../routers/confirmed-routers.ts';
 import type { AgentReport } from '../database/single-agents.ts';
+import { nodePortUrl } from './node-port-url.ts';
 import type { UnreadyProbes } from './unready-probes.ts';
 import type { ReconcileCache } from '../reconcile-cache.ts';
 import { tokenSecret, type ConnectRouters, type RouterStates } from '../routers/router-states.ts';
@@ -129,6 +130,7 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
     instances,
   });
   const serving = servingRouters(pods, silent);
+  const service = view.get('Service', { namespace, name: namesOf(name).router });
   const load = await observeLoad({
     app: active.app,
     instances,
@@ -153,6 +155,7 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
     migrations: migrationsOf(input, pods),
     router: {
       ...router,
+      ...defined({ url: nodePortUrl(active.app, { service, nodes, routers: serving }) }),
       ...defined({ problem: [input.routerProblem, router.problem].filter(Boolean).join('; ') || undefined }),
       lacks,
     },

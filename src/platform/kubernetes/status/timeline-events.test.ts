@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HISTORY_SPAN } from '../../history.ts';
 import type { Status } from '../../status.ts';
-import { timelineEvents, timelineOf, type StoredEvent } from './timeline-events.ts';
+import { timelineEvents, timelineOf, type StoredEvent, restoreEvent } from './timeline-events.ts';
 
 function stored(at: number, reason: string, note: string): StoredEvent {
   const object = { apiVersion: 'events.k8s.io/v1', kind: 'Event', metadata: { name: 'shop.1' } };
@@ -48,4 +48,25 @@ test('the timeline is sorted, and has neither routine Events nor old ones', () =
     { at: 8, kind: 'release', part: 'application', text: '' },
     { at: 9, kind: 'rollback', part: 'application', text: 'a: b' },
   ]);
+});
+
+test('failed migrations and restores come back from their Events', () => {
+  const migrations = { state: 'held', applied: 0, pending: 1, problem: 'V2: failed' };
+  const restores = (['restore', 'failed-restore'] as const).map((kind) =>
+    restoreEvent({ kind, part: 'database', text: 'noon' }),
+  );
+  const about = {
+    apiVersion: 'events.k8s.io/v1',
+    kind: 'Event',
+    metadata: { name: 'a' },
+    eventTime: new Date(1).toISOString(),
+  };
+  const events = [...timelineEvents({}, { migrations }), ...restores].map((event) => ({
+    ...about,
+    ...event,
+  }));
+  assert.deepEqual(
+    timelineOf(events, 2).map(({ kind, text }) => `${kind} ${text}`),
+    ['failed-migration V2: failed', 'restore noon', 'failed-restore noon'],
+  );
 });

@@ -1,7 +1,14 @@
 /** Stores the events of the timeline as Kubernetes Events, and reads them back. */
 import type { KubeObject } from '../../../kube/kube-object.ts';
-import { HISTORY_SPAN, type TimelineEvent } from '../../history.ts';
-import { crashes, failovers, primaryOf, scalings, type Change } from '../../history/status-changes.ts';
+import { HISTORY_SPAN, type RestoreEvent, type TimelineEvent } from '../../history.ts';
+import {
+  crashes,
+  failedMigrations,
+  failovers,
+  primaryOf,
+  scalings,
+  type Change,
+} from '../../history/status-changes.ts';
 import type { Status } from '../../status.ts';
 import type { AppEvent } from './events.ts';
 
@@ -26,7 +33,18 @@ export function timelineEvents(
     ...as({ reason: 'InstancesChanged', action: 'Scale', type: 'Normal' }, scalings(was, is)),
     ...as({ reason: 'PrimaryChanged', action: 'Replicate', type: 'Normal' }, primaries),
     ...as({ reason: 'Crashed', action: 'Run', type: 'Warning' }, crashes(was, is)),
+    ...as(
+      { reason: 'MigrationFailed', action: 'Migrate', type: 'Warning' },
+      failedMigrations(before.migrations, now.migrations),
+    ),
   ];
+}
+
+export function restoreEvent({ kind, part, text }: RestoreEvent): AppEvent {
+  const about = { action: 'Restore', note: `${part}: ${text}` };
+  return kind === 'restore'
+    ? { ...about, reason: 'Restored', type: 'Normal' }
+    : { ...about, reason: 'RestoreFailed', type: 'Warning' };
 }
 
 export interface StoredEvent extends KubeObject {
@@ -41,6 +59,9 @@ const REASONS = new Map<string, { readonly kind: TimelineEvent['kind']; readonly
   ['RolledBack', { kind: 'rollback', part: 'application' }],
   ['Migrating', { kind: 'migration', part: 'migrations' }],
   ['Contracting', { kind: 'migration', part: 'migrations' }],
+  ['MigrationFailed', { kind: 'failed-migration' }],
+  ['Restored', { kind: 'restore' }],
+  ['RestoreFailed', { kind: 'failed-restore' }],
   ['InstancesChanged', { kind: 'scaling' }],
   ['PrimaryChanged', { kind: 'failover' }],
   ['Crashed', { kind: 'crash' }],

@@ -38,11 +38,15 @@ export interface ProbedInstance {
   readonly port: number;
   /** Returns the setting in which `health.command` runs. */
   readonly setting?: () => ProcessSetting;
+  /** Receives the output of a failing `health.command`, unless it only repeats itself. */
+  readonly log?: (text: string) => void;
 }
 
 export class HealthWatch {
   readonly #address: { host: string; port: number };
   readonly #setting: ProbedInstance['setting'];
+  readonly #log: ProbedInstance['log'];
+  #lastOutput = '';
   #health: Health;
   readonly #onChange: () => void;
   readonly #intervals: ProbeIntervals;
@@ -55,13 +59,14 @@ export class HealthWatch {
   #lastLivenessProbe = 0;
 
   constructor(
-    { host, port, setting }: ProbedInstance,
+    { host, port, setting, log }: ProbedInstance,
     health: Health,
     onChange: () => void,
     pace: ProbeIntervals = PROBE_INTERVALS,
   ) {
     this.#address = { host, port };
     this.#setting = setting;
+    this.#log = log;
     this.#health = health;
     this.#onChange = onChange;
     this.#intervals = pace;
@@ -110,7 +115,10 @@ export class HealthWatch {
     const { check, ready, timeout } = this.#health;
     if (check === undefined) return probe(this.#address, ready, this.#health);
     if (check.kind === 'tcp' || this.#setting === undefined) return connectProbe(this.#address, timeout);
-    return commandProbe(check.command, this.#setting(), timeout);
+    return commandProbe(check.command, this.#setting(), timeout, (output) => {
+      if (output !== this.#lastOutput) this.#log?.(`${output.replaceAll(/^/gm, 'health.command: ')}\n`);
+      this.#lastOutput = output;
+    });
   }
 
   /**
@@ -131,6 +139,7 @@ export class HealthWatch {
   #conclude(problem: string | undefined): void {
     const before = this.#report;
     const isReady = this.#readyMisses === 0;
+    if (isReady) this.#lastOutput = '';
     const keeps = before.ready === true && this.#readyMisses < UNREADY_AFTER;
     const ready = isReady || keeps;
     this.#wasReady ||= ready;

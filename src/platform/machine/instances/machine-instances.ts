@@ -1,5 +1,6 @@
 /** Runs the instances of all services as processes on this machine. */
 import { createHash } from 'node:crypto';
+import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { defined } from '../../../base/defined.ts';
 import type { Health, Service } from '../../../app/model.ts';
@@ -201,8 +202,13 @@ export class MachineInstances {
     known?.watch.stop();
     const setting = (): ProcessSetting =>
       instanceSetting(this.#services.get(name) ?? active, record, this.#place);
+    // A full disk must not stop the probes.
+    const log = (text: string): void =>
+      void appendFile(logFile(this.#place.state.logs, record.id), text, { mode: 0o600 }).catch(
+        () => undefined,
+      );
     const watch = isProbed
-      ? new HealthWatch({ ...record, setting }, health, changed)
+      ? new HealthWatch({ ...record, setting, log }, health, changed)
       : new WorkerWatch(record, changed);
     this.#watches.set(record.id, { mark: record.mark, watch });
     return watch.report;

@@ -1,5 +1,5 @@
 /** The health probes: an HTTP request, a TCP connection or a command. */
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { errorCode, messageOf } from '../../../base/errors.ts';
@@ -49,13 +49,25 @@ export interface ProcessSetting {
   readonly cwd: string;
 }
 
-/** Returns undefined if the command exits with 0. Its output is left out, because it could show a secret in `status`. */
+/** This many characters at the end of a command's output are kept. */
+const OUTPUT_LENGTH = 2_000;
+
+/**
+ * Returns undefined if the command exits with 0.
+ * @param onFailure receives the output, which is not part of the result, because it could put a secret into the status
+ */
 export async function commandProbe(
   command: string,
   setting: ProcessSetting,
   timeout = PROBE_TIMEOUT,
+  onFailure?: (output: string) => void,
 ): Promise<string | undefined> {
-  const child = spawn('/bin/sh', ['-c', command], { ...setting, stdio: 'ignore', detached: true });
+  const child = spawn('/bin/sh', ['-c', command], {
+    ...setting,
+    stdio: ['ignore', 'pipe', 'pipe'],
+    detached: true,
+  });
+  collectOutput(child, onFailure);
   try {
     const [code, signal] = (await once(child, 'exit', { signal: AbortSignal.timeout(timeout) })) as unknown[];
     return code === 0 ? undefined : `health.command exits with ${String(code ?? signal)}`;
@@ -65,4 +77,20 @@ export async function commandProbe(
     if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
     return `health.command does not finish within ${timeout / 1000} s (health.timeout)`;
   }
+}
+
+function collectOutput(child: ChildProcess, onFailure: ((output: string) => void) | undefined): void {
+  const streams = [child.stdout, child.stderr];
+  let output = '';
+  for (const stream of streams)
+    stream
+      ?.setEncoding('utf8')
+      .on('data', (text: string) => (output = (output + text).slice(-OUTPUT_LENGTH)));
+  // A process that the command leaves behind would keep the pipes open.
+  child.once('exit', () =>
+    setTimeout(() => streams.map((stream) => stream?.destroy()), PROBE_TIMEOUT).unref(),
+  );
+  child.once('close', (code) => {
+    if (code !== 0 && output.trim() !== '') onFailure?.(output.trim());
+  });
 }

@@ -6,7 +6,7 @@ import { valueAt } from '../../../../base/raw-value.ts';
 import type { KubeObject } from '../../../../kube/kube-object.ts';
 import { builderFolder, pushCommand, saveCommand, type Builder } from './builder.ts';
 import { digestOfTag, type Registry } from './registry.ts';
-import { runTool, type ToolContext } from './run-tool.ts';
+import { runFolded, type ToolContext } from './run-tool.ts';
 
 export interface ImageName {
   /** The repository's last path segment. */
@@ -39,7 +39,7 @@ export function registryStore(registry: Registry, context: ToolContext): ImageSt
     verb: 'push',
     find,
     async add(image, builder) {
-      await runTool(pushCommand(builder, taggedName(registry, image), registry.hasTls), context);
+      await runFolded(pushCommand(builder, taggedName(registry, image), registry.hasTls), context);
       const reference = await find(image);
       if (reference !== undefined) return reference;
       throw new OperationError(
@@ -77,8 +77,8 @@ export function nodeStore(
       const folder = await builderFolder(context.env);
       try {
         const archive = join(folder, 'image.tar');
-        await runTool(saveCommand(builder, taggedName(store, image), archive), context);
-        await runTool([...load, archive], context);
+        await runFolded(saveCommand(builder, taggedName(store, image), archive), context);
+        await runFolded([...load, archive], context);
         return taggedName(store, image);
       } finally {
         await rm(folder, { recursive: true, force: true });

@@ -24,3 +24,21 @@ export async function runTool(
       `${program} exited with ${child.exitCode ?? child.signalCode}; its output is above`,
     );
 }
+
+/** The time between two signs of life of a program whose output is folded, in ms. */
+const PROGRESS_INTERVAL = 15_000;
+
+/** Like `runTool`, but it shows only the latest line now and then, and the whole output if the program fails. */
+export async function runFolded(command: readonly string[], context: ToolContext): Promise<void> {
+  const { notify, interrupted } = context;
+  const lines: string[] = [];
+  const timer = setInterval(() => notify(lines.at(-1) ?? '    …'), PROGRESS_INTERVAL);
+  try {
+    await runTool(command, { ...context, notify: (line) => void lines.push(line) });
+  } catch (error) {
+    if (!interrupted.aborted && lines.length > 0) notify(lines.join('\n'));
+    throw error;
+  } finally {
+    clearInterval(timer);
+  }
+}

@@ -1,0 +1,116 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import * as fc from 'fast-check';
+import {
+  anyStatus,
+  HEALTHY,
+  OUTAGE,
+  PRIMARY,
+  service,
+  TABLE_WARNINGS,
+} from '../../../test/support/statuses.ts';
+import { describeOmitted } from '../../backup/messages.ts';
+import type { AppStatus } from '../control.ts';
+import { problemsOf } from './find-problems.ts';
+
+function outline(changes: Partial<AppStatus>): string[] {
+  return problemsOf({ ...HEALTHY, ...changes }).map(({ severity, part, symptoms }) =>
+    [`${severity} ${part}`, ...symptoms.map((one) => one.part)].join(' < '),
+  );
+}
+
+test('a database outage is the first problem and a failure, and has its symptoms once each', () => {
+  assert.deepEqual(outline({}), []);
+  assert.deepEqual(outline(OUTAGE), [
+    'failing database < web-1 < db-2 < worker-1 < web',
+    ...TABLE_WARNINGS.map(() => 'warning db-1'),
+  ]);
+});
+
+test('an outage does not take the blame for a missing image or an unreachable store', () => {
+  const services = [service('web', {}, { state: 'starting', failed: true, problem: 'web: ErrImagePull' })];
+  const database = { topology: 'single', state: 'unready' };
+  const withBackup = (problem: string): string[] =>
+    outline({ services, database, backup: { state: 'failed', to: 's3', problem } });
+  assert.deepEqual(withBackup('s3 cannot be reached'), [
+    'failing database',
+    'failing web-2',
+    'failing backup',
+  ]);
+  assert.deepEqual(withBackup('no primary of the database responds'), [
+    'failing database < backup',
+    'failing web-2',
+  ]);
+});
+
+test('a first start is no outage', () => {
+  const starting = { state: 'starting' };
+  const status = {
+    services: [service('web', starting)],
+    database: { topology: 'single', ...starting },
+    router: starting,
+  };
+  assert.deepEqual(outline({ ...status, waiting: [{ part: 'router', reason: 'starting' }] }), [
+    'waiting database < router',
+  ]);
+});
+
+test('a service without a ready instance comes before a worker, and before a service that still serves', () => {
+  const dead = { state: 'dead', problem: 'exit code 1' };
+  const services = [
+    service('worker', { ...dead, address: '' }),
+    service('cart', {}, dead),
+    service('web', dead, dead),
+  ];
+  assert.deepEqual(outline({ services }), ['failing web-1 < web-2', 'failing worker-1', 'failing cart-2']);
+});
+
+test('a stall that repeats a failed migration is one problem, with the advice', () => {
+  const migrations = { ...HEALTHY.migrations, state: 'held', problem: 'V2 failed' };
+  const problem = 'V2 failed\nFix it';
+  const waiting = [{ part: 'migrations', reason: 'V2 failed' }];
+  assert.deepEqual(
+    problemsOf({ ...HEALTHY, migrations, problem, waiting }).map(({ kind, reason, symptoms }) => [
+      kind,
+      reason,
+      symptoms,
+    ]),
+    [['migration', problem, []]],
+  );
+});
+
+test('a server that differs is a problem, and a comparison that is running is none', () => {
+  const differences = [{ server: 'db-1', table: 'shop.orders', kind: 'rows' as const }];
+  const shown = (comparison: NonNullable<AppStatus['database']['comparison']>): string[] =>
+    problemsOf({ ...HEALTHY, database: { ...HEALTHY.database, comparison } }).map(
+      ({ severity, part, reason, command }) => [severity, part, reason, command].join(' | '),
+    );
+  assert.deepEqual(shown({ state: 'differs', differences }), [
+    'failing | database | db-1 differs from the primary in shop.orders | database verify --repair',
+  ]);
+  assert.deepEqual(shown({ state: 'comparing', differences: [] }), []);
+});
+
+test('an acknowledged text hides the warnings about tables that contain it literally', () => {
+  const warnings = [...TABLE_WARNINGS, 'its volume is 91 % full'];
+  const database = { ...HEALTHY.database, members: [{ ...PRIMARY, warnings }] };
+  const backup = {
+    state: 'ready',
+    to: 's3',
+    omitted: describeOmitted([{ table: 'cache', cause: 'memory' }]),
+  };
+  const left = (text: string): number => outline({ database, backup, acknowledge: [text] }).length;
+  assert.deepEqual(['.*', 'full', '`a`', 'table cache', 'has no primary key'].map(left), [7, 7, 6, 6, 2]);
+});
+
+test('nothing but a standing warning can be acknowledged', () => {
+  fc.assert(
+    fc.property(anyStatus, (status) => {
+      assert.deepEqual(
+        problemsOf({ ...status, acknowledge: ['e', 't'] }),
+        problemsOf(status).filter(({ kind }) => kind !== 'standing'),
+      );
+    }),
+    { seed: 55, numRuns: 300 },
+  );
+});

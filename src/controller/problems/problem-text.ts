@@ -1,0 +1,39 @@
+/** Formats problems as text, with long output folded. Pure. */
+import { counted, firstLine } from '../../base/format.ts';
+import type { Problem, Symptom } from './order-problems.ts';
+
+/** How many lines the first problem keeps, and how many any other text does. */
+const LINES = { first: 20, other: 3 } as const;
+
+/** Keeps the first lines, the last one, where many programs print their error, and every line that recommends a command. */
+export function folded(text: string, most: number = LINES.other): string {
+  const lines = text.trimEnd().split('\n');
+  const rest = lines.slice(most);
+  const kept = rest.filter((line, at) => at === rest.length - 1 || /\b(holdfast|kubectl) [a-z]/.test(line));
+  const hidden = rest.length - kept.length;
+  if (hidden < 2) return lines.join('\n');
+  return [...lines.slice(0, most), `… ${hidden} more lines, which --json shows`, ...kept].join('\n');
+}
+
+export function headline({ part, reason }: Symptom): string {
+  return `${part}: ${firstLine(reason)}`;
+}
+
+/** @param index the problem's place in the list */
+export function causeText({ part, reason }: Symptom, index: number): string {
+  return `${part}: ${folded(reason, index === 0 ? LINES.first : LINES.other)}`;
+}
+
+/** Returns a problem, with its effect and one line for each symptom indented below it. */
+export function problemText(problem: Problem, index: number, mostSymptoms = Infinity): string {
+  const { effect, symptoms } = problem;
+  const more = symptoms.length - mostSymptoms;
+  return [
+    ...causeText(problem, index).split('\n'),
+    ...(effect === undefined ? [] : [effect]),
+    ...symptoms.slice(0, mostSymptoms).map((symptom) => `↳ ${headline(symptom)}`),
+    ...(more > 0 ? [`↳ and ${counted(more, 'more symptom')}`] : []),
+  ]
+    .map((line, at) => `${at === 0 ? '  ' : '    '}${line}`)
+    .join('\n');
+}

@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import * as fc from 'fast-check';
+import { anyStatus, HEALTHY, OUTAGE, service } from '../../test/support/statuses.ts';
+import type { AppStatus } from '../controller/control.ts';
+import { problemsOf } from '../controller/problems/find-problems.ts';
+import { judgeFirstProblem, watchFirstProblem } from './first-problem.ts';
+
+const NAMED = { named: 'database: no primary has been elected yet' };
+
+test('a drill fails if a symptom, a warning or nothing comes first', () => {
+  const problems = problemsOf(OUTAGE);
+  const symptoms = problemsOf({ ...OUTAGE, database: HEALTHY.database });
+  assert.deepEqual(judgeFirstProblem(OUTAGE, ['database']), NAMED);
+  for (const broken of [[...symptoms, ...problems], problems.toReversed(), []])
+    assert.match(
+      judgeFirstProblem(OUTAGE, ['database'], broken).wrong ?? '',
+      /instead of the fault in database/,
+    );
+  const killed = { ...HEALTHY, services: [service('web', {}, { state: 'dead' })] };
+  const waits = problemsOf({ ...HEALTHY, waiting: [{ part: 'router', reason: 'being updated' }] });
+  assert.match(judgeFirstProblem(killed, ['web'], waits).wrong ?? '', /began with "router: being updated"/);
+});
+
+test('no mix of states that a sample may catch fails a drill', () => {
+  fc.assert(
+    fc.property(anyStatus, fc.constantFrom('database', 'ledger', 'web'), (status, victim) => {
+      assert.equal(judgeFirstProblem(status, [victim]).wrong, undefined);
+    }),
+    { seed: 55, numRuns: 5_000 },
+  );
+});
+
+test('one sample with the fault is enough, and none is no failure', async () => {
+  const watch = (...samples: (AppStatus | undefined)[]): Promise<unknown> => {
+    const over = new AbortController();
+    const status = async (): Promise<AppStatus> => {
+      if (samples.length === 1) over.abort();
+      return samples.shift() ?? Promise.reject(new Error('no controller'));
+    };
+    return watchFirstProblem({ pace: 0, status }, ['database'], over.signal);
+  };
+  assert.deepEqual(await watch(undefined, OUTAGE, HEALTHY), NAMED);
+  assert.deepEqual(await watch(HEALTHY), {});
+});
