@@ -29,7 +29,7 @@ import { reported, type Measurement } from './measurement.ts';
 import { describeMachine, measureNoise } from './noise.ts';
 import { replay } from './replay.ts';
 import { renderTable } from './report.ts';
-import { router } from './router.ts';
+import { percentiles, router } from './router.ts';
 import { routing } from './routing.ts';
 import { session } from './session.ts';
 import { settings } from './settings.ts';
@@ -46,6 +46,7 @@ const benches: Readonly<Record<string, Bench>> = {
   idle,
   commands,
   router,
+  percentiles,
   routing,
   session,
   handoff,

@@ -29,7 +29,11 @@ export type StartProxy = (
 export const roundRobin: StartProxy = async (spec, folder, resources) =>
   resources.use(await Haproxy.start(folder, roundRobinConfig(spec, runtimeSocket(folder)))).worker;
 
-export function holdfast(options: Routing & RouterKeys): StartProxy {
+/** @param change edits the configuration */
+export function holdfast(
+  options: Routing & RouterKeys,
+  change = (config: string): string => config,
+): StartProxy {
   return async (plane, folder, resources) => {
     const spec = holdfastSpec(plane, routerSockets(folder), options);
     const files = new RouterFiles(folder);
@@ -39,7 +43,7 @@ export function holdfast(options: Routing & RouterKeys): StartProxy {
       await files.writeMap(service, steadyTable(undefined, service, members));
     }
     await files.writeConfig(spec);
-    return resources.use(await Haproxy.start(folder, haproxyConfig(spec))).worker;
+    return resources.use(await Haproxy.start(folder, change(haproxyConfig(spec)))).worker;
   };
 }
 

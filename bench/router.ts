@@ -51,13 +51,33 @@ export const router: Bench = {
   async run(progress) {
     const rounds: Round[] = [];
     while (rounds.length < ROUNDS) {
-      const round = await measureRound();
+      const round = await measureRound(SETUPS);
       rounds.push(round);
       progress(`round ${rounds.length} of ${ROUNDS}: the round robin takes ${format(bareTime(round))} µs`);
     }
     return SETUPS.slice(1).flatMap((setup) =>
       (setup.kinds ?? KINDS).map((kind) => figure(setup, kind, rounds)),
     );
+  },
+};
+
+/** Two proxies take their turns so quickly that both are above the rate from which the router samples. */
+export const percentiles: Bench = {
+  title: "the router's CPU time a request, beside the same router without its latency histogram",
+  async run(progress) {
+    const untimed = holdfast({ routes: 3 }, (config) => config.replaceAll(/.*txn\.began.*\n/g, ''));
+    const timed: Setup = {
+      name: 'percentiles',
+      start: holdfast({ routes: 3 }),
+      kinds: ['stateless'],
+      goal: 1.05,
+    };
+    const rounds: Round[] = [];
+    while (rounds.length < ROUNDS) {
+      rounds.push(await measureRound([{ name: 'bare', start: untimed, kinds: ['stateless'] }, timed]));
+      progress(`round ${rounds.length} of ${ROUNDS}`);
+    }
+    return [figure(timed, 'stateless', rounds)];
   },
 };
 
@@ -78,13 +98,13 @@ function figure({ name, goal }: Setup, kind: Kind, rounds: readonly Round[]): Me
     value: median(ratios),
     unit: 'times',
     ...(goal === undefined ? {} : { goal }),
-    about: `of the round robin's ${format(median(rounds.map(bareTime)))} µs, median, ${spread(ratios)} rounds`,
+    about: `of the baseline's ${format(median(rounds.map(bareTime)))} µs, median, ${spread(ratios)} rounds`,
   };
 }
 
-async function measureRound(): Promise<Round> {
+async function measureRound(setups: readonly Setup[]): Promise<Round> {
   await using resources = new AsyncDisposableStack();
-  const loads = await startAll(resources);
+  const loads = await startAll(setups, resources);
   // This opens the connections and gives every user a sticky session.
   for (const { load } of loads) await load.cost(USERS);
   for (let turn = 0; turn < TURNS; turn += 1) {
@@ -100,7 +120,7 @@ interface NamedLoad {
   readonly times: number[];
 }
 
-async function startAll(resources: AsyncDisposableStack): Promise<NamedLoad[]> {
+async function startAll(setups: readonly Setup[], resources: AsyncDisposableStack): Promise<NamedLoad[]> {
   const newFolder = async (): Promise<string> =>
     resources.adopt(await mkdtemp(join(tmpdir(), 'holdfast-bench-')), (made) =>
       rm(made, { recursive: true, force: true }),
@@ -108,7 +128,7 @@ async function startAll(resources: AsyncDisposableStack): Promise<NamedLoad[]> {
   const [instances, behind] = [[await freePort(), await freePort()], await newFolder()];
   resources.use(await Haproxy.start(behind, answeringConfig(instances, runtimeSocket(behind))));
   const loads: NamedLoad[] = [];
-  for (const { name, start, kinds = KINDS } of SETUPS) {
+  for (const { name, start, kinds = KINDS } of setups) {
     const port = await freePort();
     const worker = await start({ port, instances }, await newFolder(), resources);
     for (const kind of kinds) {

@@ -59,9 +59,15 @@ function serviceReadiness(service: ServiceStatus, status: AppStatus): PartReadin
   return {
     name,
     done: wanted > 0 && waits.length === 0 && service.ready >= wanted,
-    failed: hasFailedInstance(service) || (status.state === 'failing' && areAllUnresponsive),
+    failed:
+      hasFailedInstance(service) ||
+      (status.state === 'failing' && (areAllUnresponsive || isAborted(service))),
     text: waits.length === 0 && service.ready > 0 ? addresses : describeWaits(waits),
   };
+}
+
+function isAborted({ rollout }: ServiceStatus): boolean {
+  return rollout?.state === 'aborted';
 }
 
 function hasFailedInstance({ instances }: ServiceStatus): boolean {

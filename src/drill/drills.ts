@@ -1,5 +1,6 @@
 /** The catalogue of drills: what each does to a running installation, and what its users may notice. */
 import { FAULT_SECONDS } from './faults/temporary-faults.ts';
+import { DRILL_FAILURES } from '../scaling/canary/drill-canary.ts';
 
 export const DRILL_NAMES = [
   'kill-instance',
@@ -17,6 +18,7 @@ export const DRILL_NAMES = [
   'kill-ledger',
   'drain-node',
   'bad-release',
+  'bad-canary',
 ] as const;
 
 export type DrillName = (typeof DRILL_NAMES)[number];
@@ -123,6 +125,11 @@ const ABOUT: Readonly<Record<DrillName, Omit<Drill, 'name'>>> = {
     does: 'releases an image that does not exist, waits for the automatic rollback, and restores the previous image in the App',
     noticed: 'nothing',
     mayFail: false,
+  },
+  'bad-canary': {
+    does: `starts a canary that fails ${DRILL_FAILURES} % of its GET requests, and waits for the automatic rollback`,
+    noticed: "some requests of the first step's users fail",
+    mayFail: true,
   },
 };
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { chromium } from 'playwright-core';
-import { badRelease, exits, failedSmokeTest, onMachine, type Site } from './releases.ts';
+import { badRelease, exits, failedSmokeTest, onMachine, type Site, canaryDrill } from './releases.ts';
 import { untilRollouts, Visitors } from './visitors.ts';
 
 test('a version that fails its smoke test reaches nobody, and one that fails 5 % only its first step', async (t) => {
@@ -12,6 +12,7 @@ test('a version that fails its smoke test reaches nobody, and one that fails 5 %
   const before = site.folder.pids()['front-1'];
   await exits(0, site.release({ version: '1' }));
   assert.equal(site.folder.pids()['front-1'], before, 'going back to the old file restarts nothing');
+  t.diagnostic(await canaryDrill(site, '1'));
 });
 
 test('new code in the same folder gets a canary, which a command aborts', async () => {

@@ -115,6 +115,15 @@ export async function goodRelease(site: Site): Promise<void> {
   assert.match(await exits(2, site.run('rollout', 'abort')), /no canary to abort/);
 }
 
+/** @returns what the drill has found */
+export async function canaryDrill(site: Site, version: string): Promise<string> {
+  await exits(0, site.release({ version, rollout: { steps: [30] } }));
+  const output = await exits(0, site.run('drill', 'bad-canary', '--calm', '1s'));
+  assert.match(output, /30 % of the users .* rolled back: the new version failed/);
+  await exits(0, site.run('status'));
+  return output;
+}
+
 export async function failedSmokeTest(site: Site): Promise<void> {
   await using front = new Visitors(`${site.url}visit`, 20);
   const output = await exits(1, site.release({ version: 'smoky', rollout: { steps: [90] } }));

@@ -16,7 +16,7 @@ const server = createServer(
     if (url.endsWith('/visit')) {
       if (++requests % Number(FAILS) === 0)
         return void response.writeHead(500).end(JSON.stringify({ version }));
-      const visits = await session?.update((before = 0) => before + 1);
+      const visits = url.startsWith('/notes') ? await session?.update((before = 0) => before + 1) : undefined;
       return void response.end(JSON.stringify({ version, visits }));
     }
     if (url === script) return void response.end(`document.title += ' ${version}'`);

@@ -1,7 +1,14 @@
 /** Canary releases through `deploy`, with two routers. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { badRelease, exits, failedSmokeTest, fileOf, goodRelease, type Site } from '../canary/releases.ts';
+import {
+  badRelease,
+  canaryDrill,
+  failedSmokeTest,
+  fileOf,
+  goodRelease,
+  type Site,
+} from '../canary/releases.ts';
 import { serverCode } from '../canary/visitors.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { DeployedFolder } from './support/deployed-folder.ts';
@@ -62,4 +69,6 @@ describe('canaries on a cluster', () => {
       'shop-router',
     ]);
   });
+
+  it('drill bad-canary passes', async (t) => t.diagnostic(await canaryDrill(site, '2')));
 });

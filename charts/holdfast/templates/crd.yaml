@@ -443,6 +443,44 @@ spec:
                         x-kubernetes-validations:
                           - rule: "!has(self.handoff) || !self.handoff || !has(self.table) || self.table == 'steady'"
                             message: "table: with handoff it is steady, as a few slots move at a time"
+                      rollout:
+                        type: object
+                        description: "Enables canary releases: a new version gets its users in steps, and is rolled back if it is worse."
+                        properties:
+                          steps:
+                            type: array
+                            maxItems: 10
+                            description: The percentages of users that get the new version before all do, in ascending order.
+                            items:
+                              type: integer
+                              minimum: 0
+                              maximum: 99
+                              description: A percentage of the users.
+                          hold:
+                            type: string
+                            pattern: ^[0-9]{1,9}(ms|s|m|h)$
+                            description: "How long the versions are compared in each step. Default: 2m."
+                          pauseAt:
+                            type: array
+                            maxItems: 10
+                            description: The steps that wait for `holdfast rollout promote`.
+                            items:
+                              type: integer
+                              minimum: 0
+                              maximum: 99
+                              description: A percentage of the users.
+                          lowTraffic:
+                            type: string
+                            enum:
+                              - continue
+                              - wait
+                              - abort
+                            description: "What a step does if the new version got too few requests to be judged. Default: continue."
+                          userHeader:
+                            type: string
+                            pattern: ^[A-Za-z][A-Za-z0-9-]*$
+                            maxLength: 100
+                            description: The request header that identifies a user, for a stateless service whose clients keep no cookies.
                       changesSchema:
                         type: boolean
                         description: "Whether the service may change the schema of the database itself. Default: false."
@@ -1796,6 +1834,97 @@ spec:
                           reason:
                             type: string
                             description: Why they were lost.
+                      rollout:
+                        type: object
+                        description: A canary release that is in progress or was aborted.
+                        properties:
+                          state:
+                            type: string
+                            description: starting, serving, paused, promoted or aborted.
+                          share:
+                            type: integer
+                            format: int64
+                            description: The percentage of the users that the new version gets.
+                          steps:
+                            type: array
+                            items:
+                              type: integer
+                              format: int64
+                              description: The percentage of a step.
+                            x-kubernetes-list-type: atomic
+                          since:
+                            type: integer
+                            format: int64
+                            description: When this step began, in ms since the epoch.
+                          stage:
+                            type: string
+                            description: Identifies this step of this release.
+                          message:
+                            type: string
+                            description: What it waits for, or why it was aborted.
+                          preview:
+                            type: string
+                            description: The request header that selects the new version.
+                          stable:
+                            type: object
+                            description: The old version.
+                            properties:
+                              instances:
+                                type: array
+                                items:
+                                  type: string
+                                  description: The name of an instance.
+                                x-kubernetes-list-type: atomic
+                              requests:
+                                type: integer
+                                format: int64
+                                description: How many of its requests were compared in this step.
+                              errors:
+                                type: integer
+                                format: int64
+                                description: How many of those failed.
+                              p50:
+                                type: integer
+                                format: int64
+                                description: The median of its response times, in ms.
+                              p95:
+                                type: integer
+                                format: int64
+                                description: The p95 of its response times, in ms.
+                              p99:
+                                type: integer
+                                format: int64
+                                description: The p99 of its response times, in ms.
+                          canary:
+                            type: object
+                            description: The new version.
+                            properties:
+                              instances:
+                                type: array
+                                items:
+                                  type: string
+                                  description: The name of an instance.
+                                x-kubernetes-list-type: atomic
+                              requests:
+                                type: integer
+                                format: int64
+                                description: How many of its requests were compared in this step.
+                              errors:
+                                type: integer
+                                format: int64
+                                description: How many of those failed.
+                              p50:
+                                type: integer
+                                format: int64
+                                description: The median of its response times, in ms.
+                              p95:
+                                type: integer
+                                format: int64
+                                description: The p95 of its response times, in ms.
+                              p99:
+                                type: integer
+                                format: int64
+                                description: The p99 of its response times, in ms.
                       instances:
                         type: array
                         items:

@@ -37,6 +37,7 @@ export class Timeline {
       ...this.#migrations(status),
       ...failedMigrations(this.#last?.status.migrations, status.migrations),
       ...this.#releases(last, snapshot),
+      ...canarySteps(last.status, status),
       ...scalings(last.status.services, status.services),
       ...failovers(this.#primary, primary),
       ...crashes(last.status.services, status.services),
@@ -57,7 +58,7 @@ export class Timeline {
     return this.#events.filter(({ at }) => at > now - HISTORY_SPAN);
   }
 
-  /** A machine does not roll back by itself, so a rollback is a release that returns to the previous revision. */
+  /** Apart from a canary's, a rollback on a machine is a release that returns to the previous revision. */
   #releases(last: Snapshot, { revisions }: Snapshot): Change[] {
     return Object.entries(revisions).flatMap(([part, revision]): Change[] => {
       const was = Object.hasOwn(last.revisions, part) ? last.revisions[part] : undefined;
@@ -93,5 +94,17 @@ function replicatedLosses(before: Status, now: Status): Change[] {
         text: `the sessions of ${lost.slots} slots are lost: ${lost.reason}`,
       },
     ];
+  });
+}
+
+function canarySteps(before: Status, now: Status): Change[] {
+  const known = new Map(before.services.map(({ name, rollout }) => [name, rollout]));
+  return now.services.flatMap(({ name: part, rollout }): Change[] => {
+    const { state, share } = known.get(part) ?? { share: 0 };
+    if (rollout?.state === 'aborted')
+      return state === 'aborted' ? [] : [{ kind: 'rollback', part, text: rollout.message }];
+    return rollout === undefined || rollout.share === share
+      ? []
+      : [{ kind: 'release', part, text: `canary at ${rollout.share} %` }];
   });
 }

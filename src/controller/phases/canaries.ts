@@ -105,7 +105,13 @@ export function judgeCanaries(input: PhaseInput): JudgedCanary[] {
   return judged.map((one) => {
     if (one.verdict === undefined || one.verdict.kind === 'abort') return one;
     if (failed !== undefined)
-      return { ...one, verdict: { kind: 'abort', reason: `so was that of ${failed.service.name}` } };
+      return {
+        ...one,
+        verdict: {
+          kind: 'abort',
+          reason: `with that of ${failed.service.name}, where ${failed.verdict?.reason}`,
+        },
+      };
     return behind !== undefined && reachesAll(one)
       ? { ...one, verdict: { kind: 'wait', reason: `waits for the canary of ${behind.service.name}` } }
       : one;

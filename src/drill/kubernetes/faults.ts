@@ -25,6 +25,7 @@ import { badRelease } from './bad-release.ts';
 import { clusterDisk } from './disk.ts';
 import { drainedNode, evictFrom, setSchedulable } from './drain-node.ts';
 import { killContainer, killLeader, type KilledContainer } from './kill-container.ts';
+import { badCanary } from '../faults/bad-canary.ts';
 
 export interface DrilledCluster {
   readonly client: KubeClient;
@@ -53,6 +54,8 @@ export async function clusterFault(
       return killInstance(cluster, victimOf(drilled, isReady));
     case 'restart':
       return restart(drilled);
+    case 'bad-canary':
+      return badCanary(drilled);
     case 'scale':
       return scale(drilled);
     case 'kill-controller':

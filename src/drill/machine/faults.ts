@@ -24,6 +24,7 @@ import { scale } from '../faults/scale.ts';
 import { freeze } from '../faults/temporary-faults.ts';
 import { killController, type ControlledApp } from './kill-controller.ts';
 import { injectFault, killAll, unreachable } from './processes.ts';
+import { badCanary } from '../faults/bad-canary.ts';
 
 /** @throws DrillNotApplicable */
 export function machineFault(
@@ -41,6 +42,8 @@ export function machineFault(
     }
     case 'restart':
       return restart(drilled);
+    case 'bad-canary':
+      return badCanary(drilled);
     case 'scale':
       return scale(drilled);
     case 'kill-controller':

@@ -11,6 +11,7 @@ import { EventList } from '../events.tsx';
 import { dateAndTime, latest, MEASURES, number } from '../format.ts';
 import { Card, State } from '../parts.tsx';
 import type { ViewProps } from '../view-props.ts';
+import { Canary } from './canary.tsx';
 
 const FIRST_PROBLEMS = 5;
 const FIRST_CHARACTERS = 300;
@@ -24,6 +25,9 @@ export function Overview(props: ViewProps): VNode {
   return (
     <>
       {problems.length > 0 && <Problems snapshot={props.snapshot} />}
+      {status.services.map((service) => (
+        <Canary key={service.name} service={service} />
+      ))}
       <div class="tiles">
         {MEASURES.map(({ name, title, unit }) => (
           <div key={name} class={`card tile ${name}`}>

@@ -56,6 +56,7 @@ export interface StoredEvent extends KubeObject {
 /** The reasons that belong on the timeline. Without a `part` here, the note starts with it. */
 const REASONS = new Map<string, { readonly kind: TimelineEvent['kind']; readonly part?: string }>([
   ['InForce', { kind: 'release', part: 'application' }],
+  ['Canary', { kind: 'release' }],
   ['RolledBack', { kind: 'rollback', part: 'application' }],
   ['Migrating', { kind: 'migration', part: 'migrations' }],
   ['Contracting', { kind: 'migration', part: 'migrations' }],
