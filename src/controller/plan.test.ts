@@ -373,6 +373,7 @@ class SimulatedMachine {
       case 'renew-certificate':
       case 'order-certificate':
       case 'admit':
+      case 'update-canaries':
     }
   }
 

@@ -83,7 +83,8 @@ function decide(facts: CanaryFacts, now: number): Verdict {
 }
 
 export function describeCanary({ service, canary, verdict }: JudgedCanary): string {
-  if (isRolledBack(canary)) return `its canary was rolled back: ${canary.reason}`;
+  if (isRolledBack(canary) || verdict?.kind === 'abort')
+    return `its canary was rolled back: ${(verdict ?? canary).reason}`;
   if (canary.phase === 'promoted') return 'the new version has all users';
   const advice = verdict?.kind === 'pause' ? `. To continue: holdfast rollout promote ${service.name}` : '';
   return `canary at ${canary.share} %${verdict === undefined ? '' : `: ${verdict.reason}`}${advice}`;
@@ -109,7 +110,7 @@ export function judgeCanaries(input: PhaseInput): JudgedCanary[] {
         ...one,
         verdict: {
           kind: 'abort',
-          reason: `with that of ${failed.service.name}, where ${failed.verdict?.reason}`,
+          reason: `in ${failed.service.name}, ${failed.verdict?.reason}`,
         },
       };
     return behind !== undefined && reachesAll(one)

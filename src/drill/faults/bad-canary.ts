@@ -1,7 +1,8 @@
 /** The `bad-canary` drill starts a canary that fails some requests, and expects Holdfast to roll it back on its own. */
 import { randomUUID } from 'node:crypto';
 import { pollUntil } from '../../base/poll.ts';
-import { canariesOf, type ServiceRollout } from '../../client/canaries.ts';
+import type { RolloutStatus } from '../../platform/rollout-status.ts';
+import type { Status } from '../../platform/status.ts';
 import { DRILL_PHASE_MS } from '../../scaling/canary/drill-canary.ts';
 import { allAreReady, DrillNotApplicable, type ActiveDrill, type Fault } from './fault.ts';
 
@@ -12,14 +13,18 @@ export function badCanary({ app, status, control, interrupted: signal, patience 
     app.services.find(({ rollout, stateful }) => rollout !== undefined && stateful?.handoff !== false) ?? {};
   if (name === undefined)
     throw new DrillNotApplicable('no service that is stateless or has handoff has `rollout`');
-  const earlier = status.services.find((service) => service.name === name)?.rollout?.stage;
+  const rolloutIn = (of: Status | undefined): RolloutStatus | undefined =>
+    of?.services.find((service) => service.name === name)?.rollout;
+  const earlier = rolloutIn(status)?.stage;
   const found = { moved: [] as string[], lost: [] };
-  let last: ServiceRollout | undefined;
-  let step: ServiceRollout | undefined;
+  let last: RolloutStatus | undefined;
+  let step: RolloutStatus | undefined;
   const hasEnded = async (): Promise<boolean> => {
-    last = (await canariesOf(control, name)).find(({ stage }) => stage !== earlier);
+    const now = await control.status();
+    last = [rolloutIn(now)].find((one) => one?.stage !== earlier);
     if (last?.state === 'serving') step = last;
-    return last?.state === 'aborted' && last.canary.instances.length === 0;
+    // Requests fail until every router has followed, which only the whole status shows.
+    return last?.state === 'aborted' && now?.state === 'ready';
   };
   return {
     victims: [name],

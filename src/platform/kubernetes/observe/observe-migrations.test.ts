@@ -227,3 +227,9 @@ test('a Job that has reached its deadline names the key', () => {
   assert.equal(state, 'held');
   assert.match(problem ?? '', /migrations\.timeout/);
 });
+
+test('the command that a rollback skips needs no Job, and any other does', () => {
+  const input = { active: 'new', skipped: 'old', files: 0, jobs: [], pods: [], now: 0 };
+  assert.equal(observeMigrations({ ...input, set: 'old' }).state, 'applied');
+  assert.equal(observeMigrations({ ...input, set: 'newer' }).state, 'unknown');
+});
