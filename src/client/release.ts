@@ -13,6 +13,7 @@ import { releaseBefore, rollbackBlocker, withImages } from './kubernetes/deploy/
 import { rolloutOf, type Rollout } from './rollout.ts';
 import { appFromData } from '../app/parse.ts';
 import { commandSetOf, migrationCommand } from '../platform/kubernetes/objects/command-job.ts';
+import { digest } from '../platform/kubernetes/objects/manifest.ts';
 
 /** @param images the new images by service, or for `migrations` */
 export async function releaseImages(
@@ -39,7 +40,10 @@ export async function rollBack(target: Target): Promise<Rollout> {
     target.notify(`Rolling back to the release that was ready at ${past.at}`);
     return past.spec;
   };
-  return changeSpec(app, previous, target, withoutMigrationCommand);
+  return changeSpec(app, previous, target, (spec) => ({
+    [ANNOTATIONS.rollback]: digest(spec),
+    ...withoutMigrationCommand(spec),
+  }));
 }
 
 /** An older image's command does not know the newer schema, and could change it back. */

@@ -18,6 +18,7 @@ import {
 import { stageOf, type CanaryEvidence, type CanaryFacts } from '../scaling/canary/verdict.ts';
 import type { PhaseInput } from './phase.ts';
 import { factsOf, hasDatabase, instancesOf } from './phases/canaries.ts';
+import { listeningServices } from '../app/listening-services.ts';
 
 const MOST_SAMPLES = 300;
 /** A longer time between two samples is a jump of the clock or a pause of the controller. */
@@ -54,7 +55,7 @@ export class CanaryWatch {
       const readings = { before: this.#counters, after: await access.counters() };
       [this.#counters, this.#sampledAt] = [readings.after, input.observed.now];
       const isUp =
-        hasDatabase(input) && watched.every(({ facts }) => facts.isRouted && facts.unready === undefined);
+        !awaitsOthers(input) && watched.every(({ facts }) => facts.isRouted && facts.unready === undefined);
       for (const { facts, watch } of watched) {
         watch.sample(facts, input, readings, Math.min(elapsed, LONGEST_GAP_MS));
         if (isUp && facts.canary.phase === 'starting') void watch.smokeTest(smokeRequests(input), access);
@@ -62,6 +63,19 @@ export class CanaryWatch {
     }
     return new Map(watched.map(({ watch }) => [watch.service, watch.evidence]));
   }
+}
+
+/** A smoke request may need the database, or the new version of a service without a canary, unless that has failed. */
+function awaitsOthers(input: PhaseInput): boolean {
+  const [{ active, canaries }, { observed }] = [input.desired, input];
+  if (!hasDatabase(input)) return true;
+  if (active === undefined || active.app.smoke.length === 0) return false;
+  return listeningServices(active.app).some(({ name }) => {
+    const own = observed.instances.filter(({ service }) => service === name);
+    if (canaryOf(canaries, name) !== undefined || own.some(({ failed }) => failed)) return false;
+    const ready = own.filter(({ state }) => state === 'ready');
+    return ready.length === 0 || ready.some(({ template }) => template !== active.templates[name]);
+  });
 }
 
 function smokeRequests({ desired }: PhaseInput): SmokeRequest[] {

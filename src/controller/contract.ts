@@ -14,7 +14,7 @@ import { instanceCount } from '../scaling/instance-count.ts';
 import type { Desired } from './desired.ts';
 import { olderRuns } from './jobs.ts';
 import type { Waiting } from './phase.ts';
-import { hasAborted, keepsOldVersion } from '../scaling/canary/canary.ts';
+import { keepsOldVersion } from '../scaling/canary/canary.ts';
 
 export interface ContractFacts {
   readonly desired: Desired;
@@ -146,7 +146,8 @@ export function waitsForContract(facts: ContractFacts): string | undefined {
 const COMES_BY_ITSELF: ReadonlySet<string> = new Set(['unknown', 'pending', 'running', 'retry']);
 
 function isFailing({ app, templates }: ResolvedApp, { desired, observed }: ContractFacts): boolean {
-  if (hasAborted(desired.canaries)) return true;
+  // Waiting would give all users to a canary that the next release is meant to replace.
+  if (Object.values(desired.canaries ?? {}).some(keepsOldVersion)) return true;
   const { rollouts = {}, instances } = observed;
   if (app.services.some(({ name }) => rollouts[name]?.state === 'stuck')) return true;
   return instances.some(

@@ -293,7 +293,9 @@ function settingsAfter(
       return {
         ...(contracting === latest.migrationSet ? kept : others),
         inForce: latest.app,
-        canaries: begunCanaries(desired, observed),
+        canaries: settings.isRollback
+          ? withdrawnCanaries(desired, 'a rollback has replaced it')
+          : begunCanaries(desired, observed),
       };
     }
     case 'update-canaries':

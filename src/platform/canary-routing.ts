@@ -31,7 +31,7 @@ function splitOf(canary: Canary, userHeader: string | undefined): VersionSplit |
     return {
       balanced: stableIds,
       canary: {
-        instances: canaryIds,
+        instances: canary.servingIds ?? [],
         share,
         id: canaryId(canary),
         token,

@@ -100,6 +100,8 @@ export interface ControllerState {
   /** The migration set whose contract phase has started. */
   readonly contracting?: string;
   readonly canaries?: Canaries;
+  /** Kubernetes only: the desired application is an earlier one, to which `rollback` has returned. */
+  readonly isRollback?: true;
   readonly rolloutRequests?: RolloutRequests;
   readonly scale: Readonly<Record<string, number>>;
   /** The number of manual restarts of each service, which is part of its revision hash. */

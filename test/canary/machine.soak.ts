@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { chromium } from 'playwright-core';
 import { badRelease, exits, failedSmokeTest, onMachine, type Site, canaryDrill } from './releases.ts';
-import { untilRollouts, Visitors } from './visitors.ts';
+import { untilRollouts, Visitors, WITHIN } from './visitors.ts';
+import { until } from '../cluster/until.ts';
 
 test('a version that fails its smoke test reaches nobody, and one that fails 5 % only its first step', async (t) => {
   await using site = await onMachine();
@@ -62,4 +63,31 @@ test('no browser mixes two versions during a canary, as browsers do without one'
   const hasMissedScript = async (version: string): Promise<boolean> =>
     /, \d,/.test((await titlesDuring(site, version)).join());
   assert.ok((await hasMissedScript('3')) || (await hasMissedScript('4')) || (await hasMissedScript('5')));
+});
+
+test('without handoff only new sessions reach the canary, and an abort ends none of them', async () => {
+  await using site = await onMachine();
+  const { folder } = site;
+  await folder.edit('handoff: true\n      drain: 1m', 'drain: 10m');
+  await folder.edit('  notes:\n', '  notes:\n    rollout: { steps: [50], hold: 10m }\n');
+  await exits(0, site.run('down'));
+  await exits(0, site.run('up', '--detach'));
+  await using early = new Visitors(`${site.url}notes/visit`, 20);
+  await early.untilAllHave('1');
+  await folder.edit('"1"\n    stateful', '"2"\n    stateful');
+  const released = site.run('up', '--detach');
+  const notes = async () => (await site.status())?.services[1]?.instances ?? [];
+  await until(
+    'both versions own slots',
+    WITHIN,
+    async () => (await notes()).filter(({ share = 0 }) => share > 0).length === 4,
+  );
+  await using late = new Visitors(`${site.url}notes/visit`, 20, 'late');
+  await until('all have come', WITHIN, async () => late.users.every(({ visits }) => visits > 0));
+  await exits(0, site.run('rollout', 'abort'));
+  await exits(1, released);
+  const most = Math.max(...late.users.map(({ visits }) => visits));
+  await until('all have gone on', WITHIN, async () => late.users.every(({ visits }) => visits > most + 5));
+  assert.deepEqual([early.paths(), late.paths(), early.problems, late.problems], [['1'], ['1', '2'], [], []]);
+  assert.ok(late.reach('2') < 50);
 });

@@ -34,10 +34,10 @@ export class Visitors implements AsyncDisposable {
   #isOver = false;
 
   /** Each user sends about one request a second. */
-  constructor(url: string, count: number) {
+  constructor(url: string, count: number, prefix = 'user') {
     this.#url = url;
     this.users = Array.from({ length: count }, (_, n) => ({
-      name: `user-${n}`,
+      name: `${prefix}-${n}`,
       cookies: new Map(),
       versions: [],
       visits: 0,

@@ -8,6 +8,7 @@ import {
   fileOf,
   goodRelease,
   type Site,
+  exits,
 } from '../canary/releases.ts';
 import { serverCode } from '../canary/visitors.ts';
 import { AppFolder } from '../support/app-folder.ts';
@@ -71,4 +72,10 @@ describe('canaries on a cluster', () => {
   });
 
   it('drill bad-canary passes', async (t) => t.diagnostic(await canaryDrill(site, '2')));
+
+  it('a rollback takes no steps', async () => {
+    await exits(0, site.release({ version: '3' }));
+    assert.doesNotMatch(await exits(0, site.run('rollback')), /canary at/);
+    assert.deepEqual(await (await fetch(`${site.url}visit`)).json(), { version: '2' });
+  });
 });

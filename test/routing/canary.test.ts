@@ -11,13 +11,19 @@ const isDue = (user: string): boolean => slotOf(user) < slotsOfShare(50);
 
 async function routerWith(t: TestContext, change: Partial<CanarySpec>) {
   const servers = [];
-  for (const [at, name] of ['old', 'new'].entries()) {
+  for (const [at, name] of ['old', 'new', 'down', 'disabled'].entries()) {
     const instance = await new TestInstance(name).start();
     instance.answer = (_, response) => void response.end(name);
     t.after(() => instance.crash());
-    servers.push({ name, id: at + 1, host: HOST, port: instance.port, state: 'ready' as const });
+    servers.push({
+      name,
+      id: at + 1,
+      host: HOST,
+      port: instance.port,
+      state: at < 2 ? ('ready' as const) : ('drain' as const),
+    });
   }
-  const canary = { instances: ['starting', 'new', 'gone'], share: 50, id: 'id', token: 'token', ...change };
+  const canary = { instances: ['down', 'new', 'disabled'], share: 50, id: 'id', token: 'token', ...change };
   const backends = [{ service: 'web', readyPath: '/ready', servers, split: { balanced: ['old'], canary } }];
   const router = await TestRouter.create();
   t.after(() => router.close());

@@ -7,6 +7,8 @@ import { decodeStructure } from '../../src/routing/router/published-structure.ts
 import { inSoak } from '../support/soak.ts';
 import { disturb, disturbance } from './disturbance.ts';
 import { APP, Simulation, specOf } from './simulation.ts';
+import { digest } from '../../src/platform/kubernetes/objects/manifest.ts';
+import { ANNOTATIONS } from '../../src/platform/kubernetes/objects/names.ts';
 
 const FIRST_SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 const [GOOD, BAD] = [2, 3];
@@ -101,4 +103,23 @@ for (let seed = FIRST_SEED; seed < FIRST_SEED + inSoak(15, 1); seed += 1)
 
 test('without rollout, users reach both versions at random', async () => {
   assert.ok(exposure(await released(FIRST_SEED, GOOD)).includes('mixed'));
+});
+
+test('going back waits neither for a paused canary and its contract, nor for a canary of its own', async () => {
+  const paused = { steps: [10], pauseAt: [10] };
+  const simulation = new Simulation();
+  addTraffic(simulation);
+  const want = async (spec: object): Promise<void> => {
+    simulation.want(spec);
+    for (let turn = 0; turn < 35; turn += 1)
+      await disturb(simulation, [{ act: 'round', who: 0, hears: simulation.kinds }, { act: 'tick' }]);
+  };
+  for (const number of [1, GOOD, 1]) await want(specWith(number, paused));
+  assert.deepEqual([exposure(simulation), simulation.condition('Ready')?.status], [[0, 10, 0], 'True']);
+  const [app, spec] = [simulation.api.get('App', { name: APP }) ?? assert.fail(), specWith(4, paused)];
+  simulation.api.change(app, {
+    metadata: { ...app.metadata, annotations: { [ANNOTATIONS.rollback]: digest(spec) } },
+  });
+  await want(spec);
+  assert.deepEqual(simulation.memory.accepted, spec);
 });

@@ -13,7 +13,7 @@ import {
   isRolledBack,
   isUnderWay,
   keepsOldVersion,
-  restarted,
+  revised,
   versionOf,
   withdrawn,
   type Canary,
@@ -138,8 +138,9 @@ export function factsOf(service: Service, canary: Canary, input: PhaseInput): Ca
     instances.flatMap(({ session }) => session?.answer?.formatVersion ?? []);
   const { structure, lacks = [], backends } = observed.router;
   const isServed = ({ id, state }: InstanceObservation): boolean =>
-    canary.canaryIds.includes(id) &&
-    (state !== 'ready' || backends[name]?.servers.some((one) => one.name === id && one.up) === true);
+    state !== 'ready' ||
+    (canary.servingIds?.includes(id) === true &&
+      backends[name]?.servers.some((one) => one.name === id && one.up) === true);
   return {
     canary,
     steps,
@@ -191,6 +192,10 @@ export function instancesOf(
   );
 }
 
+function isServer({ state }: InstanceObservation): boolean {
+  return state === 'ready' || state === 'unready';
+}
+
 /** Returns undefined when nothing is left to remember. */
 function nextState(
   { service: { name }, canary, verdict }: JudgedCanary,
@@ -200,11 +205,17 @@ function nextState(
   const revision = input.desired.active?.templates[name] ?? '';
   if (keepsOldVersion(canary) && !isAbout(canary, revision))
     return withRevision(name, canary, revision, input);
-  const ids = (version: 'stable' | 'canary'): string[] =>
+  const ids = (version: 'stable' | 'canary', counts: typeof isServer = () => true): string[] =>
     instancesOf(name, canary, version, input)
+      .filter(counts)
       .map(({ id }) => id)
       .toSorted();
-  const next = { ...canary, stableIds: ids('stable'), canaryIds: ids('canary') };
+  const next = {
+    ...canary,
+    stableIds: ids('stable'),
+    canaryIds: ids('canary'),
+    servingIds: ids('canary', isServer),
+  };
   if (verdict !== undefined) return following(next, verdict, now);
   return isOver(next, revision, input) && !isAwaited(next, requestFor(name, input), now) ? undefined : next;
 }
@@ -229,7 +240,7 @@ function withRevision(
   { desired, observed }: PhaseInput,
 ): Canary {
   const isOld = [canary.from, desired.accepted?.templates[name]].includes(revision);
-  return isOld || canary.isDrill ? withdrawn(canary) : restarted(canary, revision, observed.now);
+  return isOld || canary.isDrill ? withdrawn(canary) : revised(canary, revision, observed.now);
 }
 
 function isOver(
@@ -248,11 +259,12 @@ const PROMOTION_MS = 600_000;
 
 /** The next canary is compared with the last known good release, which a promoted one is about to become. */
 export function awaitsPromotion({
-  desired: { active, accepted = active, canaries = {} },
+  desired: { latest, active, accepted = active, canaries = {} },
   observed,
 }: PhaseInput): boolean {
   return (
     active !== accepted &&
+    latest !== accepted &&
     Object.values(canaries).some(
       ({ phase, since }) => phase === 'promoted' && observed.now - since < PROMOTION_MS,
     )

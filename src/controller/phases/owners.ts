@@ -13,7 +13,7 @@ import { kindOf, makeTable } from '../../routing/tables/make-table.ts';
 import { equallyWeighted, type WeightedMember } from '../../routing/tables/member.ts';
 import { WARM, warmingMembers } from '../../routing/warm-up.ts';
 import type { PhaseInput } from '../phase.ts';
-import { canaryOf } from '../../scaling/canary/canary.ts';
+import { canaryOf, versionOf, type Canary } from '../../scaling/canary/canary.ts';
 import { mayOwnSlots, slotSplit } from '../../platform/canary-routing.ts';
 import { splitTable, type SlotSplit } from '../../routing/version-slots.ts';
 
@@ -27,7 +27,10 @@ export function planOwners(
   const backend = input.observed.router.backends[service.name] ?? { servers: [] };
   const owners = new Set(table?.owners);
   const canary = canaryOf(input.desired.canaries, service.name);
-  const candidates = instances.filter((i) => isMember(i, backend, owners) && mayOwnSlots(canary, i));
+  const candidates = withUsers(
+    canary,
+    instances.filter((i) => isMember(i, backend, owners)),
+  );
   const members = membersOf(service, candidates, { table, now: input.observed.now });
   const planned = plannedTable(table, service, members, slotSplit(canary, candidates));
   if (planned === undefined) return [];
@@ -37,6 +40,17 @@ export function planOwners(
   if (next === table && active === table.epoch) return [];
   const moved = movedSlots(table, next);
   return [{ kind: 'publish-table', table: next, moved, reason: ownersReason(table, members, instances) }];
+}
+
+/** Returns the instances of the versions that are to have users. The old version stands in for a missing new one. */
+function withUsers(
+  canary: Canary | undefined,
+  instances: readonly InstanceObservation[],
+): InstanceObservation[] {
+  const chosen = instances.filter((i) => mayOwnSlots(canary, i));
+  return chosen.length > 0 || canary === undefined
+    ? chosen
+    : instances.filter((i) => versionOf(canary, i) === 'stable');
 }
 
 /** Returns the instances with their current warm-up weights. */

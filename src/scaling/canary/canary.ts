@@ -33,6 +33,8 @@ export interface Canary {
   /** The ids of the instances that the routers use for each version. */
   readonly stableIds: readonly string[];
   readonly canaryIds: readonly string[];
+  /** The new instances that the routers have as servers. HAProxy ignores all rules after one that names any other. */
+  readonly servingIds?: readonly string[];
   /** The random value of the preview header. */
   readonly token: string;
   /** A drill's canary is a copy of the active version, some of whose responses the routers replace with errors. */
@@ -92,7 +94,22 @@ export function versionOf(
 export function restarted(canary: Canary, revision: string, now: number): Canary {
   const { reason: _, isDrill: __, ...kept } = canary;
   const discarded = [...new Set([...canary.discarded, canary.revision])].filter((one) => one !== revision);
-  return { ...kept, phase: 'preparing', share: 0, since: now, revision, discarded, canaryIds: [] };
+  return {
+    ...kept,
+    phase: 'preparing',
+    share: 0,
+    since: now,
+    revision,
+    discarded,
+    canaryIds: [],
+    servingIds: [],
+  };
+}
+
+/** A new secret or address changes the revision, but must not release an aborted version again. */
+export function revised(canary: Canary, revision: string, now: number): Canary {
+  const next = restarted(canary, revision, now);
+  return canary.phase === 'aborted' ? { ...canary, revision, discarded: next.discarded } : next;
 }
 
 export function withdrawn(canary: Canary, reason = 'another release has replaced it'): Canary {
@@ -125,7 +142,13 @@ export function canariesAfter(canaries: Canaries, release: Release): Canaries {
         : (begun(known, service, release) ?? known);
     return next === undefined ? [] : [[service.name, next] as const];
   });
-  return Object.fromEntries(entries);
+  // Canaries that were aborted together are tried again together.
+  const isRetry = entries.some(([, { phase }]) => phase === 'preparing');
+  const retried = (canary: Canary): Canary =>
+    isRetry && canary.phase === 'aborted'
+      ? { ...restarted(canary, canary.revision, release.now), token: release.token() }
+      : canary;
+  return Object.fromEntries(entries.map(([name, canary]) => [name, retried(canary)]));
 }
 
 /** A service may have the name of a property of every object, such as `constructor`. */
@@ -136,16 +159,15 @@ export function canaryOf(canaries: Canaries | undefined, service: string): Canar
 function continued(
   canary: Canary,
   service: Service,
-  { stable, next, now, token }: Release,
+  { stable, next, now, token, isNewVersion }: Release,
 ): Canary | undefined {
   const revision = next.templates[service.name] ?? '';
   if (revision === canary.revision) return service.rollout && canary;
-  const before = canary.stable ?? stable?.app.services.find(({ name }) => name === service.name);
+  const before = stable?.app.services.find(({ name }) => name === service.name);
   // A changed secret gives the last known good version another revision.
   const isReverted = [canary.from, stable?.templates[service.name]].includes(revision);
-  return !isReverted && allowsCanary(before, service)
-    ? { ...restarted(canary, revision, now), token: token() }
-    : withdrawn(canary);
+  if (isReverted || !allowsCanary(before, service)) return withdrawn(canary);
+  return { ...(isNewVersion(before, service) ? restarted : revised)(canary, revision, now), token: token() };
 }
 
 function begun(last: Canary | undefined, service: Service, release: Release): Canary | undefined {

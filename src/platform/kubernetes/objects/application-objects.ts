@@ -154,6 +154,7 @@ function inputOf(app: App, service: Service, context: RenderContext): ServiceInp
     owner,
     deleteData,
     ...defined({ ipv6, lacksZones, isBeingReleased }),
+    hasCanary: (canaryOf(context.canaries, service.name)?.canaryIds.length ?? 0) > 0,
     count: context.count(service),
     exists: context.deployed(service.name) !== undefined,
     revision: digest([

@@ -48,6 +48,8 @@ export const ANNOTATIONS = {
   rollout: 'holdfast.dev/rollout',
   /** On an App: the hash of a migration command that must not run, because `rollback` has returned to its image. */
   migrated: 'holdfast.dev/migrated',
+  /** On an App: the digest of the spec that `rollback` has returned to, which gets no canary. */
+  rollback: 'holdfast.dev/rollback',
   /**
    * On an App: the whole spec of the last Helm release as JSON, and the digest of the release that was last adopted.
    */

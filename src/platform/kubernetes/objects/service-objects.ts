@@ -25,6 +25,8 @@ export interface ServiceInput extends InstancePodInput {
   readonly count: number;
   /** A digest of its secret values, its manual restart count and the pull secrets. */
   readonly revision: string;
+  /** Whether the pods of two versions run side by side. */
+  readonly hasCanary?: boolean;
   /** Replaces the revision hash, for the copy that a drill runs. */
   readonly hash?: string;
   /** The deployed pod template for this revision hash, which is reused until the service itself changes. */
@@ -207,11 +209,14 @@ function strategyOf({ strategy }: Service): DeploymentStrategy {
 }
 
 function autoscaler(
-  { app, service, count, isBeingReleased }: ServiceInput,
+  { app, service, count, isBeingReleased, hasCanary }: ServiceInput,
   name: string,
   about: ManifestMeta,
 ): Manifest {
   const { cpu, memory, max } = service.instances;
+  // The autoscaler adds up both versions. They share their CPU load, but their memory would count twice.
+  const scaleUp =
+    hasCanary === true && memory !== undefined ? { scaleUp: { selectPolicy: 'Disabled' } } : undefined;
   const metric = (resource: string, share: number | undefined): MetricSpec[] =>
     share === undefined
       ? []
@@ -231,7 +236,9 @@ function autoscaler(
       minReplicas: count,
       maxReplicas: max,
       metrics: [...metric('cpu', cpu), ...metric('memory', memory)],
-      ...(isBeingReleased === true ? { behavior: { scaleDown: { selectPolicy: 'Disabled' } } } : {}),
+      ...(isBeingReleased === true || scaleUp
+        ? { behavior: { ...scaleUp, scaleDown: { selectPolicy: 'Disabled' } } }
+        : {}),
     },
   });
 }

@@ -66,6 +66,7 @@ export class ConfigMapStateStore implements ControllerStateStore {
       ...(accepted === undefined ? {} : { accepted }),
       ...(isRefused ? { refused: refused.reason } : {}),
       ...this.#contracting(),
+      ...rollbackOf(object),
       ...defined({ canaries: canariesIn(memory), rolloutRequests: rolloutRequestsOf(object) }),
       scale: scaleOf(object, [this.#input.desired, active]),
       restarts: restartsOf(object),
@@ -176,6 +177,11 @@ export interface ScaleOverride {
 
 export function restartsOf(object: AppObject): Record<string, number> {
   return mapIn(object.metadata.annotations?.[ANNOTATIONS.restarts]) as Record<string, number>;
+}
+
+function rollbackOf({ metadata, spec }: AppObject): Pick<ControllerState, 'isRollback'> {
+  const returnedTo = metadata.annotations?.[ANNOTATIONS.rollback];
+  return returnedTo !== undefined && returnedTo === digest(spec) ? { isRollback: true } : {};
 }
 
 function canariesIn(memory: ConfigMap | undefined): Canaries | undefined {

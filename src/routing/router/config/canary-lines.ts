@@ -81,7 +81,7 @@ function userLines(service: string, { instances, share, id, userHeader }: Canary
   ];
 }
 
-/** HAProxy skips a rule whose server is down or unknown, so another new instance is tried before the old version. */
+/** HAProxy skips a rule whose server is down, so another new instance is tried before the old version. */
 export function canaryServerLines({ split }: BackendSpec): string[] {
   const rules = (split?.canary?.instances ?? []).map(
     (name) => `  use-server %[str(${token(name, 'instance')})] if`,
