@@ -154,7 +154,7 @@ test('a nearly full stick table is reported', async () => {
   const servers = await instances(1);
   const router = await TestRouter.create();
   resources.defer(() => router.close());
-  router.change = (config) => config.replace(/ size \d+k /, ' size 10 ');
+  router.change = (config) => config.replace(/ size \d+k expire /, ' size 10 expire ');
   await router.writeFiles(layout(servers), 'first', [table(['login-1'])]);
   await router.start('first');
   for (const user of USERS.slice(0, 8)) await askAs(router.port, user);
