@@ -2,6 +2,7 @@
  * Reconciles one application on a cluster, carrying out its steps in order. It uses only what is stored in the cluster,
  * so it can be interrupted anywhere and repeated by any controller. When nothing has changed it writes nothing.
  */
+import { randomUUID } from 'node:crypto';
 import type { App } from '../app/model.ts';
 import { defined } from '../base/defined.ts';
 import { UserError } from '../base/errors.ts';
@@ -28,7 +29,6 @@ import { statusOf } from './status.ts';
 import { unreadyInstances } from './unready-instances.ts';
 import type { CanaryWatch } from './canary-watch.ts';
 import { canariesAfter, withdrawn, type Canaries } from '../scaling/canary/canary.ts';
-import { randomUUID } from 'node:crypto';
 
 /** What a reconciliation needs from the cluster. */
 export interface ReconcilePlatform<P extends ResolvedApp> {

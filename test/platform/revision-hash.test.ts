@@ -65,6 +65,7 @@ const HANDOFF = { ...STATELESS, stateful: { key: { cookie: 'sid' }, handoff: tru
 
 /** The values to try for each key. Extend the list if a new key accepts none of them. */
 const SAMPLES = [
+  [10],
   true,
   7,
   '7s',

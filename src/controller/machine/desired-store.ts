@@ -2,6 +2,7 @@
  * Holds the desired version, the active version and the overrides of an application on a machine. Changes are
  * serialised, and are saved before they take effect.
  */
+import { randomUUID } from 'node:crypto';
 import type { App, Service } from '../../app/model.ts';
 import { defined } from '../../base/defined.ts';
 import { UserError } from '../../base/errors.ts';
@@ -14,7 +15,6 @@ import type {
 import { requireService, requireWithinBounds } from '../../scaling/override-checks.ts';
 import type { Desired } from '../desired.ts';
 import { keptScale } from './kept-scale.ts';
-import { randomUUID } from 'node:crypto';
 import {
   canariesAfter,
   type Canaries,

@@ -1,9 +1,9 @@
 /** Reads the metrics of a running HAProxy. */
+import { dirname } from 'node:path';
 import { errorCode, OperationError } from '../../../base/errors.ts';
 import { readMetrics } from '../../../base/metrics/read-metrics.ts';
 import { EXPORTER_PATH, exporterSocket } from '../config/exporter.ts';
 import { RuntimeSocket } from '../../../base/haproxy/runtime-socket.ts';
-import { dirname } from 'node:path';
 import { LATENCY_BOUNDS, total } from '../../../base/latency-buckets.ts';
 import { LATENCY_COMMAND, latencyHistograms } from './version-counters.ts';
 
