@@ -186,10 +186,18 @@ function participant(instance: InstanceObservation, view: ServiceView): Particip
   const member = memberOf(instance, view.active);
   if (member === undefined) return undefined;
   const { node, zone, session } = instance;
-  const { epoch = 0, lacking = [], sessions } = session?.answer ?? {};
+  const { epoch = 0, lacking = [], sessions, formatVersion } = session?.answer ?? {};
   const isNamed = view.active?.members.some(({ incarnation }) => incarnation === member.incarnation) === true;
   const state = isNamed ? namedState(instance, view) : newState(instance, view);
-  return state && { member, state, epoch, lacking: new Set(lacking), ...defined({ node, zone, sessions }) };
+  return (
+    state && {
+      member,
+      state,
+      epoch,
+      lacking: new Set(lacking),
+      ...defined({ node, zone, sessions, formatVersion }),
+    }
+  );
 }
 
 /** Until an instance has reported its run id, it is assumed to be the one that the table names. */

@@ -43,8 +43,13 @@ function apartFrom(
   places: readonly InstancePlacement[],
 ): readonly number[] {
   const all = candidates.filter((index) => index !== owner);
-  const proven = all.filter((index) => places[index]?.isCanary !== true);
-  const others = proven.length > 0 ? proven : all;
+  const { isCanary, formatVersion = 0 } = places[owner] ?? {};
+  // An old instance could not serve a canary's sessions of a newer format after a crash.
+  const readers = isCanary
+    ? all.filter((index) => (places[index]?.formatVersion ?? Infinity) >= formatVersion)
+    : all;
+  const proven = readers.filter((index) => places[index]?.isCanary !== true);
+  const others = [proven, readers].find((found) => found.length > 0) ?? all;
   const apart = (['zone', 'node'] as const)
     .map((what) => others.filter((index) => places[index]?.[what] !== places[owner]?.[what]))
     .find((found) => found.length > 0);

@@ -12,6 +12,8 @@ export interface InstancePlacement {
   readonly zone?: string;
   /** A new version that is still on trial holds replicas only if no other instance can. */
   readonly isCanary?: true;
+  /** The newest session format that it can read. */
+  readonly formatVersion?: number;
 }
 
 /** An instance that is not known to have exited. */

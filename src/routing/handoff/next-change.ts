@@ -61,12 +61,14 @@ function decisiveInput(situation: HandoffState): string | undefined {
   const { isBusy, isFrozen, after, postponed } = situation;
   const all = [...situation.participants.values()];
   if (postponed.size > 0 || all.some(({ state }) => state === 'silent')) return undefined;
-  const members = all.map(({ member, state, node, zone }) => [
+  const members = all.map(({ member, state, node, zone, formatVersion, epoch }) => [
     member.id,
     member.incarnation,
     state,
     node,
     zone,
+    formatVersion,
+    epoch === 0,
   ]);
   return JSON.stringify([isBusy, isFrozen, after, members, situation.boundary]);
 }
@@ -78,9 +80,13 @@ function plannedChange(situation: HandoffState): HandoffChange | undefined {
   const first = cancelUnfinished(view) ?? moveOwners(view, 'leaving');
   if (first !== undefined) return first;
   const best = bestBackupOwners(view.draft, view.able, placementsOf(view));
-  return (
-    moveReplicas(view, best, 'leaving') ?? moveOwners(view, 'anybody') ?? moveReplicas(view, best, 'anybody')
-  );
+  const due = moveReplicas(view, best, 'leaving') ?? moveOwners(view, 'anybody');
+  return due ?? (awaitsFormats(view) ? undefined : moveReplicas(view, best, 'anybody'));
+}
+
+/** The places of a canary's replicas depend on the session formats, which a new controller first has to ask for. */
+function awaitsFormats({ situation, able, participants }: HandoffView): boolean {
+  return situation.boundary !== undefined && able.some((place) => participants[place]?.epoch === 0);
 }
 
 /** Slots move off draining instances first, because their time is limited. */
