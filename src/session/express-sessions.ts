@@ -5,7 +5,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import { Store, type SessionData } from 'express-session';
-import { sessionsFromEnvironment, type Sessions } from './sessions.ts';
+import { sessionsFromEnvironment, type Sessions, type UserSession } from './sessions.ts';
 
 /** The sessions of one browser, by session id. */
 type Kept = Readonly<Record<string, SessionData>>;
@@ -14,7 +14,7 @@ type Callback<Value = void> = (error?: unknown, value?: Value) => void;
 
 export class HoldfastStore extends Store {
   readonly #sessions: Sessions<Kept> = sessionsFromEnvironment<Kept>();
-  readonly #user = new AsyncLocalStorage<string>();
+  readonly #current = new AsyncLocalStorage<UserSession<Kept>>();
 
   /**
    * Replaces `app.listen(...)`. It listens on HOST and PORT, and runs each request only where and when its session is
@@ -23,7 +23,7 @@ export class HoldfastStore extends Store {
   listen(app: RequestListener): Server {
     const serve = this.#sessions.serve((request, response, session) => {
       if (session === undefined) app(request, response);
-      else this.#user.run(session.user, () => app(request, response));
+      else this.#current.run(session, () => app(request, response));
     });
     const server = createServer(serve).listen(Number(process.env['PORT']), process.env['HOST']);
     process.once('SIGTERM', () => {
@@ -37,9 +37,7 @@ export class HoldfastStore extends Store {
   }
 
   override get(id: string, callback: (error: unknown, session?: SessionData | null) => void): void {
-    const user = this.#user.getStore();
-    const found = user === undefined ? undefined : this.#sessions.get(user);
-    Promise.resolve(found).then((kept) => {
+    Promise.resolve(this.#current.getStore()?.get()).then((kept) => {
       const session = kept?.[id];
       callback(undefined, session === undefined || isOver(session) ? null : session);
     }, callback);
@@ -64,14 +62,10 @@ export class HoldfastStore extends Store {
 
   /** A request without a user key, such as a readiness probe, has no session. */
   #change(change: (kept: Kept) => Kept, callback: Callback = () => undefined): void {
-    const user = this.#user.getStore();
-    const changed =
-      user === undefined
-        ? undefined
-        : this.#sessions.update(user, (kept = {}) => {
-            const still = Object.entries(change(kept)).filter(([, session]) => !isOver(session));
-            return still.length === 0 ? undefined : Object.fromEntries(still);
-          });
+    const changed = this.#current.getStore()?.update((kept = {}) => {
+      const still = Object.entries(change(kept)).filter(([, session]) => !isOver(session));
+      return still.length === 0 ? undefined : Object.fromEntries(still);
+    });
     Promise.resolve(changed).then(() => callback(), callback);
   }
 }

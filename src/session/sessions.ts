@@ -17,6 +17,7 @@ import { slotOf } from '../protocol/slot.ts';
 import { WAIT_MS } from './timing.ts';
 import { SessionUnavailableError } from './unavailable.ts';
 import { formatOf, toText, upgraded, type Format, type SessionOptions } from './value-format.ts';
+import { Previews } from './previews.ts';
 
 /** How often a draining instance checks whether it may exit, in ms. */
 const LEAVING_MS = 100;
@@ -73,6 +74,7 @@ export class Sessions<Value> {
   readonly #settings: SessionSettings;
   readonly #instance: SessionInstance;
   readonly #guard: RequestGuard;
+  readonly #previews: Previews<Sessions<Value>>;
   readonly #server: Server | undefined;
 
   /** Use `createSessions`. */
@@ -89,6 +91,11 @@ export class Sessions<Value> {
     });
     const instance = this.#instance;
     this.#guard = new RequestGuard({ instance, key, token, formatVersion });
+    this.#previews = new Previews({
+      key,
+      isElsewhere: (slot) => instance.keeper.access(slot, now()) === 'elsewhere',
+      createStore: () => new Sessions(format, { key, idleMs, drainMs: 0 }),
+    });
     if (participation === undefined) {
       this.ready = Promise.resolve();
       return;
@@ -110,23 +117,29 @@ export class Sessions<Value> {
    * Wraps a request listener for `createServer`, so that it runs only where and when the user's session is available.
    */
   serve(handler: SessionHandler<Value>): (request: IncomingMessage, response: ServerResponse) => void {
-    return (request, response) =>
-      this.#guard.request(request, response, (user) => handler(request, response, this.#of(user)));
+    return (request, response) => {
+      const store = this.#previews.admit(request, response) ?? this;
+      store.#guard.request(request, response, (user) => handler(request, response, store.#of(user)));
+    };
   }
 
   /** Wraps a listener for the server's `upgrade` event. A WebSocket is closed with 1012 when its session moves. */
   serveUpgrade(
     handler: SessionUpgradeHandler<Value>,
   ): (request: IncomingMessage, socket: Duplex, head: Buffer) => void {
-    return (request, socket, head) =>
-      this.#guard.upgrade(request, socket, {
+    return (request, socket, head) => {
+      const store = this.#previews.admit(request, socket) ?? this;
+      store.#guard.upgrade(request, socket, {
         head,
-        run: (user) => handler(request, socket, { head, session: this.#of(user) }),
+        run: (user) => handler(request, socket, { head, session: store.#of(user) }),
       });
+    };
   }
 
   /** Returns a copy of the session, or undefined if there is none. It waits until pending writes are acknowledged. */
   async get(user: string): Promise<Value | undefined> {
+    const scratch = this.#previews.storeOf(user);
+    if (scratch !== undefined) return scratch.get(user);
     const { text, ticket } = await this.#at(user, (slot) => {
       const session = this.#read(slot, user);
       const ticket = this.#instance.tickets.next();
@@ -139,11 +152,15 @@ export class Sessions<Value> {
 
   /** Resolves when the change would survive the crash of one instance. */
   async set(user: string, value: Value): Promise<void> {
+    const scratch = this.#previews.storeOf(user);
+    if (scratch !== undefined) return scratch.set(user, value);
     const text = toText(value);
     await this.#settled(user, await this.#at(user, (slot) => this.#write(slot, user, text)));
   }
 
   async delete(user: string): Promise<void> {
+    const scratch = this.#previews.storeOf(user);
+    if (scratch !== undefined) return scratch.delete(user);
     await this.#settled(user, await this.#at(user, (slot) => this.#write(slot, user, undefined)));
   }
 
@@ -156,6 +173,8 @@ export class Sessions<Value> {
     user: string,
     change: (value: Value | undefined) => Value | undefined,
   ): Promise<Value | undefined> {
+    const scratch = this.#previews.storeOf(user);
+    if (scratch !== undefined) return scratch.update(user, change);
     const { result, ticket } = await this.#at(user, (slot) => {
       const before = this.#read(slot, user);
       const result = change(before === undefined ? undefined : (JSON.parse(before) as Value));
@@ -190,6 +209,11 @@ export class Sessions<Value> {
     const releasedAt = wasNamed ? now() : -Infinity;
     const isQuiet = (): boolean => now() - Math.max(this.#guard.lastAt, releasedAt) >= QUIET_MS;
     await waitWhile(() => isNamed() || this.#guard.running > 0 || !isQuiet());
+    const scratch = this.#previews.store;
+    if (scratch !== undefined) {
+      await waitWhile(() => scratch.#guard.running > 0);
+      scratch.#instance.streams.closeWhere(() => true);
+    }
     this.#server?.unref();
   }
 
@@ -199,6 +223,7 @@ export class Sessions<Value> {
     this.#server?.closeAllConnections();
     this.#instance.close();
     this.#guard.close();
+    this.#previews.store?.close();
   }
 
   #of(user: string | undefined): UserSession<Value> | undefined {

@@ -163,7 +163,7 @@ function readinessOf(
   const count = instanceCount(service, input.desired.scale);
   const ready = instances.filter(
     ({ state, session }) =>
-      state === 'ready' && (service.stateful?.handoff !== true || session?.answer !== undefined),
+      state === 'ready' && (service.stateful?.handoff !== true || (session?.answer?.epoch ?? 0) > 0),
   );
   // On a cluster, the release phase rolls back a version that does not start.
   const mayFail = input.observed.rollouts === undefined && hasDatabase(input);

@@ -9,6 +9,7 @@ import { token } from '../../../base/haproxy/syntax.ts';
 import { SLOTS, slotsOfShare } from '../../../protocol/slot.ts';
 import { HAS_SUCCESSOR } from './router-shutdown.ts';
 import type { BackendSpec, CanarySpec, RouterSpec } from './router-spec.ts';
+import { PREVIEW_MARK } from '../../../protocol/preview.ts';
 
 export const PREVIEW_HEADER = 'Holdfast-Preview';
 
@@ -48,6 +49,9 @@ export function versionLines({ service, stateful, split }: BackendSpec): string[
     ),
     // The team's requests always go to the same instance, which may have their sessions.
     `  http-request set-var(txn.canary) int(0) if ${isPreview(canary)}`,
+    ...(stateful?.pins === false
+      ? [`  http-request set-header ${PREVIEW_MARK.header} ${PREVIEW_MARK.value} if ${isPreview(canary)}`]
+      : []),
   ];
 }
 
