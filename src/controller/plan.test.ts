@@ -18,6 +18,8 @@ import { steadyTable } from '../routing/tables/steady.ts';
 import type { Desired } from './desired.ts';
 import type { PhaseInput } from './phase.ts';
 import { isSettled, MACHINE_PHASES, plan } from './plan.ts';
+import { drillCanary } from '../scaling/canary/drill-canary.ts';
+import { planOwners } from './phases/owners.ts';
 
 const app = parseApp(
   `name: test
@@ -115,6 +117,21 @@ test('while migrations are held, the active version keeps running, and is restar
 test('while the database is down no instance is started or stopped', () => {
   const away = observation({ database: { state: 'unready' }, instances: [instance('pages', 1, 'ready')] });
   assert.deepEqual(kinds(input(away)), ['start-router router']);
+});
+
+test('the old version takes new sticky sessions while a canary at 100 % has no instance', () => {
+  const canary = { ...drillCanary('l1', ['login-1'], 'token', NOW), phase: 'serving', share: 100 } as const;
+  const router = routerWith({ login: [server('login-1', 20_001), server('login-2', 20_002)] });
+  const owners = (state: InstanceObservation['state']): unknown => {
+    const instances = [
+      instance('login', 1, 'ready'),
+      instance('login', 2, state, { template: canary.revision }),
+    ];
+    const seen = input(observation({ router, instances }), { canaries: { login: canary } });
+    const [step] = planOwners(app.services[0] ?? assert.fail(), instances, seen);
+    return step?.kind === 'publish-table' && step.table.owners;
+  };
+  assert.deepEqual([owners('ready'), owners('dead')], [['login-2'], ['login-1']]);
 });
 
 test('services that the file no longer names are stopped', () => {

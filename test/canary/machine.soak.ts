@@ -5,6 +5,9 @@ import { chromium } from 'playwright-core';
 import { badRelease, exits, failedSmokeTest, onMachine, type Site, canaryDrill } from './releases.ts';
 import { untilRollouts, Visitors, WITHIN } from './visitors.ts';
 import { until } from '../cluster/until.ts';
+import { makeCertificate } from '../support/certificates.ts';
+import { killNow } from '../support/app-folder.ts';
+import { ask } from '../routing/load.ts';
 
 test('a version that fails its smoke test reaches nobody, and one that fails 5 % only its first step', async (t) => {
   await using site = await onMachine();
@@ -90,4 +93,71 @@ test('without handoff only new sessions reach the canary, and an abort ends none
   await until('all have gone on', WITHIN, async () => late.users.every(({ visits }) => visits > most + 5));
   assert.deepEqual([early.paths(), late.paths(), early.problems, late.problems], [['1'], ['1', '2'], [], []]);
   assert.ok(late.reach('2') < 50);
+});
+
+test('a version that is slow, or that keeps crashing, is rolled back', async () => {
+  await using site = await onMachine();
+  await using front = new Visitors(`${site.url}visit`, 40);
+  for (const [version, reason] of [
+    ['slow', /rolled back: .*\d ms/],
+    ['crashing', /rolled back: .*crashed \d+ times/],
+  ] as const) {
+    assert.match(await exits(1, site.release({ version, rollout: { steps: [50], hold: '10m' } })), reason);
+    await front.untilAllHave('1');
+  }
+});
+
+test('sessions of a newer format move only after promote, and then survive a crash', async () => {
+  await using site = await onMachine();
+  await using notes = new Visitors(`${site.url}notes/visit`, 20);
+  await notes.untilAllHave('1');
+  const released = site.release({ version: 'newer', rollout: { steps: [50], hold: '10m' } });
+  const service = async () => (await site.status())?.services[1] ?? assert.fail();
+  await until('it pauses', WITHIN, async () => (await service()).rollout?.state === 'paused');
+  assert.match(await exits(0, site.run('rollout', 'status')), /an abort would lose/);
+  assert.deepEqual(notes.paths(), ['1']);
+  await exits(0, site.run('rollout', 'promote', 'notes'));
+  let calm = 0;
+  await until('the sessions and their replicas have moved', WITHIN, async () => {
+    const isMoving = (await site.status())?.waiting.some(({ reason }) => !reason.startsWith('canary at 50'));
+    calm = isMoving === false && notes.paths().length > 1 ? calm + 1 : 0;
+    return calm > 10;
+  });
+  killNow(site.folder.pids()['notes-3'] ?? assert.fail());
+  const most = Math.max(...notes.users.map(({ visits }) => visits));
+  await until('all have gone on', WITHIN, async () => notes.users.every(({ visits }) => visits > most + 2));
+  await exits(0, site.run('rollout', 'promote', '--all'));
+  await exits(0, released);
+  await notes.untilAllHave('newer');
+  assert.deepEqual([notes.paths(), notes.problems], [['1 newer'], []]);
+});
+
+test('the smoke requests reach a canary behind a redirect to HTTPS', async () => {
+  const { certificate, key } = await makeCertificate('shop');
+  await using site = await onMachine();
+  await site.folder.write('.holdfast/secrets/tls/tls.crt', certificate);
+  await site.folder.write('.holdfast/secrets/tls/tls.key', key);
+  const secure = { router: { tls: { secret: 'tls', port: 0, redirect: true } } };
+  await exits(0, site.release({ ...secure, version: '1' }));
+  assert.equal(
+    (await ask(Number(new URL(site.url).port), { path: '/smoke', headers: { host: 'shop.example' } })).status,
+    308,
+  );
+  const rollout = { steps: [50], hold: '1s' };
+  assert.match(await exits(1, site.release({ ...secure, version: 'smoky', rollout })), /notes\/smoke: 404/);
+  await exits(0, site.release({ ...secure, version: '2', rollout }));
+});
+
+test('with a workingDir for each version, the old code starts again after an abort', async () => {
+  await using site = await onMachine();
+  await site.folder.write('next/server.cjs', 'process.exit(1)');
+  assert.match(
+    await exits(1, site.release({ version: '2', workingDir: 'next', rollout: {} })),
+    /exit|does not start/,
+  );
+  await untilRollouts(site.status, 'aborted');
+  await exits(0, site.run('down'));
+  await exits(1, site.run('up', '--detach'));
+  await using front = new Visitors(`${site.url}visit`, 2);
+  await front.untilAllHave('1');
 });

@@ -18,6 +18,9 @@ export interface Site {
 interface Change {
   readonly version: string;
   readonly fails?: number;
+  /** Only on a machine. */
+  readonly router?: object;
+  readonly workingDir?: string;
   readonly rollout?: object | undefined;
 }
 
@@ -35,7 +38,10 @@ export function fileOf(
     },
     routes: { '/': 'front', '/notes': 'notes' },
     router,
-    smoke: [{ path: '/smoke' }],
+    smoke: [
+      { path: '/smoke', headers: { host: 'shop.example' } },
+      { path: '/notes/smoke', headers: { 'x-user': 'smoke' } },
+    ],
     testing: true,
   };
   return stringify(file, { aliasDuplicateObjects: false });
@@ -43,7 +49,11 @@ export function fileOf(
 
 export async function onMachine(): Promise<Site & AsyncDisposable & { folder: AppFolder }> {
   const file = (change: Change): string =>
-    fileOf(change, { run: `'${process.execPath}' server.cjs` }, { port: 0 });
+    fileOf(
+      change,
+      { run: `'${process.execPath}' server.cjs`, workingDir: change.workingDir },
+      { port: 0, ...change.router },
+    );
   const folder = await AppFolder.create(file({ version: '1' }), {
     files: { 'server.cjs': await serverCode() },
   });
@@ -97,6 +107,15 @@ export async function goodRelease(site: Site): Promise<void> {
   const previewed = async (token: string): Promise<unknown> =>
     (await fetch(`${site.url}visit`, { headers: { [name]: token } })).json();
   assert.deepEqual([await previewed(value), await previewed('guess')], [{ version: '2' }, { version: '1' }]);
+  const visit = async (headers: object): Promise<unknown> =>
+    (await fetch(`${site.url}notes/visit`, { headers: { 'x-user': 'tester', ...headers } })).json();
+  for (const [headers, version, visits] of [
+    [{}, '1', 1],
+    [{ [name]: value }, '2', 1],
+    [{ [name]: value }, '2', 2],
+    [{ 'holdfast-forwarded': 'preview' }, '1', 2],
+  ] as const)
+    assert.deepEqual(await visit(headers), { version, visits });
   assert.deepEqual([front.paths(), notes.paths()], [['1'], ['1']]);
   await exits(0, site.run('rollout', 'promote'));
   await site.killController();
@@ -127,6 +146,17 @@ export async function canaryDrill(site: Site, version: string): Promise<string> 
 export async function failedSmokeTest(site: Site): Promise<void> {
   await using front = new Visitors(`${site.url}visit`, 20);
   const output = await exits(1, site.release({ version: 'smoky', rollout: { steps: [90] } }));
-  assert.match(output, /failed the smoke test: GET \/smoke: 404, expected 200/);
+  assert.match(output, /failed the smoke test: GET \/notes\/smoke: 404, expected 200/);
   assert.deepEqual([front.paths(), front.problems], [['1'], []]);
+}
+
+export async function abortedRelease(site: Site, before: string): Promise<void> {
+  await using notes = new Visitors(`${site.url}notes/visit`, 20);
+  await notes.untilAllHave(before);
+  const released = site.release({ version: 'unwanted', rollout: { steps: [50] } });
+  await until('some have moved', WITHIN, async () => notes.paths().length > 1);
+  await exits(0, site.run('rollout', 'abort'));
+  assert.match(await exits(1, released), /aborted on request/);
+  await notes.untilAllHave(before);
+  assert.deepEqual(notes.problems, []);
 }

@@ -9,6 +9,7 @@ import {
   goodRelease,
   type Site,
   exits,
+  abortedRelease,
 } from '../canary/releases.ts';
 import { serverCode } from '../canary/visitors.ts';
 import { AppFolder } from '../support/app-folder.ts';
@@ -61,6 +62,8 @@ describe('canaries on a cluster', () => {
   it('a version that fails 5 % of its requests reaches only its first step', async (t) => {
     t.diagnostic(`rolled back after ${await badRelease(site, { users: 200, fails: 20, share: 10 })} s`);
   });
+
+  it('rollout abort brings the sessions back', () => abortedRelease(site, '1'));
 
   it('a good version moves every user once, and leaves no second Deployment', async () => {
     await goodRelease(site);

@@ -1,3 +1,3 @@
 import { testLifeOnCluster } from '../life-cycle/cluster-life.ts';
 
-testLifeOnCluster(0, ['consolidation', 'replaced routers']);
+testLifeOnCluster(0, ['consolidation', 'replaced routers', 'rollback']);

@@ -79,6 +79,7 @@ export interface Release {
   readonly rowFormat: 'dynamic' | 'compact';
   readonly storage?: string;
   readonly routerCpu?: string;
+  readonly pauseAt?: readonly number[];
 }
 
 /** The addresses of the S3 server and of a cluster's registry. */
@@ -230,11 +231,13 @@ function cacheOf(application: Application, surroundings: Surroundings): object {
   };
 }
 
-/** Each release then takes half a minute longer, so only one application on each platform has canaries. */
-function rolloutOf({ migrations, handoff, job, upgrade }: Application): object {
-  return migrations === 'command' && handoff && job && !upgrade
-    ? { rollout: { steps: [50], hold: '1s' } }
-    : {};
+/** Each release then takes half a minute longer, so only one application each has canaries with `up`, `deploy` and Helm. */
+export function hasCanaries({ migrations, handoff, job, upgrade, platform, topology }: Application): boolean {
+  return platform === 'helm' ? topology === 'galera' : migrations === 'command' && handoff && job && !upgrade;
+}
+
+function rolloutOf(application: Application, { pauseAt }: Release): object {
+  return hasCanaries(application) ? { rollout: { steps: [50], hold: '1s', pauseAt } } : {};
 }
 
 function serviceOf(application: Application, release: Release, surroundings: Surroundings): object {
@@ -245,7 +248,7 @@ function serviceOf(application: Application, release: Release, surroundings: Sur
     health: { ready: '/ready', start: '20s' },
     stateful: { key: { header: 'x-user' }, handoff, drain: handoff ? '1m' : '1s' },
     ...(secrets && !upgrade && { envFrom: [{ secret: 'mail' }] }),
-    ...rolloutOf(application),
+    ...rolloutOf(application, release),
     databaseVariables: 'url',
     ...(hasCache(application) && { dependsOn: ['cache'] }),
     ...(migrations === 'command' && volume && { changesSchema: true }),

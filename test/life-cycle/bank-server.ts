@@ -18,7 +18,9 @@ async function query(sql: string, values: unknown[] = []): Promise<RowDataPacket
 async function migrate(): Promise<void> {
   await query('CREATE TABLE IF NOT EXISTS applied (version INT PRIMARY KEY)');
   const done = (await query('SELECT version FROM applied')).length;
-  for (const [version, sql] of [...(JSON.parse(SCHEMA ?? '') as string[]).entries()].slice(done)) {
+  const schema = JSON.parse(SCHEMA ?? '') as string[];
+  if (done > schema.length) throw new Error('the schema is newer than this version');
+  for (const [version, sql] of [...schema.entries()].slice(done)) {
     await query(sql);
     await query('INSERT INTO applied VALUES (?)', [version]);
   }

@@ -2,7 +2,14 @@
 import assert from 'node:assert/strict';
 import { until } from '../cluster/until.ts';
 import type { Random } from '../support/random.ts';
-import { backupLocation, FEATURES, hasDisk, type Application, type Release } from './applications.ts';
+import {
+  backupLocation,
+  FEATURES,
+  hasDisk,
+  type Application,
+  type Release,
+  hasCanaries,
+} from './applications.ts';
 import type { Owner } from './owner.ts';
 
 type Event = (owner: Owner, random: Random) => Promise<void>;
@@ -12,12 +19,17 @@ function instancesAreReplaced({ application, model }: Owner): void {
 }
 
 /** The new column's values depend on the server that computes them, and must never change afterwards. */
-async function release(owner: Owner, change: Partial<Release> = {}): Promise<void> {
+async function release(
+  owner: Owner,
+  change: Partial<Release> = {},
+  beforeUp?: () => Promise<void>,
+): Promise<void> {
   const { model } = owner;
   model.version = String(Number(model.version) + 1);
   const column = `token${model.version}`;
   const schema = [...owner.release.schema, `ALTER TABLE payments ADD ${column} CHAR(36) DEFAULT UUID()`];
   await owner.edit({ version: model.version, schema, ...change });
+  await beforeUp?.();
   await owner.up();
   model.columns.push(column);
   instancesAreReplaced(owner);
@@ -49,6 +61,19 @@ async function goBack(
 async function untilComparedAndArchived(owner: Owner): Promise<void> {
   await owner.untilRedundant();
   await owner.untilArchived();
+}
+
+async function crashServer(owner: Owner, random: Random): Promise<void> {
+  await owner.untilRedundant();
+  const before = await owner.place.servers();
+  const [id, kill] = random.pick([...before]);
+  await kill();
+  await until('the server is replaced', 300_000, async () => {
+    const now = await owner.place.servers();
+    return now.size === before.size && !now.has(id);
+  });
+  await owner.untilRedundant();
+  await owner.until("holdfast database shell -e 'DO 1'");
 }
 
 export const EVENTS = {
@@ -98,18 +123,22 @@ export const EVENTS = {
     await owner.untilRedundant();
     await owner.exits(owner.release.topology === 'single' ? 2 : 0, 'holdfast database switchover');
   },
-  async 'crash of a server'(owner, random) {
-    await owner.untilRedundant();
-    const before = await owner.place.servers();
-    const [id, kill] = random.pick([...before]);
-    await kill();
-    await until('the server is replaced', 300_000, async () => {
-      const now = await owner.place.servers();
-      return now.size === before.size && !now.has(id);
-    });
-    await owner.untilRedundant();
-    await owner.until("holdfast database shell -e 'DO 1'");
-  },
+  'crash of a server': crashServer,
+  'crash and restore during a canary': (owner, random) =>
+    release(owner, { pauseAt: [50] }, async () => {
+      const untilPaused = () =>
+        owner.until('holdfast rollout status', ({ stdout }) => stdout.includes('rollout promote'));
+      // This command may give up during the faults, which the release itself must not.
+      const following = owner.run(owner.place.commands.up);
+      await untilPaused();
+      if (owner.release.topology !== 'single') await crashServer(owner, random);
+      await untilPaused();
+      await owner.advised(`holdfast restore --to ${await owner.untilArchived()}`);
+      await untilPaused();
+      await owner.exits(0, 'holdfast rollout promote');
+      await following;
+      await owner.edit({ pauseAt: [] });
+    }),
   async 'topology change'(owner, random) {
     await owner.edit({
       topology: random.pick(FEATURES.topology.filter((one) => one !== owner.release.topology)),
@@ -166,6 +195,14 @@ export const EVENTS = {
     await copy.until('holdfast status');
     await copy.check();
     await copy.exits(0, "holdfast database shell -e 'DELETE FROM payments'");
+    // A cluster's database has no address outside it.
+    if (application.platform) return;
+    const { username, password, host, pathname } = new URL(
+      (await owner.exits(0, 'holdfast database url --login migrator')).stdout,
+    );
+    const line = `holdfast database import --replace --from mysql://${username}@${host}${pathname}`;
+    await copy.exits(0, `HOLDFAST_SOURCE_PASSWORD=$(cat) ${line}`, password);
+    await copy.check();
   },
   async 'down and up'(owner) {
     await owner.exits(0, owner.place.commands.down);
@@ -205,6 +242,8 @@ export function canHappen(event: EventName, application: Application): boolean {
   const { secrets, job, platform, store } = application;
   if (event === 'scaling') return !hasDisk(application);
   if (event === 'changed secret') return secrets;
+  if (event === 'crash and restore during a canary')
+    return hasCanaries(application) && !application.isOnCloud;
   if (event === 'job') return job;
   // On a cluster, a folder is a volume, which another namespace cannot mount, and which is lost with its own.
   return !['staging copy', 'disaster'].includes(event) || platform === undefined || store === 's3';

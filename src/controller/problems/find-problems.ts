@@ -150,7 +150,7 @@ function ofService(service: ServiceStatus, now: number | undefined): Symptom[] {
 function ofCanaries({ state, services }: AppStatus): Symptom[] {
   return services
     .filter(({ rollout }) => state === 'failing' && rollout?.state === 'aborted')
-    .flatMap(({ name, rollout }) => problem('canary', name, rollout?.message));
+    .flatMap(({ name, rollout }) => problem('canary', name, rollout?.message, { command: 'rollout status' }));
 }
 
 /** No outage of another component explains these failures of a pod. */

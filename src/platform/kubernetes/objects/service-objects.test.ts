@@ -14,6 +14,8 @@ import type { RenderContext } from './application-objects.ts';
 import type { Manifest } from './manifest.ts';
 import { routingStructure } from './routing-structure.ts';
 import { inSoak } from '../../../../test/support/soak.ts';
+import { valueAt } from '../../../base/raw-value.ts';
+import { drillCanary } from '../../../scaling/canary/drill-canary.ts';
 
 /** A change to the file or to the render context. */
 interface Change {
@@ -257,3 +259,26 @@ function secret(password: string): Manifest {
 function stored(objects: readonly Manifest[], name: string): Manifest | undefined {
   return objects.find(({ kind, metadata }) => kind === 'Secret' && metadata.name === name);
 }
+
+test('a canary stops scaling up by memory, which both versions would add to, but not by CPU', () => {
+  const canaries = { login: { ...drillCanary('old', ['a'], 'token', 0), canaryIds: ['b'] } };
+  const isHeld = (signal: object, context: Partial<RenderContext>): boolean => {
+    const login = {
+      stateful: undefined,
+      instances: { min: 2, max: 4, ...signal },
+      resources: { cpu: '100m', memory: '128Mi' },
+    };
+    const scaler = changed([], { login, context }).find(
+      ({ kind, metadata }) => kind === 'HorizontalPodAutoscaler' && metadata.name === 'shop-login',
+    );
+    return valueAt(scaler ?? assert.fail(), 'spec', 'behavior', 'scaleUp', 'selectPolicy') === 'Disabled';
+  };
+  assert.deepEqual(
+    [
+      isHeld({ memory: '70%' }, { canaries }),
+      isHeld({ cpu: '70%' }, { canaries }),
+      isHeld({ memory: '70%' }, {}),
+    ],
+    [true, false, false],
+  );
+});
