@@ -165,7 +165,8 @@ export class PrimaryRole {
     if (standby?.id !== target || !(await this.#gate.closeFor(member.id, session, lease))) return false;
     this.isClosed = true;
     await withdrawn();
-    if (!(await keeper.insist({ state: 'released' }, lease))) return true;
+    // The standby may take over first. This server becomes a replica either way, so it must stop locking the others out.
+    await keeper.insist({ state: 'released' }, lease);
     // Kill client connections last, so that every client has already been told whether its write committed.
     await killConnections(session, await connectionsExcept(session, this.#ownAccounts()));
     await session.run('SET GLOBAL rpl_semi_sync_master_enabled = 0');

@@ -71,6 +71,11 @@ describe('the simulated database', { concurrency: inSoak(availableParallelism(),
     assert.deepEqual(failed?.wrong, undefined);
   });
 
+  it('a primary whose switchover is overtaken by a failover lets the third member replicate from it', async () => {
+    const { failed } = await simulated({ scenario: 'faults', firstSeed: 558_693_218, count: 1 });
+    assert.deepEqual(failed?.wrong, undefined);
+  });
+
   for (const [faulty, { seed, scenario = 'faults', finding = /./ }] of Object.entries(FAULTY))
     it(`the checks find ${faulty}`, async (t) => {
       const { failed } = await simulated({ scenario, firstSeed: seed, count: RUNS_TO_FIND, faulty });
