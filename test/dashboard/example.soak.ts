@@ -55,7 +55,7 @@ test('the dashboard shows and changes the running example', async (t) => {
     await app.write(HOLD_FILE, '');
     killNow(app.pids()['login-1'] ?? assert.fail('login-1 does not run'));
     await ready.waitFor({ state: 'detached' });
-    await page.getByText('1 of 2 ready').first().waitFor();
+    await page.getByText('1 of 2 ready').filter({ visible: true }).first().waitFor();
     await rm(join(app.path, HOLD_FILE));
     await ready.waitFor();
   });
