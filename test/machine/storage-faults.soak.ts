@@ -158,7 +158,7 @@ test('the state folder of running members is migrated, and they are replaced onc
     const data = join(memberFolder(app.state, id), 'data');
     const wasFailedOver = logs.includes(`takes over from ${id} at `);
     assert.ok(existsSync(data));
-    assert.ok(wasFailedOver || !existsSync(`${data}.replaced`), `${id} was re-cloned`);
+    assert.ok(wasFailedOver || !existsSync(`${data}.replaced`), `${id} was re-cloned:\n${logs}`);
   }
   assert.deepEqual(await query(app, 'SELECT n FROM entry'), [{ n: 1 }]);
   const after = app.pids();
