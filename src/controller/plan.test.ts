@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { test, mock } from 'node:test';
 import * as fc from 'fast-check';
 import { parseApp } from '../app/parse.ts';
 import type {
@@ -20,6 +20,8 @@ import type { PhaseInput } from './phase.ts';
 import { isSettled, MACHINE_PHASES, plan } from './plan.ts';
 import { drillCanary } from '../scaling/canary/drill-canary.ts';
 import { planOwners } from './phases/owners.ts';
+import { CanaryWatch } from './canary-watch.ts';
+import { withCanaries } from '../platform/canary-routing.ts';
 
 const app = parseApp(
   `name: test
@@ -132,6 +134,37 @@ test('the old version takes new sticky sessions while a canary at 100 % has no i
     return step?.kind === 'publish-table' && step.table.owners;
   };
   assert.deepEqual([owners('ready'), owners('dead')], [['login-2'], ['login-1']]);
+});
+
+test("a canary's smoke test waits for the database and the new version of other services, unless that has failed", async () => {
+  const file = `name: test
+services: { login: { run: x, instances: { min: 1 }, rollout: {} }, pages: { run: y } }
+smoke: [{ path: / }]
+routes: { /: login }
+`;
+  const active = { ...latest, app: parseApp(file, 'holdfast.yaml') };
+  const ids = { canaryIds: ['login-2'], servingIds: ['login-2'] };
+  const login = { ...drillCanary('l1', ['login-1'], 'token', NOW), ...ids, phase: 'starting' } as const;
+  const { structure } = withCanaries(active, { login });
+  const router = { ...routerWith({ login: [server('login-2')] }), structure };
+  const isSent = async (
+    pages: InstanceObservation,
+    state: 'ready' | 'unready' = 'ready',
+  ): Promise<boolean> => {
+    const instances = [instance('login', 2, 'ready', { template: login.revision }), pages];
+    const seen = input(observation({ router, instances, database: { state } }), {
+      active,
+      canaries: { login },
+    });
+    const smoke = mock.fn(() => new Promise<never>(() => undefined));
+    await new CanaryWatch().observe(seen, () => ({ counters: async () => [], smoke }));
+    return smoke.mock.callCount() > 0;
+  };
+  assert.equal(await isSent(instance('pages', 1, 'ready')), true);
+  assert.equal(await isSent(instance('pages', 1, 'ready'), 'unready'), false);
+  assert.equal(await isSent(instance('pages', 1, 'starting')), false);
+  assert.equal(await isSent(instance('pages', 1, 'ready', { template: 'old' })), false);
+  assert.equal(await isSent(instance('pages', 1, 'dead', { failed: true })), true);
 });
 
 test('services that the file no longer names are stopped', () => {

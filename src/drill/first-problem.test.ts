@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { anyStatus, HEALTHY, OUTAGE, service } from '../../test/support/statuses.ts';
 import type { AppStatus } from '../controller/control.ts';
 import { problemsOf } from '../controller/problems/find-problems.ts';
-import { judgeFirstProblem, watchFirstProblem } from './first-problem.ts';
+import { judgeFirstProblem, watchFirstProblem, judgeWithoutController } from './first-problem.ts';
 
 const NAMED = { named: 'database: no primary has been elected yet' };
 
@@ -42,4 +42,10 @@ test('one sample with the fault is enough, and none is no failure', async () => 
   };
   assert.deepEqual(await watch(undefined, OUTAGE, HEALTHY), NAMED);
   assert.deepEqual(await watch(HEALTHY), {});
+});
+
+test('without a controller, neither an old status nor a bare connection error passes', async () => {
+  assert.match((await judgeWithoutController(Promise.resolve(HEALTHY))).wrong ?? '', /is ready", instead of/);
+  const refused = await judgeWithoutController(Promise.reject(new Error('ECONNREFUSED')));
+  assert.match(refused.wrong ?? '', /began with "ECONNREFUSED"/);
 });

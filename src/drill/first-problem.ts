@@ -7,6 +7,8 @@ import type { ApplicationControl, AppStatus } from '../controller/control.ts';
 import { problemsOf, scopeOf } from '../controller/problems/find-problems.ts';
 import { isFault, type Problem } from '../controller/problems/order-problems.ts';
 import { headline } from '../controller/problems/problem-text.ts';
+import { firstLine } from '../base/format.ts';
+import { messageOf } from '../base/errors.ts';
 
 export interface FirstProblem {
   /** The first line of a status that has named the fault. */
@@ -53,6 +55,14 @@ export function judgeFirstProblem(
   return mayComeFirst(first, broken, status)
     ? {}
     : { wrong: `the status began with "${headline(first)}", ${instead}` };
+}
+
+/** Judges what `status` says on a machine that has no controller. */
+export async function judgeWithoutController(status: Promise<AppStatus>): Promise<FirstProblem> {
+  const line = firstLine(await status.then(({ name, state }) => `${name} is ${state}`, messageOf));
+  return line.includes('controller is not running')
+    ? { named: line }
+    : { wrong: `the status began with "${line}", instead of the missing controller` };
 }
 
 /** It reads the raw states, so that it does not share a mistake with the code that it checks. */

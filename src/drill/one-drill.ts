@@ -117,7 +117,7 @@ async function injectAndObserve(drill: Drill, fault: Fault, environment: ActiveD
     progress: (text) => target.notify(`  ${text}`),
     signal: target.interrupted,
   }).finally(() => over.abort());
-  const { named, wrong: misnamed = [] } = await watched;
+  const { named, wrong: misnamed = [] } = fault.firstProblem?.() ?? (await watched);
   const { found = { moved: [], lost: [] } } = fault;
   const moved = [...whatMoved(before, after), ...found.moved];
   const written = await checkedWrites(drill, writes, environment.interrupted);

@@ -8,10 +8,13 @@ import { until } from '../cluster/until.ts';
 import { makeCertificate } from '../support/certificates.ts';
 import { killNow } from '../support/app-folder.ts';
 import { ask } from '../routing/load.ts';
+import { controlClient } from '../../src/client/machine/control-client.ts';
+import { controlSocket } from '../../src/platform/machine/state/state-folder.ts';
+import { slotsOfShare } from '../../src/protocol/slot.ts';
 
 test('a version that fails its smoke test reaches nobody, and one that fails 5 % only its first step', async (t) => {
   await using site = await onMachine();
-  await failedSmokeTest(site);
+  for (const path of ['/smoke', '/notes/smoke']) await failedSmokeTest(site, path);
   t.diagnostic(`rolled back after ${await badRelease(site, { users: 200, fails: 20, share: 10 })} s`);
   const before = site.folder.pids()['front-1'];
   await exits(0, site.release({ version: '1' }));
@@ -117,11 +120,18 @@ test('sessions of a newer format move only after promote, and then survive a cra
   assert.match(await exits(0, site.run('rollout', 'status')), /an abort would lose/);
   assert.deepEqual(notes.paths(), ['1']);
   await exits(0, site.run('rollout', 'promote', 'notes'));
-  let calm = 0;
+  const control = controlClient(controlSocket(site.folder.state));
   await until('the sessions and their replicas have moved', WITHIN, async () => {
-    const isMoving = (await site.status())?.waiting.some(({ reason }) => !reason.startsWith('canary at 50'));
-    calm = isMoving === false && notes.paths().length > 1 ? calm + 1 : 0;
-    return calm > 10;
+    const seats = await Promise.all(
+      notes.users.map(({ name }) => control.explain({ key: name, service: 'notes', changes: [] })),
+    );
+    const moved = seats
+      .filter(({ slot }) => slot < slotsOfShare(50))
+      .flatMap(({ owner, second }) => [owner, second]);
+    return (
+      [...new Set(moved.map(String))].toSorted().join() === 'notes-3,notes-4' &&
+      (await service()).copies?.incomplete === 0
+    );
   });
   killNow(site.folder.pids()['notes-3'] ?? assert.fail());
   const most = Math.max(...notes.users.map(({ visits }) => visits));
@@ -144,7 +154,10 @@ test('the smoke requests reach a canary behind a redirect to HTTPS', async () =>
     308,
   );
   const rollout = { steps: [50], hold: '1s' };
-  assert.match(await exits(1, site.release({ ...secure, version: 'smoky', rollout })), /notes\/smoke: 404/);
+  assert.match(
+    await exits(1, site.release({ ...secure, version: 'without /notes/smoke', rollout })),
+    /notes\/smoke: 404/,
+  );
   await exits(0, site.release({ ...secure, version: '2', rollout }));
 });
 

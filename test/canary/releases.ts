@@ -143,10 +143,10 @@ export async function canaryDrill(site: Site, version: string): Promise<string> 
   return output;
 }
 
-export async function failedSmokeTest(site: Site): Promise<void> {
+export async function failedSmokeTest(site: Site, path: string): Promise<void> {
   await using front = new Visitors(`${site.url}visit`, 20);
-  const output = await exits(1, site.release({ version: 'smoky', rollout: { steps: [90] } }));
-  assert.match(output, /failed the smoke test: GET \/notes\/smoke: 404, expected 200/);
+  const output = await exits(1, site.release({ version: `without ${path}`, rollout: { steps: [90] } }));
+  assert.ok(output.includes(`failed the smoke test: GET ${path}: 404, expected 200`), output);
   assert.deepEqual([front.paths(), front.problems], [['1'], []]);
 }
 

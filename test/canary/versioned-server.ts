@@ -1,6 +1,6 @@
 /**
  * A service that tells its VERSION, and fails one in FAILS requests to `/visit`. Its page loads a script with a hashed name,
- * which other versions do not have. The versions `smoky`, `slow`, `crashing` and `newer` do what their names say.
+ * which other versions do not have. The versions `without PATH`, `slow`, `crashing` and `newer` do what their names say.
  */
 import { createServer, type ServerResponse } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -27,8 +27,7 @@ const server = createServer(
     response.setHeader('cache-control', 'no-store');
     if (url.endsWith('/visit')) return visit(response, url.startsWith('/notes') ? session?.user : undefined);
     if (url === script) return void response.end(`document.title += ' ${version}'`);
-    if (url.endsWith('.js') || (url === '/notes/smoke' && version === 'smoky'))
-      return void response.writeHead(404).end();
+    if (url.endsWith('.js') || version === `without ${url}`) return void response.writeHead(404).end();
     response
       .setHeader('content-type', 'text/html')
       .end(`<title>${version}</title><script src="${script}"></script>`);

@@ -57,7 +57,9 @@ describe('canaries on a cluster', () => {
   });
   after(() => resources.disposeAsync());
 
-  it('a version that fails its smoke test reaches nobody', () => failedSmokeTest(site));
+  it('a version that fails its smoke test reaches nobody', async () => {
+    for (const path of ['/smoke', '/notes/smoke']) await failedSmokeTest(site, path);
+  });
 
   it('a version that fails 5 % of its requests reaches only its first step', async (t) => {
     t.diagnostic(`rolled back after ${await badRelease(site, { users: 200, fails: 20, share: 10 })} s`);

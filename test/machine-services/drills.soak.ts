@@ -47,6 +47,11 @@ test('an application with handoff passes all drills', async () => {
     /^database: /,
     output,
   );
+  assert.match(
+    drills.find(({ name }) => name === 'kill-controller')?.firstProblem ?? '',
+    /^its controller is not running/,
+    output,
+  );
   assert.match(output, /lose-disk is left out: it destroys data/);
   const { code: refusal, stderr } = await app.run(['drill', 'lose-disk']);
   assert.equal(refusal, 2, stderr);

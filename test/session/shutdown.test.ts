@@ -2,9 +2,16 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { Agent, get, type IncomingMessage } from 'node:http';
+import { Agent, get, type IncomingMessage, createServer } from 'node:http';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
+import type { AddressInfo } from 'node:net';
+import { text, buffer } from 'node:stream/consumers';
+import type { Duplex } from 'node:stream';
+import { createSessions } from '../../src/session/index.ts';
+import { PREVIEW_MARK } from '../../src/protocol/preview.ts';
+import { encoded, nextTable, NO_TABLE } from './support/table.ts';
+import { setImmediate } from 'node:timers/promises';
 
 const SERVICE = `
 import { createServer } from 'node:http';
@@ -35,4 +42,49 @@ test('a process exits by itself after handing off its sessions, also while the c
   assert.equal(response.statusCode, 200);
   child.kill('SIGTERM');
   assert.deepEqual(await once(child, 'exit'), [0, null]);
+});
+
+test("a canary's shutdown finishes a preview request, and closes a preview's WebSocket with 1012", async (t) => {
+  const participation = { instance: 'a-2', host: '127.0.0.1', port: 0, token: 'secret' };
+  const key = { kind: 'header', name: 'x-user' } as const;
+  const sessions = createSessions<string>({}, { key, idleMs: 60_000, drainMs: 600_000, participation });
+  const server = createServer(
+    sessions.serve(async (_, response, session) => {
+      response.flushHeaders();
+      await once(server, 'finish');
+      response.end(await session?.get());
+    }),
+  );
+  server.on(
+    'upgrade',
+    sessions.serveUpgrade(async (_, socket, { session }) => {
+      await session?.set('scratch');
+      socket.write('HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n');
+    }),
+  );
+  t.after(() => [sessions.close(), server.close()]);
+  await Promise.all([sessions.ready, once(server.listen(0, '127.0.0.1'), 'listening')]);
+  const url = `http://127.0.0.1:${sessions.port}`;
+  const table = nextTable(NO_TABLE, [{ id: 'a-1', incarnation: 'old', url, http: url }], {
+    seat: () => ({ owner: 'old', second: undefined }),
+  });
+  const body = JSON.stringify(encoded(table));
+  assert.ok(
+    (await fetch(`${url}/table`, { method: 'PUT', headers: { authorization: 'Bearer secret' }, body })).ok,
+  );
+  const preview = (more: object) =>
+    get(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, {
+      headers: { 'x-user': 'tester', [PREVIEW_MARK.header]: PREVIEW_MARK.value, ...more },
+    });
+  const [, socket] = (await once(preview({ connection: 'upgrade', upgrade: 'websocket' }), 'upgrade')) as [
+    unknown,
+    Duplex,
+  ];
+  const [response] = (await once(preview({}), 'response')) as [IncomingMessage];
+  const left = sessions.left();
+  assert.equal(await Promise.race([left, setImmediate('waiting')]), 'waiting');
+  server.emit('finish');
+  assert.equal(await text(response), 'scratch');
+  await left;
+  assert.equal((await buffer(socket)).readUInt16BE(2), 1012);
 });

@@ -11,6 +11,7 @@ import type { KilledMigrator } from '../killed-migrator.ts';
 import type { DrillReport } from '../report.ts';
 import type { DrillLoad } from '../timeline.ts';
 import type { Writes } from '../writes.ts';
+import type { FirstProblem } from '../first-problem.ts';
 
 /** Everything that a drill needs from the platform. */
 export interface DrillEnvironment extends PolledApplication {
@@ -47,6 +48,8 @@ export interface ActiveDrill extends DrillEnvironment {
 export interface Fault {
   /** The instances, services or components that the status must name first. The default is what the drill writes to. */
   readonly victims?: readonly string[];
+  /** What `status` has said about a fault that the controller cannot report, available after `act`. */
+  readonly firstProblem?: () => FirstProblem;
   /** Injects the fault. Resolves once the victim is unreachable, or with a description of what went wrong. */
   readonly act: () => Promise<string | undefined>;
   /** Waits for the part of the recovery that the status does not show. Resolves with what did not recover. */

@@ -14,6 +14,8 @@ import type { StateFolder } from '../../platform/machine/state/state-folder.ts';
 import { DrillNotApplicable, type ActiveDrill, type Fault } from '../faults/fault.ts';
 import { registerUndo } from '../faults/undo.ts';
 import { changeByPlan, changeByStart } from './restart-change.ts';
+import { judgeWithoutController, type FirstProblem } from '../first-problem.ts';
+import { connect } from '../../client/connect.ts';
 
 /** How long the application runs without a controller, in ms. */
 const WITHOUT_CONTROLLER = 3_000;
@@ -28,13 +30,18 @@ export interface ControlledApp {
 /** @throws DrillNotApplicable */
 export async function killController(app: ControlledApp, { options, target }: ActiveDrill): Promise<Fault> {
   await replaceable(app);
+  let found: FirstProblem = {};
   return {
+    firstProblem: () => found,
     act: async () => {
       // The check is repeated, because the load has run for a while since the first one.
       const controller = await replaceable(app);
       const undo = registerUndo(['up', '--detach', ...options], controller.env);
       process.kill(controller.pid, 'SIGKILL');
       await sleep(WITHOUT_CONTROLLER, target.interrupted);
+      const judged = await judgeWithoutController(connect(target).then((client) => client.inspect()));
+      // systemd may have started the next controller already.
+      if (holderOf(app.state.lock) === undefined) found = judged;
       return (await undo.run()) === 0 ? undefined : 'no other controller could be started: holdfast up';
     },
   };

@@ -390,3 +390,17 @@ test('a settled table is planned again only when a relevant input has changed', 
   assert.equal(nextChange(situation(table, members('a', 'b', 'c', 'd'), { isBusy: true })), undefined);
   assert.notEqual(nextChange(situation(table, members('a', 'b', 'c', 'd'))), undefined);
 });
+
+test("a new controller leaves a canary's replicas in place until it knows the session formats", () => {
+  const all = (known: Partial<Participant>): States =>
+    states(
+      ...['a', 'b'].map((id) => ({ ...participant(id), formatVersion: 1 })),
+      ...['c', 'd'].map((id) => ({ ...participant(id), isCanary: true as const, ...known })),
+    );
+  let { table } = settle(undefined, members('a', 'b'));
+  const next = (known: Partial<Participant>) =>
+    nextChange(situation(table, all(known), { boundary: SLOTS / 2 }));
+  for (let change; (change = next({ formatVersion: 2 })) !== undefined;) table = applied(change, table);
+  assert.equal(next({ epoch: 0 }), undefined);
+  assert.notEqual(next({}), undefined);
+});
