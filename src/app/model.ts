@@ -102,6 +102,8 @@ export interface Backup {
   readonly encrypt: readonly string[];
   /** False leaves the user's own secrets out of the archive. */
   readonly userSecrets?: boolean | undefined;
+  /** It is one of several sites. `delay` is in ms. */
+  readonly site?: { readonly url?: string | undefined; readonly delay?: number | undefined } | undefined;
   /** The size of a folder's volume, in bytes. */
   readonly storage?: number | undefined;
   readonly storageClass?: string | undefined;

@@ -5,10 +5,13 @@ import { quotedName } from '../database/accounts.ts';
 import type { BackupStatus } from './report.ts';
 
 /** Says in one sentence what can be restored. */
-export function restorableSentence(
-  { from, until, gap, progress, inexact }: BackupStatus,
-  now?: number,
-): string {
+export function restorableSentence(status: BackupStatus, now?: number): string {
+  const { site, progress } = status;
+  if (site?.role !== 'replica') return windowSentence(status, now);
+  return `This is a replica site${progress === undefined ? '' : ` (${progress})`}. See: holdfast site status`;
+}
+
+function windowSentence({ from, until, gap, progress, inexact }: BackupStatus, now?: number): string {
   if (from === undefined || until === undefined)
     return `Nothing can be restored yet${progress === undefined ? '' : `: ${progress}`}.`;
   const age = now === undefined ? '' : ` (${duration(Math.max(0, now - until))} ago)`;
@@ -115,3 +118,6 @@ export const UNSAVED_KEY =
 export function saveKeyAdvice(app: string, flags = ''): string {
   return `Save it, and keep it somewhere else: holdfast backup key${flags} > ~/${app}-backup-key.txt`;
 }
+
+export const NO_SITE =
+  'this application has one site. Add `site: {}` under `backup` in holdfast.yaml, and release that at the primary site first';

@@ -10,7 +10,7 @@ import { holdArchive } from './archive/retention.ts';
 import { WrongKey } from './archive/sealing.ts';
 import { takeOver, unlessForeign } from './archive/take-over.ts';
 import { shownBase, shownWindows, type RestorableWindow } from './archive/windows.ts';
-import { askBackupProcess } from './archiver/control.ts';
+import { askBackupProcess, askSite } from './archiver/control.ts';
 import { withProgress } from './archiver/show-progress.ts';
 import { currentHistory, type FromArchive } from './current-history.ts';
 import { DRILL_TABLE } from './drill-table.ts';
@@ -30,6 +30,7 @@ import { planVolumes, snapshotPresent, type VolumesPlan } from './volumes/plan-v
 import type { VolumesRequest } from './volumes/restore-volumes.ts';
 import { summarizeSnapshots, type VolumeSummary } from './volumes/snapshots/snapshots.ts';
 import type { SnapshotSummary } from './volumes/snapshots/take-snapshot.ts';
+import type { SiteRequest, SiteResult } from './site/requests.ts';
 
 export type { RestoreRequest, RestoreResult } from './restore/run-restore.ts';
 
@@ -139,6 +140,9 @@ export const OPERATIONS = {
   },
 
   compareDrill,
+
+  site: (request: SiteRequest, work: Work): Promise<SiteResult> =>
+    withProgress(askSite(work.installation.socket, request, work.signal), work),
 
   /** Returns the ids that the drill's table had at a point. */
   async drillRows({ plan }: { readonly plan: RestorePlan }, work: Work): Promise<number[]> {

@@ -5,6 +5,26 @@ import { parseJson } from '../base/or-undefined.ts';
 const time = (description: string): z.ZodExactOptional<z.ZodInt> =>
   z.int().describe(`${description}, in ms since the epoch.`).exactOptional();
 
+const siteSchema = z
+  .object({
+    role: z.string().describe('primary, replica, or unknown until the store has responded.'),
+    state: z
+      .string()
+      .describe(
+        'Of a replica: starting, following, seeding (it needs a base backup), leaving (it was the primary), released (no site is), or diverged.',
+      )
+      .exactOptional(),
+    primaryUrl: z.string().describe('Where a replica forwards requests to.').exactOptional(),
+    archivedUntil: time('When the primary site last wrote to the archive'),
+    rowsUntil: time('The time before which a replica has every row'),
+    filesUntil: time('The time before which it has every file'),
+    pending: z.int().describe('The archived transactions that it has yet to apply.').exactOptional(),
+    delay: z.int().describe('How far it stays behind on purpose, in ms.').exactOptional(),
+  })
+  .describe('With `backup.site`: the role of this site.');
+
+export type SiteStatus = z.infer<typeof siteSchema>;
+
 export const backupStatusSchema = z.object({
   state: z.string().describe('starting, preparing (a base backup is still needed), ready or failed.'),
   to: z.string().describe('Where the backups go.'),
@@ -29,6 +49,7 @@ export const backupStatusSchema = z.object({
     .string()
     .describe('The most recent period within the archive that cannot be restored, and why.')
     .exactOptional(),
+  site: siteSchema.exactOptional(),
   progress: z.string().describe('Long work that is in progress.').exactOptional(),
   pid: z.int().describe('The process id, on a machine.').exactOptional(),
   problem: z.string().describe('What is wrong.').exactOptional(),

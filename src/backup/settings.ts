@@ -11,7 +11,10 @@ import type { BackedUpVolume } from './volumes/files/volume-files.ts';
 export interface BackupSettings
   extends
     StoreSettings,
-    Pick<Backup, 'interval' | 'keep' | 'schedule' | 'verify' | 'encrypt' | 'secret' | 'userSecrets'> {
+    Pick<
+      Backup,
+      'interval' | 'keep' | 'schedule' | 'verify' | 'encrypt' | 'secret' | 'userSecrets' | 'site'
+    > {
   readonly app: string;
   readonly database: string;
   /** The file's settings that shape a replay, if it has any. They stand in where an archive has recorded none. */
@@ -21,6 +24,8 @@ export interface BackupSettings
   readonly snapshots?: string | undefined;
   /** Why this installation must not write to the archive. */
   readonly pause?: string | undefined;
+  /** With `site`: the services that write to those volumes, which stop before a planned promotion. */
+  readonly fileWriters?: readonly string[];
 }
 
 /** The variable in which the backup process gets them, as JSON. */
@@ -51,7 +56,12 @@ export function backupSettings(app: App): BackupSettings | undefined {
     userSecrets,
     ...(Object.keys(shaping).length === 0 ? {} : { shaping }),
     ...volumeSettings(app),
+    ...(backup.site && { site: backup.site, fileWriters: fileWriters(app) }),
   };
+}
+
+function fileWriters({ volumes = [] }: App): string[] {
+  return [...new Set(volumes.flatMap(({ backup, services }) => (backup ? services : [])))];
 }
 
 export function volumeSettings({

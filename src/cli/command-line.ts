@@ -5,7 +5,7 @@
 import { Command } from 'commander';
 import { version } from '../base/own-build.ts';
 import type { AddCommand, CommandContext, CommonOptions } from './command.ts';
-import { addBackup, addRestore } from './commands/backup.ts';
+import { addBackup, addRestore, addSite } from './commands/backup.ts';
 import { addDaemons } from './commands/daemons.ts';
 import { addDatabase } from './commands/database.ts';
 import { addDeploy } from './commands/deploy.ts';
@@ -68,6 +68,7 @@ export function commandLine(
   );
   addVolume(below('volume', 'copy files into and out of a volume'));
   addBackup(below('backup', 'inspect, take and verify backups'));
+  addSite(below('site', 'follow another site, and take over from it'));
   addRestore(add);
   addMigrate(below('migrate', 'apply, preview, lint and verify schema migrations'));
   addLedger(below('ledger', 'append to, read and verify ordered transaction logs'));

@@ -8,6 +8,7 @@ import { targetOf, type CommandContext } from './command.ts';
 import { followRollout, type FollowOptions } from './display/follow-rollout.ts';
 import { print, printJson } from './display/output.ts';
 import { durationOf } from './duration-option.ts';
+import type { Status } from '../platform/status.ts';
 
 export type DeployOptions = FollowOptions & DeployRequest & { readonly dryRun?: boolean };
 
@@ -25,9 +26,15 @@ export async function deploy(options: DeployOptions, context: CommandContext): P
   );
   const code = await followRollout(rollout, options, context);
   const isReady = code === 0 && options.wait && !context.interrupted.aborted;
-  if (!isReady) return code;
+  // A replica site writes nothing to the store, and would forward the smoke requests.
+  if (!isReady || isReplicaSite(await rollout.status())) return code;
   const ofStore = await checkStore(store, rollout, context);
+
   return Math.max(ofStore, isPrepared && hasSmokeRequests ? await smokeTest(options, context) : 0);
+}
+
+function isReplicaSite(status: Status | undefined): boolean {
+  return status?.backup?.site?.role === 'replica';
 }
 
 async function preview(options: DeployOptions, context: CommandContext): Promise<number> {

@@ -15,6 +15,7 @@ import { targetOf, type CommandContext, type CommonOptions } from './command.ts'
 import { print, printJson } from './display/output.ts';
 import { StepProgress } from './display/step-progress.ts';
 import { durationOf } from './duration-option.ts';
+import { runLoseSiteDrill, LOSE_SITE_DRILL } from '../drill/lose-site.ts';
 
 export interface DrillOptions extends CommonOptions, LoadTestOptions {
   /** Uncordons a node. This is the undo command of `drain-node`. */
@@ -45,11 +46,13 @@ export async function drill(
   if (options.takeBack !== undefined)
     return (await clusterUndo()).restoreImage(target, options.takeBack).then(() => 0);
   const all = availableDrills(target);
-  if (options.list === true) return list([...all, RESTORE_DRILL, DIVERGENCE_DRILL], options, context);
+  if (options.list === true)
+    return list([...all, RESTORE_DRILL, DIVERGENCE_DRILL, LOSE_SITE_DRILL], options, context);
   if (name === RESTORE_DRILL.name) return restoreDrill(options, context);
   if (name === DIVERGENCE_DRILL.name) return divergenceDrill(options, context);
   if (options.cleanUp === true)
     throw new UserError(`--clean-up is only for the drill ${DIVERGENCE_DRILL.name}`);
+  if (name === LOSE_SITE_DRILL.name) return checkingDrill(runLoseSiteDrill, options, context);
   const { shown, skipped } = await runDrills(target, drillsOf(all, name), {
     ...options,
     calm: durationOf('--calm', options.calm),
@@ -80,10 +83,18 @@ async function restoreDrill(options: DrillOptions, context: CommandContext): Pro
 }
 
 async function divergenceDrill(options: DrillOptions, context: CommandContext): Promise<number> {
+  if (options.cleanUp !== true) return checkingDrill(runDivergenceDrill, options, context);
+  await cleanUpDivergence(targetOf(options, context));
+  return 0;
+}
+
+async function checkingDrill(
+  run: typeof runLoseSiteDrill,
+  options: DrillOptions,
+  context: CommandContext,
+): Promise<number> {
   using progress = new StepProgress(context);
-  const target = progress.targetOf(options);
-  if (options.cleanUp === true) return await cleanUpDivergence(target).then(() => 0);
-  const report = await runDivergenceDrill(target, progress.show);
+  const report = await run(progress.targetOf(options), progress.show);
   progress.pause();
   const { name, passed, found, notShown, wrong } = report;
   const lines = [
@@ -100,7 +111,13 @@ async function divergenceDrill(options: DrillOptions, context: CommandContext): 
 function drillsOf(all: readonly Drill[], name: string | undefined): readonly Drill[] {
   const found = all.filter((drill) => drill.name === name || name === ALL);
   if (found.length > 0) return found;
-  const names = [...all.map(({ name }) => name), RESTORE_DRILL.name, DIVERGENCE_DRILL.name, ALL].join(', ');
+  const names = [
+    ...all.map(({ name }) => name),
+    RESTORE_DRILL.name,
+    DIVERGENCE_DRILL.name,
+    LOSE_SITE_DRILL.name,
+    ALL,
+  ].join(', ');
   throw new UserError(
     name === undefined ? `which drill? ${names}` : `there is no drill "${name}"; there are ${names}`,
   );

@@ -10,6 +10,7 @@ import type { Finding } from './finding.ts';
 import type { OneOffCommand } from './one-off-command.ts';
 import type { VolumeCommand } from './volumes/volume-command.ts';
 import type { SecretStore } from './secrets/secrets.ts';
+import type { App } from '../app/model.ts';
 
 /** Runs the branch for the target's platform. Code that must go below `AppClient`, such as fault injection, uses it. */
 export function onPlatform<Result>(
@@ -109,4 +110,12 @@ export async function connectImages(
   target: Pick<Target, 'env' | 'interrupted'>,
 ): Promise<InspectOptions['lookUpImage']> {
   return (await import('./kubernetes/deploy/images/image-lookup.ts')).imageLookup(target);
+}
+
+/** Returns the application that `site follow` is about to start, or that another tool manages. */
+export function siteDefinition(target: Target): Promise<App> {
+  return onPlatform<Promise<App>>(target, {
+    machine: async () => (await (await import('../app/load.ts')).loadApp(target.app, target.cwd)).app,
+    cluster: async () => (await import('./kubernetes/restore/rebuild.ts')).appToDeploy(target),
+  });
 }

@@ -5,6 +5,7 @@
  */
 import type { ResolvedApp } from '../platform/platform.ts';
 import type { Canaries, RolloutRequests } from '../scaling/canary/canary.ts';
+import type { ReplicaSiteRole } from '../platform/replica-site-role.ts';
 
 export interface Desired {
   /** The desired version. */
@@ -16,6 +17,7 @@ export interface Desired {
   readonly refused?: string;
   /** The set of migrations whose contract has begun. */
   readonly contracting?: string;
+  readonly replica?: ReplicaSiteRole | undefined;
   readonly canaries?: Canaries;
   readonly rolloutRequests?: RolloutRequests;
   /** The instance counts that `scale` has set, by service. */

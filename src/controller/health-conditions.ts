@@ -56,6 +56,7 @@ function databaseReady(database: HealthFacts['database']): StatusCondition[] {
 
 function backedUp(backup: HealthFacts['backup']): StatusCondition[] {
   if (backup === undefined) return [];
+  if (backup.site?.role === 'replica') return [following(backup)];
   const [type, { state, to, problem }] = ['BackedUp', backup] as const;
   if (state === 'ready')
     return [
@@ -69,6 +70,18 @@ function backedUp(backup: HealthFacts['backup']): StatusCondition[] {
       message: problem ?? 'the latest writes cannot be restored yet',
     },
   ];
+}
+
+function following({ state, to, problem }: NonNullable<HealthFacts['backup']>): StatusCondition {
+  const type = 'SiteFollowing';
+  if (state === 'ready')
+    return { type, status: 'True', reason: 'Following', message: `this replica site follows ${to}` };
+  return {
+    type,
+    status: 'False',
+    reason: problem === undefined ? 'Starting' : 'Failed',
+    message: problem ?? 'this replica site is not up to date yet',
+  };
 }
 
 function replicated(redundancy: HealthFacts['redundancy']): StatusCondition[] {

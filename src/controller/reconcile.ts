@@ -245,7 +245,7 @@ function prepared<P extends ResolvedApp>(
       ? { problem: attempted.message, lacksSecret: attempted instanceof SecretIsMissing }
       : {};
   if (desired === undefined) return problem;
-  const { scale, refused, contracting, canaries, rolloutRequests } = settings;
+  const { scale, refused, contracting, canaries, rolloutRequests, replica } = settings;
   const known = defined({
     active,
     accepted: usable(platform, settings.accepted),
@@ -253,6 +253,7 @@ function prepared<P extends ResolvedApp>(
     contracting,
     canaries,
     rolloutRequests,
+    replica,
   });
   return { desired: { latest: desired, scale, ...known }, ...problem };
 }
@@ -293,9 +294,11 @@ function settingsAfter(
       return {
         ...(contracting === latest.migrationSet ? kept : others),
         inForce: latest.app,
-        canaries: settings.isRollback
-          ? withdrawnCanaries(desired, 'a rollback has replaced it')
-          : begunCanaries(desired, observed),
+        replica: step.replica,
+        canaries:
+          (step.replica ?? settings.replica) === undefined
+            ? releasedCanaries(settings, desired, observed)
+            : {},
       };
     }
     case 'update-canaries':
@@ -310,6 +313,16 @@ function settingsAfter(
         ...defined({ inForce: accepted?.app, refused: active === latest ? step.reason : undefined }),
       };
   }
+}
+
+function releasedCanaries(
+  { isRollback }: ControllerState,
+  desired: Desired,
+  observed: Observation,
+): Canaries {
+  return isRollback
+    ? withdrawnCanaries(desired, 'a rollback has replaced it')
+    : begunCanaries(desired, observed);
 }
 
 function begunCanaries(

@@ -9,6 +9,7 @@ export interface StatusCondition {
     | 'DatabaseRedundant'
     | 'DatabaseConsistent'
     | 'BackedUp'
+    | 'SiteFollowing'
     | 'FullyReplicated'
     | 'SpreadOverNodes'
     | 'ScaledByLoad'

@@ -2,6 +2,7 @@
 import { defineMetrics, type Sample } from '../base/metrics/exposition.ts';
 import { componentsOf } from '../platform/components.ts';
 import type { ServiceStatus, Status } from '../platform/status.ts';
+import type { SiteStatus } from '../backup/report.ts';
 
 const samples = defineMetrics({
   holdfast_app_state: 'Whether the application is in this state.',
@@ -32,6 +33,10 @@ const samples = defineMetrics({
     'The earliest time that can be restored without a gap since.',
   holdfast_backup_last_base_timestamp_seconds: 'When the last base backup was finished.',
   holdfast_backup_last_verified_timestamp_seconds: 'When a restore was last verified.',
+  holdfast_site_primary: 'Whether this is the primary site.',
+  holdfast_site_rows_timestamp_seconds: 'The time before which a replica site has every row, or 0.',
+  holdfast_site_files_timestamp_seconds: 'The time before which a replica site has every file.',
+  holdfast_site_delay_seconds: 'How far a replica site stays behind on purpose.',
   holdfast_job_last_run_succeeded: "Whether a scheduled job's last run succeeded.",
   holdfast_job_last_run_timestamp_seconds: "When a scheduled job's last run ended.",
 });
@@ -59,6 +64,7 @@ export function statusMetrics(status: Status): Sample[] {
       ),
     ),
     ...comparisonMetrics(database),
+    ...siteMetrics(backup?.site),
     ...samples({
       holdfast_backup_newest_restorable_timestamp_seconds: seconds(backup?.until),
       holdfast_backup_oldest_restorable_timestamp_seconds: seconds(backup?.from),
@@ -137,6 +143,16 @@ function comparisonMetrics({ comparison, members = [] }: Status['database']): Sa
       holdfast_database_last_compared_timestamp_seconds: seconds(comparedAt),
     }),
   ];
+}
+
+function siteMetrics(site: SiteStatus | undefined): Sample[] {
+  if (site?.role !== 'replica') return samples({ holdfast_site_primary: site && site.role === 'primary' });
+  return samples({
+    holdfast_site_primary: false,
+    holdfast_site_rows_timestamp_seconds: seconds(site.rowsUntil ?? 0),
+    holdfast_site_files_timestamp_seconds: seconds(site.filesUntil),
+    holdfast_site_delay_seconds: seconds(site.delay ?? 0),
+  });
 }
 
 function migrationMetrics({ state, applied, pending, contract }: Status['migrations']): Sample[] {

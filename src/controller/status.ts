@@ -27,6 +27,7 @@ import { isSettled, type NamedPhasePlan } from './plan.ts';
 import { canaryStatus } from './canary-status.ts';
 import type { PhaseInput } from './phase.ts';
 import { hasAborted } from '../scaling/canary/canary.ts';
+import { siteRole } from './site-role.ts';
 
 export interface StatusInput extends PhaseInput {
   readonly phases: readonly NamedPhasePlan[];
@@ -73,6 +74,8 @@ function componentStatuses(input: StatusInput): Pick<Status, ComponentName> {
       ...defined({ contract: contractStatus(input) }),
     },
   };
+  if (desired.replica !== undefined) delete facts.ledger;
+  if (siteRole(input) === 'replica') facts.migrations = { state: 'none', applied: 0, pending: 0 };
   const statuses = COMPONENT_NAMES.flatMap((name) => {
     const own: Readonly<Record<string, unknown>> | undefined = facts[name];
     return own === undefined ? [] : [[name, given(own, Object.keys(COMPONENT_SCHEMAS[name].shape))]];
@@ -131,7 +134,8 @@ function serviceStatus(name: string, input: StatusInput): ServiceStatus {
   return {
     name,
     stateful: service?.stateful !== undefined,
-    wanted: service === undefined ? 0 : instanceCount(service, desired.scale),
+    wanted:
+      service === undefined || desired.replica !== undefined ? 0 : instanceCount(service, desired.scale),
     ready: instances.filter((instance) => instance.state === 'ready').length,
     ...(table === undefined
       ? {}

@@ -7,7 +7,7 @@ import { BackupService } from '../backup/archiver/backup-service.ts';
 import { serveControl } from '../backup/archiver/control.ts';
 import type { Installation } from '../backup/installation.ts';
 import type { OperationCall, OperationMessage } from '../backup/operation-protocol.ts';
-import { REPORT_INTERVAL, reportText } from '../backup/report.ts';
+import { REPORT_INTERVAL, reportText, type BackupStatus } from '../backup/report.ts';
 import { SETTINGS_VARIABLE, type BackupSettings } from '../backup/settings.ts';
 import { textIn } from '../base/environment.ts';
 import { messageOf, UserError } from '../base/errors.ts';
@@ -32,7 +32,10 @@ export async function backupServe(context: DaemonContext): Promise<number> {
   using place = await placeOf(context);
   const { installation, report } = place;
   await mkdir(installation.scratch, { recursive: true, mode: 0o700 });
-  const service = new BackupService(installation, log);
+  const service =
+    installation.settings.site === undefined
+      ? new BackupService(installation, log)
+      : new (await import('../backup/site/site-service.ts')).SiteService(installation, log);
   using _ = await serveControl(service, installation.socket);
   await Promise.all([
     service.run(context.interrupted),
@@ -60,8 +63,13 @@ async function placeOf({ env, cwd }: DaemonContext): Promise<Place> {
   return { installation, report, [Symbol.dispose]: installation[Symbol.dispose] };
 }
 
+/** The controller acts on these at once, unlike on the lag. */
+function siteKey({ site }: BackupStatus): unknown {
+  return site && [site.role, site.state, site.primaryUrl];
+}
+
 async function keepReporting(
-  service: BackupService,
+  service: Pick<BackupService, 'status'>,
   report: Place['report'],
   log: Log,
   signal: AbortSignal,
@@ -73,7 +81,16 @@ async function keepReporting(
     if (`${state} ${problem}` !== logged)
       log(problem === '' ? state : problem, problem === '' ? 'info' : 'error');
     logged = `${state} ${problem}`;
-    const next = JSON.stringify([state, from, lastBase, lastSnapshot, restored, gap, omitted]);
+    const next = JSON.stringify([
+      state,
+      from,
+      lastBase,
+      lastSnapshot,
+      restored,
+      gap,
+      omitted,
+      siteKey(status),
+    ]);
     if (next === last && performance.now() - reportedAt < REPORT_INTERVAL) continue;
     try {
       await report(reportText(status, Date.now()));

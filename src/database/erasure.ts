@@ -12,7 +12,7 @@ import { migratorProcedure } from './table-privileges.ts';
 const PROCEDURE = 'mysql.holdfast_log_no_values';
 
 /** Galera replicates only rows, so there the row image is reduced to the primary key and the new values. */
-const MINIMAL_IMAGE = 'SET SESSION binlog_row_image = MINIMAL';
+export const MINIMAL_IMAGE = 'SET SESSION binlog_row_image = MINIMAL';
 
 /**
  * Each of these statements changes how the session logs, and may be refused. The first works on Holdfast's own servers,

@@ -13,8 +13,9 @@ import {
   type Canary,
 } from '../scaling/canary/canary.ts';
 import { canaryId } from '../scaling/canary/verdict.ts';
-import type { ResolvedApp } from './platform.ts';
+import type { ResolvedApp, ControllerState } from './platform.ts';
 import { DRILL_FAILURES } from '../scaling/canary/drill-canary.ts';
+import { structureAs } from './replica-site-role.ts';
 
 export function versionSplits({ services }: App, canaries: Canaries | undefined): Map<string, VersionSplit> {
   const splits = services.flatMap(({ name, rollout }) => {
@@ -56,6 +57,16 @@ export function withCanaries<P extends ResolvedApp>(resolved: P, canaries: Canar
     canaries,
     structure: structureWith(resolved.structure, versionSplits(resolved.app, canaries)),
   };
+}
+
+/** Adds everything that the controller stores and a machine's router depends on. */
+export function asRouted<P extends ResolvedApp>(
+  resolved: P,
+  { canaries, replica }: Pick<ControllerState, 'canaries' | 'replica'>,
+): P {
+  return replica === undefined
+    ? withCanaries(resolved, canaries)
+    : { ...resolved, replica, structure: structureAs(resolved.structure, replica) };
 }
 
 /** Whether an instance's version is to have any users. */

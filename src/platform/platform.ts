@@ -11,9 +11,12 @@ import type { MachineStep } from './step.ts';
 import type { Canaries, RolloutRequests } from '../scaling/canary/canary.ts';
 import type { VersionCounters } from '../routing/router/router-state.ts';
 import type { SmokeResult } from './smoke-request.ts';
+import type { ReplicaSiteRole } from './replica-site-role.ts';
 
 /** An application with everything resolved that depends on the platform. */
 export interface ResolvedApp {
+  /** On a machine, only `asRouted` sets it. */
+  readonly replica?: ReplicaSiteRole;
   readonly app: App;
   /** The revision hash of each service. */
   readonly templates: Readonly<Record<string, string>>;
@@ -99,6 +102,7 @@ export interface ControllerState {
   readonly refused?: string;
   /** The migration set whose contract phase has started. */
   readonly contracting?: string;
+  readonly replica?: ReplicaSiteRole | undefined;
   readonly canaries?: Canaries;
   /** Kubernetes only: the desired application is an earlier one, to which `rollback` has returned. */
   readonly isRollback?: true;

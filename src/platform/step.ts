@@ -8,10 +8,13 @@ import type { HandoffStep } from '../routing/handoff/next-change.ts';
 import type { OwnerTable } from '../routing/owner-table.ts';
 import type { InstanceStep } from '../scaling/rollout.ts';
 import type { Canaries } from '../scaling/canary/canary.ts';
+import type { ReplicaSiteRole } from './replica-site-role.ts';
 
 /** Makes the desired spec active, so that instances are started from it from now on. */
 export interface AdmitStep {
   readonly kind: 'admit';
+  /** The version becomes active without its migrations, and nothing of it runs but the router. */
+  readonly replica?: ReplicaSiteRole;
 }
 
 /** Stores the next state of all canaries. */
@@ -245,7 +248,7 @@ export function describeStep(step: Step): string {
     case 'contract':
       return `apply ${step.files.length === 0 ? 'the contract, if there is one' : step.files.join(', ')}; then there is no way back`;
     case 'admit':
-      return 'activate the configuration';
+      return `activate the configuration${step.replica === undefined ? '' : ' for a replica site'}`;
     case 'update-canaries':
       return step.changes.join('; ') || 'update the instances of each version';
     case 'accept':

@@ -2,6 +2,7 @@
 export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
   'backup/restore.test.ts': ['backup.encrypt'],
   'backup/stores/identity.test.ts': ['backup.ca', 'backup.proxy'],
+  'site/machines.test.ts': ['backup.site'],
   'backup/volumes.soak.ts': ['backup.snapshots'],
   'database/without-replicas.soak.ts': ['database.withoutReplicas'],
   'machine/external-replicas.test.ts': ['database.url', 'database.replicas'],

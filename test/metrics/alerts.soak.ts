@@ -39,6 +39,8 @@ const SERIES = {
   leading: 'holdfast_ledger_leading{app="shop"}',
   ledger: 'holdfast_component_ready{app="shop",component="ledger"}',
   queue: 'holdfast_ledger_queue_entries{app="shop"}',
+  siteRows: 'holdfast_site_rows_timestamp_seconds{app="shop"}',
+  siteDelay: 'holdfast_site_delay_seconds{app="shop"}',
   newest: 'holdfast_backup_newest_restorable_timestamp_seconds{app="shop"}',
   backup: 'holdfast_component_ready{app="shop",component="backup"}',
 } as const;
@@ -73,6 +75,8 @@ const HEALTHY: Required<Values> = {
   ledger: always(1),
   queue: always(5_000),
   newest: rising(60),
+  siteRows: always(60),
+  siteDelay: always(3_600),
   backup: always(1),
 };
 
@@ -99,6 +103,7 @@ const CAUSES: readonly (readonly [alert: string, change: Values, labels: Series]
   ['HoldfastLedgerStalled', { queue: always(5_001) }, APP],
   ['HoldfastBackupStale', { newest: always(60) }, APP],
   ['HoldfastBackupStale', { backup: always(0) }, APP],
+  ['HoldfastSiteBehind', { siteDelay: always(0) }, APP],
 ];
 
 function ruleTest([firing, change, ofSeries]: (typeof CAUSES)[number]): object {

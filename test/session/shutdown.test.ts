@@ -57,9 +57,14 @@ test("a canary's shutdown finishes a preview request, and closes a preview's Web
   );
   server.on(
     'upgrade',
-    sessions.serveUpgrade(async (_, socket, { session }) => {
-      await session?.set('scratch');
-      socket.write('HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n');
+    sessions.serveUpgrade((_, socket, { session }) => {
+      void session
+        ?.set('scratch')
+        .then(() =>
+          socket.write(
+            'HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n',
+          ),
+        );
     }),
   );
   t.after(() => [sessions.close(), server.close()]);

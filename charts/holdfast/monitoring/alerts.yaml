@@ -132,3 +132,13 @@ groups:
         annotations:
           summary: Recent writes cannot be restored, or backups are failing.
           runbook_url: docs/operations/alerts.md#holdfastbackupstale
+
+      - alert: HoldfastSiteBehind
+        expr: >-
+          time() - min by (namespace, app) (holdfast_site_rows_timestamp_seconds)
+          > 300 + max by (namespace, app) (holdfast_site_delay_seconds)
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: A replica site lacks recent rows.
+          runbook_url: docs/operations/alerts.md#holdfastsitebehind

@@ -84,6 +84,18 @@ export const backup = group('to and more', {
     .describe(
       'Whether the secrets from `holdfast secret set` are backed up, encrypted. By default they are.',
     ),
+  site: group('url and delay', {
+    url: text('a URL without a path, such as https://west.example.com', {
+      pattern: /^https?:\/\/([A-Za-z0-9][A-Za-z0-9.-]*|\[[0-9A-Fa-f:]+\])(:[0-9]{1,5})?\/?$/,
+      longest: 300,
+    })
+      .refine((url) => URL.canParse(url), { error: 'a valid URL' })
+      .optional()
+      .describe('Where the other sites forward requests to while this one is the primary site.'),
+    delay: period.optional().describe('How far this site stays behind on purpose while it is a replica.'),
+  })
+    .optional()
+    .describe('Makes this one of several sites. One writes the archive, and the others follow it.'),
   storage: sizeWithin('256Mi', '65536Gi', '20Gi')
     .optional()
     .describe(

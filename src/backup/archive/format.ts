@@ -82,6 +82,19 @@ export const headerSchema = z.object({
   gap: z.string().optional(),
   /** It is the first entry that a process has written since it opened the archive. */
   opens: z.boolean().optional(),
+  /** Its writer has `backup.site`. */
+  site: z
+    .object({
+      /** Where the primary site takes requests. */
+      url: z.string().optional(),
+      /** No site takes writes after this entry. Only a planned release has all of them before it. */
+      released: z.enum(['planned', 'forced']).optional(),
+      /** A promoted site continues here, with exactly the data of `from`. */
+      continues: z.boolean().optional(),
+      /** The last request for a planned promotion that failed. */
+      refused: z.object({ id: z.string(), reason: z.string() }).optional(),
+    })
+    .optional(),
 });
 export type EntryHeader = z.infer<typeof headerSchema>;
 

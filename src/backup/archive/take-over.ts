@@ -4,6 +4,9 @@ import { endOf } from './history.ts';
 import { WrongKey } from './sealing.ts';
 import { authorOf, changeClaim, newToken, readClaim, type ClaimStore } from './writer-claim.ts';
 
+/** The archive's last entry is not this installation's. */
+export class OtherWriter extends UserError {}
+
 export interface Writer {
   writer(): Promise<string>;
   readonly claim: ClaimStore;
@@ -55,7 +58,7 @@ export async function takeOverLater(archive: Archive, { claim }: Writer): Promis
 export function unlessForeign({ store: { location } }: Archive): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof WrongKey)) throw error;
-    throw new UserError(
+    throw new OtherWriter(
       `another installation has encrypted ${location}, so this one is not backed up. Give it its own path in backup.to. ` +
         'To continue the other one: holdfast restore --from LOCATION --key FILE',
     );

@@ -15,12 +15,13 @@ import { describeOmitted } from '../messages.ts';
 import type { BackupStatus, CheckedStatus } from '../report.ts';
 import type { SnapshotSummary } from '../volumes/snapshots/take-snapshot.ts';
 import { backupHealth } from './backup-health.ts';
-import { LogArchiver, Superseded } from './log-archiver.ts';
+import { LogArchiver, Superseded, type WriterSite } from './log-archiver.ts';
 import { Maintenance } from './maintenance.ts';
 import { perMonth } from './request-rate.ts';
 import { StateKeeper } from './state-keeper.ts';
 import { VolumeKeeper } from './volume-keeper.ts';
 import { admitWriter } from './writer-admission.ts';
+import { OtherWriter } from '../archive/take-over.ts';
 
 /** All values are in ms. */
 const TIMING = {
@@ -59,6 +60,7 @@ export class BackupService {
   #last: Session | undefined;
   #refusal: string | undefined;
   #isWatching = false;
+  #site: WriterSite | undefined;
   #retry = new AbortController();
 
   constructor(
@@ -71,13 +73,18 @@ export class BackupService {
     this.#startedAt = clock.uptime;
   }
 
-  /** Runs until the signal is aborted, and then archives what is left. */
-  async run(signal: AbortSignal): Promise<void> {
+  /**
+   * Runs until the signal is aborted, and then archives what is left.
+   * @param site with it, this also ends when the archive has another writer
+   */
+  async run(signal: AbortSignal, site?: WriterSite): Promise<void> {
+    this.#site = site;
     while (!signal.aborted)
       try {
         this.#openedAt = this.#clock.uptime;
         await this.#runSession(await this.#openArchive(), signal);
       } catch (error) {
+        if (site !== undefined && error instanceof OtherWriter) return;
         const problem = messageOf(error);
         if (problem !== this.#refusal) this.#log(problem, 'warn');
         if (!(error instanceof Superseded)) this.#refusal = problem;
@@ -98,7 +105,10 @@ export class BackupService {
     );
     const servers = (): ReturnType<Installation['servers']> => installation.servers();
     const { interval } = installation.settings;
-    const archiver = new LogArchiver({ archive, servers, writer, claim, interval, log, ...admission }, head);
+    const archiver = new LogArchiver(
+      { archive, servers, writer, claim, interval, log, site: this.#site, ...admission },
+      head,
+    );
     archiver.follower.omitted = (await archive.bases()).at(-1)?.omitted;
     const state = new StateKeeper(installation, archive, archiver);
     const maintenance = new Maintenance({

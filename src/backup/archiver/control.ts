@@ -1,16 +1,19 @@
 /** The control socket of the backup process. Only its own user can open it. */
 import { once } from 'node:events';
 import { chmod, rm } from 'node:fs/promises';
-import { createServer } from 'node:http';
+import { createServer, type IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { errorCode, messageOf, OperationError } from '../../base/errors.ts';
-import { sendRequest } from '../../base/http-request.ts';
+import { errorCode, messageOf, OperationError, UserError } from '../../base/errors.ts';
+import { sendRequest, type HttpRequest } from '../../base/http-request.ts';
 import type { Base } from '../archive/format.ts';
 import type { BackupStatus } from '../report.ts';
 import type { SnapshotSummary } from '../volumes/snapshots/take-snapshot.ts';
+import { NO_SITE } from '../messages.ts';
+import type { SiteRequest, SiteResult } from '../site/requests.ts';
 
 /** What the socket serves. `BackupService` describes each method. */
-interface Controlled {
+export interface Controlled {
+  site?(request: SiteRequest, signal: AbortSignal): Promise<SiteResult>;
   status(): BackupStatus;
   checkedStatus(): Promise<BackupStatus>;
   settle(): Promise<BackupStatus>;
@@ -37,11 +40,15 @@ type Method = (typeof METHODS)[number];
 export class NoBackupProcess extends OperationError {}
 
 export async function serveControl(service: Controlled, socket: string): Promise<Disposable> {
-  const server = createServer(({ url }, response) => {
-    const method = METHODS.find((name) => url === `/${name}`) ?? 'status';
-    Promise.resolve(service[method]()).then(
+  const server = createServer((request, response) => {
+    const gone = new AbortController();
+    response.once('close', () => gone.abort());
+    call(service, request, gone.signal).then(
       (result) => response.end(JSON.stringify(result ?? null)),
-      (error: unknown) => response.writeHead(503).end(messageOf(error)),
+      (error: unknown) =>
+        response
+          .writeHead(error instanceof UserError && request.url === '/site' ? 400 : 503)
+          .end(messageOf(error)),
     );
   });
   await rm(socket, { force: true });
@@ -50,17 +57,31 @@ export async function serveControl(service: Controlled, socket: string): Promise
   return { [Symbol.dispose]: () => server.close().closeAllConnections() };
 }
 
-export async function askBackupProcess<Name extends Method>(
+async function call(service: Controlled, request: IncomingMessage, signal: AbortSignal): Promise<unknown> {
+  if (request.url !== '/site')
+    return service[METHODS.find((name) => request.url === `/${name}`) ?? 'status']();
+  if (service.site === undefined) throw new UserError(NO_SITE);
+  return service.site(JSON.parse(await text(request)) as SiteRequest, signal);
+}
+
+export function askSite(socketPath: string, request: SiteRequest, signal: AbortSignal): Promise<SiteResult> {
+  return ask({ socketPath, path: '/site', body: JSON.stringify(request), signal });
+}
+
+export function askBackupProcess<Name extends Method>(
   socketPath: string,
   method: Name,
   signal: AbortSignal,
 ): Promise<Awaited<ReturnType<Controlled[Name]>>> {
-  const request = { socketPath, path: `/${method}`, method: 'POST', agent: false, signal };
-  const response = await sendRequest(request).catch((error: unknown) => {
+  return ask({ socketPath, path: `/${method}`, signal });
+}
+
+async function ask<Result>(request: HttpRequest): Promise<Result> {
+  const response = await sendRequest({ ...request, method: 'POST', agent: false }).catch((error: unknown) => {
     if (!['ENOENT', 'ECONNREFUSED'].includes(errorCode(error) ?? '')) throw error;
     throw new NoBackupProcess('the backup process is not running. See: holdfast status');
   });
   const body = await text(response);
-  if (response.statusCode === 200) return JSON.parse(body) as Awaited<ReturnType<Controlled[Name]>>;
-  throw new OperationError(body);
+  if (response.statusCode === 200) return JSON.parse(body) as Result;
+  throw new (response.statusCode === 400 ? UserError : OperationError)(body);
 }

@@ -6,7 +6,7 @@ import { sleep } from '../../base/sleep.ts';
 import { EventSplitter, TransactionTracker } from '../../database/backup/binlog-events.ts';
 import type { LogOffset } from '../../database/backup/binlog-scan.ts';
 import { unlessDamaged, type Archive, type Entry } from '../archive/archive.ts';
-import { pointSchema, restoreName } from '../archive/format.ts';
+import { pointSchema, restoreName, type EntryHeader } from '../archive/format.ts';
 import { changeClaim, newToken, TOKEN_LIFE, type ClaimStore } from '../archive/writer-claim.ts';
 import {
   LogFollower,
@@ -15,7 +15,7 @@ import {
   type FollowedBatch,
   type FollowerDependencies,
 } from './log-follower.ts';
-import { dueAfter, IDLE_INTERVAL, isIdle, logStart, nextEntry } from './next-entry.ts';
+import { dueAfter, IDLE_INTERVAL, isIdle, logStart, nextEntry, SITE_INTERVAL } from './next-entry.ts';
 
 export interface ArchiverDependencies extends Pick<FollowerDependencies, 'servers' | 'gap' | 'verdict'> {
   readonly archive: Archive;
@@ -23,7 +23,15 @@ export interface ArchiverDependencies extends Pick<FollowerDependencies, 'server
   readonly writer: string;
   readonly claim: ClaimStore;
   readonly interval?: number | undefined;
+  readonly site?: WriterSite | undefined;
   readonly log: Log;
+}
+
+/** What connects the writer to its site, if the application has several. */
+export interface WriterSite {
+  note(): EntryHeader['site'];
+  /** Gets each stored entry, or undefined if its number was taken. */
+  onAppend(entry: Entry | undefined): void;
 }
 
 /** All values are in ms. */
@@ -156,6 +164,11 @@ export class LogArchiver {
     return isAwaited || (this.state ?? state) !== state ? undefined : this.#deps.interval;
   }
 
+  /** With several sites, entries also show that this one is alive, and that it is still the primary one. */
+  get #idleInterval(): number {
+    return this.#deps.site === undefined ? IDLE_INTERVAL : SITE_INTERVAL;
+  }
+
   #isDue(): boolean {
     const { head, follower } = this;
     const waited = this.#deps.archive.clock.now() - this.#sentAt;
@@ -163,7 +176,7 @@ export class LogArchiver {
     if (!isIdle(this.#pending)) return waited >= dueAfter(this.#pending, this.#interval);
     if (head === undefined || follower.completeUntil <= head.time) return false;
     const isRequested = head.time < this.#requestedUntil && follower.completeUntil >= this.#requestedUntil;
-    return isRequested || waited >= IDLE_INTERVAL || (this.state ?? head.state) !== head.state;
+    return isRequested || waited >= this.#idleInterval || (this.state ?? head.state) !== head.state;
   }
 
   /** A full disk or a silent API server must not stop the archive, so the last token then stays in use. */
@@ -192,6 +205,7 @@ export class LogArchiver {
       clock: archive.clock.record(),
       state,
       volumes: this.volumes,
+      site: this.#deps.site?.note(),
     });
     if (next === undefined) throw new OperationError('the archive has not begun');
     return this.#hasWritten ? next : { ...next, header: { ...next.header, opens: true } };
@@ -202,6 +216,7 @@ export class LogArchiver {
     const { header, items } = (this.#unsent ??= await this.#nextEntry());
     const startedAt = archive.clock.now();
     const entry = await archive.append(header, logOf(items));
+    this.#deps.site?.onAppend(entry);
     if (entry === undefined) throw new Superseded('another process has written to the archive');
     if (entry.from !== undefined) log('follows the restored database');
     else if (entry.gap !== undefined)

@@ -5,15 +5,18 @@ import { sequenceOf } from '../../database/replication/gtid.ts';
 import type { Entry } from '../archive/archive.ts';
 import type { EntryHeader } from '../archive/format.ts';
 import type { Followed, FollowedBatch, NewSegment } from './log-follower.ts';
+import { defined } from '../../base/defined.ts';
 
 /** The time between two entries while the application writes, and while it is idle, in ms. */
 export const BUSY_INTERVAL = 400;
 export const IDLE_INTERVAL = 55_000;
+/** The longest time between two entries with `backup.site`, in ms. */
+export const SITE_INTERVAL = 3_000;
 /** A longer time between two entries is downtime, in ms. */
 const MAX_INTERVAL = 2 * IDLE_INTERVAL;
 const MAX_ENTRY_BYTES = 4 * 1024 ** 2;
 
-export interface EntryInput extends Pick<EntryHeader, 'token' | 'clock'> {
+export interface EntryInput extends Pick<EntryHeader, 'token' | 'clock' | 'site'> {
   /** Undefined for an empty archive. */
   readonly head: Entry | undefined;
   /** What has been read and is not archived yet. */
@@ -51,6 +54,7 @@ export function nextEntry({
   token,
   clock,
   volumes,
+  site,
 }: EntryInput): { readonly header: EntryHeader; readonly items: readonly Followed[] } | undefined {
   const [first] = pending;
   const number = (head?.number ?? 0) + 1;
@@ -62,6 +66,7 @@ export function nextEntry({
     clock,
     state: state ?? head?.state,
     volumes,
+    ...defined({ site }),
   };
   if (first?.kind === 'segment') return beginning(head, common, first);
   return head && continuing(head, common, { pending, completeUntil });

@@ -4,7 +4,7 @@ import { sleep } from '../../base/sleep.ts';
 import type { Archive, Entry } from '../archive/archive.ts';
 import { entryName } from '../archive/format.ts';
 import { recordDamage } from '../archive/holes.ts';
-import { unlessForeign } from '../archive/take-over.ts';
+import { unlessForeign, OtherWriter } from '../archive/take-over.ts';
 import { authorOf, readClaim, watchTime, type Claim } from '../archive/writer-claim.ts';
 import type { Installation } from '../installation.ts';
 import { Superseded, type ArchiverDependencies } from './log-archiver.ts';
@@ -42,7 +42,7 @@ export async function admitWriter(
   }
   const claim = await readClaim(installation.claim);
   const author = authorOf(head, await installation.writer(), claim);
-  if (author !== 'this') throw new UserError(await refusal(author, head, archive, installation));
+  if (author !== 'this') throw new OtherWriter(await refusal(author, head, archive, installation));
   const number = gap === undefined ? head.number : await archive.lastNumber();
   const watch = watchTime(head, claim, await installation.claim.host(), archive.clock.uptime);
   if (watch > 0) await requireQuiet(archive, { number, watch }, waiting);

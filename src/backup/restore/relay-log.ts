@@ -6,12 +6,13 @@ import type { DatabaseSettings } from '../../app/database-settings.ts';
 import { timeText } from '../../base/format.ts';
 import { isHeartbeat, MAGIC, type Transaction } from '../../database/backup/binlog-events.ts';
 import { haveChanged } from '../../database/backup/replay-settings.ts';
-import type { Archive } from '../archive/archive.ts';
+import type { Archive, Entry } from '../archive/archive.ts';
 import { dependentStatement, type DependentStatement } from '../archive/dependent-statements.ts';
 import type { Base } from '../archive/format.ts';
 import type { Leg, Route } from '../archive/history.ts';
 import { chainOf, eventsOf, type LogEvent, type OpenEntry } from '../archive/read-log.ts';
 import type { Work } from './work.ts';
+import { sequenceOf } from '../../database/replication/gtid.ts';
 
 /** The transactions that were written under the same settings. */
 export interface RelayLog {
@@ -50,7 +51,14 @@ export async function writeRelayLogs(
       const [filter, path] = [new RelayFilter(base), join(data, `relay-part.${logs.length}`)];
       const content = async function* (): AsyncGenerator<Buffer, void> {
         yield MAGIC;
-        while (next !== undefined && !haveChanged(settings, next.open.entry.settings)) {
+        // A site that is promoted again may continue with lower numbers, and a replay would take those for applied.
+        const goesOn = ({ position }: Entry): boolean =>
+          sequenceOf(position.gtid) >= sequenceOf(filter.last ?? '');
+        while (
+          next !== undefined &&
+          !haveChanged(settings, next.open.entry.settings) &&
+          goesOn(next.open.entry)
+        ) {
           yield* filter.passEntry(next.open, next.leg);
           next = (await entries.next()).value;
         }
@@ -80,7 +88,7 @@ async function* entriesOfLegs(
 }
 
 /** Leaves out heartbeats, of which an idle day has 400,000. */
-class RelayFilter {
+export class RelayFilter {
   last: string | undefined;
   readonly eventStatements: string[] = [];
   readonly dependent: DependentStatement[] = [];
@@ -90,7 +98,7 @@ class RelayFilter {
   #held: Buffer[] = [];
   #large: Transaction | undefined;
 
-  constructor({ omitted }: Base) {
+  constructor({ omitted }: Pick<Base, 'omitted'>) {
     this.#omitted = omitted;
   }
 

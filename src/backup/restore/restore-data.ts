@@ -15,6 +15,7 @@ import { erasuresAfter } from './later-writes.ts';
 import type { RestorePlan } from './plan-restore.ts';
 import { removeReplayFiles, restoreAside, type RestoredServer, type Scratch } from './restore-aside.ts';
 import type { Work } from './work.ts';
+import { POSITION_TABLE, createPositionSql } from '../../database/backup/site-fence.ts';
 
 export interface RestoredData extends Caveats {
   /** The number of this restore. */
@@ -33,6 +34,8 @@ export interface DataRequest {
   readonly holdsMigrations: boolean;
   /** It becomes a copy with a life of its own, which the archive never hears of. */
   readonly isCopy: boolean;
+  /** The position with which a replica site continues from this data. */
+  readonly position?: string;
   /** Is called before the last look for erasures. */
   readonly flush: () => Promise<void>;
 }
@@ -51,6 +54,8 @@ export async function restoreData(history: History, request: DataRequest, work: 
     const erasures = [...plan.erasures, ...(await erasuresAfter(latest, plan.readUntil, work))];
     const ledger = await repeatErasures(session, { ...plan, erasures }, work);
     if (holdsMigrations) await session.run(...holdMigrationsSql(timeText(plan.time)));
+    await session.run(`DROP TABLE IF EXISTS ${POSITION_TABLE}`);
+    if (request.position !== undefined) await session.run(...createPositionSql(request.position));
     const isHeld = (await session.rows(`SHOW TABLES LIKE '${holdTable}'`)).length > 0;
     const number = await nextRestoreNumber(
       archive,

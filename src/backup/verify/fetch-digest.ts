@@ -43,7 +43,7 @@ export async function fetchDigest(archive: Archive, file: string, work: Work): P
     // Without a newer base backup, a difference would be one that is known, and is about to end.
     if (needsBase(head, bases.at(-1), primary))
       await withProgress(askBackupProcess(installation.socket, 'takeBase', signal), work);
-    const [first, last] = await download(primary, file, work);
+    const [first, last] = await downloadDigest(primary, file, work);
     const history = await flushed(archive, work);
     const [start, end] = [
       await pointOf(history, first, head.segment),
@@ -75,7 +75,11 @@ async function primaryOf({ installation }: Work): Promise<BackupServer> {
 }
 
 /** @returns the sequence numbers at its start and at its end */
-async function download(primary: BackupServer, file: string, work: Work): Promise<[number, number]> {
+export async function downloadDigest(
+  primary: BackupServer,
+  file: string,
+  work: Work,
+): Promise<[number, number]> {
   const { installation, progress, signal } = work;
   const over = new AbortController();
   const sequences: number[] = [];

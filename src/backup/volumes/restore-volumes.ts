@@ -69,18 +69,10 @@ export class VolumeRestore implements AsyncDisposable {
     for (const choice of restored) await this.#stageOne(choice, time).catch(unchanged(choice.volume));
   }
 
-  async #stageOne({ volume, earlier, later }: VolumeChoice, time: number): Promise<void> {
+  async #stageOne(choice: VolumeChoice, time: number): Promise<void> {
     const [archive, { installation, progress, signal }] = [this.#archive, this.#work];
-    const read = (at: number): Promise<Snapshot> => readSnapshot(archive, { volume, time: at });
-    const base = earlier === undefined ? [] : [await read(earlier)];
-    const additions = await Promise.all(later.map(read));
-    const listing = async function* (): AsyncGenerator<FileEntry, void> {
-      let merged: Listing = base[0] === undefined ? [] : listingOf(archive, base[0]);
-      for (const next of additions)
-        merged = asOf(time + (next.clockOffset ?? 0), merged, listingOf(archive, next));
-      for await (const entry of merged) if (isKnown(entry)) yield entry;
-    };
-    const sources = [...base, ...additions];
+    const { volume } = choice;
+    const { sources, listing } = await chosenFiles(archive, choice, time);
     progress(`opening the volume ${volume}`);
     const owner = sources.findLast((one) => one.owner !== undefined)?.owner;
     const files = await installation.volumes.open(volume, { purpose: 'restore', owner, signal });
@@ -218,6 +210,24 @@ export class VolumeRestore implements AsyncDisposable {
   }
 }
 
+/** Returns the files that a volume had at a time, and the snapshots that they are from. */
+export async function chosenFiles(
+  archive: Archive,
+  { volume, earlier, later }: VolumeChoice,
+  time: number,
+): Promise<Pick<Staged, 'sources' | 'listing'>> {
+  const read = (at: number): Promise<Snapshot> => readSnapshot(archive, { volume, time: at });
+  const base = earlier === undefined ? [] : [await read(earlier)];
+  const additions = await Promise.all(later.map(read));
+  const listing = async function* (): AsyncGenerator<FileEntry, void> {
+    let merged: Listing = base[0] === undefined ? [] : listingOf(archive, base[0]);
+    for (const next of additions)
+      merged = asOf(time + (next.clockOffset ?? 0), merged, listingOf(archive, next));
+    for await (const entry of merged) if (isKnown(entry)) yield entry;
+  };
+  return { sources: [...base, ...additions], listing };
+}
+
 /** Yields the restored files with the times that they have in the volume, so that the next snapshot need not read them. */
 async function* inPlace({ files, listing }: Staged): AsyncGenerator<FileEntry, void> {
   for await (const { left, right } of joined(listing(), entriesIn(files.scan({ tree: 'live' })))) {
@@ -259,6 +269,6 @@ function unchanged(volume: string): (error: unknown) => never {
   };
 }
 
-function leftIn(volume: string, folder: string): string {
+export function leftIn(volume: string, folder: string): string {
   return `the former files of the volume ${volume} stay in its folder ${folder}. Delete that when you no longer need them`;
 }

@@ -8,9 +8,13 @@ import { followRollout } from '../display/follow-rollout.ts';
 const NOTICE = 3_000;
 
 /** Follows an App until it is ready after a restore. */
-export async function followRestore(options: CommonOptions, context: CommandContext): Promise<number> {
+export async function followRestore(
+  options: CommonOptions,
+  context: CommandContext,
+  notice: number = NOTICE,
+): Promise<number> {
   const client = await connect(targetOf(options, context));
-  await sleep(NOTICE, context.interrupted);
+  await sleep(notice, context.interrupted);
   const rollout: Rollout = { name: '', generation: 0, pace: client.pace, status: () => client.status() };
   return followRollout(rollout, { ...options, wait: true, timeout: '1h' }, context);
 }

@@ -130,12 +130,16 @@ function losesSomething({ plan, notes }: PlannedRestore, isCopy: boolean): boole
   );
 }
 
-async function requireConsent({ stderr: output, interrupted: signal }: CommandContext): Promise<void> {
-  if (!process.stdin.isTTY) throw new UserError('nothing was restored. To go on, add --yes');
+export async function requireConsent(
+  { stderr: output, interrupted: signal }: CommandContext,
+  question = 'Restore?',
+  refusal = 'nothing was restored',
+): Promise<void> {
+  if (!process.stdin.isTTY) throw new UserError(`${refusal}. To go on, add --yes`);
   const terminal = createInterface({ input: process.stdin, output });
-  const answer = await terminal.question('Restore? [y/N] ', { signal }).catch(() => '');
+  const answer = await terminal.question(`${question} [y/N] `, { signal }).catch(() => '');
   terminal.close();
-  if (!/^y(es)?$/i.test(answer.trim())) throw new UserError('nothing was restored');
+  if (!/^y(es)?$/i.test(answer.trim())) throw new UserError(refusal);
 }
 
 function describeResult(
@@ -162,12 +166,12 @@ function describeResult(
   ];
 }
 
-function heldNote(options: RestoreOptions): string {
+export function heldNote(options: RestoreOptions): string {
   return `That may have undone a migration, so pending migrations are held. Once they are correct, run: holdfast migrate resume${targetFlags(options)}`;
 }
 
 /** The result has been printed, so whatever starting prints goes to stderr. */
-function start(options: RestoreOptions, context: CommandContext): Promise<number> {
+export function start(options: RestoreOptions, context: CommandContext): Promise<number> {
   const { json, ...where } = options;
   const output = json === true ? { ...context, stdout: context.stderr } : context;
   return onPlatform(

@@ -2,7 +2,8 @@
 import type { BackupNowOptions, KeyOptions } from '../backup/backup.ts';
 import type { RestoreOptions } from '../backup/restore.ts';
 import type { AddCommand } from '../command.ts';
-import { onCluster } from './define.ts';
+import { onCluster, ENVIRONMENT_ARGUMENT } from './define.ts';
+import type { FollowOptions, PromoteOptions } from '../backup/site.ts';
 
 const KEY = ['--key <file>', 'a file with the age private key that opens the backup'] as const;
 
@@ -89,6 +90,35 @@ export function addRestore(add: AddCommand): void {
     .option('--registry <registry>', 'with --from or --into on a cluster: as for deploy')
     .option('--endpoint <url>', 'with --from on a machine: overrides backup.endpoint')
     .option('--region <name>', 'with --from on a machine: overrides backup.region')
+    .option(...KEY)
+    .option('--yes', 'do not ask');
+}
+
+export function addSite(addCommand: AddCommand): void {
+  const add: AddCommand = (...definition) =>
+    onCluster(addCommand(...definition)).argument(...ENVIRONMENT_ARGUMENT);
+  add<FollowOptions>(
+    'follow',
+    'set up a replica site, which keeps applying the archive',
+    async (c, o) => (await import('../backup/site.ts')).siteFollow(o, c),
+    { examples: ['site follow --from s3://backups/shop --key ~/shop-backup-key.txt'] },
+  )
+    .option('--from <location>', "the primary site's archive, which is backup.to here too")
+    .option(...KEY)
+    .option('--registry <registry>', 'on a cluster: as for deploy')
+    .option('--yes', 'do not ask');
+  add('status', "show this site's role and lag, and what a promotion would lose", async (c, o) =>
+    (await import('../backup/site.ts')).siteStatus(o, c),
+  );
+  add<PromoteOptions>(
+    'promote',
+    'make this replica the primary site',
+    async (c, o) => (await import('../backup/site.ts')).sitePromote(o, c),
+    { examples: ['site promote', 'site promote --force'] },
+  )
+    .option('--force', 'do not wait for the primary site, and lose what it has not archived')
+    .option('--to <point>', 'continue from this point, as for restore')
+    .option('--before <change>', 'continue from before this change, as for restore')
     .option(...KEY)
     .option('--yes', 'do not ask');
 }

@@ -32,9 +32,14 @@ export function addDatabase(addCommand: AddCommand): void {
   add<VerifyCommandOptions>(
     'verify',
     'compare the definitions and rows of all servers, while the application writes',
-    async (c, o) => (await import('../database-verify.ts')).databaseVerify(o, c),
+    async (c, o) =>
+      o.site === true
+        ? (await import('../backup/site.ts')).verifySite(o, c)
+        : (await import('../database-verify.ts')).databaseVerify(o, c),
     { examples: ['database verify', 'database verify --repair'] },
-  ).option('--repair', 're-clone each server that differs from the primary, and keep the data that it had');
+  )
+    .option('--repair', 're-clone each server that differs from the primary, and keep the data that it had')
+    .option('--site', "at a replica site: compare it with a restore of the primary site's backup");
   add(
     'rotate',
     "rotate the accounts' passwords and the servers' certificate, without downtime",

@@ -30,6 +30,8 @@ export interface Rebuild extends BackupAccess {
   readonly secrets: SecretStore;
   /** Replaces the generated secrets and the backup key, and sets those of the user's secrets that are missing. */
   restoreSecrets(state: ApplicationState, progress: ShowProgress): Promise<void>;
+  /** Does the same for a replica site, which keeps running. A new one is then free to start. */
+  adoptSecrets(state: ApplicationState, progress: ShowProgress): Promise<void>;
   /** @param state null if the secrets cannot be opened, so that new ones are generated */
   restore(
     planned: Pick<RestoreRequest, 'source' | 'plan' | 'volumes' | 'holdsMigrations'>,

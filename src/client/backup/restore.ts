@@ -131,7 +131,7 @@ interface Found {
 }
 
 /** The newest secrets are read first, because they have the keys of earlier installations, which the plan may need. */
-async function readArchive(
+export async function readArchive(
   rebuild: Rebuild,
   {
     target,
@@ -170,7 +170,7 @@ export function flagsOfCopy(target: Pick<Target, 'context' | 'values'>, into: st
     : targetFlags({ ...target, namespace: into });
 }
 
-async function needsHold(access: BackupAccess, { source, plan, state }: Found): Promise<boolean> {
+export async function needsHold(access: BackupAccess, { source, plan, state }: Found): Promise<boolean> {
   const { migrations } = access.app;
   if (migrations === undefined) return false;
   const facts = await access.run('migrations', { source }).catch(() => undefined);

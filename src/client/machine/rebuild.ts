@@ -42,6 +42,7 @@ import { controlClient, unlessGone } from './control-client.ts';
 import { lockMachine } from './locked-machine.ts';
 import { secretsIn } from './secrets.ts';
 import { stopOnMachine } from './stop.ts';
+import { openStateFolder } from '../../platform/machine/state/open-state-folder.ts';
 
 interface Destination extends AppFolder {
   readonly isRunning: boolean;
@@ -84,7 +85,7 @@ function changesOf(
   { app, source, run, secrets }: Pick<Rebuild, 'app' | 'source' | 'run' | 'secrets'>,
   request: RebuildRequest,
   target: Target,
-): Pick<Rebuild, 'effect' | 'restore' | 'restoreSecrets'> {
+): Pick<Rebuild, 'effect' | 'restore' | 'restoreSecrets' | 'adoptSecrets'> {
   const { folder, state, isRunning, isCopy, continues } = destination;
   const aside = join(state.root, `before-restore-${compactTime(Date.now())}`);
   const lock = async (progress: ShowProgress): Promise<AsyncDisposable> => {
@@ -116,6 +117,14 @@ function changesOf(
       if (!isCopy && (await changesLedgerKey(state, saved)))
         await moveAside([ledgerFiles(state).checkpoints], aside);
       await writeSecrets(saved);
+    },
+    async adoptSecrets(saved) {
+      await openStateFolder(state);
+      await writeKey(state, saved, request.identities);
+      await writeSecrets(saved);
+      // A restart makes the controller read the secrets again, and a replica has no instance that it would affect.
+      for (const { name } of isRunning ? app.services.slice(0, 1) : [])
+        await controlClient(controlSocket(state)).restart(name).catch(unlessGone);
     },
     async restore(planned, saved, progress) {
       await using _ = await lock(progress);

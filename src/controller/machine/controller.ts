@@ -39,7 +39,7 @@ import { Pause } from './pause.ts';
 import { RunningSteps } from './running-steps.ts';
 import { withUsers } from './user-counts.ts';
 import { CanaryWatch } from '../canary-watch.ts';
-import { withCanaries } from '../../platform/canary-routing.ts';
+import { asRouted } from '../../platform/canary-routing.ts';
 import type { PhaseInput } from '../phase.ts';
 
 /** The longest pause between two reconciliations, during a change and at rest, in ms. */
@@ -186,7 +186,7 @@ export class Controller<P extends ResolvedApp> {
     const platform: Pick<Platform<P>, 'observe' | 'tables' | 'canaryAccess'> = {
       observe: async (latest, active) =>
         withUsers(
-          await this.#platform.observe(latest, active && withCanaries(active, desired.canaries)),
+          await this.#platform.observe(latest, active && asRouted(active, desired)),
           desired,
           (service) => this.#usersOf(service),
         ),
@@ -224,10 +224,11 @@ export class Controller<P extends ResolvedApp> {
     this.#atWork.begin(part, () => this.#apply(step, desired));
   }
 
-  async #apply(step: PlannedStep, { latest, active, canaries }: MachineDesired<P>): Promise<void> {
-    if (step.kind === 'admit') return this.store.admit(latest);
+  async #apply(step: PlannedStep, desired: MachineDesired<P>): Promise<void> {
+    const { latest, active, canaries } = desired;
+    if (step.kind === 'admit') return this.store.admit(latest, step.replica);
     if (step.kind === 'update-canaries') return this.store.updateCanaries(canaries, step.canaries);
-    const routed = active && withCanaries(active, canaries);
+    const routed = active && asRouted(active, desired);
     if (routed !== undefined && step.kind === 'start-instance' && step.revision !== undefined)
       return this.#platform.apply(
         step,

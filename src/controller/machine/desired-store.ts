@@ -21,6 +21,7 @@ import {
   type Release,
   type RolloutRequests,
 } from '../../scaling/canary/canary.ts';
+import type { ReplicaSiteRole } from '../../platform/replica-site-role.ts';
 
 export type MachineDesired<P> = Desired & { readonly latest: P; readonly active?: P };
 
@@ -47,10 +48,10 @@ export class DesiredStore<P extends ResolvedApp> {
   }
 
   desiredWith(desired: P): MachineDesired<P> {
-    const [{ scale, canaries, rolloutRequests }, active] = [this.#settings, this.#active];
+    const [{ scale, canaries, rolloutRequests, replica }, active] = [this.#settings, this.#active];
     return active === undefined
       ? { latest: desired, scale }
-      : { latest: desired, scale, active, ...defined({ canaries, rolloutRequests }) };
+      : { latest: desired, scale, active, ...defined({ canaries, rolloutRequests, replica }) };
   }
 
   /**
@@ -124,15 +125,15 @@ export class DesiredStore<P extends ResolvedApp> {
   }
 
   /** Activates a version, unless a newer one is desired by now, which needs its own migrations first. */
-  async admit(desired: P): Promise<void> {
+  async admit(desired: P, replica?: ReplicaSiteRole): Promise<void> {
     await this.#inTurn(async () => {
       if (this.#desired !== desired) return;
-      const { contract: _, ...settings } = this.#settings;
+      const { contract: _, replica: __, ...settings } = this.#settings;
       await this.#save({
         ...settings,
         inForce: desired.app,
         ...defined({ contract: desired.contract }),
-        ...this.canariesWith(desired),
+        ...(replica === undefined ? this.canariesWith(desired) : { replica, canaries: {} }),
       });
       this.#active = desired;
     });

@@ -12,10 +12,13 @@ import { HANDOFF_PACES, planSessions, unsettledSessions } from './sessions.ts';
 export function planClusterRoutes(input: PhaseInput): PhasePlan<ClusterStep> {
   const { latest, active = latest } = input.desired;
   const { steps, waiting } = planObjects('routes', input);
-  const stateful = active.app.services.filter((service) => service.stateful !== undefined);
+  const stateful = active.app.services.filter(
+    (service) => service.stateful !== undefined && input.desired.replica === undefined,
+  );
   const owners = stateful.flatMap((service) => ownersOf(service, input));
   const { state, problem, lacks = [] } = input.observed.router;
-  const reasons = state === 'ready' ? lacks : [problem ?? 'starting'];
+  const reasons =
+    state === 'ready' ? lacks.filter(() => input.desired.replica === undefined) : [problem ?? 'starting'];
   const router = reasons.map((reason) => ({ part: 'router', reason }));
   const sessions = stateful.flatMap((service) => unsettledSessions(service, input));
   return { steps: [...steps, ...owners], waiting: [...waiting, ...router, ...sessions] };

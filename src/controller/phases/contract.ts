@@ -5,9 +5,10 @@
 import type { ContractStep } from '../../platform/step.ts';
 import { activeContract, contractBlocker } from '../contract.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
+import { mayWrite } from '../site-role.ts';
 
 export function planContract(input: PhaseInput): PhasePlan<ContractStep> {
-  return { steps: contractStep(input), waiting: [] };
+  return { steps: mayWrite(input) ? contractStep(input) : [], waiting: [] };
 }
 
 function contractStep(input: PhaseInput): ContractStep[] {

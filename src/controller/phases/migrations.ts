@@ -4,6 +4,9 @@ import type { AdmitStep, SharedStep } from '../../platform/step.ts';
 import { hasBegunContract, waitsForContract } from '../contract.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 import { awaitsPromotion } from './canaries.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { defined } from '../../base/defined.ts';
+import { siteRole } from '../site-role.ts';
 
 /**
  * The migrations phase applies the desired set of migrations, and only then activates the desired version. While the
@@ -11,6 +14,7 @@ import { awaitsPromotion } from './canaries.ts';
  */
 export function planMigrations(input: PhaseInput): PhasePlan<AdmitStep | SharedStep> {
   const { desired, observed } = input;
+  if (siteRole(input) !== 'primary') return withoutWrites(input);
   if (desired.refused !== undefined) return { steps: [], waiting: [] };
   const set = desired.latest.migrationSet;
   if (set !== undefined && !(observed.migrations.state === 'applied' && observed.migrations.set === set))
@@ -19,8 +23,24 @@ export function planMigrations(input: PhaseInput): PhasePlan<AdmitStep | SharedS
   return contract === undefined ? admit(input) : wait(contract);
 }
 
+/** A replica site gets its schema from the archive, so each version is active at once. */
+function withoutWrites(input: PhaseInput): PhasePlan<AdmitStep> {
+  const {
+    desired,
+    observed: { backup },
+  } = input;
+  if (siteRole(input) !== 'replica') {
+    const reason = `it is not known yet whether this is the primary site${backup?.problem === undefined ? '' : `: ${backup.problem}`}`;
+    return { steps: [], waiting: [{ part: 'backup', reason }] };
+  }
+  const replica = defined({ forwardTo: backup?.site?.primaryUrl });
+  const isActive = desired.active === desired.latest && isDeepStrictEqual(desired.replica, replica);
+  return { steps: isActive ? [] : [{ kind: 'admit', replica }], waiting: [] };
+}
+
 function admit(input: PhaseInput): PhasePlan<AdmitStep> {
-  const isDue = input.desired.active !== input.desired.latest && !isDatabaseHeld(input);
+  const { active, latest, replica } = input.desired;
+  const isDue = (active !== latest || replica !== undefined) && !isDatabaseHeld(input);
   if (isDue && awaitsPromotion(input))
     return wait('wait until the previous release has replaced its old instances');
   return { steps: isDue ? [{ kind: 'admit' }] : [], waiting: [] };

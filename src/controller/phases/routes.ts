@@ -11,10 +11,11 @@ import { hasSameAddress, planServers, type DesiredBackendServer } from '../../ro
 import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
 import { planOwners } from './owners.ts';
 import { HANDOFF_PACES, planSessions, unsettledSessions } from './sessions.ts';
-import { withCanaries } from '../../platform/canary-routing.ts';
+import { asRouted } from '../../platform/canary-routing.ts';
 
 export function planRoutes(input: PhaseInput): PhasePlan<MachineStep> {
   const routes = planRouter(input);
+  if (input.desired.replica !== undefined) return routes;
   const services = input.desired.active?.app.services ?? [];
   const usesHandoff = services.filter(({ stateful }) => stateful?.handoff === true);
   const sessions = usesHandoff.flatMap((service) => planSessions(service, input, HANDOFF_PACES.machine));
@@ -24,7 +25,7 @@ export function planRoutes(input: PhaseInput): PhasePlan<MachineStep> {
 
 function planRouter(input: PhaseInput): PhasePlan<MachineStep> {
   const { desired, observed } = input;
-  const structure = desired.active && withCanaries(desired.active, desired.canaries).structure;
+  const structure = desired.active && asRouted(desired.active, desired).structure;
   const wait = (reason: string): Waiting => ({ part: 'router', reason });
   if (structure === undefined) return { steps: [], waiting: [wait('waits for the services')] };
   const { state, problem } = observed.router;

@@ -18,6 +18,7 @@ import { awaitedService } from './dependencies.ts';
 import { recreateHint } from './recreate-hint.ts';
 import { canaryOf, keepsOldVersion, type Canary } from '../../scaling/canary/canary.ts';
 import { planSideBySide } from '../../scaling/canary/side-by-side.ts';
+import { mayWrite } from '../site-role.ts';
 
 /**
  * The services phase on a machine rolls each active service out to its desired instances, and stops the instances of
@@ -28,22 +29,26 @@ export function planServices(input: PhaseInput): PhasePlan<ProcessStep> {
   const { active } = desired;
   if (active === undefined)
     return { steps: [], waiting: [{ part: 'services', reason: 'wait for the migrations' }] };
-  const plans = active.app.services.map((service) => planService(service, input));
+  // Sessions do not move between sites, so a replica's instances stop without draining.
+  const services = desired.replica === undefined ? active.app.services : [];
+  const reason =
+    desired.replica === undefined ? 'the file no longer names its service' : 'this is a replica site';
+  const plans = services.map((service) => planService(service, input));
   const proxy = planServiceProxy(observed);
-  const known = new Set(active.app.services.map((service) => service.name));
+  const known = new Set(services.map((service) => service.name));
   const orphans = observed.instances.filter((instance) => !known.has(instance.service));
   return {
     steps: [
       ...proxy.steps,
       ...plans.flatMap((p) => p.steps),
-      ...orphans.flatMap((orphan) => endOrphan(orphan, input)),
+      ...orphans.flatMap((orphan) => endOrphan(orphan, reason, input)),
     ],
     waiting: [
       ...plans.flatMap((p) => p.waiting),
       ...proxy.waiting,
       ...orphans.map(({ id }) => ({
         part: id,
-        reason: 'stopping, because the file no longer names its service',
+        reason: `stopping, because ${reason}`,
       })),
     ],
   };
@@ -129,6 +134,7 @@ function isGivenUp({ id, state, session }: InstanceObservation, table: OwnerTabl
 function lackingPart(service: Service, input: PhaseInput): string | undefined {
   const { database, serviceProxy } = input.observed;
   if (!['none', 'ready'].includes(database.state)) return 'the database';
+  if (!mayWrite(input)) return "the site's role";
   if (lacksLedger(input)) return 'the ledger';
   // A dependency can be reached only once the proxy knows its instance.
   const isUnreachable = service.dependsOn !== undefined && (serviceProxy?.state ?? 'ready') !== 'ready';
@@ -188,7 +194,7 @@ function describeInstance(instance: InstanceObservation): string {
   return instance.state === 'ready' ? 'outdated, waits to be replaced' : `${instance.state}${problem}`;
 }
 
-function endOrphan(instance: InstanceObservation, { observed }: PhaseInput): InstanceStep[] {
+function endOrphan(instance: InstanceObservation, reason: string, { observed }: PhaseInput): InstanceStep[] {
   switch (instance.state) {
     case 'dead':
       return [{ kind: 'forget-instance', id: instance.id }];
@@ -202,7 +208,7 @@ function endOrphan(instance: InstanceObservation, { observed }: PhaseInput): Ins
         {
           kind: 'stop-instance',
           id: instance.id,
-          reason: 'the file no longer names its service',
+          reason,
           failure: false,
         },
       ];

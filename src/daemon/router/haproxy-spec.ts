@@ -46,7 +46,7 @@ function routerSpec(
     ...tlsSpec(structure.tls),
     ...defined({ trustedProxies: structure.trustedProxies, isProxied: structure.isProxied }),
     ...defined({ redirects: structure.redirects, rateLimits: structure.rateLimits }),
-    ...defined({ accessLog: structure.accessLog }),
+    ...defined({ accessLog: structure.accessLog, replica: structure.replica }),
     ...defined({ maxHeaderSize: structure.maxHeaderSize, retryReads: structure.retryReads }),
     ownNames: routerNames(settings.app, settings.namespace),
     sockets: {

@@ -137,6 +137,7 @@ export class AgentMember {
     this.events = new EventKeeper({
       ...maintenance,
       isRunning: () => this.#server.isRunning,
+      hasFence: settings.startsFenced,
       isResting: () => this.#lifecycle.member.isResting,
       mayStart: async () =>
         mayStartScheduler(await this.#lifecycle.member.state(), await this.#lifecycle.otherStates()),

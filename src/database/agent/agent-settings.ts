@@ -17,6 +17,8 @@ export interface AgentSettings {
   readonly restartSettings?: DatabaseSettings;
   /** The database is backed up, so the server writes a binary log, and the agent serves it. */
   readonly isArchived: boolean;
+  /** See `ServerConfigOptions`. */
+  readonly startsFenced?: boolean;
   /** The folder with one file per account, named after the user and containing the password. */
   readonly accountsFolder: string;
   /** The folder on the volume that holds the data, the lock and temporary files. */
@@ -85,6 +87,7 @@ export function agentSettings(env: Environment): AgentSettings {
     graceMs: durationIn(env, 'HOLDFAST_GRACE', '55s'),
     ...defined({
       host: env['HOLDFAST_HOST'],
+      startsFenced: env['HOLDFAST_SITE'] === 'on' || undefined,
       restartSettings: settings === undefined ? undefined : parseSettings(settings),
       recordFile: env['HOLDFAST_DATABASE_RECORD'],
       membership: membershipIn(env),

@@ -335,6 +335,7 @@ export class DatabaseAgent {
       memory,
       accounts,
       isArchived,
+      startsFenced: this.#deps.settings.startsFenced,
       settings: { ...restartSettings, ...dynamic },
       ...this.#member?.options,
     };

@@ -2,7 +2,7 @@
 import type { HttpBindings } from '@hono/node-server';
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
 import { Hono, type Context } from 'hono';
-import type { Readable } from 'node:stream';
+import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { messageOf } from '../../base/errors.ts';
 import { MEMBER_HEADER } from '../agent/member-client.ts';
@@ -32,6 +32,14 @@ export function backupApi(server: BackupServer): Hono<Api> {
   api.post('/stage', async (c) => {
     const { folder } = requestOf(c) as { readonly folder?: string };
     await server.stage(folder === undefined ? c.env.incoming : { folder }, closed(c));
+    return c.json(null);
+  });
+  for (const method of ['fence', 'position'] as const)
+    api.post(`/${method}`, async (c) => c.body(JSON.stringify(await server.site[method](requestOf(c)))));
+  api.post('/apply', async (c) => {
+    // The request must survive a failure, so that the response can name it.
+    const events = Readable.from(c.env.incoming.iterator({ destroyOnReturn: false }));
+    await server.site.apply(requestOf(c), events, closed(c));
     return c.json(null);
   });
   return api;

@@ -28,7 +28,36 @@ export interface BackupServer {
   /** Deletes the data that a restore has replaced. */
   discard(request: { readonly restore: number }): Promise<void>;
   describe(): Promise<ServerDescription>;
+  readonly site: SiteServer;
 }
+
+/** What `backup.site` needs in addition. */
+export interface SiteServer {
+  /** Closes or opens the server for the application, or only looks. Returns whether it is closed. */
+  fence(request: { readonly isClosed?: boolean | undefined }): Promise<boolean>;
+  /** Only the primary takes these two. */
+  position(request: PositionRequest): Promise<StoredPosition>;
+  /** @param events whole transactions, each after the format event of its log */
+  apply(request: ApplyRequest, events: Readable, signal: AbortSignal): Promise<void>;
+}
+
+export interface PositionRequest {
+  readonly database: string;
+  /** Null deletes the position. */
+  readonly set?: string | null;
+  /** They run first, in the application's database. */
+  readonly statements?: readonly string[];
+}
+
+export interface StoredPosition {
+  /** A database has one only if the application has not been able to write since it was set. */
+  readonly position?: string | undefined;
+  /** The application has no tables. */
+  readonly isEmpty: boolean;
+}
+
+/** The position that the database must have, and the one that it gets. */
+export type ApplyRequest = Readonly<Record<'after' | 'position', string>>;
 
 export interface BaseRequest {
   readonly id: string;

@@ -22,8 +22,12 @@ const GTID = 162;
 const GTID_LIST = 163;
 const QUERY_COMPRESSED = 165;
 const ROWS: ReadonlySet<number> = new Set([23, 24, 25]);
+const COMPRESSED_ROWS: ReadonlySet<number> = new Set([166, 167, 168]);
 /** The GTID flag of a statement that is not followed by a commit, such as DDL. */
 const STANDALONE = 1;
+/** The GTID flag of a transaction that can be rolled back, and the flag of a statement's last row event. */
+const TRANSACTIONAL = 4;
+const STATEMENT_END = 1;
 /** The flag in a format event that marks a log which is still open. Its checksum is computed without it. */
 const IN_USE = 1;
 
@@ -217,6 +221,35 @@ export function transactionsIn(events: Buffer): Transaction[] {
   });
 }
 
+export function binlogStatement(events: readonly Buffer[]): string {
+  return `BINLOG '${Buffer.concat(events).toString('base64')}'`;
+}
+
+/** Returns the SQL that repeats a transaction within another one, or undefined if it has more than rows. */
+export function rowStatements([gtid, ...events]: readonly Buffer[]):
+  | { readonly statements: string[]; readonly isTransactional: boolean }
+  | undefined {
+  const [statements, held]: [string[], Buffer[]] = [[], []];
+  for (const event of events) {
+    const type = typeOf(event);
+    if (type === TABLE_MAP || ROWS.has(type) || COMPRESSED_ROWS.has(type)) {
+      held.push(event);
+      if (type !== TABLE_MAP && (bodyOf(event).readUInt16LE(6) & STATEMENT_END) !== 0)
+        statements.push(binlogStatement(held.splice(0)));
+    } else if (!changesNothing(event)) return undefined;
+  }
+  if (gtid === undefined || held.length > 0) return undefined;
+  return { statements, isTransactional: (bodyOf(gtid).readUInt8(12) & TRANSACTIONAL) !== 0 };
+}
+
+/** A savepoint matters only to a logged rollback, which is text. */
+function changesNothing(event: Buffer): boolean {
+  const type = typeOf(event);
+  return type === QUERY
+    ? /^(COMMIT$|SAVEPOINT )/.test(queryIn(event).toString('latin1', 0, 10))
+    : type === XID || type === ANNOTATE_ROWS;
+}
+
 export interface LogHeader {
   /** The format event, as in a closed log. */
   readonly format: Buffer;
@@ -247,7 +280,11 @@ export function beginsRun({ format }: LogHeader): boolean {
 }
 
 export function isHeartbeat({ tables, hasQuery }: Transaction): boolean {
-  return !hasQuery && tables.size === 1 && tables.has('holdfast_heartbeat.beat');
+  return (
+    !hasQuery &&
+    tables.size === 1 &&
+    (tables.has('holdfast_heartbeat.beat') || tables.has('holdfast_heartbeat.site'))
+  );
 }
 
 /** @param name a table of any database */

@@ -46,6 +46,7 @@ import {
   replacedRestores,
   stagedData,
 } from './restored-data.ts';
+import { LocalSite } from './local-site.ts';
 
 /** What a server's place in the topology means for backups. */
 export interface BackupRole {
@@ -93,6 +94,7 @@ interface RunSettings {
 
 export class LocalServer implements BackupServer {
   readonly id: string;
+  readonly site: LocalSite;
   readonly #deps: LocalServerDependencies;
   readonly #data: string;
   #session: Promise<ServerSession> | undefined;
@@ -102,6 +104,7 @@ export class LocalServer implements BackupServer {
   constructor(deps: LocalServerDependencies) {
     this.id = deps.id;
     this.#deps = deps;
+    this.site = new LocalSite(deps);
     this.#data = serverPaths(deps.folder).data;
   }
 

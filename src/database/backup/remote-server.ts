@@ -60,6 +60,11 @@ export function remoteServer(
         await (data instanceof Readable ? open('stage', {}, signal, data) : open('stage', data, signal)),
       );
     },
+    site: {
+      fence: (query) => call('fence', query),
+      position: (query) => call('position', query),
+      apply: async (query, events, signal) => void (await text(await open('apply', query, signal, events))),
+    },
     commit: (query) => call('commit', query),
     discard: (query) => call('discard', query),
     describe: () => call('describe', {}, FOLLOW_TIMEOUT_MS),

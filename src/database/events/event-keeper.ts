@@ -6,6 +6,7 @@ import { isFatal } from '../server-error.ts';
 import type { ServerSession } from '../server/server-session.ts';
 import { statusOf, unknownStatusWarning, type StoredEvent } from './event-plan.ts';
 import { keepLocal, readEvents, reloadEvent, resetOriginators, writeStatus } from './event-sql.ts';
+import { isFenced } from '../backup/site-fence.ts';
 
 /** All values are in ms. */
 const TIMING = {
@@ -22,6 +23,8 @@ const TIMING = {
 export interface EventKeeperDependencies extends MaintenanceDependencies {
   readonly database: string;
   readonly isRunning: () => boolean;
+  /** No events run while a site's fence is closed. */
+  readonly hasFence?: boolean | undefined;
   readonly isPrimary: () => boolean;
   readonly isResting: () => boolean;
   /** Returns whether no other server can still run events. */
@@ -87,12 +90,23 @@ export class EventKeeper {
 
   async #update(session: ServerSession): Promise<void> {
     const { isPrimary, clock } = this.#deps;
+    if (this.#deps.hasFence === true && !(await this.#followFence(session)))
+      return this.#copyStatuses(session);
     if (!isPrimary() && this.isScheduling) await this.#switch(session, false);
     if (isPrimary() && this.#primarySince === undefined) await this.#onPromoted(session);
     await this.#copyStatuses(session);
     if (this.isScheduling) await this.#load(session);
     else if (clock() - (this.#primarySince ?? Infinity) >= TIMING.handOver) await this.#start(session);
     this.#lastFailure = undefined;
+  }
+
+  /** Closing the fence stops the scheduler, and opening it counts as a promotion. Returns whether it is open. */
+  async #followFence(session: ServerSession): Promise<boolean> {
+    this.isScheduling = (await session.text('@@event_scheduler')) === 'ON';
+    if (!(await isFenced(session))) return true;
+    if (this.isScheduling) await this.#switch(session, false);
+    this.#primarySince = undefined;
+    return false;
   }
 
   /** Returns undefined while the server is starting. */

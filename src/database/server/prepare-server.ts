@@ -22,6 +22,7 @@ import { initFileSql } from '../settings/setting-syntax.ts';
 import { presentRedoLog, redoLogSize } from '../storage/redo-log.ts';
 import { collationLine, needsUpgrade, upgradeData } from './upgrade-data.ts';
 import { volumeOf } from './volume.ts';
+import { hasPositionTable, POSITION_TABLE } from '../backup/site-fence.ts';
 
 /** The settings that never change. With a `bindAddress`, accounts may log in from other hosts. */
 export type ServerLocation = Pick<
@@ -35,7 +36,7 @@ export type ServerLocation = Pick<
 /** The settings that may change between starts. The accounts and dynamic variables may also change while the server runs. */
 export type DesiredServer = Pick<
   ServerConfigOptions,
-  'port' | 'memory' | 'replication' | 'galera' | 'settings' | 'isArchived'
+  'port' | 'memory' | 'replication' | 'galera' | 'settings' | 'isArchived' | 'startsFenced'
 > & {
   readonly accounts: DatabaseAccounts;
 };
@@ -79,7 +80,10 @@ export async function prepareServer(
   // A connection keeps the privileges on the database that it started with, so they are narrowed before the first one is accepted.
   const routines = [...routinesSql(desired.accounts.database, hostsOf(location)), SYNC_TABLE_PRIVILEGES];
   const variables = variablesOf(desired);
-  const statements = [...routines, ...initFileSql(variables)];
+  // Without the fence the application writes, after which a position in the archive would be wrong.
+  const unfenced =
+    desired.startsFenced !== true && hasPositionTable(data) ? [`DELETE FROM ${POSITION_TABLE}`] : [];
+  const statements = [...routines, ...unfenced, ...initFileSql(variables)];
   await writeFile(paths.accounts, `${own}${accounts}${statements.join(';\n')};\n`, { mode: 0o600 });
   const given = { ...restartSettings(desired.settings), ...variables };
   await replaceFile(givenSettingsFile(location), JSON.stringify(given));
@@ -112,8 +116,18 @@ async function prepareCertificate(
 }
 
 /** Returns the variables that the server gets by `SET GLOBAL`. */
-export function variablesOf({ memory, settings, replication, galera }: DesiredServer): DatabaseSettings {
-  return globalVariables({ memory, settings, isSingle: (replication ?? galera) === undefined });
+export function variablesOf({
+  memory,
+  settings,
+  replication,
+  galera,
+  startsFenced,
+}: DesiredServer): DatabaseSettings {
+  return globalVariables({
+    memory,
+    settings,
+    isSingle: (replication ?? galera) === undefined && startsFenced !== true,
+  });
 }
 
 /** On Galera, this keeps the session's later statements local to this server. */

@@ -16,6 +16,7 @@ import { SMALLEST_REDO_LOG } from '../storage/redo-log.ts';
 import { MAX_CONNECTIONS, SQL_MODE } from '../settings/default-settings.ts';
 import { restartSettings } from '../settings/restart-settings.ts';
 import { optionLines } from '../settings/setting-syntax.ts';
+import { FENCE } from '../backup/site-fence.ts';
 
 /** The paths of one server's files. */
 export interface ServerPaths {
@@ -49,6 +50,8 @@ export interface ServerConfigOptions {
   readonly galera?: GaleraOptions;
   /** The database is backed up, so a single server and Galera write a binary log too. */
   readonly isArchived?: boolean | undefined;
+  /** The application has several sites, so the server is closed to it until the backup process opens it. */
+  readonly startsFenced?: boolean | undefined;
   /** An existing folder for the temporary files of large sorts and ALTER TABLE. The default is the system's. */
   readonly temporary?: string;
   /** The size of the volume in bytes, by which binary logs and the gcache are sized. Without it they get their smallest sizes. */
@@ -188,7 +191,7 @@ innodb-buffer-pool-size = ${options.memory}
 ${bufferLines(options.memory)}
 innodb-fast-shutdown = 1
 performance-schema = OFF
-${replication === undefined ? archiveLines(options) : replicationLines(replication, volumeSize)}${galera === undefined ? '' : certificateLines + galeraLines(galera, gcacheSize(volumeSize))}`;
+${fenceLine(options)}${replication === undefined ? archiveLines(options) : replicationLines(replication, volumeSize)}${galera === undefined ? '' : certificateLines + galeraLines(galera, gcacheSize(volumeSize))}`;
 }
 
 /**
@@ -250,4 +253,8 @@ binlog-expire-logs-seconds = 604800
 max-binlog-size = ${binlogFileSize(volumeSize)}
 loose-slave-connections-needed-for-purge = 0
 ${galera === undefined ? '' : 'log-slave-updates = ON\nwsrep-gtid-mode = ON\nwsrep-gtid-domain-id = 0\ngtid-domain-id = 1\n'}`;
+}
+
+function fenceLine({ startsFenced }: ServerConfigOptions): string {
+  return startsFenced === true ? `init-connect = "${FENCE}"\n` : '';
 }

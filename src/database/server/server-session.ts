@@ -67,6 +67,14 @@ export class ServerSession {
     this.#connection.once('error', listener);
   }
 
+  /** Like `close`, but the server logs no aborted connection. */
+  end(): void {
+    void this.#connection
+      .end()
+      .catch(() => undefined)
+      .finally(() => this.close());
+  }
+
   close(): void {
     this.#connection.destroy();
     this.#closing.abort();

@@ -22,7 +22,7 @@ export interface SettingsInput {
   /** The size of the buffer pool, in bytes. */
   readonly memory: number;
   readonly settings?: DatabaseSettings | undefined;
-  /** With several servers, the agents switch the event scheduler on the primary. */
+  /** With several servers, the agents switch the event scheduler on the primary, and with several sites the fence does. */
   readonly isSingle: boolean;
 }
 

@@ -35,7 +35,7 @@ import { NO_GATEWAY_API, routerProblem } from './observe/router-problems.ts';
 import type { AppObject, ConfigMap, Secret, Pod } from './observe/kinds.ts';
 import type { AgentReport } from './database/single-agents.ts';
 import type { DatabaseUpgradeQueue } from './database/upgrade-queue.ts';
-import { isIsolatedByDefault } from './state/config-map-state-store.ts';
+import { isIsolatedByDefault, replicaIn } from './state/config-map-state-store.ts';
 import { stoppedServices } from './volumes/plan-agents.ts';
 import { provisions, requireSharing, storageIn } from './volumes/volume-problems.ts';
 import { observeApplication } from './observe/observe-application.ts';
@@ -99,9 +99,11 @@ export async function asStep(write: Promise<unknown>): Promise<void> {
 function migrationsOf(app: App): Pick<ClusterResolvedApp, 'migrationSet' | 'startsAfterMigrations'> {
   const [files, command] = [migrationSource(app), migrationCommand(app)];
   if (app.database === undefined) return {};
-  if (files !== undefined) return { migrationSet: migrationSetOf(app, files) };
+  // A new site may turn out to be a replica, which runs no pods.
+  const asSite = app.backup?.site && ({ startsAfterMigrations: true } as const);
+  if (files !== undefined) return { migrationSet: migrationSetOf(app, files), ...asSite };
   return command === undefined
-    ? {}
+    ? { ...asSite }
     : { migrationSet: commandSetOf(app, command), startsAfterMigrations: true };
 }
 
@@ -138,6 +140,7 @@ export class ClusterPlatform {
       ...defined({ canaries }),
       ...this.#input.computed.rendered(app, context),
       ...migrationsOf(app),
+
       ...((this.#hold ?? this.#emptyStart(app)) === undefined
         ? {}
         : { migrationSet: migrationsOf(app).migrationSet ?? 'held', startsAfterMigrations: true }),
@@ -271,9 +274,12 @@ export class ClusterPlatform {
     const namespace = this.#namespace;
     const memory = view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(this.#name).memory });
     const stopped = stoppedServices(view, this.#ref(), this.#input.now());
+    const replica = replicaIn(memory);
     // Nobody must use the empty database that waits for its restore. An autoscaler cannot go down to zero.
     const isStopped = (service: Service): boolean =>
-      stopped.includes(service.name) || (this.#hold === NOT_RESTORED_YET && !isScaledByLoad(service));
+      replica !== undefined ||
+      stopped.includes(service.name) ||
+      (this.#hold === NOT_RESTORED_YET && !isScaledByLoad(service));
     return {
       namespace,
       owner: ownerOf(this.#input.object),
@@ -284,6 +290,7 @@ export class ClusterPlatform {
       restarts,
       random,
       certificate: makeGroupCertificate,
+      replica,
       members: presentMembers(view, { namespace, name: this.#name }),
       isSingleServer: runsSingleServer(view, this.#ref()),
       lease: leaseOf(view, this.#ref()),

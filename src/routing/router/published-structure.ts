@@ -47,6 +47,8 @@ const publishedStructure = z.object({
   maxHeaderSize: z.int().min(1).optional(),
   /** Whether a GET or HEAD that got no response is sent again. The default is true. */
   retryReads: z.boolean().optional(),
+  /** See `RouterSpec`. */
+  replica: z.object({ forwardTo: name.optional() }).optional(),
   /** In the order in which they are tried. */
   routes: z.array(match.extend({ service: name, stripPrefix: z.literal(true).optional() })).readonly(),
   redirects: z

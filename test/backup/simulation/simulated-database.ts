@@ -5,6 +5,7 @@ import type { BackupServer, FollowResult } from '../../../src/database/backup/ba
 import type { LogBatch, LogPosition, LogRead } from '../../../src/database/backup/binlog-scan.ts';
 import { restoredPosition, SEQUENCES_PER_RESTORE } from '../../../src/database/backup/restored-data.ts';
 import { FORMAT, transaction } from '../made-up-log.ts';
+import { transactionsIn } from '../../../src/database/backup/binlog-events.ts';
 
 export interface Data {
   rows: string[];
@@ -12,6 +13,8 @@ export interface Data {
   start: LogPosition;
   log: { sequence: number; row: string; stamp: number }[];
   sequence: number;
+  /** Its position as a replica site. */
+  position?: string | undefined;
 }
 
 function positionOf({ sequence, row }: Data['log'][number]): LogPosition {
@@ -23,6 +26,7 @@ export class SimulatedDatabase implements BackupServer {
   data: Data = { rows: [], start: { gtid: '', print: 'binlog.000001' }, log: [], sequence: 0 };
   readonly replaced = new Map<number, Data>();
   isRunning = true;
+  isClosed = true;
   /** How long a response takes after the log has been read, in ms. */
   latency = 0;
   onDiscard: (restore: number, data: Data) => Promise<void> = () => Promise.resolve();
@@ -115,9 +119,30 @@ export class SimulatedDatabase implements BackupServer {
 
   async describe(): ReturnType<BackupServer['describe']> {
     return {
+      sequence: this.isRunning ? this.data.sequence : undefined,
       replaced: [...this.replaced.keys()].map((restore) => ({ restore, folder: `before-${restore}` })),
     };
   }
+
+  readonly site: BackupServer['site'] = {
+    fence: async ({ isClosed }) => {
+      await sleep(2);
+      return (this.isClosed = isClosed ?? this.isClosed);
+    },
+    position: async ({ set }) => {
+      await sleep(2);
+      if (set !== undefined) this.data.position = set ?? undefined;
+      return { position: this.data.position, isEmpty: this.data.rows.length === 0 };
+    },
+    apply: async ({ after, position }, events) => {
+      const transactions = transactionsIn(Buffer.concat(await events.toArray()));
+      if (!this.isClosed || after !== this.data.position)
+        throw new Error('it is open, or at another position');
+      for (const { statements } of transactions) this.write(/'(.*)'/.exec(statements[0] ?? '')?.[1] ?? '');
+      this.data.position = position;
+      await sleep(2);
+    },
+  };
 
   readonly omitted: BackupServer['omitted'] = async () => [];
   readonly isMigrating: BackupServer['isMigrating'] = async () => false;

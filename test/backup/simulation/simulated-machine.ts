@@ -21,6 +21,10 @@ export const KEEP = 240_000;
 
 /** Encryption runs on other threads, and is tested elsewhere. */
 class PlainArchive extends Archive {
+  override async readState(): ReturnType<Archive['readState']> {
+    return { key: 'seed', generated: {}, checkpoints: {} };
+  }
+
   override async writeState(name: string): Promise<void> {
     await this.store.create(name, Buffer.from('\n'));
   }
@@ -151,7 +155,7 @@ export class SimulatedMachine {
   }
 }
 
-async function replay(archive: Archive, [route, ...older]: readonly Route[]): Promise<string[]> {
+export async function replay(archive: Archive, [route, ...older]: readonly Route[]): Promise<string[]> {
   if (route === undefined) throw new Error('there is no route');
   let rows: string[];
   try {

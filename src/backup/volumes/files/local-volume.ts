@@ -21,6 +21,7 @@ export class LocalVolume implements VolumeFiles {
   /** A web server may serve the volume, so the name cannot be guessed. */
   readonly #work: string;
   #isRestoring = false;
+  #isMirror = false;
   #watch: FolderWatch | undefined;
 
   constructor(root: string) {
@@ -72,6 +73,14 @@ export class LocalVolume implements VolumeFiles {
     await mkdir(this.#folder('staged'), { recursive: true, mode: 0o700 });
   }
 
+  async beginMirror(): Promise<void> {
+    this.#isMirror = true;
+  }
+
+  async unstage(entry: FileEntry): Promise<void> {
+    await removeTree(await this.#stagedPath(entry));
+  }
+
   async reuse(entry: FileEntry): Promise<boolean> {
     const live = await this.stat({ tree: 'live', path: entry.path });
     const keys = ['kind', 'size', 'modified', 'mode', 'uid', 'gid'] as const;
@@ -102,7 +111,10 @@ export class LocalVolume implements VolumeFiles {
 
   /** @throws OperationError unless the path stays inside the staged tree, without passing a link */
   async #stagedPath({ path }: FileEntry): Promise<Buffer> {
-    const staged = join(await realpath(this.#root), basename(this.#work), 'staged');
+    const staged = join(
+      await realpath(this.#root),
+      ...(this.#isMirror ? [] : [basename(this.#work), 'staged']),
+    );
     const parent = bytePath(staged, parentOf(path));
     if (isSafePath(path) && (await realpath(parent, 'buffer')).equals(parent)) return bytePath(staged, path);
     throw new OperationError(`the path ${JSON.stringify(path)} would lead out of the volume`);

@@ -63,6 +63,8 @@ export function remoteVolume(
     stat: (query) => call('stat', query),
     isSwapping: () => call('isSwapping'),
     beginRestore: () => call('beginRestore'),
+    beginMirror: () => call('beginMirror'),
+    unstage: (entry) => call('unstage', entry),
     reuse: (entry) => call('reuse', entry),
     stage: (entry, content) => call('stage', entry, content),
     closeFolder: (entry) => call('closeFolder', entry),

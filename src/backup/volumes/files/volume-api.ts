@@ -16,6 +16,8 @@ const CALLS = [
   'stat',
   'isSwapping',
   'beginRestore',
+  'beginMirror',
+  'unstage',
   'reuse',
   'closeFolder',
   'swap',

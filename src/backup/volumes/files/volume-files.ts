@@ -35,6 +35,10 @@ export interface VolumeFiles extends AsyncDisposable {
   isSwapping(): Promise<boolean>;
   /** Creates an empty staged tree. */
   beginRestore(): Promise<void>;
+  /** Makes the live tree the staged one, for a replica site, where nothing else uses the volume. */
+  beginMirror(): Promise<void>;
+  /** Removes a staged name, with everything below it. */
+  unstage(entry: FileEntry): Promise<void>;
   /** Stages the live file if it is the same as this one, which then needs no download and no space. */
   reuse(entry: FileEntry): Promise<boolean>;
   stage(entry: FileEntry, content?: AsyncIterable<Uint8Array>): Promise<void>;

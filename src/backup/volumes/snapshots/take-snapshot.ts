@@ -18,7 +18,8 @@ import {
   type StoredPiece,
 } from './snapshot-format.ts';
 import { readPiece, readSnapshot, writePiece, writeSnapshot } from './snapshots.ts';
-import { FILES_AT_ONCE, storeFile, Turns, untilNextTick, type SnapshotRequest } from './store-file.ts';
+import { FILES_AT_ONCE, storeFile, untilNextTick, type SnapshotRequest } from './store-file.ts';
+import { Turns } from '../../../base/turns.ts';
 
 export interface TakenSnapshot extends Snapshot {
   /** Names a file that it lacks. The note cannot, because it is not encrypted. */

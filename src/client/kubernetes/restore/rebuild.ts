@@ -78,8 +78,14 @@ export async function clusterRebuild(
         ? undefined
         : `The database and the generated secrets of ${app.name} in ${ref.namespace} are replaced.`,
     restore: (planned, state, show) => restorer.restore(planned, state, show),
+    adoptSecrets: (state, show) => restorer.adoptSecrets(state, show),
     restoreSecrets: (state, show) => restorer.restoreSecrets(state, show),
   };
+}
+
+export async function appToDeploy(target: Target): Promise<App> {
+  const { client, ref } = await findClusterApp(target);
+  return desiredApp(await findApp(client, ref), target);
 }
 
 async function deployed(own: ClusterApp, request: RebuildRequest, target: Target): Promise<Prepared> {
@@ -155,6 +161,16 @@ class Restorer {
     if (await this.#writeSecrets(state)) await restartLedger(cluster);
     // The controller watches the key's Secret but not the user's, so this also makes it read those.
     const seed = await this.#writeKey(state);
+    await untilBackupPod({ cluster, target: this.#target, progress }, this.#access, seed);
+  }
+
+  async adoptSecrets(state: ApplicationState, progress: ShowProgress): Promise<void> {
+    const { cluster, finishDeploy } = this.#prepared;
+    await this.#writeSecrets(state);
+    const seed = await this.#writeKey(state);
+    if (restoreHold(await readApp(cluster.client, cluster.ref)) !== undefined)
+      await clusterDatabase(cluster, this.#target).holdMigrationCommand(undefined);
+    await finishDeploy();
     await untilBackupPod({ cluster, target: this.#target, progress }, this.#access, seed);
   }
 

@@ -17,6 +17,8 @@ import { backupPod } from '../backup.ts';
 import type { ClusterApp } from '../connection.ts';
 import { restoreHold } from './starting-point.ts';
 
+import { ANNOTATIONS } from '../../../platform/kubernetes/objects/names.ts';
+
 /** How long a pod may take to start, in ms. */
 const START = { interval: 500, timeout: 600_000 };
 
@@ -65,11 +67,17 @@ export function untilBackupPod(waiter: Waiter, access: BackupAccess, seed?: stri
   return until(waiter, async (object) => {
     const pod = await backupPod(cluster).catch(unlessStarting);
     if (pod instanceof Error) return `the backup pod: ${(await podTrouble(cluster, 'backup')) ?? 'starting'}`;
-    if (restoreHold(object) === NOT_RESTORED_YET && !isPaused(pod)) return 'the backup pod: being replaced';
+    if (isOutdated(pod, object)) return 'the backup pod: being replaced';
     const key = await access.run('key', {}).catch(unlessStarting);
     if (key instanceof Error) return `the backup pod: ${messageOf(key)}`;
     return seed === undefined || key === identityOf(seed) ? undefined : 'the backup pod: getting its key';
   });
+}
+
+/** The pod is paused while the App waits for its restore, and may be in a staging copy. */
+function isOutdated(pod: Pod, object: AppObject): boolean {
+  if (restoreHold(object) === NOT_RESTORED_YET) return !isPaused(pod);
+  return isPaused(pod) && object.metadata.annotations?.[ANNOTATIONS.copyOf] === undefined;
 }
 
 function isPaused({ spec }: Pod): boolean {

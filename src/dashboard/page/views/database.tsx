@@ -39,10 +39,7 @@ export function Database({ snapshot, propose }: ViewProps): VNode {
         <Members snapshot={snapshot} />
       </Card>
       {status.database.comparison && <Comparison comparison={status.database.comparison} now={snapshot.at} />}
-      <Card title="Restorable window" aside={status.backup && <State state={status.backup.state} />}>
-        <Failure error={status.backup?.problem} />
-        <Restorable backup={status.backup} now={snapshot.at} />
-      </Card>
+      <Backup backup={status.backup} now={snapshot.at} />
     </>
   );
 }
@@ -109,6 +106,19 @@ function Migrations({ snapshot: { status } }: { snapshot: Snapshot }): VNode {
   );
 }
 
+function Backup({ backup, now }: { backup: BackupStatus | undefined; now: number }): VNode {
+  const site = backup?.site?.role === 'replica' ? backup.site : undefined;
+  return (
+    <Card
+      title={site ? 'Replica site' : 'Restorable window'}
+      aside={backup && <State state={backup.state} />}
+    >
+      <Failure error={backup?.problem} />
+      {site ? <Facts facts={siteFacts(site, now)} /> : <Restorable backup={backup} now={now} />}
+    </Card>
+  );
+}
+
 function Restorable({ backup, now }: { backup: BackupStatus | undefined; now: number }): VNode {
   if (backup === undefined)
     return (
@@ -141,14 +151,20 @@ function Restorable({ backup, now }: { backup: BackupStatus | undefined; now: nu
           <span class="end">to {dateAndTime(until)}</span>
         </div>
       </div>
-      <dl class="facts">
-        {Object.entries(facts).map(([name, value]) => (
-          <div key={name}>
-            <dt>{name}</dt>
-            <dd>{value}</dd>
-          </div>
-        ))}
-      </dl>
+      <Facts facts={Object.entries(facts)} />
     </>
+  );
+}
+
+function Facts({ facts }: { facts: readonly (readonly [string, string])[] }): VNode {
+  return (
+    <dl class="facts">
+      {facts.map(([name, value]) => (
+        <div key={name}>
+          <dt>{name}</dt>
+          <dd>{value}</dd>
+        </div>
+      ))}
+    </dl>
   );
 }

@@ -34,7 +34,8 @@ export function emptyStartHold(app: App, { view, object, now }: EmptyStartInput)
   const { name, namespace = '', annotations } = object.metadata;
   const { backup } = app;
   if (backup === undefined || annotations?.[ANNOTATIONS.hold] === NOT_RESTORED_YET) return undefined;
-  if (!isNewDatabase(app, view, namespace)) return undefined;
+  // With several sites, a new database stays closed and follows the backup.
+  if (backup.site !== undefined || !isNewDatabase(app, view, namespace)) return undefined;
   const map = view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(name).backup });
   const finding = findingIn(map, subjectOf({ ...backup, to: locationInPod(backup.to) }));
   if (finding === undefined)

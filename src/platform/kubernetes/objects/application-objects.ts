@@ -31,6 +31,7 @@ import {
   isScaledByLoad,
 } from './service-objects.ts';
 import { canaryOf, keepsOldVersion, type Canaries } from '../../../scaling/canary/canary.ts';
+import type { ReplicaSiteRole } from '../../replica-site-role.ts';
 
 /** The inputs of rendering other than the application itself. */
 export interface RenderContext extends PolicyContext {
@@ -60,6 +61,7 @@ export interface RenderContext extends PolicyContext {
   /** The canaries, and the last known good spec, with which they are compared. */
   readonly canaries?: Canaries;
   readonly accepted?: App;
+  readonly replica?: ReplicaSiteRole | undefined;
   /** Returns the annotations of a service's live Deployment or StatefulSet. */
   readonly deployed: (service: string) => Readonly<Record<string, string>> | undefined;
   readonly random: (bytes: number) => string;
@@ -123,7 +125,7 @@ export function routerLayer(app: App, context: RenderContext): DesiredObject[] {
   return routerObjects({
     app,
     ...context,
-    structure: routingStructure(app, context.namespace, context.canaries),
+    structure: routingStructure(app, context.namespace, context.canaries, context.replica),
   });
 }
 
@@ -156,6 +158,7 @@ function inputOf(app: App, service: Service, context: RenderContext): ServiceInp
     ...defined({ ipv6, lacksZones, isBeingReleased }),
     hasCanary: (canaryOf(context.canaries, service.name)?.canaryIds.length ?? 0) > 0,
     count: context.count(service),
+    isIdle: context.replica !== undefined,
     exists: context.deployed(service.name) !== undefined,
     revision: digest([
       secretValues(secretsOf(app, service), context),

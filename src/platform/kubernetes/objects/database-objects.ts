@@ -161,7 +161,7 @@ function databasePod(
           ...Object.entries(SMALL_MALLOC).map(([name, value]) => ({ name, value })),
           ...(members?.env ?? []),
           ...settingsVariable(database),
-          ...(app.backup === undefined ? [] : [{ name: 'HOLDFAST_BACKUP', value: 'on' }]),
+          ...backupVariables(app),
         ],
         ports: [
           { name: 'mysql', containerPort: PORTS.database, protocol: 'TCP' },
@@ -239,4 +239,12 @@ function volumeClaim(app: string, { storage, storageClass }: ManagedDatabase): P
       volumeMode: 'Filesystem',
     },
   };
+}
+
+function backupVariables({ backup }: App): { name: string; value: string }[] {
+  if (backup === undefined) return [];
+  return ['HOLDFAST_BACKUP', ...(backup.site === undefined ? [] : ['HOLDFAST_SITE'])].map((name) => ({
+    name,
+    value: 'on',
+  }));
 }

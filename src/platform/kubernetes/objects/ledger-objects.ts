@@ -22,9 +22,11 @@ import {
   type Images,
 } from './container-settings.ts';
 import { databaseUrl, wildcardAddress, MIGRATOR_KEY } from './service-environment.ts';
+import type { ReplicaSiteRole } from '../../replica-site-role.ts';
 
 export interface LedgerInput {
   readonly app: App;
+  readonly replica?: ReplicaSiteRole | undefined;
   readonly images: Images;
   readonly namespace: string;
   readonly owner: ManifestMeta['owner'];
@@ -42,6 +44,7 @@ const SECRETS = '/var/run/holdfast-ledger';
 
 /** Returns no objects for an application without a ledger. */
 export function ledgerObjects({
+  replica,
   app,
   images,
   namespace,
@@ -67,7 +70,7 @@ export function ledgerObjects({
     ]),
     manifest('apps/v1 Deployment', name, about, {
       spec: {
-        replicas: PROCESSES,
+        replicas: replica === undefined ? PROCESSES : 0,
         revisionHistoryLimit: 3,
         selector: { matchLabels: selector },
         strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },

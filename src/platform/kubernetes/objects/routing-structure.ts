@@ -11,8 +11,22 @@ import { digest } from './manifest.ts';
 import { namesOf } from './names.ts';
 import type { Canaries } from '../../../scaling/canary/canary.ts';
 import { structureWith, versionSplits } from '../../canary-routing.ts';
+import { type ReplicaSiteRole, structureAs } from '../../replica-site-role.ts';
 
-export function routingStructure(app: App, namespace: string, canaries?: Canaries): PublishedStructure {
+/** A replica site's routers know no service, so no stopping instance waits for its sticky sessions. */
+export function routingStructure(
+  app: App,
+  namespace: string,
+  canaries?: Canaries,
+  replica?: ReplicaSiteRole,
+): PublishedStructure {
+  const own = ownStructure(app, namespace, canaries);
+  return replica === undefined
+    ? own
+    : { ...own, generation: structureAs(own.generation, replica), routes: [], backends: [], replica };
+}
+
+function ownStructure(app: App, namespace: string, canaries?: Canaries): PublishedStructure {
   const splits = versionSplits(app, canaries);
   const { routes } = app;
   const services = listeningServices(app);

@@ -33,6 +33,8 @@ export interface ServiceInput extends InstancePodInput {
   readonly kept?: PodTemplateSpec;
   /** Whether its Deployment or StatefulSet exists. */
   readonly exists: boolean;
+  /** The site is a replica, so not even an autoscaler may start pods. */
+  readonly isIdle?: boolean;
   readonly namespace: string;
   readonly owner: ManifestMeta['owner'];
   /** Whether per-instance volumes are deleted with the App. */
@@ -64,7 +66,7 @@ export function serviceObjects(input: ServiceInput): DesiredObject[] {
     ...internalService(service, name, about, selector),
     ...publishedService(input, about, selector),
     disruptionBudget(name, about, selector),
-    ...(isScaledByLoad(service) ? [autoscaler(input, name, about)] : []),
+    ...(isScaledByLoad(service) && input.isIdle !== true ? [autoscaler(input, name, about)] : []),
   ];
   return objects.map((object) => ({ phase: 'services', part: service.name, manifest: object }));
 }
@@ -161,7 +163,7 @@ function workload(input: ServiceInput, part: string, labels: Readonly<Record<str
   };
   const common = {
     // Once the workload exists, the autoscaler owns its replica count.
-    ...(exists && isScaledByLoad(service) ? {} : { replicas: count }),
+    ...(exists && isScaledByLoad(service) && input.isIdle !== true ? {} : { replicas: count }),
     revisionHistoryLimit: 3,
     ...(service.isWorker ? { minReadySeconds: WORKER_MIN_READY_SECONDS } : {}),
   };

@@ -17,6 +17,7 @@ import { encodeStateData, stateEntryValue } from './state-encoding.ts';
 import type { Canaries, RolloutRequests } from '../../../scaling/canary/canary.ts';
 import { rolloutRequestsSchema } from '../../rollout-status.ts';
 import { unlessEmpty } from '../../../app/to-service.ts';
+import type { ReplicaSiteRole } from '../../replica-site-role.ts';
 
 /** The number of known good specs that are kept for `rollback`. */
 const HISTORY = 5;
@@ -67,13 +68,17 @@ export class ConfigMapStateStore implements ControllerStateStore {
       ...(isRefused ? { refused: refused.reason } : {}),
       ...this.#contracting(),
       ...rollbackOf(object),
-      ...defined({ canaries: canariesIn(memory), rolloutRequests: rolloutRequestsOf(object) }),
+      ...defined({
+        canaries: canariesIn(memory),
+        replica: replicaIn(memory),
+        rolloutRequests: rolloutRequestsOf(object),
+      }),
       scale: scaleOf(object, [this.#input.desired, active]),
       restarts: restartsOf(object),
     });
   }
 
-  async save({ inForce, accepted, refused, contracting, canaries }: ControllerState): Promise<void> {
+  async save({ inForce, accepted, refused, contracting, canaries, replica }: ControllerState): Promise<void> {
     const { client, object, memory, owner, now } = this.#input;
     const name = namesOf(object.metadata.name).memory;
     const before = historyOf(memory);
@@ -86,6 +91,7 @@ export class ConfigMapStateStore implements ControllerStateStore {
       ...isolationEntry(memory),
       ...defined({
         contracting: JSON.stringify(contracting),
+        replica: JSON.stringify(replica),
         canaries: JSON.stringify(unlessEmpty(canaries)),
       }),
       ...(refused === undefined
@@ -182,6 +188,11 @@ export function restartsOf(object: AppObject): Record<string, number> {
 function rollbackOf({ metadata, spec }: AppObject): Pick<ControllerState, 'isRollback'> {
   const returnedTo = metadata.annotations?.[ANNOTATIONS.rollback];
   return returnedTo !== undefined && returnedTo === digest(spec) ? { isRollback: true } : {};
+}
+
+export function replicaIn(memory: ConfigMap | undefined): ReplicaSiteRole | undefined {
+  const text = memory?.data?.['replica'];
+  return text === undefined ? undefined : mapIn(text);
 }
 
 function canariesIn(memory: ConfigMap | undefined): Canaries | undefined {

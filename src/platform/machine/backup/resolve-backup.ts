@@ -44,7 +44,7 @@ export async function refuseEmptyStart(
   backup: ResolvedBackup | undefined,
   state: StateFolder,
 ): Promise<void> {
-  if (backup === undefined || hasHadData(state)) return;
+  if (backup === undefined || backup.settings.site !== undefined || hasHadData(state)) return;
   const { settings, env } = backup;
   const finding = await (await import('../../../backup/inspect-archive.ts')).inspectArchive(settings, env);
   const refusal = emptyStartRefusal(settings.to, finding);

@@ -40,6 +40,7 @@ import type { ProcessTable } from '../processes/process-table.ts';
 import { DATABASE } from '../processes/process-record.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 import { exitedBeforeReady, takenPort } from '../ports/taken-port.ts';
+import { FENCE } from '../../../database/backup/site-fence.ts';
 
 /** The database of a resolved application. It contains passwords. */
 export type ResolvedDatabase =
@@ -210,7 +211,7 @@ export class MachineDatabase {
     const given = await readSettings(givenSettingsFile({ folder: this.#state.database }));
     return (
       (memoryIn(options) ?? prepared.memory) !== prepared.memory ||
-      (options !== '' && writesBinlog(options) !== (prepared.isArchived === true)) ||
+      (options !== '' && !fitsBackup(options, prepared)) ||
       // A server that has restarted since the installation already has a newer series than the resolved one.
       compareSeries(lastUsedVersion(this.#state.database) ?? prepared.series, prepared.series) < 0 ||
       !isDeepStrictEqual(restartSettings(given), restartSettings(prepared.settings))
@@ -315,4 +316,12 @@ function recordedServer(id: string, { table, state, searchPath }: SupervisorDepe
     signal: (signal) => table.signal(id, signal),
     noteReady: (readyAt) => table.update(id, { readyAt }),
   };
+}
+
+/** @param options the option file that a server was started with */
+function fitsBackup(
+  options: string,
+  { isArchived = false, startsFenced = false }: Pick<DesiredServer, 'isArchived' | 'startsFenced'>,
+): boolean {
+  return writesBinlog(options) === isArchived && options.includes(FENCE) === startsFenced;
 }

@@ -35,6 +35,7 @@ export interface ResolvedMembers {
   readonly writesAlone: boolean;
   readonly isMultiPrimary: boolean;
   readonly isArchived?: boolean;
+  readonly startsFenced?: boolean;
   /** In ms, if the file sets it. */
   readonly failoverTimeout?: number;
   /** `database.verify`, if the file sets it. */
@@ -105,6 +106,7 @@ export async function startAgent(
         ...(prepared.writesAlone ? { HOLDFAST_WITHOUT_REPLICAS: 'write' } : {}),
         ...(prepared.isMultiPrimary ? { HOLDFAST_WRITERS: 'all' } : {}),
         ...(prepared.isArchived === true ? { HOLDFAST_BACKUP: 'on' } : {}),
+        ...(prepared.startsFenced === true && { HOLDFAST_SITE: 'on' }),
         ...(failoverTimeout === undefined ? {} : { HOLDFAST_FAILOVER_TIMEOUT: `${failoverTimeout}ms` }),
       },
     },
@@ -213,6 +215,7 @@ export function memberRevisionHash(id: string, prepared: ResolvedMembers): strin
           prepared.series,
           restartSettings(prepared.settings),
           ...(prepared.isArchived === true ? ['archived'] : []),
+          ...(prepared.startsFenced === true ? ['fenced'] : []),
           ...(prepared.verify === undefined ? [] : [prepared.verify]),
         ];
   const modes = [...(writesAlone ? ['alone'] : []), ...(prepared.isMultiPrimary ? ['multi-primary'] : [])];

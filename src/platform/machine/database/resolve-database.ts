@@ -113,7 +113,7 @@ async function singleServer(
       memory: own.memory,
       settings: own.settings,
       series: await installedSeries(searchPath),
-      isArchived,
+      ...archiveOptions(app, isArchived),
       accounts,
     },
     urls: serviceUrls(app, accounts, port),
@@ -164,7 +164,7 @@ async function severalServers(
       memory: own.memory,
       settings: own.settings,
       series: await installedSeries(searchPath),
-      isArchived,
+      ...archiveOptions(app, isArchived),
       accounts,
       members,
       writesAlone: own.writesAlone === true,
@@ -282,4 +282,8 @@ async function externalDatabase(
     migratorUrl: url,
     replicas: await replicaUrlsOf(external, context),
   };
+}
+
+function archiveOptions({ backup }: App, isArchived: boolean): { isArchived: boolean; startsFenced?: true } {
+  return { isArchived, ...(isArchived && backup?.site && { startsFenced: true }) };
 }

@@ -14,12 +14,12 @@ import { versionSplits } from '../../canary-routing.ts';
 /** The fields of a resolved application that the router depends on. */
 export type RoutedApp = Pick<
   MachineResolvedApp,
-  'app' | 'routerPort' | 'tlsPort' | 'acmeThumbprint' | 'structure' | 'canaries'
+  'app' | 'routerPort' | 'tlsPort' | 'acmeThumbprint' | 'structure' | 'canaries' | 'replica'
 >;
 
 /** Returns the whole configuration, with the instances that may receive requests. */
 export function routerSpec(
-  { app, routerPort, tlsPort, acmeThumbprint, structure, canaries }: RoutedApp,
+  { app, routerPort, tlsPort, acmeThumbprint, structure, canaries, replica }: RoutedApp,
   instances: readonly InstanceObservation[],
   sockets: RouterSpec['sockets'],
 ): RouterSpec {
@@ -30,7 +30,7 @@ export function routerSpec(
     port: routerPort,
     sockets,
     ...tlsSpec(app.router, tlsPort, acmeThumbprint),
-    ...defined({ trustedProxies, redirects, rateLimits, accessLog, maxHeaderSize, retryReads }),
+    ...defined({ trustedProxies, redirects, rateLimits, accessLog, maxHeaderSize, retryReads, replica }),
     ownNames: isIP(host) === 0 ? [host.toLowerCase()] : [],
     isProxied: isProxied(app.router),
     routes: app.routes,

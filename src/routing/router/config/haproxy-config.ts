@@ -24,6 +24,7 @@ import { INSTANCE_SCRIPT_LINE } from './wait-for-instance.ts';
 import { syncScriptLines, syncSection } from './wait-for-sync.ts';
 import { LATENCY_TABLE_LINE } from './latency-lines.ts';
 import { previewProtocolLines } from './canary-lines.ts';
+import { primarySiteSection, PRIMARY_SITE } from './primary-site.ts';
 
 /** The peer name of a router that has no other peers. */
 export const LOCAL_PEER = 'local';
@@ -54,6 +55,7 @@ export function haproxyConfig(spec: RouterSpec): string {
     ...shutdownSection(spec.ends === true),
     ...rateLimitSections(spec),
     ...responseSections(spec),
+    ...primarySiteSection(spec),
   ].join('\n');
 }
 
@@ -166,7 +168,7 @@ function frontendSection(spec: RouterSpec): string[] {
     '  http-response del-header Keep-Alive',
     ...hostLines(spec),
     ...rateLimitLines(spec),
-    ...routeLines(spec),
+    ...(spec.replica === undefined ? routeLines(spec) : [`  default_backend ${PRIMARY_SITE}`]),
     '',
   ];
 }

@@ -18,6 +18,8 @@ export interface RouterSpec {
   readonly maxHeaderSize?: number;
   /** Whether a GET or HEAD that got no response is sent again. The default is true. */
   readonly retryReads?: boolean;
+  /** The site is a replica, so every request goes to the primary site's URL, or gets 503. */
+  readonly replica?: { readonly forwardTo?: string | undefined };
   /** The paths of the Unix sockets, each at most 100 bytes long. */
   readonly sockets: RouterSockets;
   /**

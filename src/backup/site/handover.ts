@@ -1,0 +1,98 @@
+/**
+ * The objects with which the primary role moves between sites. A release entry ends a site's turn, and a promotion entry begins the
+ * next. Both are created only if their number is free, so at most one site can follow any entry.
+ */
+import * as z from 'zod';
+import { restoreName, type EntryHeader, type Point } from '../archive/format.ts';
+import { requirePrimary } from '../restore/swap.ts';
+import { OperationError } from '../../base/errors.ts';
+import { nextEntry } from '../archiver/next-entry.ts';
+import { pollUntil } from '../../base/poll.ts';
+import type { Work } from '../restore/work.ts';
+import type { Entry, Archive } from '../archive/archive.ts';
+import { newToken } from '../archive/writer-claim.ts';
+import type { ArchiveTail } from './archive-tail.ts';
+import type { LogPosition } from '../../database/backup/binlog-scan.ts';
+import { sequenceOf } from '../../database/replication/gtid.ts';
+import { SEQUENCES_PER_RESTORE } from '../../database/backup/restored-data.ts';
+
+export const REQUEST = 'site/request.json';
+/** A primary site ignores a request after this many ms, because whoever made it may be gone. */
+export const REQUEST_LIFE = 30_000;
+
+/** `time` is that of the last entry that the replica has seen, so the sites' clocks need not agree. */
+export const requestSchema = z.object({
+  id: z.string(),
+  segment: z.int(),
+  time: z.number(),
+  url: z.string().optional(),
+});
+export type PromotionRequest = z.infer<typeof requestSchema>;
+
+/** Pure. */
+export function isCurrent({ id, segment, time }: PromotionRequest, head: Entry): boolean {
+  return segment === head.segment && head.time - time < REQUEST_LIFE && id !== head.site?.refused?.id;
+}
+
+/** @throws unless this site may write to the store, as its promotion has to */
+export async function probeWrites(archive: Archive): Promise<void> {
+  await archive.createNote('site/probe.json', {});
+  await archive.store.remove('site/probe.json');
+}
+
+/** It names no writer, so every site takes it for another's. Returns undefined if the archive has grown meanwhile. */
+export function appendRelease(
+  { archive, head, last }: Pick<ArchiveTail, 'archive' | 'head' | 'last'>,
+  site: NonNullable<EntryHeader['site']>,
+): Promise<Entry | undefined> {
+  const { digest: previous, segment, time, position, state, clock, totals, server, settings, volumes } = head;
+  const kept = { previous, segment, time, position, state, clock, totals, server, settings, volumes };
+  return archive.append({ ...kept, number: last + 1, writer: '', site, opens: true });
+}
+
+interface Successor {
+  readonly released: Entry;
+  /** The data that this site has, and whether nothing was added to it. */
+  readonly from: Point;
+  readonly continues: boolean;
+}
+
+/** Begins a segment at the end of this site's own binary log. Returns undefined if another site has been promoted. */
+export async function appendPromotion(
+  archive: Archive,
+  { released, from, continues }: Successor,
+  work: Work,
+): Promise<Entry | undefined> {
+  const { installation } = work;
+  const position = await endOfLog(work);
+  // A later restore at another site must not choose this site's range of sequence numbers.
+  const range = Math.floor(sequenceOf(position.gtid) / SEQUENCES_PER_RESTORE);
+  if (range > 0) await archive.createNote(restoreName(range), from);
+  archive.clock.release();
+  archive.clock.continueAfter(released);
+  const next = nextEntry({
+    head: released,
+    pending: [{ kind: 'segment', time: Math.max(archive.clock.now(), released.time + 1), position, from }],
+    completeUntil: 0,
+    writer: await installation.writer(),
+    token: await newToken(installation.claim, undefined),
+    clock: archive.clock.record(),
+    state: undefined,
+    site: { url: installation.settings.site?.url, continues },
+  });
+  return next && archive.append({ ...next.header, opens: true });
+}
+
+/** A position before the last applied transaction would have that archived a second time. */
+async function endOfLog(work: Work): Promise<LogPosition> {
+  const { server, sequence } = await requirePrimary(work);
+  const end = async (): Promise<LogPosition | undefined> => {
+    const result = await server.follow({});
+    return result.kind === 'broken' && sequenceOf(result.last?.gtid ?? '') >= sequence
+      ? result.last
+      : undefined;
+  };
+  const found = await pollUntil(end, { interval: 50, timeout: 10_000, signal: work.signal });
+  if (found === undefined) throw new OperationError(`${server.id} is no longer the primary`);
+  return found;
+}

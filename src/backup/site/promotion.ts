@@ -1,0 +1,163 @@
+/** The two steps of a replica site's promotion. Between them no site takes writes, and any replica can take the second. */
+import { requirePrimary } from '../restore/swap.ts';
+import { OperationError, UserError } from '../../base/errors.ts';
+import type { Archive, Entry } from '../archive/archive.ts';
+import { erasuresAfter } from '../restore/later-writes.ts';
+import { holdMigrationsSql } from '../../database/migration-hold.ts';
+import type { Work } from '../restore/work.ts';
+import { endOf, History } from '../archive/history.ts';
+import { erasureStatement, MINIMAL_IMAGE } from '../../database/erasure.ts';
+import { appendPromotion, appendRelease, REQUEST } from './handover.ts';
+import type { ReplicaSite } from './replica-site.ts';
+import type { RestorePlan } from '../restore/plan-restore.ts';
+import { sleep } from '../../base/sleep.ts';
+import { timeText } from '../../base/format.ts';
+import { isAt } from './position.ts';
+import type { PromotionGoal } from './requests.ts';
+import { randomUUID } from 'node:crypto';
+import { UNCERTAIN } from '../../database/backup/site-fence.ts';
+import type { FileMirror } from './file-mirror.ts';
+
+/** All values are in ms. A primary site that has written nothing for `silence` is taken to be down. */
+const TIMING = { poll: 100, base: 1_000, renewal: 10_000, silence: 60_000 } as const;
+const FORCE = 'If it is lost: holdfast site promote --force';
+
+export class Promotion {
+  readonly #site: ReplicaSite;
+  /** The archive, open for writing. */
+  readonly #archive: Archive;
+  readonly #goal: PromotionGoal;
+  readonly #work: Work;
+
+  constructor(site: ReplicaSite, archive: Archive, goal: PromotionGoal, work: Work) {
+    [this.#site, this.#archive, this.#goal, this.#work] = [site, archive, goal, work];
+  }
+
+  /** Ends the primary site's writes, but only once this site has nearly all of them. */
+  async release(): Promise<void> {
+    const site = this.#site;
+    const { head } = site.tail;
+    if (!this.#goal.isForced && head.site === undefined)
+      throw new UserError(
+        `the primary site runs without backup.site, so it cannot be asked to stop. Release that key there first. ${FORCE}`,
+      );
+    site.goal = this.#goal;
+    try {
+      await site.withRows(async () => this.#catchUp(await site.tail.refresh()));
+      await site.withFiles((files) => this.#mirror(files, site.tail.head, !this.#goal.isForced));
+      await (this.#goal.isForced ? this.#force() : this.#request());
+    } catch (error) {
+      site.goal = undefined;
+      throw error;
+    }
+  }
+
+  async #catchUp({ number }: Entry): Promise<void> {
+    const [{ rows, tail }, { plan }, { progress, signal }] = [this.#site, this.#goal, this.#work];
+    const isThere = (): boolean =>
+      plan === undefined ? (rows.position?.entry ?? 0) >= number : isAt(rows.position, plan.point);
+    // Once the primary site has stopped, no better base backup can follow.
+    const isForced = this.#goal.isForced || tail.head.site?.released !== undefined;
+    const requireAlive = this.#watchdog();
+    do {
+      signal.throwIfAborted();
+      progress('applying the rest of the archive');
+      if ((await rows.step({ plan, isForced })) || isThere()) continue;
+      if (rows.divergence !== undefined)
+        throw new UserError(`${rows.divergence}. If no other site is left: holdfast backup now --take-over`);
+      progress(`waiting for a base backup, because ${rows.obstacle?.reason}`);
+      await sleep(TIMING.base, signal);
+      requireAlive(await tail.refresh());
+    } while (!isThere());
+  }
+
+  #watchdog(): (head: Entry) => void {
+    const { clock } = this.#archive;
+    let seen = { number: 0, at: 0 };
+    return ({ number }) => {
+      if (number !== seen.number) seen = { number, at: clock.uptime };
+      if (clock.uptime - seen.at > TIMING.silence)
+        throw new OperationError(`the primary site does not respond. ${FORCE}`);
+    };
+  }
+
+  #mirror(files: FileMirror, entry: Entry, isComplete: boolean): Promise<void> {
+    const { plan } = this.#goal;
+    this.#work.progress('copying the last files');
+    return plan === undefined && isComplete
+      ? files.follow(entry)
+      : files.restore(plan?.archiveTime ?? entry.time);
+  }
+
+  async #force(): Promise<void> {
+    const { tail } = this.#site;
+    while ((await tail.refresh()).site?.released === undefined) {
+      this.#work.signal.throwIfAborted();
+      await appendRelease(
+        { archive: this.#archive, head: tail.head, last: tail.last },
+        { released: 'forced' },
+      );
+    }
+  }
+
+  async #request(): Promise<void> {
+    const [{ tail }, archive, { installation, progress, signal }] = [this.#site, this.#archive, this.#work];
+    const [id, requireAlive, { writer }] = [randomUUID(), this.#watchdog(), tail.head];
+    let renewedAt = -Infinity;
+    await using _ = { [Symbol.asyncDispose]: () => archive.store.remove(REQUEST).catch(() => undefined) };
+    for (let head = await tail.refresh(); head.site?.released === undefined; head = await tail.refresh()) {
+      const { segment, time, site: { refused } = {} } = head;
+      signal.throwIfAborted();
+      requireAlive(head);
+      if (refused?.id === id)
+        throw new OperationError(`the primary site has kept its role: ${refused.reason}`);
+      if (head.writer !== writer) throw new OperationError('another site has been promoted meanwhile');
+      progress('waiting for the primary site to stop, and to archive the rest');
+      if (time - renewedAt > TIMING.renewal) {
+        await archive.store.remove(REQUEST);
+        await archive.createNote(REQUEST, { id, segment, time, url: installation.settings.site?.url });
+        renewedAt = time;
+      }
+      await sleep(TIMING.poll, signal);
+    }
+  }
+
+  /** Makes this site the archive's writer. */
+  promote(holdsMigrations: boolean): Promise<void> {
+    const [site, { plan, isForced }] = [this.#site, this.#goal];
+    return site.withRows(async () => {
+      const released = await site.tail.refresh();
+      const kind = released.site?.released;
+      if (kind === undefined) throw new OperationError('another site has been promoted meanwhile');
+      if (kind === 'forced' && !isForced)
+        throw new UserError(`the primary site has not archived its last writes. ${FORCE}`);
+      await this.#catchUp(released);
+      await site.withFiles(async (files) => {
+        await this.#mirror(files, released, kind === 'planned');
+        if (plan !== undefined) await this.#goBack(plan, holdsMigrations);
+        const promotion = { released, from: plan?.point ?? endOf(released), continues: plan === undefined };
+        if (!(await appendPromotion(this.#archive, promotion, this.#work)))
+          throw new OperationError('another site has been promoted meanwhile');
+        site.end();
+      });
+    });
+  }
+
+  /** Does what a restore does to earlier data. Should another site win after all, this data no longer matches any position. */
+  async #goBack(plan: RestorePlan, holdsMigrations: boolean): Promise<void> {
+    const later = await erasuresAfter(
+      await History.read(this.#archive, () => undefined),
+      plan.readUntil,
+      this.#work,
+    );
+    const erasures = [...plan.erasures, ...later].map(erasureStatement);
+    const statements = [
+      ...(holdsMigrations ? holdMigrationsSql(timeText(plan.time)) : []),
+      ...(erasures.length > 0 ? [MINIMAL_IMAGE, ...erasures] : []),
+    ];
+    if (statements.length === 0) return;
+    const [{ server }, { database }] = [await requirePrimary(this.#work), this.#work.installation.settings];
+    await server.site.position({ database, set: UNCERTAIN });
+    await server.site.position({ database, statements });
+  }
+}

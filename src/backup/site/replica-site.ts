@@ -1,0 +1,122 @@
+/** A site while it follows the archive. Rows and files follow independently, so that a large file delays no row. */
+import { restartDelay } from '../../base/backoff.ts';
+import type { ArchiveTail } from './archive-tail.ts';
+import type { Installation } from '../installation.ts';
+import { Turns } from '../../base/turns.ts';
+import type { Work } from '../restore/work.ts';
+import { OperationError, messageOf } from '../../base/errors.ts';
+import { RowFollower } from './row-follower.ts';
+import type { Entry } from '../archive/archive.ts';
+import { authorOf, readClaim } from '../archive/writer-claim.ts';
+import { WrongKey } from '../archive/sealing.ts';
+import { sleep } from '../../base/sleep.ts';
+import { seed } from './seed.ts';
+import { FileMirror } from './file-mirror.ts';
+import type { PromotionGoal } from './requests.ts';
+
+/** All values are in ms. A failed restore is repeated rarely, because it reads a whole base backup. */
+const TIMING = { rows: 300, files: 1_000, waiting: 2_000 } as const;
+const BACKOFF = { first: 1_000, most: 60_000 };
+
+export class ReplicaSite {
+  readonly tail: ArchiveTail;
+  readonly rows: RowFollower;
+  readonly files: FileMirror;
+  readonly #work: Work;
+  readonly #turns = { rows: new Turns(1), files: new Turns(1) };
+  readonly #over = new AbortController();
+  /** Between the steps of a promotion, the site must not pass its point. */
+  goal: PromotionGoal | undefined;
+  readonly failures: Partial<
+    Record<'rows' | 'files', { readonly since: number; readonly problem: string } | undefined>
+  > = {};
+
+  constructor(tail: ArchiveTail, work: Work, seedWith: typeof seed = seed) {
+    this.#work = { ...work, signal: AbortSignal.any([work.signal, this.#over.signal]) };
+    [this.tail, this.files] = [tail, new FileMirror(tail.archive, this.#work)];
+    this.rows = new RowFollower({
+      tail,
+      work: this.#work,
+      seed: seedWith,
+      setFilesAside: () => this.withFiles((files) => files.setAside()),
+    });
+  }
+
+  /** Runs until the archive's last entry is this site's own, `end` is called, or the process stops. */
+  async run(): Promise<void> {
+    await using _ = this.files;
+    await Promise.all([
+      this.#repeat('rows', () => this.#followRows()),
+      this.#repeat('files', () => this.#followFiles()),
+    ]);
+  }
+
+  end(): void {
+    this.#over.abort();
+  }
+
+  /** Runs a task while no rows are applied. */
+  withRows<Result>(task: () => Promise<Result>): Promise<Result> {
+    return this.#inTurn('rows', task);
+  }
+
+  withFiles<Result>(task: (files: FileMirror) => Promise<Result>): Promise<Result> {
+    return this.#inTurn('files', () => task(this.files));
+  }
+
+  #inTurn<Result>(part: 'rows' | 'files', task: () => Promise<Result>): Promise<Result> {
+    return this.#turns[part].take(() => {
+      if (this.#work.signal.aborted)
+        throw new OperationError('the role of this site has changed. See: holdfast site status');
+      return task();
+    });
+  }
+
+  /** @param step returns the pause before the next one */
+  async #repeat(part: 'rows' | 'files', step: () => Promise<number>): Promise<void> {
+    const { signal, warn } = this.#work;
+    for (let failures = 0; !signal.aborted;)
+      try {
+        const pause = await this.#inTurn(part, step);
+        [failures, this.failures[part]] = [0, undefined];
+        await sleep(pause, signal);
+      } catch (error) {
+        // The installation may have been given another key.
+        if (error instanceof WrongKey) await sleep(TIMING.waiting, signal).then(() => this.end());
+        if (signal.aborted) return;
+        const [problem, before] = [messageOf(error), this.failures[part]];
+        if (problem !== before?.problem) warn(problem);
+        this.failures[part] = { since: before?.since ?? this.tail.archive.clock.now(), problem };
+        await sleep(
+          this.rows.obstacle === undefined ? BACKOFF.first : restartDelay((failures += 1), BACKOFF),
+          signal,
+        );
+      }
+  }
+
+  async #followRows(): Promise<number> {
+    const [{ installation, progress }, { rows, tail }] = [this.#work, this];
+    const head = await tail.refresh();
+    if (await isOwnEntry(head, installation)) this.end();
+    const isCurrent = (): boolean => rows.position?.entry === head.number && rows.obstacle === undefined;
+    if (this.#over.signal.aborted || isCurrent()) return TIMING.rows;
+    const limit =
+      this.goal === undefined ? { delay: installation.settings.site?.delay } : { plan: this.goal.plan };
+    if (await rows.step(limit).finally(() => progress(''))) return isCurrent() ? TIMING.rows : 0;
+    return (rows.obstacle ?? rows.divergence) === undefined ? TIMING.files : TIMING.waiting;
+  }
+
+  async #followFiles(): Promise<number> {
+    const [{ position }, { head, archive }] = [this.rows, this.tail];
+    if (position !== undefined && Object.keys(head.volumes ?? {}).length > 0)
+      await this.files.follow(position.entry === head.number ? head : await archive.header(position.entry));
+    return TIMING.files;
+  }
+}
+
+export async function isOwnEntry(entry: Entry, installation: Installation): Promise<boolean> {
+  return (
+    entry.writer === (await installation.writer()) &&
+    authorOf(entry, entry.writer, await readClaim(installation.claim)) === 'this'
+  );
+}

@@ -1,0 +1,81 @@
+/** Decides whether a replica site is healthy. Pure. */
+import type { SiteStatus, BackupStatus } from '../report.ts';
+import type { Entry } from '../archive/archive.ts';
+import { timeText } from '../../base/format.ts';
+import { defined } from '../../base/defined.ts';
+import type { Position } from './position.ts';
+import type { BackupSettings } from '../settings.ts';
+
+export interface ReplicaFacts {
+  /** The archive time, and by how many ms this machine's clock is ahead of it. */
+  readonly now: number;
+  readonly skew: number;
+  readonly settings: Pick<BackupSettings, 'site' | 'interval'>;
+  readonly head: Pick<Entry, 'time' | 'totals' | 'site'>;
+  readonly position: Position | undefined;
+  readonly filesUntil: number | undefined;
+  readonly lacksFiles: boolean;
+  readonly obstacle: string | undefined;
+  readonly divergence: string | undefined;
+  readonly failures: readonly { readonly since: number; readonly problem: string }[];
+}
+
+/** A failure or a lag may last this many ms, which covers a failover at either site. */
+const PATIENCE = 30_000;
+
+export function replicaStatus(facts: ReplicaFacts): Pick<BackupStatus, 'state' | 'problem' | 'site'> {
+  const [state, problem] = [stateOf(facts), facts.divergence ?? problemOf(facts)];
+  const site = { role: 'replica', state, ...figuresOf(facts) };
+  if (problem !== undefined) return { state: 'failed', problem, site };
+  return { state: state === 'following' && !facts.lacksFiles ? 'ready' : 'preparing', site };
+}
+
+function figuresOf({ head, position, filesUntil, skew, settings }: ReplicaFacts): Omit<SiteStatus, 'role'> {
+  const shown = (time: number | undefined): number | undefined => time && Math.floor(time + skew);
+  const { url, delay } = settings.site ?? {};
+  return defined({
+    primaryUrl: head.site?.url === url ? undefined : head.site?.url,
+    archivedUntil: shown(head.time),
+    rowsUntil: shown(position?.time),
+    filesUntil: shown(filesUntil),
+    pending: position && Math.max(0, (head.totals?.writes ?? 0) - position.writes),
+    delay,
+  });
+}
+
+function stateOf({ divergence, obstacle, position, head }: ReplicaFacts): string {
+  if (divergence !== undefined) return 'diverged';
+  if (head.site?.released !== undefined) return 'released';
+  if (obstacle !== undefined) return 'seeding';
+  return position === undefined ? 'starting' : 'following';
+}
+
+function problemOf(facts: ReplicaFacts): string | undefined {
+  const {
+    now,
+    skew,
+    head,
+    failures,
+    settings: { interval = 0 },
+  } = facts;
+  const lasting = failures.find(({ since }) => now - since > PATIENCE);
+  if (lasting !== undefined) return lasting.problem;
+  if (head.site === undefined)
+    return 'the primary site runs without backup.site, so it would keep taking writes after a promotion. Release that key there';
+  if (now - head.time <= PATIENCE + interval) return lagOf(facts);
+  if (head.site.released !== undefined)
+    return `no site takes writes, because a promotion was interrupted. To continue here: holdfast site promote${head.site.released === 'forced' ? ' --force' : ''}`;
+  return `the primary site has archived nothing since ${timeText(head.time + skew)}. If it is lost: holdfast site promote --force`;
+}
+
+function lagOf({
+  head,
+  position,
+  skew,
+  obstacle = 'it is catching up',
+  settings,
+}: ReplicaFacts): string | undefined {
+  const { interval = 0, site: { delay = 0 } = {} } = settings;
+  if (position === undefined || head.time - position.time <= PATIENCE + interval + delay) return undefined;
+  return `this site lacks the rows since ${timeText(position.time + skew)}: ${obstacle}`;
+}

@@ -1,0 +1,36 @@
+/** What commands ask the backup process of a site. A promotion is `secrets`, `release` and `promote`, each of which can be repeated. */
+import type { ApplicationState, UserSecrets } from '../archive/application-state.ts';
+import type { RestorePlan } from '../restore/plan-restore.ts';
+import type { BackupStatus } from '../report.ts';
+
+export interface PromotionGoal {
+  /** It does not wait for the primary site, so writes may be lost. */
+  readonly isForced: boolean;
+  /** An earlier point than the archive's end. */
+  readonly plan?: RestorePlan | undefined;
+}
+
+export type SiteRequest =
+  | { readonly kind: 'status' }
+  | { readonly kind: 'follow' | 'verify' | 'probe' }
+  | { readonly kind: 'secrets'; readonly identities: readonly string[] }
+  | ({ readonly kind: 'release' } & PromotionGoal)
+  | ({ readonly kind: 'promote'; readonly holdsMigrations: boolean } & PromotionGoal);
+
+export interface SiteResult {
+  readonly status: BackupStatus;
+  readonly warnings?: readonly string[];
+  /** The primary site's secrets, and those of the user's that have another value here. */
+  readonly state?: ApplicationState;
+  readonly outdated?: UserSecrets;
+  /** The former primary site has put every write into the archive. */
+  readonly isComplete?: boolean;
+  readonly comparison?: SiteComparison;
+}
+
+export interface SiteComparison {
+  /** The time of the data that was compared. */
+  readonly time: number;
+  readonly rows: number;
+  readonly differences: readonly string[];
+}

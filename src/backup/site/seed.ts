@@ -1,0 +1,47 @@
+/** Gives a replica site's database the data of a point, by an ordinary restore. Until the swap it keeps what it has. */
+import type { RestorePlan } from '../restore/plan-restore.ts';
+import { positionAt } from './position.ts';
+import { printable } from '../../base/format.ts';
+import { openScratch } from '../restore/restore-aside.ts';
+import { swapIn, requirePrimary } from '../restore/swap.ts';
+import type { History } from '../archive/history.ts';
+import { restoreData } from '../restore/restore-data.ts';
+import type { Work } from '../restore/work.ts';
+
+export interface SeedRequest {
+  readonly history: History;
+  readonly plan: RestorePlan;
+  /** The present data is this site's own, and not a copy of the archive's. */
+  readonly keepsReplaced: boolean;
+}
+
+export async function seed({ history, plan, keepsReplaced }: SeedRequest, work: Work): Promise<void> {
+  const { sequence } = await requirePrimary(work);
+  const position = JSON.stringify(
+    positionAt(await history.archive.header(plan.point.entry), plan.point.sequence),
+  );
+  await using scratch = await openScratch(work);
+  const request = {
+    plan,
+    scratch,
+    sequence,
+    position,
+    holdsMigrations: false,
+    isCopy: true,
+    flush: () => Promise.resolve(),
+  };
+  const { number, inexact = [] } = await restoreData(history, request, work);
+  for (const { table } of inexact)
+    work.warn(
+      `the table ${printable(table)} may have other values than at the primary site, which a schema change computed`,
+    );
+  await swapIn(scratch, number, work);
+  for (const server of await work.installation.servers()) {
+    const { replaced } = await server.describe().catch(() => ({ replaced: [] }));
+    const folder = replaced?.find(({ restore }) => restore === number)?.folder;
+    if (folder === undefined) continue;
+    if (keepsReplaced)
+      work.warn(`the former data stays in ${folder} of ${server.id}. Delete it when you no longer need it`);
+    else await server.discard({ restore: number });
+  }
+}

@@ -1,0 +1,266 @@
+/**
+ * The work of the backup process with `backup.site`. The archive's last entry decides the role: its writer is the primary site, and
+ * every other site is a replica. So nothing local has to be right after a crash.
+ */
+import { UserError, messageOf, OperationError } from '../../base/errors.ts';
+import { readClaim, authorOf } from '../archive/writer-claim.ts';
+import type { SnapshotSummary } from '../volumes/snapshots/take-snapshot.ts';
+import type { Work } from '../restore/work.ts';
+import { PrimarySite, type SiteDependencies } from './primary-site.ts';
+import { NOT_RESTORED_YET } from '../messages.ts';
+import type { SiteRequest, SiteResult } from './requests.ts';
+import { Promotion } from './promotion.ts';
+import { ReplicaSite } from './replica-site.ts';
+import { replicaStatus } from './replica-status.ts';
+import { sleep } from '../../base/sleep.ts';
+import { ArchiveClock } from '../archive/archive-clock.ts';
+import type { Log } from '../../base/log.ts';
+import type { BackupStatus } from '../report.ts';
+import { WrongKey } from '../archive/sealing.ts';
+import type { Controlled } from '../archiver/control.ts';
+import { openArchive, type Installation } from '../installation.ts';
+import { ArchiveTail } from './archive-tail.ts';
+import type { Archive, Entry } from '../archive/archive.ts';
+import type { seed } from './seed.ts';
+import { secretsAt } from './site-secrets.ts';
+import { probeWrites } from './handover.ts';
+import type { Base } from '../archive/format.ts';
+import { defined } from '../../base/defined.ts';
+import { FenceKeeper } from './fence-keeper.ts';
+import { pollUntil } from '../../base/poll.ts';
+import type { BackupService } from '../archiver/backup-service.ts';
+
+/** All values are in ms. */
+const TIMING = { retry: 2_000, poll: 50, role: 60_000 } as const;
+const IS_REPLICA = 'this is a replica site, so run this at the primary site';
+
+/** What a simulation replaces. */
+export interface SiteOverrides extends Partial<Pick<SiteDependencies, 'clock' | 'open'>> {
+  readonly seed?: typeof seed;
+}
+
+export class SiteService implements Controlled {
+  readonly #deps: SiteDependencies;
+  readonly #seed: SiteOverrides['seed'];
+  readonly #over = new AbortController();
+  #role: PrimarySite | ReplicaSite | undefined;
+  #problem: string | undefined;
+  #progress = '';
+  /** The warnings of each command that is waiting. */
+  readonly #warnings = new Set<string[]>();
+
+  constructor(installation: Installation, log: Log, overrides: SiteOverrides = {}) {
+    const { clock = new ArchiveClock(), open = (source) => openArchive(installation, source, { clock }) } =
+      overrides;
+    const work: Work = {
+      installation,
+      signal: this.#over.signal,
+      progress: (text) => void (this.#progress = text),
+      warn: (text) => {
+        log(text, 'warn');
+        for (const list of this.#warnings) list.push(text);
+      },
+    };
+    [this.#deps, this.#seed] = [{ work, log, clock, open, fence: new FenceKeeper(work) }, overrides.seed];
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const {
+      fence,
+      work: { installation },
+    } = this.#deps;
+    signal.addEventListener('abort', () => this.#over.abort());
+    void fence.run();
+    // A staging copy has a life of its own.
+    if ((installation.settings.pause ?? NOT_RESTORED_YET) !== NOT_RESTORED_YET)
+      fence.open().catch(() => undefined);
+    for (let known: Entry | undefined; !signal.aborted;)
+      try {
+        const head = known;
+        known = undefined;
+        known = await this.#takeRole(head);
+      } catch (error) {
+        this.#role = undefined;
+        this.#problem =
+          error instanceof WrongKey
+            ? 'no key of this site opens the archive. Run: holdfast site follow --key FILE'
+            : messageOf(error);
+        await sleep(TIMING.retry, signal);
+      }
+  }
+
+  /** Runs one turn as the primary site or as a replica. Returns the archive's last entry if it is known, which saves a long listing. */
+  async #takeRole(known: Entry | undefined): Promise<Entry | undefined> {
+    const { work, open, fence, log } = this.#deps;
+    const { installation } = work;
+    const archive = await open({ isReadOnly: true });
+    const head = known ?? (await this.#headOf(archive));
+    this.#problem = undefined;
+    if (
+      head === undefined ||
+      authorOf(head, await installation.writer(), await readClaim(installation.claim)) === 'this'
+    )
+      return (this.#role = new PrimarySite(this.#deps)).run();
+    log('this is a replica site');
+    const replica = (this.#role = new ReplicaSite(new ArchiveTail(archive, head), work, this.#seed));
+    await fence.close();
+    await replica.run();
+    this.#role = undefined;
+    return work.signal.aborted ? undefined : replica.tail.refresh();
+  }
+
+  /** Returns undefined for an archive that this site cannot follow. The backup service then begins it, or says what is wrong. */
+  async #headOf(archive: Archive): Promise<Entry | undefined> {
+    const { app, pause } = this.#deps.work.installation.settings;
+    if (pause !== undefined || ((await archive.app()) ?? app) !== app) return undefined;
+    return archive.head(() => undefined);
+  }
+
+  status(): BackupStatus {
+    const role = this.#role;
+    if (role instanceof ReplicaSite) return this.#replicaStatus(role);
+    const [{ to }, problem] = [this.#deps.work.installation.settings, this.#problem];
+    return this.#withRole(
+      role?.service.status() ?? {
+        to,
+        ...(problem === undefined ? { state: 'starting' } : { state: 'failed', problem }),
+      },
+    );
+  }
+
+  #withRole(status: BackupStatus): BackupStatus {
+    const request = this.#role instanceof PrimarySite ? this.#role.leavingFor : undefined;
+    if (request === undefined)
+      return { ...status, site: { role: this.#deps.fence.isOpen ? 'primary' : 'unknown' } };
+    return {
+      to: status.to,
+      state: 'preparing',
+      site: { role: 'replica', state: 'leaving', ...defined({ primaryUrl: request.url }) },
+    };
+  }
+
+  #replicaStatus({ tail: { head }, rows, files, failures }: ReplicaSite): BackupStatus {
+    const {
+      clock,
+      work: {
+        installation: { settings },
+      },
+    } = this.#deps;
+    const obstacle = rows.obstacle && `it needs a base backup, because ${rows.obstacle.reason}`;
+    const facts = {
+      now: clock.now(),
+      skew: clock.skew,
+      settings,
+      head,
+      obstacle,
+      position: rows.position,
+      divergence: rows.divergence,
+      filesUntil: files.until,
+      lacksFiles: files.until === undefined && Object.keys(head.volumes ?? {}).length > 0,
+      failures: Object.values(failures).filter((one) => one !== undefined),
+    };
+    return { to: settings.to, ...replicaStatus(facts), ...defined({ progress: this.#progress || obstacle }) };
+  }
+
+  async site(request: SiteRequest, signal: AbortSignal): Promise<SiteResult> {
+    const warnings: string[] = [];
+    const work = { ...this.#deps.work, signal: AbortSignal.any([signal, this.#over.signal]) };
+    const isKnown = ({ site, state } = this.status()): boolean =>
+      (site?.role !== 'unknown' && !['starting', 'leaving'].includes(site?.state ?? '')) ||
+      (request.kind === 'status' && state === 'failed');
+    this.#warnings.add(warnings);
+    try {
+      await pollUntil(() => isKnown(), { interval: TIMING.poll, timeout: TIMING.role, signal: work.signal });
+      const result =
+        request.kind === 'status'
+          ? {}
+          : await this.#serve(request, this.#replica, work).finally(() => work.progress(''));
+      return { ...result, warnings, status: this.status() };
+    } finally {
+      this.#warnings.delete(warnings);
+    }
+  }
+
+  get #replica(): ReplicaSite {
+    if (this.#role instanceof ReplicaSite) return this.#role;
+    if (this.#deps.fence.isOpen)
+      throw new UserError('this is the primary site, so run this at a replica site');
+    throw new OperationError(
+      `the role of this site is not known: ${this.status().problem ?? 'it is starting'}`,
+    );
+  }
+
+  async #serve(
+    request: Exclude<SiteRequest, { kind: 'status' }>,
+    site: ReplicaSite,
+    work: Work,
+  ): Promise<Omit<SiteResult, 'status'>> {
+    const { open, fence, log } = this.#deps;
+    switch (request.kind) {
+      case 'follow':
+        [site.rows.mayReplace, site.rows.divergence, site.goal] = [true, undefined, undefined];
+        await pollUntil(() => this.status().state !== 'preparing', {
+          interval: TIMING.poll,
+          signal: work.signal,
+        });
+        return {};
+      case 'verify':
+        return { comparison: await (await import('./compare-replica.ts')).compareReplica(site, work) };
+      case 'probe':
+        return probeWrites(await open()).then(() => ({}));
+      case 'secrets':
+        return secretsAt(await open(request), await site.tail.refresh(), work);
+      case 'release':
+        await new Promotion(site, await open(), request, work).release();
+        return {
+          ...(await secretsAt(await open(), site.tail.head, work)),
+          isComplete: site.tail.head.site?.released === 'planned',
+        };
+      case 'promote':
+        await new Promotion(site, await open(), request, work).promote(request.holdsMigrations);
+        log('this is the primary site now');
+        await fence.open();
+        return {};
+    }
+  }
+
+  async checkedStatus(): Promise<BackupStatus> {
+    return this.#role instanceof PrimarySite
+      ? this.#withRole(await this.#role.service.checkedStatus())
+      : this.status();
+  }
+
+  async settle(): Promise<BackupStatus> {
+    return this.#role instanceof PrimarySite
+      ? this.#withRole(await this.#role.service.settle())
+      : this.status();
+  }
+
+  async flush(): Promise<number> {
+    return (await this.#writer()).flush();
+  }
+
+  async takeBase(): Promise<Base> {
+    return (await this.#writer()).takeBase();
+  }
+
+  async takeSnapshots(): Promise<SnapshotSummary[]> {
+    return (await this.#writer()).takeSnapshots();
+  }
+
+  async refresh(): Promise<void> {
+    return (await this.#writer()).refresh();
+  }
+
+  reopen(): void {
+    if (this.#role instanceof PrimarySite) return this.#role.service.reopen();
+    this.#role?.end();
+    this.#role = undefined;
+  }
+
+  async #writer(): Promise<BackupService> {
+    await pollUntil(() => this.#role ?? this.#problem, { interval: TIMING.poll, timeout: TIMING.role });
+    if (this.#role instanceof PrimarySite) return this.#role.service;
+    throw new OperationError(this.#problem ?? IS_REPLICA);
+  }
+}

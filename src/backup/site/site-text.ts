@@ -1,0 +1,37 @@
+/** Describes a site for `site status` and the dashboard. Pure. */
+import { duration, timeText, counted } from '../../base/format.ts';
+import type { SiteStatus } from '../report.ts';
+
+/** Returns a label and a text for each fact. */
+export function siteFacts(
+  { role, state, archivedUntil, rowsUntil, filesUntil, pending, delay, primaryUrl }: SiteStatus,
+  now: number,
+): [string, string][] {
+  const until = (time: number): string =>
+    `until ${timeText(time)} (${duration(Math.max(0, now - time))} ago)`;
+  const facts = {
+    role: state === undefined ? role : `${role}, ${state}`,
+    archive: archivedUntil && until(archivedUntil),
+    rows: rowsUntil && `${until(rowsUntil)}, with ${counted(pending ?? 0, 'transaction')} to apply`,
+    files: filesUntil && until(filesUntil),
+    delay: delay && duration(delay),
+    requests:
+      role === 'replica' &&
+      (primaryUrl === undefined
+        ? 'get 503, because the primary site has no backup.site.url of its own'
+        : `go to ${primaryUrl}`),
+  };
+  return Object.entries(facts).filter((fact): fact is [string, string] => typeof fact[1] === 'string');
+}
+
+export function forcedLoss({ archivedUntil = 0, filesUntil, delay }: SiteStatus): string {
+  const files =
+    filesUntil === undefined
+      ? ''
+      : delay === undefined
+        ? `, and files after ${timeText(filesUntil)}`
+        : ', and files since their last snapshot';
+  return `A forced promotion loses what the primary site has not archived: rows after ${timeText(archivedUntil)}${files}.`;
+}
+
+export const SESSIONS_STAY = 'In-memory sessions do not move between sites.';

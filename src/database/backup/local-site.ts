@@ -1,0 +1,109 @@
+/** The `SiteServer` of a server whose files and socket are at hand. */
+import { POSITION_TABLE, createPositionSql, setFence, hasPositionTable, isFenced } from './site-fence.ts';
+import { OperationError } from '../../base/errors.ts';
+import { serverPaths } from '../server/server-config.ts';
+import { Turns } from '../../base/turns.ts';
+import type { SiteServer, ApplyRequest, StoredPosition, PositionRequest } from './backup-server.ts';
+import { type Account, quotedName } from '../accounts.ts';
+import { errorNumber } from '../server-error.ts';
+import type { Readable } from 'node:stream';
+import { ToolFailure } from '../server/tools.ts';
+import { join } from 'node:path';
+import { ServerSession } from '../server/server-session.ts';
+
+/** Rows of a table without a key can take this many ms to find. */
+const APPLY_TIMEOUT_MS = 6 * 3_600_000;
+const QUERY_TIMEOUT_MS = 20_000;
+
+interface SiteDependencies {
+  readonly folder: string;
+  readonly socketPath: string;
+  readonly searchPath: string;
+  readonly admin: () => Promise<Account>;
+  /** See `BackupRole`. */
+  readonly role: { readonly isMember: boolean; safeSequence(): Promise<number | undefined> };
+}
+
+export class LocalSite implements SiteServer {
+  readonly #deps: SiteDependencies;
+  /** The fence whose change has been completed, which the variable alone does not show. */
+  #completed: boolean | undefined;
+  readonly #fencing = new Turns(1);
+
+  constructor(deps: SiteDependencies) {
+    this.#deps = deps;
+  }
+
+  fence({ isClosed }: Parameters<SiteServer['fence']>[0]): Promise<boolean> {
+    return this.#fencing.take(() =>
+      this.#withSession(async (session) => {
+        const wasClosed = await isFenced(session);
+        if (isClosed === undefined) return wasClosed;
+        if (wasClosed === isClosed && (this.#completed ?? false) === isClosed) return isClosed;
+        this.#completed = !isClosed;
+        await setFence(session, isClosed, this.#deps.role.isMember);
+        return (this.#completed = isClosed);
+      }),
+    );
+  }
+
+  position({ database, set, statements = [] }: PositionRequest): Promise<StoredPosition> {
+    const { data } = serverPaths(this.#deps.folder);
+    return this.#onPrimary(async (session) => {
+      await session.run(`USE ${quotedName(database)}`, ...statements);
+      if (typeof set === 'string') await session.run(...createPositionSql(set));
+      if (set === null && hasPositionTable(data)) await session.run(`DELETE FROM ${POSITION_TABLE}`);
+      const [row] = hasPositionTable(data)
+        ? await session.rows(`SELECT position FROM ${POSITION_TABLE}`)
+        : [];
+      return {
+        position: row && String(row['position']),
+        isEmpty: (await session.rows('SHOW TABLES')).length === 0,
+      };
+    });
+  }
+
+  apply(request: ApplyRequest, events: Readable, signal: AbortSignal): Promise<void> {
+    const { folder, admin, searchPath, socketPath } = this.#deps;
+    return this.#onPrimary(async (session) => {
+      if (!(await isFenced(session))) throw new OperationError('it still takes writes of the application');
+      const target = {
+        session,
+        socketPath,
+        searchPath,
+        scratch: join(folder, 'temporary'),
+        admin: await admin(),
+      };
+      await (await import('./log-applier.ts')).applyLog(events, request, target, signal).catch(withoutValues);
+    }, APPLY_TIMEOUT_MS);
+  }
+
+  /** The administrator could write to a replica too. On Galera, this also waits for the writes of other servers. */
+  async #onPrimary<Result>(
+    work: (session: ServerSession) => Promise<Result>,
+    timeout?: number,
+  ): Promise<Result> {
+    if ((await this.#deps.role.safeSequence()) === undefined)
+      throw new OperationError('it is no longer the primary');
+    return this.#withSession(async (session) => {
+      if ((await session.rows("SHOW VARIABLES WHERE Variable_name = 'wsrep_on' AND Value = 'ON'")).length > 0)
+        await session.run('SET STATEMENT wsrep_sync_wait = 1 FOR SELECT 1');
+      await session.run('SET SESSION max_statement_time = 0');
+      return work(session);
+    }, timeout);
+  }
+
+  async #withSession<Result>(
+    work: (session: ServerSession) => Promise<Result>,
+    timeout = QUERY_TIMEOUT_MS,
+  ): Promise<Result> {
+    const session = await ServerSession.open(this.#deps.socketPath, await this.#deps.admin(), timeout);
+    return work(session).finally(() => session.end());
+  }
+}
+
+/** MariaDB's own text can quote a row, and this ends up in the status. */
+function withoutValues(error: unknown): never {
+  const number = error instanceof ToolFailure ? /^ERROR (\d+)/m.exec(error.stderr)?.[1] : errorNumber(error);
+  throw number === undefined ? error : new OperationError(`MariaDB's error ${number}`);
+}

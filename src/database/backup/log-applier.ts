@@ -1,0 +1,172 @@
+/**
+ * Applies archived transactions to the primary of a replica site. It works as a client, so they get GTIDs of this site, and reach
+ * its other servers like any write. Rows commit together with the position. Anything else goes through MariaDB's own tools, while
+ * the position says that it is uncertain.
+ */
+import { join } from 'node:path';
+import { type Account, hexText } from '../accounts.ts';
+import { writeFile, rm } from 'node:fs/promises';
+import {
+  rowStatements,
+  TransactionTracker,
+  MAGIC,
+  type Transaction,
+  erasuresOf,
+  EventSplitter,
+  binlogStatement,
+} from './binlog-events.ts';
+import { type ServerSession, OWN_SESSION } from '../server/server-session.ts';
+import { type Tool, type ToolEnvironment, DIES_WITH_PARENT, startTool, withLogin } from '../server/tools.ts';
+import { UNCERTAIN, POSITION_TABLE } from './site-fence.ts';
+import { randomUUID } from 'node:crypto';
+import { TOLERATE_MEMORY_TABLES } from '../tables/memory-tables.ts';
+import type { ApplyRequest } from './backup-server.ts';
+import { OperationError } from '../../base/errors.ts';
+import { MINIMAL_IMAGE } from '../erasure.ts';
+import { pipeline } from 'node:stream/promises';
+
+export interface ApplyTarget extends ToolEnvironment {
+  readonly session: ServerSession;
+  readonly socketPath: string;
+  readonly admin: Account;
+}
+
+/** A larger transaction is kept in a file. No event below this size comes in fragments. */
+const MAX_HELD_BYTES = 256 * 1024;
+const IDENTITY = /^\/\*M?!\d+ SET @@session\.(gtid_domain_id|server_id|gtid_seq_no)=.*\n/gm;
+
+/** The caller closes the session, which rolls back whatever has not committed. */
+export async function applyLog(
+  events: AsyncIterable<Buffer>,
+  { after, position }: ApplyRequest,
+  target: ApplyTarget,
+  signal: AbortSignal,
+): Promise<void> {
+  const { session } = target;
+  await session.run('START TRANSACTION');
+  const [row] = await session.rows(`SELECT position FROM ${POSITION_TABLE} FOR UPDATE`);
+  if (row?.['position'] !== after) throw new OperationError('the database is at another position');
+  await using applier = new Applier(target, signal);
+  const [splitter, tracker] = [new EventSplitter(), new TransactionTracker()];
+  for await (const chunk of events)
+    for (const event of splitter.push(chunk)) {
+      const found = tracker.add(event);
+      await (found === undefined
+        ? applier.setFormat(event)
+        : applier.add(event, found.isLast ? found.transaction : undefined));
+    }
+  await applier.commit(position);
+}
+
+class Applier implements AsyncDisposable {
+  readonly #target: ApplyTarget;
+  readonly #signal: AbortSignal;
+  readonly #file: string;
+  #format: Buffer = Buffer.alloc(0);
+  readonly #held: Buffer[] = [];
+  #heldBytes = 0;
+  #hasFile = false;
+  #isUncertain = false;
+
+  constructor(target: ApplyTarget, signal: AbortSignal) {
+    [this.#target, this.#signal, this.#file] = [
+      target,
+      signal,
+      join(target.scratch, `transaction-${randomUUID()}`),
+    ];
+  }
+
+  async setFormat(event: Buffer): Promise<void> {
+    this.#format = Buffer.from(event);
+    await this.#target.session.run(binlogStatement([event]));
+  }
+
+  /** @param ended the transaction, if this is its last event */
+  async add(event: Buffer, ended: Transaction | undefined): Promise<void> {
+    this.#held.push(event);
+    if ((this.#heldBytes += event.length) >= MAX_HELD_BYTES) await this.#spill();
+    if (ended === undefined) return;
+    const isErasure = erasuresOf(ended).length > 0;
+    const rows = this.#hasFile || isErasure ? undefined : rowStatements(this.#held);
+    if (rows === undefined) return this.#applyWithTools(isErasure ? MINIMAL_IMAGE : OWN_SESSION);
+    [this.#held.length, this.#heldBytes] = [0, 0];
+    if (!rows.isTransactional && !this.#isUncertain) await this.#becomeUncertain();
+    await this.#target.session.run(...rows.statements);
+  }
+
+  async commit(position: string): Promise<void> {
+    await this.#target.session.run(`UPDATE ${POSITION_TABLE} SET position = ${hexText(position)}`, 'COMMIT');
+  }
+
+  async #becomeUncertain(): Promise<void> {
+    await this.commit(UNCERTAIN);
+    await this.#target.session.run(TOLERATE_MEMORY_TABLES, 'COMMIT', 'START TRANSACTION');
+    this.#isUncertain = true;
+  }
+
+  async #spill(): Promise<void> {
+    const start = this.#hasFile ? [] : [MAGIC, this.#format];
+    await writeFile(this.#file, Buffer.concat([...start, ...this.#held.splice(0)]), {
+      flag: this.#hasFile ? 'a' : 'w',
+      mode: 0o600,
+    });
+    [this.#hasFile, this.#heldBytes] = [true, 0];
+  }
+
+  /** @param settings a SET statement for the client's session */
+  async #applyWithTools(settings: string): Promise<void> {
+    const target = this.#target;
+    const start = (...command: string[]): Tool =>
+      startTool([...DIES_WITH_PARENT, ...command], target, this.#signal);
+    await this.#spill();
+    await this.#becomeUncertain();
+    await withLogin(target, target.admin, target.socketPath, async (login) => {
+      const reader = start(
+        'mariadb-binlog',
+        '--no-defaults',
+        '--skip-gtid-strict-mode',
+        '--skip-annotate-row-events',
+        this.#file,
+      );
+      const client = start(
+        'mariadb',
+        `--defaults-file=${login}`,
+        '--binary-mode',
+        '--comments',
+        '--max-allowed-packet=1G',
+        `--init-command=${settings}, max_statement_time = 0`,
+      );
+      const [{ stdout }, { stdin }] = [reader.child, client.child];
+      if (stdout === null || stdin === null) throw new OperationError('the tools cannot be connected');
+      client.child.stdout?.resume();
+      const results = await Promise.allSettled([
+        client.done,
+        reader.done,
+        pipeline(stdout, withoutIdentity, stdin),
+      ]);
+      for (const result of results) if (result.status === 'rejected') throw result.reason;
+    });
+    this.#hasFile = false;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return rm(this.#file, { force: true });
+  }
+}
+
+/** Removes the lines that would keep the other site's GTID. They come before any text of the transaction itself. */
+async function* withoutIdentity(script: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {
+  let start: string | undefined = '';
+  for await (const chunk of script) {
+    if (start === undefined) {
+      yield chunk;
+      continue;
+    }
+    start += chunk.toString('latin1');
+    const [head] = /^[^]*?gtid_seq_no=.*\n/.exec(start) ?? [];
+    if (head === undefined) continue;
+    yield Buffer.from(head.replaceAll(IDENTITY, '') + start.slice(head.length), 'latin1');
+    start = undefined;
+  }
+  if (start !== undefined) throw new OperationError('mariadb-binlog has printed no transaction');
+}

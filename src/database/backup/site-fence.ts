@@ -1,0 +1,56 @@
+/**
+ * Keeps the application from writing to a server whose site is not known to be the primary one. `read_only` already belongs to the
+ * failover, so this uses `init_connect`, from which the administrator and the replicas are exempt.
+ */
+import { hexText, replicaUser, migratorUser, heartbeatUser, adminUser } from '../accounts.ts';
+import { processList, killConnections, connectionsOf } from '../cluster/connections.ts';
+import type { ServerSession } from '../server/server-session.ts';
+import { OperationError } from '../../base/errors.ts';
+import { pollUntil } from '../../base/poll.ts';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+
+/** A service could leave a read-only session, so it is refused. The migrator may read, for `database shell` and `export`. */
+export const FENCE: string =
+  `IF USER() LIKE '${migratorUser}@%' THEN SET SESSION TRANSACTION READ ONLY; ` +
+  `ELSEIF USER() NOT LIKE '${heartbeatUser}@%' THEN SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'this is not the primary site'; END IF`;
+
+const APPLICATION = `USER NOT IN ('system user', 'event_scheduler', '${adminUser}', '${heartbeatUser}') AND USER NOT LIKE '${replicaUser('%')}'`;
+
+/** Its one row is a replica site's position in the archive. Restores replay nothing of its schema. */
+export const POSITION_TABLE = 'holdfast_heartbeat.site';
+/** The position while a transaction is applied that cannot commit together with it. */
+export const UNCERTAIN = 'uncertain';
+
+export function hasPositionTable(data: string): boolean {
+  return existsSync(join(data, `${POSITION_TABLE.replace('.', '/')}.frm`));
+}
+
+export function createPositionSql(position: string): string[] {
+  return [
+    'CREATE DATABASE IF NOT EXISTS holdfast_heartbeat',
+    `CREATE TABLE IF NOT EXISTS ${POSITION_TABLE} (id INT PRIMARY KEY, position MEDIUMTEXT NOT NULL) ENGINE = InnoDB`,
+    `REPLACE INTO ${POSITION_TABLE} VALUES (1, ${hexText(position)})`,
+  ];
+}
+
+export async function isFenced(session: ServerSession): Promise<boolean> {
+  return (await session.text('@@init_connect')) !== '';
+}
+
+/**
+ * Connections keep what they got at their start, so they are closed.
+ * @param isMember its agent turns the event scheduler on, and only on the primary
+ */
+export async function setFence(session: ServerSession, isClosed: boolean, isMember: boolean): Promise<void> {
+  const connections = async (): Promise<number[]> =>
+    (await processList(session, APPLICATION)).map(({ id }) => Number(id));
+  await session.rows('SET GLOBAL init_connect = ?', [isClosed ? FENCE : '']);
+  if (isClosed || !isMember) await session.run(`SET GLOBAL event_scheduler = ${isClosed ? 'OFF' : 'ON'}`);
+  const killed = isClosed ? await connections() : await connectionsOf(session, [migratorUser]);
+  await killConnections(session, killed);
+  // A connection that is killed during its commit still completes it.
+  const haveEnded = async (): Promise<boolean> => (await connections()).every((id) => !killed.includes(id));
+  if (isClosed && !(await pollUntil(haveEnded, { interval: 20, timeout: 20_000 })))
+    throw new OperationError('a transaction of the application is still ending');
+}

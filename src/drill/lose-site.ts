@@ -1,0 +1,51 @@
+/** Tries at a replica site what a forced promotion needs. It restores into a scratch server, and the primary site notices nothing. */
+import { messageOf } from '../base/errors.ts';
+import { forcedLoss } from '../backup/site/site-text.ts';
+import { hasSecret } from '../backup/find-state.ts';
+import { connect, connectSecrets } from '../client/connect.ts';
+import type { Target } from '../client/app-client.ts';
+import type { ShowProgress } from '../client/backup/backup-access.ts';
+import { siteRequest, compareSite } from '../client/backup/site.ts';
+import { missingSecrets } from '../client/backup/saved-secrets.ts';
+import { counted } from '../base/format.ts';
+
+export const LOSE_SITE_DRILL = {
+  name: 'lose-site',
+  does: 'at a replica site: compares its rows with a scratch restore, opens the secrets and tries the store; `all` leaves it out',
+  noticed: 'nothing; the replica stops following while its database is read',
+} as const;
+
+export interface LoseSiteReport extends Readonly<Record<'found' | 'notShown' | 'wrong', readonly string[]>> {
+  readonly name: string;
+  readonly passed: boolean;
+}
+
+export async function runLoseSiteDrill(target: Target, progress: ShowProgress): Promise<LoseSiteReport> {
+  const access = await (await connect(target)).backup();
+  const { state, status } = await siteRequest(access, { kind: 'secrets', identities: [] }, target);
+  const missing = await missingSecrets(await connectSecrets(target), access.app);
+  const refusal = await siteRequest(access, { kind: 'probe' }, target).then(() => undefined, messageOf);
+  const { rows, differences } = await compareSite(access, target, progress);
+  const wrong = [
+    ...(status.state === 'ready' ? [] : [status.problem ?? 'this site is not up to date yet']),
+    ...missing
+      .filter((one) => !hasSecret(state?.secrets, one))
+      .map(({ secret }) => `the secret ${secret} is neither here nor in the archive`),
+    ...differences,
+  ];
+  return {
+    name: LOSE_SITE_DRILL.name,
+    passed: wrong.length === 0,
+    found: [
+      `${counted(rows, 'row')} were compared with a restore, and the secrets open`,
+      ...(status.site ? [forcedLoss(status.site)] : []),
+    ],
+    notShown: [
+      'that the services start here',
+      ...(refusal === undefined
+        ? []
+        : [`that this site may write to the store, as a promotion must: ${refusal}`]),
+    ],
+    wrong,
+  };
+}

@@ -1,0 +1,29 @@
+/** Two sites on this machine, which share only a real S3 server. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { BUCKET, S3Server } from '../backup/s3-server.ts';
+import { must } from '../backup/shop.ts';
+import { createSite, FOLLOW, Orders, startPrimary, untilSite } from './sites.ts';
+import { write } from '../support/database-sql.ts';
+
+test('a planned move keeps every row, file, secret and ledger entry, and the old site forwards requests', async (t) => {
+  await using s3 = await S3Server.start();
+  const options = { backup: { to: `s3://${BUCKET}/shop`, endpoint: s3.endpoint }, env: s3.env };
+  await using east = await createSite(options);
+  await using west = await createSite(options);
+  await using orders = new Orders(await startPrimary(east, west));
+  assert.match(await must(west, ...FOLLOW, '--from', options.backup.to), /replica, following/);
+  await assert.rejects(write(west, "INSERT INTO orders VALUES (-1, '')"), /READ ONLY/);
+  await write(east, 'ALTER TABLE orders ADD price INT DEFAULT 7');
+  await east.write('.holdfast/secrets/mail/password', 'second');
+  const before = await orders.check();
+
+  assert.match(await must(west, 'site', 'promote'), /with every write/);
+  const { origin, secrets, pause } = await orders.check();
+  t.diagnostic(`writes paused for ${pause} ms`);
+  assert.deepEqual([origin, secrets], [before.origin, [before.secrets[0], 'second']]);
+  assert.equal(await write(west, 'SELECT MAX(price) FROM orders'), '7');
+  await untilSite(east, 'following');
+  assert.deepEqual((await east.status()).services[0]?.instances, []);
+  assert.match(await must(east, 'database', 'verify', '--site'), /same definitions/);
+});

@@ -1,0 +1,140 @@
+/** An application with rows, files, secrets and a ledger at several sites, and a client that remembers what was acknowledged. */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { build } from 'esbuild';
+import { stringify } from 'yaml';
+import { must, ORDERS, start } from '../backup/shop.ts';
+import { until } from '../cluster/until.ts';
+import { AppFolder } from '../support/app-folder.ts';
+import { freePort } from '../support/free-port.ts';
+
+export const WITHIN = 300_000;
+export const FOLLOW = ['site', 'follow', '--key', 'key.txt'];
+
+interface SiteOptions {
+  readonly backup: object;
+  readonly topology?: string;
+  readonly host?: string;
+  readonly isCluster?: boolean;
+  readonly env?: Readonly<Record<string, string>>;
+}
+
+export async function createSite({
+  backup,
+  topology = 'single',
+  host = '127.0.0.1',
+  isCluster,
+  env = {},
+}: SiteOptions): Promise<AppFolder> {
+  const entryPoints = [join(import.meta.dirname, 'order-server.ts')];
+  const { outputFiles } = await build({
+    entryPoints,
+    bundle: true,
+    minify: true,
+    platform: 'node',
+    write: false,
+  });
+  const port = await freePort();
+  const web = {
+    ...(isCluster
+      ? { build: '.', command: 'node /srv/server.cjs' }
+      : { run: `'${process.execPath}' server.cjs` }),
+    instances: { min: 1 },
+    stop: '2s',
+    env: { TOKEN: { generate: 16 }, MAIL: { secret: 'mail', key: 'password' } },
+    volumes: { files: { path: '/files' } },
+  };
+  const file = {
+    name: 'shop',
+    services: { web },
+    database: { topology, memory: '32Mi' },
+    migrations: {},
+    ledger: { store: 'database' },
+    backup: { site: { url: `http://${host}:${port}` }, ...backup },
+    router: { host, port },
+  };
+  return AppFolder.create(stringify(file), {
+    env,
+    files: { ...ORDERS, 'server.cjs': outputFiles[0]?.text ?? '' },
+  });
+}
+
+/** Starts the first site, and gives the other one its key. */
+export async function startPrimary(primary: AppFolder, other: AppFolder): Promise<string> {
+  await primary.write('.holdfast/secrets/mail/password', 'first');
+  await start(primary);
+  for (const site of [primary, other]) await site.write('key.txt', await must(primary, 'backup', 'key'));
+  return `${(await primary.status()).url}/`;
+}
+
+export function untilSite(site: AppFolder, state: string): Promise<void> {
+  return until(
+    `the site is ${state}`,
+    WITHIN,
+    async () => (await site.status()).backup?.site?.state === state,
+  );
+}
+
+interface Content extends Record<'rows' | 'files' | 'entries', number[]> {
+  readonly origin: string;
+  readonly secrets: string[];
+}
+
+export class Orders implements AsyncDisposable {
+  readonly acknowledged: number[] = [];
+  /** The longest time without an acknowledgement since the last `check`, in ms. */
+  #pause = 0;
+  readonly #url: string;
+  readonly #done: Promise<void>;
+  #isOver = false;
+
+  constructor(url: string) {
+    this.#url = url;
+    this.#done = this.#run();
+  }
+
+  async #run(): Promise<void> {
+    for (let [id, last] = [1, performance.now()]; !this.#isOver; id += 1) {
+      const response = await fetch(`${this.#url}order/${id}`, {
+        method: 'POST',
+        signal: AbortSignal.timeout(3_000),
+      }).catch(() => undefined);
+      await response?.body?.cancel();
+      if (response?.ok === true) {
+        this.acknowledged.push(id);
+        [this.#pause, last] = [Math.max(this.#pause, performance.now() - last), performance.now()];
+      }
+      await delay(200);
+    }
+  }
+
+  /** Waits for further orders, and asserts that the application has every acknowledged one. */
+  async check(): Promise<Content & { pause: number }> {
+    const count = this.acknowledged.length + 3;
+    await until('orders are acknowledged', WITHIN, async () => this.acknowledged.length >= count);
+    const expected = [...this.acknowledged];
+    const content = await contentAt(this.#url);
+    for (const kind of ['rows', 'files', 'entries'] as const)
+      assert.deepEqual(
+        expected.filter((id) => !content[kind].includes(id)),
+        [],
+        `lost ${kind}`,
+      );
+    const pause = Math.round(this.#pause);
+    this.#pause = 0;
+    return { ...content, pause };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isOver = true;
+    await this.#done;
+  }
+}
+
+export async function contentAt(url: string): Promise<Content> {
+  const response = await fetch(`${url}content`);
+  const text = await response.text();
+  assert.equal(response.status, 200, text);
+  return JSON.parse(text) as Content;
+}
