@@ -7,6 +7,7 @@ import { defined } from '../base/defined.ts';
 import { shapingSettings } from '../database/backup/replay-settings.ts';
 import type { StoreSettings } from './store/open-store.ts';
 import type { BackedUpVolume } from './volumes/files/volume-files.ts';
+import { jobId } from '../app/jobs/job-id.ts';
 
 export interface BackupSettings
   extends
@@ -24,7 +25,7 @@ export interface BackupSettings
   readonly snapshots?: string | undefined;
   /** Why this installation must not write to the archive. */
   readonly pause?: string | undefined;
-  /** With `site`: the services that write to those volumes, which stop before a planned promotion. */
+  /** With `site`: the services and jobs that write to those volumes, which stop before a planned promotion. */
   readonly fileWriters?: readonly string[];
 }
 
@@ -60,8 +61,9 @@ export function backupSettings(app: App): BackupSettings | undefined {
   };
 }
 
-function fileWriters({ volumes = [] }: App): string[] {
-  return [...new Set(volumes.flatMap(({ backup, services }) => (backup ? services : [])))];
+function fileWriters({ volumes = [], jobs = [] }: App): string[] {
+  const users = new Set(volumes.flatMap(({ backup, services }) => (backup ? services : [])));
+  return [...users, ...jobs.filter(({ service }) => users.has(service)).map(({ name }) => jobId(name))];
 }
 
 export function volumeSettings({

@@ -8,7 +8,7 @@ import { targetOf, type CommandContext } from './command.ts';
 import { followRollout, type FollowOptions } from './display/follow-rollout.ts';
 import { print, printJson } from './display/output.ts';
 import { durationOf } from './duration-option.ts';
-import type { Status } from '../platform/status.ts';
+import { isReplicaSite } from '../client/readiness.ts';
 
 export type DeployOptions = FollowOptions & DeployRequest & { readonly dryRun?: boolean };
 
@@ -31,10 +31,6 @@ export async function deploy(options: DeployOptions, context: CommandContext): P
   const ofStore = await checkStore(store, rollout, context);
 
   return Math.max(ofStore, isPrepared && hasSmokeRequests ? await smokeTest(options, context) : 0);
-}
-
-function isReplicaSite(status: Status | undefined): boolean {
-  return status?.backup?.site?.role === 'replica';
 }
 
 async function preview(options: DeployOptions, context: CommandContext): Promise<number> {

@@ -51,14 +51,14 @@ function componentReadiness(
 }
 
 function serviceReadiness(service: ServiceStatus, status: AppStatus): PartReadiness {
-  const { name, wanted, instances, copies } = service;
+  const { name, instances, copies } = service;
   const waits = status.waiting.filter(({ part }) => part === name || part.startsWith(`${name}-`));
   const ready = instances.filter(({ state }) => state === 'ready');
   const addresses = ready.map(({ id, address }) => `${id} ${address}`.trimEnd()).join(', ');
   const areAllUnresponsive = ready.length > 0 && copies?.silent.length === ready.length;
   return {
     name,
-    done: wanted > 0 && waits.length === 0 && service.ready >= wanted,
+    done: waits.length === 0 && hasInstances(service, status),
     failed:
       hasFailedInstance(service) ||
       (status.state === 'failing' && (areAllUnresponsive || isAborted(service))),
@@ -93,4 +93,12 @@ export function isDecided(status: AppStatus, services?: readonly string[]): bool
   const held = status.migrations.state === 'held' && !runs;
   const blocked = status.database.state === 'failed' || held;
   return blocked || parts.every((part) => part.done || part.failed);
+}
+
+function hasInstances({ wanted, ready }: ServiceStatus, status: AppStatus): boolean {
+return (wanted > 0 || isReplicaSite(status)) && ready >= wanted;
+}
+
+export function isReplicaSite(status: AppStatus | undefined): boolean {
+  return status?.backup?.site?.role === 'replica';
 }

@@ -9,6 +9,11 @@ export function siteRole({ desired, observed: { backup } }: Facts): string {
   return backup.site?.role ?? 'unknown';
 }
 
+/** Instances wait for the site's role, but not for a backup process that fails, because the database may well be open. */
+export function awaitsRole(facts: Facts): boolean {
+  return !mayWrite(facts) && facts.observed.backup?.state !== 'failed';
+}
+
 export function mayWrite(facts: Facts): boolean {
   return facts.desired.replica === undefined && siteRole(facts) === 'primary';
 }

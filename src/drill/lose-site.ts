@@ -1,12 +1,10 @@
 /** Tries at a replica site what a forced promotion needs. It restores into a scratch server, and the primary site notices nothing. */
 import { messageOf } from '../base/errors.ts';
 import { forcedLoss } from '../backup/site/site-text.ts';
-import { hasSecret } from '../backup/find-state.ts';
 import { connect, connectSecrets } from '../client/connect.ts';
 import type { Target } from '../client/app-client.ts';
 import type { ShowProgress } from '../client/backup/backup-access.ts';
-import { siteRequest, compareSite } from '../client/backup/site.ts';
-import { missingSecrets } from '../client/backup/saved-secrets.ts';
+import { siteRequest, compareSite, promotionBlockers } from '../client/backup/site.ts';
 import { counted } from '../base/format.ts';
 
 export const LOSE_SITE_DRILL = {
@@ -22,15 +20,16 @@ export interface LoseSiteReport extends Readonly<Record<'found' | 'notShown' | '
 
 export async function runLoseSiteDrill(target: Target, progress: ShowProgress): Promise<LoseSiteReport> {
   const access = await (await connect(target)).backup();
-  const { state, status } = await siteRequest(access, { kind: 'secrets', identities: [] }, target);
-  const missing = await missingSecrets(await connectSecrets(target), access.app);
+  const secrets = await siteRequest(access, { kind: 'secrets', identities: [] }, target);
+  const [{ status }, blockers] = [
+    secrets,
+    await promotionBlockers(access.app, await connectSecrets(target), secrets),
+  ];
   const refusal = await siteRequest(access, { kind: 'probe' }, target).then(() => undefined, messageOf);
   const { rows, differences } = await compareSite(access, target, progress);
   const wrong = [
     ...(status.state === 'ready' ? [] : [status.problem ?? 'this site is not up to date yet']),
-    ...missing
-      .filter((one) => !hasSecret(state?.secrets, one))
-      .map(({ secret }) => `the secret ${secret} is neither here nor in the archive`),
+    ...blockers,
     ...differences,
   ];
   return {

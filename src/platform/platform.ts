@@ -15,7 +15,7 @@ import type { ReplicaSiteRole } from './replica-site-role.ts';
 
 /** An application with everything resolved that depends on the platform. */
 export interface ResolvedApp {
-  /** On a machine, only `asRouted` sets it. */
+  /** On a machine, `asRouted` adds it. */
   readonly replica?: ReplicaSiteRole;
   readonly app: App;
   /** The revision hash of each service. */

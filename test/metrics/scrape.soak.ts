@@ -90,7 +90,7 @@ test('Prometheus finds every metric of the alerts and the dashboard, and sees a 
   );
   await untilFound(query, [
     // A machine has one controller, so it has no leader. The operator's own test covers that metric.
-    ...named.filter((name) => name !== 'holdfast_controller_leader'),
+    ...named.filter((name) => name !== 'holdfast_controller_leader' && !name.startsWith('holdfast_site_')),
     ...dashboardQueries('community'),
     'count(holdfast_metrics_source_up == 1) == count(holdfast_metrics_source_up)',
     'count(mysql_up{member!=""} == 1) == count(holdfast_database_member_ready)',

@@ -8,6 +8,7 @@ import { must, ORDERS, start } from '../backup/shop.ts';
 import { until } from '../cluster/until.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { freePort } from '../support/free-port.ts';
+import { gzipSync } from 'node:zlib';
 
 export const WITHIN = 300_000;
 export const FOLLOW = ['site', 'follow', '--key', 'key.txt'];
@@ -35,12 +36,20 @@ export async function createSite({
     platform: 'node',
     write: false,
   });
+  // The database driver would not fit into a config file otherwise.
+  const packed = gzipSync(outputFiles[0]?.text ?? '').toString('base64');
+  const code = `eval(require('node:zlib').gunzipSync(Buffer.from('${packed}', 'base64')).toString())`;
   const port = await freePort();
   const web = {
     ...(isCluster
-      ? { build: '.', command: 'node /srv/server.cjs' }
+      ? {
+          image: 'localhost/notes:1',
+          command: 'node /srv/server.cjs',
+          files: { '/srv/server.cjs': { file: 'server.cjs' } },
+        }
       : { run: `'${process.execPath}' server.cjs` }),
-    instances: { min: 1 },
+    instances: { min: 1, ...(isCluster && { max: 2, cpu: '70%' }) },
+...(isCluster && { resources: { cpu: '200m' } }),
     stop: '2s',
     env: { TOKEN: { generate: 16 }, MAIL: { secret: 'mail', key: 'password' } },
     volumes: { files: { path: '/files' } },
@@ -52,11 +61,11 @@ export async function createSite({
     migrations: {},
     ledger: { store: 'database' },
     backup: { site: { url: `http://${host}:${port}` }, ...backup },
-    router: { host, port },
+    router: isCluster ? {} : { host, port },
   };
   return AppFolder.create(stringify(file), {
     env,
-    files: { ...ORDERS, 'server.cjs': outputFiles[0]?.text ?? '' },
+    files: { ...ORDERS, 'server.cjs': code },
   });
 }
 

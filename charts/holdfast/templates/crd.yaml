@@ -1411,6 +1411,20 @@ spec:
                     userSecrets:
                       type: boolean
                       description: Whether the secrets from `holdfast secret set` are backed up, encrypted. By default they are.
+                    site:
+                      type: object
+                      description: Makes this one of several sites. One writes the archive, and the others follow it.
+                      properties:
+                        url:
+                          type: string
+                          pattern: ^https?:\/\/([A-Za-z0-9][A-Za-z0-9.-]*|\[[0-9A-Fa-f:]+\])(:[0-9]{1,5})?\/?$
+                          maxLength: 300
+                          description: Where the other sites forward requests to while this one is the primary site.
+                        delay:
+                          type: string
+                          pattern: ^[1-9][0-9]{0,4}(d|h|m|s)$
+                          maxLength: 6
+                          description: How far this site stays behind on purpose while it is a replica.
                     storage:
                       type: string
                       pattern: ^[0-9]{1,12}(Ki|Mi|Gi|k|M|G)$
@@ -2314,6 +2328,39 @@ spec:
                     gap:
                       type: string
                       description: The most recent period within the archive that cannot be restored, and why.
+                    site:
+                      type: object
+                      description: "With `backup.site`: the role of this site."
+                      properties:
+                        role:
+                          type: string
+                          description: primary, replica, or unknown until the store has responded.
+                        state:
+                          type: string
+                          description: "Of a replica: starting, following, seeding (it needs a base backup), leaving (it was the primary), released (no site is), or diverged."
+                        primaryUrl:
+                          type: string
+                          description: Where a replica forwards requests to.
+                        archivedUntil:
+                          type: integer
+                          format: int64
+                          description: When the primary site last wrote to the archive, in ms since the epoch.
+                        rowsUntil:
+                          type: integer
+                          format: int64
+                          description: The time before which a replica has every row, in ms since the epoch.
+                        filesUntil:
+                          type: integer
+                          format: int64
+                          description: The time before which it has every file, in ms since the epoch.
+                        pending:
+                          type: integer
+                          format: int64
+                          description: The archived transactions that it has yet to apply.
+                        delay:
+                          type: integer
+                          format: int64
+                          description: How far it stays behind on purpose, in ms.
                     progress:
                       type: string
                       description: Long work that is in progress.

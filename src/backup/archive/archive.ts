@@ -63,6 +63,8 @@ export class Archive {
   readonly foundHoles: Set<string> = new Set();
   /** When each hold was first seen. */
   readonly seenHolds: Map<string, number> = new Map();
+  /** It throws to keep a note from being written. */
+  beforeNote: ((name: string) => Promise<void>) | undefined;
   /** Notes never change, so each is read once. */
   readonly #bases = new Map<string, Base | void>();
   readonly #entries: StoredEntries;
@@ -118,7 +120,8 @@ export class Archive {
       throw new OperationError(`another process has created ${MANIFEST} meanwhile`);
   }
 
-  createNote(name: string, value: object, signal?: AbortSignal): Promise<boolean> {
+  async createNote(name: string, value: object, signal?: AbortSignal): Promise<boolean> {
+    await this.beforeNote?.(name);
     return this.store.create(name, Buffer.from(encodeNote(value)), { signal });
   }
 

@@ -90,11 +90,13 @@ async function discardIfArchived(
   history: History,
   restore: number,
   discard: () => Promise<void>,
-  { progress, signal }: Work,
+  { installation, progress, signal }: Work,
 ): Promise<void> {
   progress(`checking that the archive has the data from before restore ${restore}`);
   const found = await endOfReplaced(history, restore);
-  const [route] = found?.isWhole === true ? await completeRoutes(history, found.end) : [];
+  // Another site's restore may have had the number under which this one has set its own writes aside.
+  const isOfOtherSite = found?.end.site !== undefined && found.end.writer !== (await installation.writer());
+  const [route] = found?.isWhole === true && !isOfOtherSite ? await completeRoutes(history, found.end) : [];
   if (route === undefined || !(await isReadable(history.archive, route, signal)))
     throw new Error('the archive has no complete copy of it');
   await discard();

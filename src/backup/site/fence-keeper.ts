@@ -6,6 +6,8 @@ import { requirePrimary } from '../restore/swap.ts';
 import type { BackupServer } from '../../database/backup/backup-server.ts';
 
 const POLL_MS = 500;
+/** How long closing waits for a server that is not the primary. */
+const PATIENCE_MS = 2_000;
 
 export class FenceKeeper {
   readonly #work: Work;
@@ -47,7 +49,8 @@ export class FenceKeeper {
   close(): Promise<void> {
     [this.#goal, this.isOpen] = ['closed', false];
     return this.#turns.take(async () => {
-      await Promise.allSettled((await this.#work.installation.servers()).map((server) => this.#tell(server)));
+      const all = (await this.#work.installation.servers()).map((server) => this.#tell(server));
+      await Promise.race([Promise.allSettled(all), sleep(PATIENCE_MS)]);
       await this.#tell((await requirePrimary(this.#work)).server);
     });
   }

@@ -66,8 +66,11 @@ export class FileMirror implements AsyncDisposable {
 
   /** Goes to the files that a restore to this time would have. */
   async restore(time: number): Promise<void> {
-    if (this.#work.installation.settings.volumes === undefined) return;
-    const { restored } = await planVolumes(this.#archive, time, this.#work);
+    const { restored, unknown, untouched } = await planVolumes(this.#archive, time, this.#work);
+    for (const volume of unknown)
+      this.#work.warn(`the archive has the volume ${volume}, which this site's holdfast.yaml lacks`);
+    for (const volume of untouched) this.#work.warn(`the archive has no files of the volume ${volume}`);
+    if (restored.length === 0) return;
     for (const choice of restored) await this.#mirror(choice, time);
     this.until = Math.min(time, ...restored.map(({ lacksSince = time }) => lacksSince));
   }

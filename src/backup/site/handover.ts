@@ -10,11 +10,14 @@ import { nextEntry } from '../archiver/next-entry.ts';
 import { pollUntil } from '../../base/poll.ts';
 import type { Work } from '../restore/work.ts';
 import type { Entry, Archive } from '../archive/archive.ts';
-import { newToken } from '../archive/writer-claim.ts';
+import { newToken, authorOf, readClaim } from '../archive/writer-claim.ts';
 import type { ArchiveTail } from './archive-tail.ts';
 import type { LogPosition } from '../../database/backup/binlog-scan.ts';
 import { sequenceOf } from '../../database/replication/gtid.ts';
 import { SEQUENCES_PER_RESTORE } from '../../database/backup/restored-data.ts';
+import { isAt, parsePosition } from './position.ts';
+import { UNCERTAIN } from '../../database/backup/site-fence.ts';
+import type { Installation } from '../installation.ts';
 
 export const REQUEST = 'site/request.json';
 /** A primary site ignores a request after this many ms, because whoever made it may be gone. */
@@ -64,7 +67,7 @@ export async function appendPromotion(
   work: Work,
 ): Promise<Entry | undefined> {
   const { installation } = work;
-  const position = await endOfLog(work);
+  const position = await endOfLog(from, work);
   // A later restore at another site must not choose this site's range of sequence numbers.
   const range = Math.floor(sequenceOf(position.gtid) / SEQUENCES_PER_RESTORE);
   if (range > 0) await archive.createNote(restoreName(range), from);
@@ -84,8 +87,11 @@ export async function appendPromotion(
 }
 
 /** A position before the last applied transaction would have that archived a second time. */
-async function endOfLog(work: Work): Promise<LogPosition> {
+async function endOfLog(from: Point, work: Work): Promise<LogPosition> {
   const { server, sequence } = await requirePrimary(work);
+  const { position } = await server.site.position({ database: work.installation.settings.database });
+  if (position !== UNCERTAIN && !isAt(parsePosition(position), from))
+    throw new OperationError('the database has changed its primary. Run the command again');
   const end = async (): Promise<LogPosition | undefined> => {
     const result = await server.follow({});
     return result.kind === 'broken' && sequenceOf(result.last?.gtid ?? '') >= sequence
@@ -95,4 +101,11 @@ async function endOfLog(work: Work): Promise<LogPosition> {
   const found = await pollUntil(end, { interval: 50, timeout: 10_000, signal: work.signal });
   if (found === undefined) throw new OperationError(`${server.id} is no longer the primary`);
   return found;
+}
+
+export async function isOwnEntry(entry: Entry, installation: Installation): Promise<boolean> {
+  return (
+    entry.writer === (await installation.writer()) &&
+    authorOf(entry, entry.writer, await readClaim(installation.claim)) === 'this'
+  );
 }

@@ -3,17 +3,28 @@ import { requirePrimary } from '../restore/swap.ts';
 import { OperationError, messageOf } from '../../base/errors.ts';
 import type { Entry, Archive } from '../archive/archive.ts';
 import type { FenceKeeper } from './fence-keeper.ts';
-import { type PromotionRequest, appendRelease, requestSchema, isCurrent, REQUEST } from './handover.ts';
+import {
+  type PromotionRequest,
+  appendRelease,
+  requestSchema,
+  isCurrent,
+  REQUEST,
+  isOwnEntry,
+} from './handover.ts';
 import { pollUntil } from '../../base/poll.ts';
 import { BackupService } from '../archiver/backup-service.ts';
 import { positionAt } from './position.ts';
 import type { WriterSite } from '../archiver/log-archiver.ts';
 import type { Work } from '../restore/work.ts';
-import type { EntryHeader } from '../archive/format.ts';
+import { type EntryHeader, entryName } from '../archive/format.ts';
 import { writesAfter } from './own-writes.ts';
 import type { ArchiveSource } from '../installation.ts';
 import type { ArchiveClock } from '../archive/archive-clock.ts';
 import type { Log } from '../../base/log.ts';
+import { SITE_INTERVAL } from '../archiver/next-entry.ts';
+import { sleep } from '../../base/sleep.ts';
+import { lockName } from '../../database/lock-name.ts';
+import { SNAPSHOTS } from '../volumes/snapshots/snapshot-format.ts';
 
 export interface SiteDependencies {
   readonly work: Work;
@@ -23,7 +34,8 @@ export interface SiteDependencies {
   readonly open: (source?: ArchiveSource) => Promise<Archive>;
 }
 
-const REQUEST_POLL_MS = 1_000;
+/** All values are in ms. `last` limits the last snapshots, during which no site takes writes. */
+const TIMING = { poll: 1_000, last: 300_000 } as const;
 
 export class PrimarySite implements WriterSite {
   readonly service: BackupService;
@@ -34,9 +46,16 @@ export class PrimarySite implements WriterSite {
   leavingFor: PromotionRequest | undefined;
   #refused: NonNullable<EntryHeader['site']>['refused'];
 
-  constructor(deps: SiteDependencies) {
-    this.#deps = deps;
-    this.service = new BackupService(deps.work.installation, deps.log, deps.clock, () => deps.open());
+  #archive: Archive | undefined;
+
+  constructor(deps: SiteDependencies, head: Entry | undefined) {
+    [this.#deps, this.head] = [deps, head];
+    // A snapshot names no writer, so one of a former primary site would pass for the newest.
+    const beforeNote = async (name: string): Promise<void> =>
+      name.startsWith(SNAPSHOTS) ? this.#requireRole() : undefined;
+    this.service = new BackupService(deps.work.installation, deps.log, deps.clock, async () =>
+      Object.assign(await deps.open(), { beforeNote }),
+    );
   }
 
   note(): EntryHeader['site'] {
@@ -45,7 +64,7 @@ export class PrimarySite implements WriterSite {
 
   onAppend(entry: Entry | undefined): void {
     const { fence } = this.#deps;
-    this.head = entry;
+    this.head = entry ?? this.head;
     if (entry === undefined) fence.close().catch(() => undefined);
     else if (this.leavingFor === undefined && !fence.isOpen) fence.open().catch(() => undefined);
   }
@@ -67,15 +86,47 @@ export class PrimarySite implements WriterSite {
   }
 
   async #untilDrained(signal: AbortSignal): Promise<PromotionRequest | undefined> {
-    let archive: Archive | undefined;
     const attempt = async (): Promise<PromotionRequest | undefined> => {
-      if (this.head === undefined) return undefined;
-      const request = await (archive ??= await this.#deps.open()).note(REQUEST, requestSchema);
-      const isDue =
-        request !== undefined && request.id !== this.#refused?.id && isCurrent(request, this.head);
-      return isDue && (await this.#drain(request, signal)) ? request : undefined;
+      if (this.#deps.clock.now() - (this.head?.time ?? 0) > 2 * SITE_INTERVAL) await this.#requireRole();
+      const request = this.#deps.fence.isOpen ? await this.#request() : undefined;
+      return request !== undefined && (await this.#drain(request, signal)) ? request : undefined;
     };
-    return pollUntil(() => attempt().catch(() => undefined), { interval: REQUEST_POLL_MS, signal });
+    return pollUntil(() => attempt().catch(() => undefined), { interval: TIMING.poll, signal });
+  }
+
+  async #request(): Promise<PromotionRequest | undefined> {
+    const request = await (this.#archive ??= await this.#deps.open()).note(REQUEST, requestSchema);
+    return request && this.head && request.id !== this.#refused?.id && isCurrent(request, this.head)
+      ? request
+      : undefined;
+  }
+
+  /** A site that writes no entries would not notice another one's. */
+  async #requireRole(): Promise<void> {
+    if (this.head === undefined) return;
+    const [next, archive] = [this.head.number + 1, (this.#archive ??= await this.#deps.open())];
+    if (
+      !(await archive.store.has(entryName(next))) ||
+      (await isOwnEntry(await archive.header(next), this.#deps.work.installation))
+    )
+      return;
+    if (this.#deps.fence.isOpen) this.service.reopen();
+    this.onAppend(undefined);
+    throw new OperationError('this is no longer the primary site');
+  }
+
+  /** The command may have been interrupted, and then nobody would be promoted. The request is missing while it is renewed. */
+  async #requireRequest({ id }: PromotionRequest): Promise<void> {
+    const isStanding = async (): Promise<boolean> => (await this.#request())?.id === id;
+    if (!(await pollUntil(isStanding, { interval: TIMING.poll / 4, timeout: 3 * TIMING.poll })))
+      throw new OperationError('the request was withdrawn');
+  }
+
+  async #archiveAll(): Promise<void> {
+    await this.service.takeSnapshots();
+    await this.service.flush();
+    if (this.service.status().inexact !== undefined)
+      throw new OperationError('a schema change needs a base backup first, so try again later');
   }
 
   /** Ends the application's writes, and archives them. After a failure, the next entry opens the site again. */
@@ -88,14 +139,20 @@ export class PrimarySite implements WriterSite {
     log('another site asks to be promoted, so this one stops taking writes');
     try {
       // What can be archived, or can fail, while the application still serves does not add to the pause.
-      await this.service.takeSnapshots();
-      await this.service.flush();
+      await this.#archiveAll();
+      if (await (await requirePrimary(work)).server.isMigrating({ lock: lockName(database) }))
+        throw new OperationError('migrations are running, so try again later');
+      await this.#requireRequest(request);
       this.leavingFor = request;
       await using _ = fileWriters.length === 0 ? undefined : await volumes.stopServices(fileWriters, signal);
       await fence.close();
       await (await requirePrimary(work)).server.site.position({ database });
-      await this.service.takeSnapshots();
-      await this.service.flush();
+      const isArchived = await Promise.race([
+        this.#archiveAll().then(() => true),
+        sleep(TIMING.last, signal, { ref: false }),
+      ]);
+      if (isArchived !== true) throw new OperationError('its last snapshots did not finish');
+      await this.#requireRequest(request);
       return true;
     } catch (error) {
       log(`it stays the primary site: ${messageOf(error)}`, 'warn');

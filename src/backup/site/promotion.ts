@@ -17,6 +17,8 @@ import type { PromotionGoal } from './requests.ts';
 import { randomUUID } from 'node:crypto';
 import { UNCERTAIN } from '../../database/backup/site-fence.ts';
 import type { FileMirror } from './file-mirror.ts';
+import { pointSchema } from '../archive/format.ts';
+import { describeOmitted } from '../messages.ts';
 
 /** All values are in ms. A primary site that has written nothing for `silence` is taken to be down. */
 const TIMING = { poll: 100, base: 1_000, renewal: 10_000, silence: 60_000 } as const;
@@ -41,6 +43,8 @@ export class Promotion {
       throw new UserError(
         `the primary site runs without backup.site, so it cannot be asked to stop. Release that key there first. ${FORCE}`,
       );
+    for (const line of describeOmitted((await this.#archive.bases()).at(-1)?.omitted ?? [], false))
+      this.#work.warn(line);
     site.goal = this.#goal;
     try {
       await site.withRows(async () => this.#catchUp(await site.tail.refresh()));
@@ -52,10 +56,11 @@ export class Promotion {
     }
   }
 
-  async #catchUp({ number }: Entry): Promise<void> {
+  async #catchUp(entry: Entry): Promise<void> {
     const [{ rows, tail }, { plan }, { progress, signal }] = [this.#site, this.#goal, this.#work];
     const isThere = (): boolean =>
-      plan === undefined ? (rows.position?.entry ?? 0) >= number : isAt(rows.position, plan.point);
+      isAt(rows.position, plan?.point ?? endOf(entry)) ||
+      (plan === undefined && (rows.position?.entry ?? 0) >= entry.number);
     // Once the primary site has stopped, no better base backup can follow.
     const isForced = this.#goal.isForced || tail.head.site?.released !== undefined;
     const requireAlive = this.#watchdog();
@@ -135,7 +140,11 @@ export class Promotion {
       await site.withFiles(async (files) => {
         await this.#mirror(files, released, kind === 'planned');
         if (plan !== undefined) await this.#goBack(plan, holdsMigrations);
-        const promotion = { released, from: plan?.point ?? endOf(released), continues: plan === undefined };
+        const promotion = {
+          released,
+          from: plan?.point ?? pointSchema.parse(site.rows.position),
+          continues: plan === undefined,
+        };
         if (!(await appendPromotion(this.#archive, promotion, this.#work)))
           throw new OperationError('another site has been promoted meanwhile');
         site.end();

@@ -1,18 +1,16 @@
 /** A site while it follows the archive. Rows and files follow independently, so that a large file delays no row. */
 import { restartDelay } from '../../base/backoff.ts';
 import type { ArchiveTail } from './archive-tail.ts';
-import type { Installation } from '../installation.ts';
 import { Turns } from '../../base/turns.ts';
 import type { Work } from '../restore/work.ts';
 import { OperationError, messageOf } from '../../base/errors.ts';
 import { RowFollower } from './row-follower.ts';
-import type { Entry } from '../archive/archive.ts';
-import { authorOf, readClaim } from '../archive/writer-claim.ts';
 import { WrongKey } from '../archive/sealing.ts';
 import { sleep } from '../../base/sleep.ts';
 import { seed } from './seed.ts';
 import { FileMirror } from './file-mirror.ts';
 import type { PromotionGoal } from './requests.ts';
+import { isOwnEntry } from './handover.ts';
 
 /** All values are in ms. A failed restore is repeated rarely, because it reads a whole base backup. */
 const TIMING = { rows: 300, files: 1_000, waiting: 2_000 } as const;
@@ -112,11 +110,4 @@ export class ReplicaSite {
       await this.files.follow(position.entry === head.number ? head : await archive.header(position.entry));
     return TIMING.files;
   }
-}
-
-export async function isOwnEntry(entry: Entry, installation: Installation): Promise<boolean> {
-  return (
-    entry.writer === (await installation.writer()) &&
-    authorOf(entry, entry.writer, await readClaim(installation.claim)) === 'this'
-  );
 }

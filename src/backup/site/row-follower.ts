@@ -7,7 +7,7 @@ import { Readable } from 'node:stream';
 import { RelayFilter } from '../restore/relay-log.ts';
 import { messageOf, OperationError } from '../../base/errors.ts';
 import { type OpenEntry, entriesOf } from '../archive/read-log.ts';
-import type { Point } from '../archive/format.ts';
+import { type Point, numberIn } from '../archive/format.ts';
 import type { ArchiveTail } from './archive-tail.ts';
 import { describeDivergence } from './own-writes.ts';
 import { planRestore } from '../restore/plan-restore.ts';
@@ -17,6 +17,7 @@ import { type Leg, History } from '../archive/history.ts';
 import { readClaim } from '../archive/writer-claim.ts';
 import type { Work } from '../restore/work.ts';
 import { total } from '../../base/latency-buckets.ts';
+import { SERVER_ERROR } from '../../database/backup/site-fence.ts';
 
 /** How far to go. By default that is the archive's end. */
 export interface Limit extends Partial<PromotionGoal> {
@@ -178,7 +179,9 @@ export class RowFollower {
       this.#failures = 0;
     } catch (error) {
       const reason = `the binary log could not be applied: ${messageOf(error)}`;
-      if ((this.#failures += 1) >= MOST_FAILURES) this.obstacle = { reason, after: 0 };
+      if (error instanceof DamagedArchive) this.obstacle = { reason, after: numberIn(error.object) };
+      else if (reason.includes(SERVER_ERROR) && (this.#failures += 1) >= MOST_FAILURES)
+        this.obstacle = { reason, after: 0 };
       throw new OperationError(reason);
     }
   }

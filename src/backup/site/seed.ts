@@ -7,6 +7,8 @@ import { swapIn, requirePrimary } from '../restore/swap.ts';
 import type { History } from '../archive/history.ts';
 import { restoreData } from '../restore/restore-data.ts';
 import type { Work } from '../restore/work.ts';
+import { UserError } from '../../base/errors.ts';
+import { describeOmitted } from '../messages.ts';
 
 export interface SeedRequest {
   readonly history: History;
@@ -16,6 +18,9 @@ export interface SeedRequest {
 }
 
 export async function seed({ history, plan, keepsReplaced }: SeedRequest, work: Work): Promise<void> {
+  // Each write to such a table would fail here, and lead to another restore.
+  const [missing] = describeOmitted(plan.omitted?.filter(({ cause }) => cause === 'directory') ?? []);
+  if (missing !== undefined) throw new UserError(missing);
   const { sequence } = await requirePrimary(work);
   const position = JSON.stringify(
     positionAt(await history.archive.header(plan.point.entry), plan.point.sequence),
@@ -36,6 +41,10 @@ export async function seed({ history, plan, keepsReplaced }: SeedRequest, work: 
       `the table ${printable(table)} may have other values than at the primary site, which a schema change computed`,
     );
   await swapIn(scratch, number, work);
+await settleReplaced(number, keepsReplaced, work);
+}
+
+async function settleReplaced(number: number, keepsReplaced: boolean, work: Work): Promise<void> {
   for (const server of await work.installation.servers()) {
     const { replaced } = await server.describe().catch(() => ({ replaced: [] }));
     const folder = replaced?.find(({ restore }) => restore === number)?.folder;

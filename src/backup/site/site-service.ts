@@ -29,6 +29,8 @@ import { defined } from '../../base/defined.ts';
 import { FenceKeeper } from './fence-keeper.ts';
 import { pollUntil } from '../../base/poll.ts';
 import type { BackupService } from '../archiver/backup-service.ts';
+import { requirePrimary } from '../restore/swap.ts';
+import type { StoredPosition } from '../../database/backup/backup-server.ts';
 
 /** All values are in ms. */
 const TIMING = { retry: 2_000, poll: 50, role: 60_000 } as const;
@@ -80,6 +82,7 @@ export class SiteService implements Controlled {
         known = undefined;
         known = await this.#takeRole(head);
       } catch (error) {
+        if (error instanceof WrongKey) fence.close().catch(() => undefined);
         this.#role = undefined;
         this.#problem =
           error instanceof WrongKey
@@ -100,10 +103,17 @@ export class SiteService implements Controlled {
       head === undefined ||
       authorOf(head, await installation.writer(), await readClaim(installation.claim)) === 'this'
     )
-      return (this.#role = new PrimarySite(this.#deps)).run();
+      return (this.#role = new PrimarySite(this.#deps, head)).run();
     log('this is a replica site');
     const replica = (this.#role = new ReplicaSite(new ArchiveTail(archive, head), work, this.#seed));
-    await fence.close();
+    await pollUntil(
+      () =>
+        fence.close().then(
+          () => true,
+          () => false,
+        ),
+      { interval: TIMING.retry, signal: work.signal },
+    );
     await replica.run();
     this.#role = undefined;
     return work.signal.aborted ? undefined : replica.tail.refresh();
@@ -113,7 +123,23 @@ export class SiteService implements Controlled {
   async #headOf(archive: Archive): Promise<Entry | undefined> {
     const { app, pause } = this.#deps.work.installation.settings;
     if (pause !== undefined || ((await archive.app()) ?? app) !== app) return undefined;
-    return archive.head(() => undefined);
+    const head = await archive.head(() => undefined);
+    if (head === undefined && (await this.#hasFollowed()))
+      throw new UserError(
+        `this is a replica site, but ${archive.store.location} has no archive. Set backup.to to that of the primary site`,
+      );
+    return head;
+  }
+
+  async #hasFollowed(): Promise<boolean> {
+    const { work } = this.#deps;
+    const read = async (): Promise<StoredPosition> =>
+      (await requirePrimary(work)).server.site.position({ database: work.installation.settings.database });
+    const stored = await pollUntil(() => read().catch(() => undefined), {
+      interval: TIMING.retry,
+      signal: work.signal,
+    });
+    return stored === undefined || stored.position !== undefined;
   }
 
   status(): BackupStatus {

@@ -26,12 +26,10 @@ export function siteFacts(
 
 export function forcedLoss({ archivedUntil = 0, filesUntil, delay }: SiteStatus): string {
   const files =
-    filesUntil === undefined
-      ? ''
-      : delay === undefined
-        ? `, and files after ${timeText(filesUntil)}`
-        : ', and files since their last snapshot';
-  return `A forced promotion loses what the primary site has not archived: rows after ${timeText(archivedUntil)}${files}.`;
+    filesUntil === undefined || delay !== undefined
+      ? 'any files since their last snapshot'
+      : `files after ${timeText(filesUntil)}`;
+  return `A forced promotion loses what the primary site has not archived: rows after ${timeText(archivedUntil)}, and ${files}.`;
 }
 
 export const SESSIONS_STAY = 'In-memory sessions do not move between sites.';

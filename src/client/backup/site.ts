@@ -14,6 +14,10 @@ import { readArchive, needsHold } from './restore.ts';
 import type { BackupAccess, ShowProgress } from './backup-access.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
 import type { RestorePlan } from '../../backup/restore/plan-restore.ts';
+import { hasSecret } from '../../backup/find-state.ts';
+import { missingSecrets } from './saved-secrets.ts';
+import type { App } from '../../app/model.ts';
+import type { SecretStore } from '../secrets/secrets.ts';
 
 export interface PlannedFollow {
   /** This site has data that the archive may lack. */
@@ -137,12 +141,17 @@ export async function planPromotion(
   const secrets = await ask({ kind: 'secrets', identities });
   const rebuild = await connectRebuild(target, { identities, secrets: true }, progress);
   if (rebuild === undefined) throw new Error('a restore of the secrets is never one in place');
+  const [blocker] = await promotionBlockers(access.app, rebuild.secrets, secrets);
+  if (blocker !== undefined && !isForced) throw new UserError(`${blocker}. Nothing was changed`);
+  if (blocker !== undefined) target.notify(`warning: ${blocker}`);
   const { source } = rebuild;
   const plan = to && (await rebuild.run('plan', { source, target: sentAt(to, Date.now()) }, progress));
   const holdsMigrations =
     plan !== undefined && (await needsHold(rebuild, { source, plan, state: secrets.state ?? null }));
   const apply = async (): Promise<Promoted> => {
     await adoptSecrets(rebuild, secrets, target, progress);
+    // What this site remembers of its migrations is about other data.
+    if (access.app.migrations !== undefined) await (await client.database()).rerunMigrations();
     const released = await ask({ kind: 'release', isForced, plan });
     if (essentialsOf(released) !== essentialsOf(secrets))
       await adoptSecrets(rebuild, released, target, progress);
@@ -164,6 +173,19 @@ export async function planPromotion(
     };
   };
   return { status, plan, apply };
+}
+
+/** Returns why the application could not start here as it runs at the primary site. */
+export async function promotionBlockers(
+  app: App,
+  store: SecretStore,
+  { state }: SiteResult,
+): Promise<string[]> {
+  const missing = (await missingSecrets(store, app)).filter((one) => !hasSecret(state?.secrets, one));
+  return missing.map(
+    ({ secret, key }) =>
+      `the secret ${secret} is neither here nor in the archive, so set it: holdfast secret set ${secret} ${key ?? 'KEY'}`,
+  );
 }
 
 function timeOf(plan: RestorePlan | undefined, { status }: SiteResult): number | undefined {

@@ -21,7 +21,7 @@ import {
   type Release,
   type RolloutRequests,
 } from '../../scaling/canary/canary.ts';
-import type { ReplicaSiteRole } from '../../platform/replica-site-role.ts';
+import { type ReplicaSiteRole, requireSiteKey } from '../../platform/replica-site-role.ts';
 
 export type MachineDesired<P> = Desired & { readonly latest: P; readonly active?: P };
 
@@ -78,7 +78,8 @@ export class DesiredStore<P extends ResolvedApp> {
     }
   }
 
-  prepare(app: App): Promise<P> {
+  async prepare(app: App): Promise<P> {
+    requireSiteKey(app, this.#settings.replica);
     return this.#platform.prepare(app, this.#settings.restarts);
   }
 

@@ -17,8 +17,7 @@ export function planClusterRoutes(input: PhaseInput): PhasePlan<ClusterStep> {
   );
   const owners = stateful.flatMap((service) => ownersOf(service, input));
   const { state, problem, lacks = [] } = input.observed.router;
-  const reasons =
-    state === 'ready' ? lacks.filter(() => input.desired.replica === undefined) : [problem ?? 'starting'];
+  const reasons = state === 'ready' ? lacks : [problem ?? 'starting'];
   const router = reasons.map((reason) => ({ part: 'router', reason }));
   const sessions = stateful.flatMap((service) => unsettledSessions(service, input));
   return { steps: [...steps, ...owners], waiting: [...waiting, ...router, ...sessions] };

@@ -1,7 +1,7 @@
 import type { LedgerObservation } from '../../platform/observation.ts';
 import type { ProcessStep } from '../../platform/step.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
-import { mayWrite } from '../site-role.ts';
+import { awaitsRole } from '../site-role.ts';
 
 /**
  * The ledger phase on a machine runs the ledger, which creates its own tables after the migrations. It stops a ledger
@@ -12,7 +12,7 @@ export function planLedger({ desired, observed }: PhaseInput): PhasePlan<Process
   if (desired.active === undefined) return { steps: [], waiting: [] };
   if (desired.active.app.ledger === undefined || desired.replica !== undefined)
     return { steps: ledger === undefined ? [] : [{ kind: 'stop-ledger' }], waiting: [] };
-  return observed.database.state === 'ready' && mayWrite({ desired, observed })
+  return observed.database.state === 'ready' && !awaitsRole({ desired, observed })
     ? keepRunning(ledger)
     : { steps: [], waiting: [{ part: 'ledger', reason: 'waits for the database' }] };
 }

@@ -15,7 +15,8 @@ import { siteRole } from '../site-role.ts';
 export function planMigrations(input: PhaseInput): PhasePlan<AdmitStep | SharedStep> {
   const { desired, observed } = input;
   if (siteRole(input) !== 'primary') return withoutWrites(input);
-  if (desired.refused !== undefined) return { steps: [], waiting: [] };
+  if (desired.refused !== undefined)
+    return { steps: desired.replica === undefined ? [] : [{ kind: 'admit' }], waiting: [] };
   const set = desired.latest.migrationSet;
   if (set !== undefined && !(observed.migrations.state === 'applied' && observed.migrations.set === set))
     return applySet(set, input);
@@ -29,12 +30,11 @@ function withoutWrites(input: PhaseInput): PhasePlan<AdmitStep> {
     desired,
     observed: { backup },
   } = input;
-  if (siteRole(input) !== 'replica') {
-    const reason = `it is not known yet whether this is the primary site${backup?.problem === undefined ? '' : `: ${backup.problem}`}`;
-    return { steps: [], waiting: [{ part: 'backup', reason }] };
-  }
+  if (siteRole(input) !== 'replica') return untilRoleKnown(backup?.problem);
   const replica = defined({ forwardTo: backup?.site?.primaryUrl });
-  const isActive = desired.active === desired.latest && isDeepStrictEqual(desired.replica, replica);
+  const isActive =
+    (desired.active === desired.latest || desired.refused !== undefined) &&
+    isDeepStrictEqual(desired.replica, replica);
   return { steps: isActive ? [] : [{ kind: 'admit', replica }], waiting: [] };
 }
 
@@ -87,7 +87,9 @@ function blockerOf(set: string, input: PhaseInput): string | undefined {
   const { migrations, database } = input.observed;
   if (database.state !== 'ready' || database.hasNewSettings === true) return 'wait for the database';
   if (migrations.set === set) return undefined;
-  if (migrations.state !== 'running') return waitsForContract(input);
+  // A replica's active version has never run here, so it has no contract to wait for.
+  if (migrations.state !== 'running')
+    return input.desired.replica === undefined ? waitsForContract(input) : undefined;
   if (migrations.problem !== undefined) return `wait for the previous run, which ${migrations.problem}`;
   return `wait for the previous run${migrations.progress === undefined ? '' : `: ${migrations.progress}`}`;
 }
@@ -100,3 +102,8 @@ function extentOf({ desired, observed }: PhaseInput): 'expand' | 'everything' {
 }
 
 const HAS_BEEN_READY: ReadonlySet<InstanceState> = new Set(['ready', 'unready', 'leaving', 'stopping']);
+
+function untilRoleKnown(problem: string | undefined): PhasePlan<never> {
+  const reason = `it is not known yet whether this is the primary site${problem === undefined ? '' : `: ${problem}`}`;
+  return { steps: [], waiting: [{ part: 'backup', reason }] };
+}

@@ -8,8 +8,9 @@ import type { PhaseInput, PhasePlan } from '../phase.ts';
 import { keepsOldVersion } from '../../scaling/canary/canary.ts';
 
 export function planRelease({ desired, observed }: PhaseInput): PhasePlan<ReleaseStep> {
-  const { active, accepted, refused } = desired;
-  if (active === undefined || refused !== undefined || active === accepted) return { steps: [], waiting: [] };
+  const { active, accepted } = desired;
+  if (active === undefined || !isOnTrial(desired))
+    return { steps: [], waiting: [] };
   const rollouts = active.app.services.map(({ name }) => ({ name, ...observed.rollouts?.[name] }));
   const stuck = rollouts.filter(({ state, name }) => state === 'stuck' && isUpToDate(name, observed));
   const canaries = Object.entries(desired.canaries ?? {}).filter(([, canary]) => keepsOldVersion(canary));
@@ -23,6 +24,11 @@ export function planRelease({ desired, observed }: PhaseInput): PhasePlan<Releas
   return isComplete && canaries.length === 0 && observed.router.state === 'ready'
     ? { steps: [{ kind: 'accept' }], waiting: [] }
     : { steps: [], waiting: [] };
+}
+
+/** A replica site runs no pods, so it proves nothing about a version. */
+function isOnTrial({ active, accepted, refused, replica }: PhaseInput['desired']): boolean {
+  return refused === undefined && replica === undefined && active !== accepted;
 }
 
 /** A rollout's state describes the objects as they are, and the release's own changes may not have been applied yet. */

@@ -18,7 +18,7 @@ import { awaitedService } from './dependencies.ts';
 import { recreateHint } from './recreate-hint.ts';
 import { canaryOf, keepsOldVersion, type Canary } from '../../scaling/canary/canary.ts';
 import { planSideBySide } from '../../scaling/canary/side-by-side.ts';
-import { mayWrite } from '../site-role.ts';
+import { awaitsRole } from '../site-role.ts';
 
 /**
  * The services phase on a machine rolls each active service out to its desired instances, and stops the instances of
@@ -134,7 +134,7 @@ function isGivenUp({ id, state, session }: InstanceObservation, table: OwnerTabl
 function lackingPart(service: Service, input: PhaseInput): string | undefined {
   const { database, serviceProxy } = input.observed;
   if (!['none', 'ready'].includes(database.state)) return 'the database';
-  if (!mayWrite(input)) return "the site's role";
+  if (awaitsRole(input)) return "the site's role";
   if (lacksLedger(input)) return 'the ledger';
   // A dependency can be reached only once the proxy knows its instance.
   const isUnreachable = service.dependsOn !== undefined && (serviceProxy?.state ?? 'ready') !== 'ready';

@@ -5,6 +5,8 @@ import { parseJson } from '../../base/or-undefined.ts';
 export interface RouterDrainState {
   readonly closed: boolean;
   readonly users: number;
+  /** Every instance stops, so none could take this one's sessions. */
+  readonly isReplicaSite?: true;
 }
 
 /** The response of every router that DNS lists, by address. It is undefined if there was no valid response. */
@@ -24,7 +26,7 @@ export interface DrainPoll {
 export function isDrained({ routers, slots }: DrainPoll, absent: number): boolean {
   if (routers.size === 0) return absent >= POLLS_WITHOUT_ROUTERS;
   const haveLeft = [...routers.values()].every((answer) => answer?.closed === true && answer.users === 0);
-  return haveLeft && slots === 0;
+  return haveLeft && (slots === 0 || [...routers.values()].every((answer) => answer?.isReplicaSite));
 }
 
 /** Describes what the drain is waiting for, in one sentence. */
@@ -59,5 +61,9 @@ export function readDrainState(text: string): RouterDrainState | undefined {
   if (typeof answer !== 'object' || answer === null) return undefined;
   if (!('closed' in answer) || typeof answer.closed !== 'boolean') return undefined;
   if (!('users' in answer) || typeof answer.users !== 'number') return undefined;
-  return { closed: answer.closed, users: answer.users };
+  return {
+    closed: answer.closed,
+    users: answer.users,
+    ...('isReplicaSite' in answer && { isReplicaSite: true }),
+  };
 }

@@ -95,7 +95,8 @@ async function instanceState(
 ): Promise<RoutedInstanceState> {
   const backend = (await haproxy.observe()).backends[service];
   // A service that is no longer routed gets no users.
-  if (backend === undefined) return { closed: true, users: 0 };
+  if (backend === undefined)
+    return { closed: true, users: 0, ...(view()?.structure.replica && { isReplicaSite: true }) };
   const table = view()?.tables.get(service);
   const isActive = backend.epoch === (table?.epoch ?? 0);
   const closed = isActive && table?.owners.includes(name) !== true;

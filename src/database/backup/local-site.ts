@@ -1,5 +1,12 @@
 /** The `SiteServer` of a server whose files and socket are at hand. */
-import { POSITION_TABLE, createPositionSql, setFence, hasPositionTable, isFenced } from './site-fence.ts';
+import {
+  POSITION_TABLE,
+  createPositionSql,
+  setFence,
+  hasPositionTable,
+  isFenced,
+  SERVER_ERROR,
+} from './site-fence.ts';
 import { OperationError } from '../../base/errors.ts';
 import { serverPaths } from '../server/server-config.ts';
 import { Turns } from '../../base/turns.ts';
@@ -10,6 +17,7 @@ import type { Readable } from 'node:stream';
 import { ToolFailure } from '../server/tools.ts';
 import { join } from 'node:path';
 import { ServerSession } from '../server/server-session.ts';
+import { keepLocal, readEvents, reloadEvent, writeStatus } from '../events/event-sql.ts';
 
 /** Rows of a table without a key can take this many ms to find. */
 const APPLY_TIMEOUT_MS = 6 * 3_600_000;
@@ -52,10 +60,14 @@ export class LocalSite implements SiteServer {
     return this.#onPrimary(async (session) => {
       await session.run(`USE ${quotedName(database)}`, ...statements);
       if (typeof set === 'string') await session.run(...createPositionSql(set));
-      if (set === null && hasPositionTable(data)) await session.run(`DELETE FROM ${POSITION_TABLE}`);
+
       const [row] = hasPositionTable(data)
         ? await session.rows(`SELECT position FROM ${POSITION_TABLE}`)
         : [];
+      if (set === null && row !== undefined) {
+        if (!this.#deps.role.isMember) await disablePastEvents(session, database);
+        await session.run(`DELETE FROM ${POSITION_TABLE}`);
+      }
       return {
         position: row && String(row['position']),
         isEmpty: (await session.rows('SHOW TABLES')).length === 0,
@@ -73,6 +85,7 @@ export class LocalSite implements SiteServer {
         searchPath,
         scratch: join(folder, 'temporary'),
         admin: await admin(),
+        requirePrimary: () => this.#requirePrimary(),
       };
       await (await import('./log-applier.ts')).applyLog(events, request, target, signal).catch(withoutValues);
     }, APPLY_TIMEOUT_MS);
@@ -83,14 +96,18 @@ export class LocalSite implements SiteServer {
     work: (session: ServerSession) => Promise<Result>,
     timeout?: number,
   ): Promise<Result> {
-    if ((await this.#deps.role.safeSequence()) === undefined)
-      throw new OperationError('it is no longer the primary');
+    await this.#requirePrimary();
     return this.#withSession(async (session) => {
       if ((await session.rows("SHOW VARIABLES WHERE Variable_name = 'wsrep_on' AND Value = 'ON'")).length > 0)
         await session.run('SET STATEMENT wsrep_sync_wait = 1 FOR SELECT 1');
       await session.run('SET SESSION max_statement_time = 0');
       return work(session);
     }, timeout);
+  }
+
+  async #requirePrimary(): Promise<void> {
+    if ((await this.#deps.role.safeSequence()) === undefined)
+      throw new OperationError('it is no longer the primary');
   }
 
   async #withSession<Result>(
@@ -102,8 +119,18 @@ export class LocalSite implements SiteServer {
   }
 }
 
+/** Only the server that ran a one-time event stores that it did. A member's agent does this itself. */
+async function disablePastEvents(session: ServerSession, database: string): Promise<void> {
+  await keepLocal(session, false);
+  for (const event of await readEvents(session, database)) {
+    if (!event.isOver || event.status !== 'ENABLED') continue;
+    await writeStatus(session, database, { ...event, status: 'DISABLED' });
+    await reloadEvent(session, database, event.name);
+  }
+}
+
 /** MariaDB's own text can quote a row, and this ends up in the status. */
 function withoutValues(error: unknown): never {
   const number = error instanceof ToolFailure ? /^ERROR (\d+)/m.exec(error.stderr)?.[1] : errorNumber(error);
-  throw number === undefined ? error : new OperationError(`MariaDB's error ${number}`);
+  throw number === undefined ? error : new OperationError(`${SERVER_ERROR} ${number}`);
 }

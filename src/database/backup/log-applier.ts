@@ -29,6 +29,8 @@ export interface ApplyTarget extends ToolEnvironment {
   readonly session: ServerSession;
   readonly socketPath: string;
   readonly admin: Account;
+  /** A switchover leaves the administrator's connections open. */
+  readonly requirePrimary: () => Promise<void>;
 }
 
 /** A larger transaction is kept in a file. No event below this size comes in fragments. */
@@ -55,6 +57,7 @@ export async function applyLog(
         ? applier.setFormat(event)
         : applier.add(event, found.isLast ? found.transaction : undefined));
     }
+  await target.requirePrimary();
   await applier.commit(position);
 }
 
@@ -120,6 +123,12 @@ class Applier implements AsyncDisposable {
       startTool([...DIES_WITH_PARENT, ...command], target, this.#signal);
     await this.#spill();
     await this.#becomeUncertain();
+    // All rows of a statement arrive in one packet.
+    const packet = Number(await target.session.text('@@GLOBAL.max_allowed_packet'));
+    const limitPackets = (bytes: number): Promise<void> =>
+      target.session.run(`SET GLOBAL max_allowed_packet = ${bytes}`);
+    await limitPackets(1024 ** 3);
+await using _ = { [Symbol.asyncDispose]: () => limitPackets(packet) };
     await withLogin(target, target.admin, target.socketPath, async (login) => {
       const reader = start(
         'mariadb-binlog',

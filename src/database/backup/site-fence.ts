@@ -22,6 +22,9 @@ export const POSITION_TABLE = 'holdfast_heartbeat.site';
 /** The position while a transaction is applied that cannot commit together with it. */
 export const UNCERTAIN = 'uncertain';
 
+/** Begins the message of a failure that is the server's, and not that of a connection or of the store. */
+export const SERVER_ERROR = "MariaDB's error";
+
 export function hasPositionTable(data: string): boolean {
   return existsSync(join(data, `${POSITION_TABLE.replace('.', '/')}.frm`));
 }

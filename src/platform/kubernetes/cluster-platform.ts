@@ -48,6 +48,7 @@ import { appCondition } from './observe/readiness.ts';
 import type { LoadSampler } from '../../scaling/load-sampler.ts';
 import type { Canaries } from '../../scaling/canary/canary.ts';
 import { defined } from '../../base/defined.ts';
+import { requireSharedStore, requireSiteKey } from '../replica-site-role.ts';
 
 export interface ClusterPlatformInput {
   readonly client: KubeClient;
@@ -135,9 +136,11 @@ export class ClusterPlatform {
       isBeingReleased: accepted !== app,
       ...(canaries && { canaries, accepted }),
     };
+    requireSiteKey(app, context.replica);
+    requireSharedStore(app);
     const prepared = {
       app,
-      ...defined({ canaries }),
+      ...defined({ canaries, replica: context.replica }),
       ...this.#input.computed.rendered(app, context),
       ...migrationsOf(app),
 
@@ -296,7 +299,7 @@ export class ClusterPlatform {
       lease: leaseOf(view, this.#ref()),
       restore: { hold: this.#hold, copyOf: object.metadata.annotations?.[ANNOTATIONS.copyOf] },
       deleteData: object.metadata.annotations?.[ANNOTATIONS.deleteData] === 'true',
-      isActive: memory?.data?.['inForce'] !== undefined,
+      isActive: memory?.data?.['inForce'] !== undefined && replica === undefined,
       isIsolatedByDefault: isIsolatedByDefault(memory),
       controllerNamespace: this.#input.controllerNamespace,
       count: (service) => (isStopped(service) ? 0 : instanceCount(service, scale)),

@@ -2,7 +2,6 @@
  * The writes to the cluster for one application. Each has the UID and resource version from the reconciliation's
  * snapshot as its precondition.
  */
-import { defined } from '../../base/defined.ts';
 import { valueAt } from '../../base/raw-value.ts';
 import { isReplicated } from '../../routing/handoff/replicated-table.ts';
 import { isJobStep, type ClusterStep, type PublishTableStep, type SessionStep } from '../step.ts';
@@ -231,8 +230,9 @@ function changesClusterIp(next: Manifest, live: KubeObject): boolean {
 /** Keeps the replica count that an autoscaler has set. Dropping the field from an apply would reset it to 1. */
 function keepingReplicas(next: Manifest, live: KubeObject): Manifest {
   if (next.kind !== 'Deployment' && next.kind !== 'StatefulSet') return next;
-  const { replicas } = (live as Deployment).spec;
-  return { ...next, spec: { ...defined({ replicas }), ...(next['spec'] as object) } };
+  // No autoscaler leaves zero, which a replica site has had.
+  const replicas = (live as Deployment).spec.replicas || 1;
+  return { ...next, spec: { replicas, ...(next['spec'] as object) } };
 }
 
 /**

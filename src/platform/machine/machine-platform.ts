@@ -142,16 +142,17 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
 
   async observe(desired: MachineResolvedApp, active: MachineResolvedApp | undefined): Promise<Observation> {
     const now = Date.now();
-    this.#app = active?.app ?? desired.app;
+    const current = active ?? desired;
+    this.#app = current.app;
     // This is read first. If it shows no handoff, then the instances' responses are newer than the last handoff.
     const handoffs = this.#sessions.activity();
-    const seen = this.#instances.observe(activeServices(active ?? desired));
+    const seen = this.#instances.observe(activeServices(current));
     const [instances, router] = await Promise.all([
       this.#sessions.observe(seen),
-      this.#router.observe(active ?? desired, seen, now),
+      this.#router.observe(current, seen, now),
     ]);
     const load = await this.#load.observe(this.#app, instances, router);
-    const ledger = this.#ledger.observe((active ?? desired).ledger);
+    const ledger = this.#ledger.observe(current.replica === undefined ? current.ledger : undefined);
     this.#observed = {
       now,
       instances,

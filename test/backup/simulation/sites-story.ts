@@ -13,9 +13,17 @@ import { SimulatedStore } from './simulated-store.ts';
 import { MemoryStore } from '../made-up-log.ts';
 import { positionAt } from '../../../src/backup/site/position.ts';
 import { SiteService } from '../../../src/backup/site/site-service.ts';
-import { readOnly } from '../../../src/backup/store/object-store.ts';
+import { readOnly, type ObjectStore } from '../../../src/backup/store/object-store.ts';
 
-export const SITE_FAULTS = ['planned', 'interrupted', 'lost', 'partitioned', 'outage', 'gap'] as const;
+export const SITE_FAULTS = [
+  'planned',
+  'interrupted',
+  'lost',
+  'partitioned',
+  'outage',
+  'gap',
+  'misdirected',
+] as const;
 export type SiteFault = (typeof SITE_FAULTS)[number];
 
 class Site {
@@ -32,7 +40,7 @@ class Site {
     return this.#running?.service.status();
   }
 
-  start(): void {
+  start(store: ObjectStore = this.store): void {
     const {
       work: { installation },
       database,
@@ -42,8 +50,7 @@ class Site {
     const settings = { ...installation.settings, site: {} };
     const service = new SiteService({ ...installation, settings }, () => undefined, {
       clock,
-      open: async (source) =>
-        this.machine.open(source?.isReadOnly === true ? readOnly(this.store) : this.store, clock),
+      open: async (source) => this.machine.open(source?.isReadOnly === true ? readOnly(store) : store, clock),
       async seed({ history, plan, keepsReplaced }, work) {
         const { archive, head } = history;
         const rows = await replay(archive, await history.routes(plan.point));
@@ -233,7 +240,7 @@ export class SitesStory {
     former.store.state = 'up';
     await sleep(5_000);
     this.#maySplit = false;
-await sleep(1_000);
+    await sleep(1_000);
     await this.#until(() => former.status?.site?.state === 'diverged');
     const lost = this.#rows.filter((row) => !this.#primary.machine.database.data.rows.includes(row));
     assert.match(
@@ -262,6 +269,14 @@ await sleep(1_000);
       'an outage of the store has stopped the application',
     );
     for (const { store } of sites) store.state = 'up';
+  }
+
+  /** The replica is given a location without an archive. */
+  async misdirected(): Promise<void> {
+    this.#replica.start(new MemoryStore());
+    await sleep(10_000);
+    assert.match(this.#replica.status?.problem ?? '', /has no archive/);
+    this.#replica.start();
   }
 
   async gap(): Promise<void> {

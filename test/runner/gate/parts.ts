@@ -216,6 +216,11 @@ export const PARTS: Readonly<Record<string, Part>> = {
     sources: [...RELEASES, ...['scaling', 'platform', 'client'].map(inSource)],
     isSerial: true,
   },
+  sites: {
+    tests: [...cluster('site-move'), 'test/site/'],
+    sources: [...BACKUP, ...DATABASE, ...OPERATOR, 'src/client/', 'src/platform/', 'src/routing/router/'],
+    isSerial: true,
+  },
   'kubernetes-releases': {
     tests: [
       ...cluster('nodes', 'capacity', 'pods', 'release', 'address-family', 'scaling-by-load', 'zones'),

@@ -67,7 +67,7 @@ export interface Volumes {
   unused?(signal: AbortSignal): Promise<readonly string[]>;
   /** For a restore, it creates a volume that is missing. */
   open(id: string, options: OpenOptions): Promise<VolumeFiles>;
-  /** Resolves when these services have no instances. They start again when the result is disposed, or this process dies. */
+  /** Resolves when these services have no instances, and these jobs no run. They start again when the result is disposed, or this process dies. */
   stopServices(services: readonly string[], signal: AbortSignal): Promise<AsyncDisposable>;
 }
 

@@ -31,9 +31,10 @@ import { connectKubernetes } from '../kubernetes-client.ts';
 import { clusterSecrets } from '../secrets.ts';
 import { annotate, deployForRestore, desiredApp, requireCredentials } from './deploy-for-restore.ts';
 import { endLossWarning, restartLedger, writeKey, writeValues } from './own-secrets.ts';
-import { untilBackupPod, untilDatabase, untilReleased, type Waiter } from './restore-waits.ts';
+import { untilBackupPod, untilDatabase, untilReleased, type Waiter, untilMounted } from './restore-waits.ts';
 import { lacksDatabase, restoreHold } from './starting-point.ts';
 import { uploadArchive } from './upload-archive.ts';
+import { requireSharedStore } from '../../../platform/replica-site-role.ts';
 
 interface Source {
   readonly from: string;
@@ -85,7 +86,9 @@ export async function clusterRebuild(
 
 export async function appToDeploy(target: Target): Promise<App> {
   const { client, ref } = await findClusterApp(target);
-  return desiredApp(await findApp(client, ref), target);
+  const app = await desiredApp(await findApp(client, ref), target);
+  requireSharedStore(app);
+  return app;
 }
 
 async function deployed(own: ClusterApp, request: RebuildRequest, target: Target): Promise<Prepared> {
@@ -171,6 +174,7 @@ class Restorer {
     if (restoreHold(await readApp(cluster.client, cluster.ref)) !== undefined)
       await clusterDatabase(cluster, this.#target).holdMigrationCommand(undefined);
     await finishDeploy();
+    await untilMounted({ cluster, target: this.#target, progress }, this.#prepared.app);
     await untilBackupPod({ cluster, target: this.#target, progress }, this.#access, seed);
   }
 

@@ -18,6 +18,10 @@ import type { ClusterApp } from '../connection.ts';
 import { restoreHold } from './starting-point.ts';
 
 import { ANNOTATIONS } from '../../../platform/kubernetes/objects/names.ts';
+import { neededSecrets } from '../../../backup/needed-secrets.ts';
+import type { App } from '../../../app/model.ts';
+import { clusterSecrets } from '../secrets.ts';
+import { valueAt } from '../../../base/raw-value.ts';
 
 /** How long a pod may take to start, in ms. */
 const START = { interval: 500, timeout: 600_000 };
@@ -71,6 +75,25 @@ export function untilBackupPod(waiter: Waiter, access: BackupAccess, seed?: stri
     const key = await access.run('key', {}).catch(unlessStarting);
     if (key instanceof Error) return `the backup pod: ${messageOf(key)}`;
     return seed === undefined || key === identityOf(seed) ? undefined : 'the backup pod: getting its key';
+  });
+}
+
+/** A new Secret replaces the backup pod, which must not happen during a promotion. */
+export async function untilMounted(waiter: Waiter, app: App): Promise<void> {
+  const { client, ref } = waiter.cluster;
+  const own =
+    app.backup?.userSecrets === false
+      ? []
+      : await clusterSecrets({ client, namespace: ref.namespace }).names();
+  const needed = neededSecrets(app).filter(
+    ({ secret, usedBy }) => usedBy !== 'backup.secret' && own.includes(secret),
+  );
+  await until(waiter, async () => {
+    const pod = await backupPod(waiter.cluster).catch(() => undefined);
+    const mounted = pod?.spec.volumes?.map((volume) => valueAt(volume, 'secret', 'secretName')) ?? [];
+    return needed.every(({ secret }) => mounted.includes(secret))
+      ? undefined
+      : 'the backup pod: getting the secrets';
   });
 }
 

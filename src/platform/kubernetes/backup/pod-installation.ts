@@ -74,11 +74,22 @@ export function podInstallation(
         migrated: time === undefined ? undefined : { time },
         generated: await filesIn(mounted('generated')),
         ledgerKey: await readIfThere(mounted('ledger/key')),
-        checkpoints: await filesIn(mounted('checkpoints')),
+        checkpoints: await checkpointsOf(client, settings, mounted('checkpoints')),
         file: active && stateEntryText(active),
       };
     },
   };
+}
+
+async function checkpointsOf(
+  client: KubeClient,
+  { app, site }: BackupSettings,
+  mount: string,
+): Promise<Record<string, string>> {
+  const selector = { namespace: client.namespace, fieldSelector: `metadata.name=${namesOf(app).ledger}` };
+  const found =
+    site && (await client.list<ConfigMap>(RESOURCE_TYPES.ConfigMap, selector).catch(() => undefined));
+  return found?.items[0]?.data ?? filesIn(mount);
 }
 
 /** The kubelet's own entries in a mount begin with two dots. */

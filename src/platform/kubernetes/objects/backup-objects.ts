@@ -95,7 +95,10 @@ export function backupObjects(input: BackupInput): DesiredObject[] {
   const kept = { namespace, labels: labelsOf(app.name, 'backup') };
   const about: ManifestMeta = { ...kept, ...defined({ owner }) };
   const verbs = ['patch', 'list'];
-  const rules = [{ apiGroups: [''], resources: ['configmaps'], resourceNames: [name], verbs }];
+  const rules = [
+    { apiGroups: [''], resources: ['configmaps'], resourceNames: [name], verbs },
+    ...siteRules(app),
+  ];
   const annotations = backup.serviceAccountAnnotations;
   const objects = [
     // The pod writes its report here, its claim to the archive, and its requests for volume agents.
@@ -121,6 +124,23 @@ export function backupObjects(input: BackupInput): DesiredObject[] {
     }),
   ];
   return objects.map((object) => ({ phase: 'database', part: 'backup', manifest: object }));
+}
+
+/** A mounted ConfigMap lags by a minute, and a planned promotion needs the checkpoint of every log. */
+function siteRules({
+  name,
+  backup,
+}: App): Record<'apiGroups' | 'resources' | 'resourceNames' | 'verbs', string[]>[] {
+  return backup?.site === undefined
+    ? []
+    : [
+        {
+          apiGroups: [''],
+          resources: ['configmaps'],
+          resourceNames: [namesOf(name).ledger],
+          verbs: ['list'],
+        },
+      ];
 }
 
 function volumeBytes({ volumes = [], services }: App): number {

@@ -124,7 +124,7 @@ function runningPods({ view, ...ref }: AgentsInput): Pod[] {
 
 function untilStopped(services: readonly string[], input: AgentsInput): Decision {
   const pod = runningPods(input).find(({ metadata }) =>
-    services.includes(metadata.labels?.[SERVICE_LABEL] ?? ''),
+    services.includes(metadata.labels?.[SERVICE_LABEL] ?? metadata.labels?.['app.kubernetes.io/name'] ?? ''),
   );
   return {
     response: { isReady: pod === undefined, problem: pod && `pod ${pod.metadata.name} has not stopped` },

@@ -140,7 +140,9 @@ function machineVolumes(state: StateFolder, volumes: readonly BackedUpVolume[] |
       const release = (): Promise<void> => rm(backupFiles(state).stopped, { force: true });
       await requestStop(state, services);
       const isStopped = async (): Promise<boolean> =>
-        (await ownRunningProcesses(state)).every(({ record }) => !services.includes(record.service ?? ''));
+        (await ownRunningProcesses(state)).every(
+          ({ record }) => !services.includes(record.service ?? record.id),
+        );
       if (await pollUntil(isStopped, { ...STOP, signal })) return { [Symbol.asyncDispose]: release };
       await release();
       throw new OperationError(

@@ -67,5 +67,5 @@ async function namesBelow(folder: string): Promise<string[]> {
 /** Instance counts change with the load, and are not worth a backup. */
 async function activeSpec({ settings }: StateFolder): Promise<string | undefined> {
   const text = await readIfThere(settings);
-  return text && JSON.stringify({ ...(JSON.parse(text) as object), scale: {} });
+  return text && JSON.stringify({ ...(JSON.parse(text) as object), scale: {}, replica: undefined });
 }

@@ -79,7 +79,8 @@ export type ProcessRecord = z.infer<typeof recordSchema>;
  */
 export async function readRecords(folder: string): Promise<ProcessRecord[]> {
   const names = (await readdir(folder)).filter((name) => name.endsWith('.json'));
-  return Promise.all(names.map(async (name) => parseRecord(join(folder, name))));
+  const records = await Promise.all(names.map(async (name) => parseRecord(join(folder, name))));
+  return records.filter((record) => record !== undefined);
 }
 
 export async function writeRecord(folder: string, record: ProcessRecord): Promise<void> {
@@ -90,9 +91,11 @@ export async function removeRecord(folder: string, id: string): Promise<void> {
   await removeFile(recordFile(folder, id));
 }
 
-async function parseRecord(path: string): Promise<ProcessRecord> {
+/** Returns undefined for a record that the controller has removed since the folder was listed. */
+async function parseRecord(path: string): Promise<ProcessRecord | undefined> {
   try {
-    return recordSchema.parse(JSON.parse((await readIfThere(path)) ?? ''));
+    const text = await readIfThere(path);
+    return text === undefined ? undefined : recordSchema.parse(JSON.parse(text));
   } catch (error) {
     throw new OperationError(`${path} is not a process record; remove it once its process has exited`, {
       cause: error,

@@ -1,0 +1,36 @@
+/** Moves an application from a machine to a cluster and back, while a client keeps using the machine's URL. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { must, untilBackup } from '../backup/shop.ts';
+import { contentAt, Orders, untilSite } from '../site/sites.ts';
+import { machineAndCluster } from '../site/machine-and-cluster.ts';
+
+test('no acknowledged row, file or ledger entry is lost on the way to a cluster and back', async (t) => {
+  await using resources = new AsyncDisposableStack();
+  const { machine, cluster, url, follow } = await machineAndCluster(resources);
+  await using orders = new Orders(url);
+  const { origin, secrets } = await orders.check();
+  const check = async (): Promise<void> => {
+    const found = await orders.check();
+    t.diagnostic(`writes paused for ${found.pause} ms`);
+    assert.deepEqual([found.origin, found.secrets], [origin, secrets]);
+  };
+  const assertIdle = async (): Promise<void> => {
+    await cluster.kubectl('wait', 'app/shop', '--for=condition=SiteFollowing', '--timeout=200s');
+    assert.deepEqual(
+      await cluster.select(['deployments', 'shop-web', 'shop-ledger'], '.items[*].spec.replicas'),
+      ['0', '0'],
+    );
+    assert.equal((await contentAt(await cluster.url('shop'))).origin, origin);
+  };
+  await follow();
+  await assertIdle();
+  t.diagnostic(await cluster.must('site', 'promote'));
+  await check();
+  await untilSite(machine, 'following');
+  await must(machine, 'site', 'promote');
+  await check();
+  await assertIdle();
+  await untilBackup(machine);
+  await cluster.must('drill', 'lose-site');
+});

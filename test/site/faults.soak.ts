@@ -1,0 +1,247 @@
+/** A replica site through everything that can happen to either site. Each test continues from the previous one. */
+import assert from 'node:assert/strict';
+import {
+  chmodSync,
+  mkdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { answersOf, createEveryKind, fillEveryKind } from '../backup/object-types.ts';
+import {
+  ageKey,
+  assertRefused,
+  filesBelow,
+  idsIn,
+  ledgerOf,
+  mark,
+  migratorUrl,
+  must,
+  order,
+  untilBackup,
+} from '../backup/shop.ts';
+import { until } from '../cluster/until.ts';
+import { killNow, type AppFolder } from '../support/app-folder.ts';
+import { contentAt, createSite, FOLLOW, Orders, startPrimary, untilSite, WITHIN } from './sites.ts';
+import { write, readAll } from '../support/database-sql.ts';
+import { S3Server, BUCKET } from '../backup/s3-server.ts';
+import { sequenceOf } from '../../src/database/replication/gtid.ts';
+import { SEQUENCES_PER_RESTORE } from '../../src/database/backup/restored-data.ts';
+
+let markers = 0;
+
+/** Waits until the replica has a row that the primary site writes now. */
+async function caughtUp(primary: AppFolder, replica: AppFolder): Promise<void> {
+  const id = (markers -= 1);
+  await order(primary, id);
+  await until(`the replica has ${id}`, WITHIN, async () =>
+    (await idsIn(replica)).split(',').includes(String(id)),
+  ).catch(async (error: unknown) =>
+    assert.fail(`${String(error)}\n${await must(replica, 'logs', 'backup')}`),
+  );
+}
+
+/** Each start from a base backup begins a new range of sequence numbers. */
+async function rangeOf(site: AppFolder): Promise<number> {
+  return Math.floor(sequenceOf(await write(site, 'SELECT @@gtid_binlog_pos')) / SEQUENCES_PER_RESTORE);
+}
+
+async function startSites(
+  resources: AsyncDisposableStack,
+  topologies: readonly [string, string],
+  more: object = {},
+) {
+  const s3 = resources.use(await S3Server.start());
+  const options = { backup: { to: `s3://${BUCKET}/shop`, endpoint: s3.endpoint, ...more }, env: s3.env };
+  const east = resources.use(await createSite({ ...options, topology: topologies[0] }));
+  const west = resources.use(await createSite({ ...options, topology: topologies[1] }));
+  const url = await startPrimary(east, west);
+  assertRefused(await west.run(['site', 'follow']), 2, /--key FILE/);
+  await must(west, ...FOLLOW);
+  assert.ok((await fetch(`${url}order/9000`, { method: 'POST' })).ok);
+  return { s3, east, west, url };
+}
+
+describe('two single servers with an encrypted archive', () => {
+  const resources = new AsyncDisposableStack();
+  let east: AppFolder;
+  let west: AppFolder;
+  let url: string;
+  let s3: S3Server;
+  const volume = (site: AppFolder, path = ''): string => join(site.state.volumes, 'files', path);
+
+  before(
+    async () =>
+      void ({ east, west, url, s3 } = await startSites(resources, ['single', 'single'], {
+        encrypt: [ageKey().recipient],
+      })),
+  );
+  after(() => resources.disposeAsync());
+
+  it('applies every kind of object and transaction without a base backup', async () => {
+    const range = await rangeOf(west);
+    // Both sites would share a DATA DIRECTORY here, and CSV tables cannot be replayed.
+    const statements = [...createEveryKind('a', ''), ...fillEveryKind('a', 1), ...fillEveryKind('a', 2)];
+    await write(east, ...statements.filter((sql) => !/else-?where|csv_/.test(sql)));
+    await write(
+      east,
+      'BEGIN',
+      "INSERT INTO orders VALUES (1, 'a')",
+      'SAVEPOINT s',
+      'DELETE FROM orders',
+      'ROLLBACK TO s',
+      'COMMIT',
+    );
+    await write(
+      east,
+      "XA START 'x'",
+      "INSERT INTO orders VALUES (2, 'b')",
+      "XA END 'x'",
+      "XA PREPARE 'x'",
+      "XA COMMIT 'x'",
+    );
+    await write(east, 'CREATE TABLE copy AS SELECT * FROM orders', 'CREATE TABLE ticks (id SERIAL)');
+    await write(
+      east,
+      'CREATE TABLE bulk (note TEXT)',
+      "INSERT INTO bulk SELECT REPEAT('x', 1000) FROM seq_1_to_20000",
+    );
+    await write(east, 'CREATE EVENT tick ON SCHEDULE EVERY 1 SECOND DO INSERT INTO ticks VALUES ()');
+    await (await ledgerOf(east)).erase('orders', 1);
+    await caughtUp(east, west);
+    assert.equal(await rangeOf(west), range, await must(west, 'logs', 'backup'));
+    assert.deepEqual(
+      await answersOf(await migratorUrl(west), ['a']),
+      await answersOf(await migratorUrl(east), ['a']),
+    );
+    assert.match(await must(west, 'drill', 'lose-site'), /PASS/);
+  });
+
+  it('follows files that change their kind, or go', async () => {
+    writeFileSync(volume(east, 'a'), 'file');
+    mkdirSync(volume(east, 'b/c'), { recursive: true });
+    await until(
+      'they have arrived',
+      WITHIN,
+      async () => statSync(volume(west, 'b/c'), { throwIfNoEntry: false }) !== undefined,
+    );
+    for (const name of ['a', 'b']) rmSync(volume(east, name), { recursive: true });
+    symlinkSync('a/d', volume(east, 'b'));
+    mkdirSync(volume(east, 'a'));
+    writeFileSync(volume(east, 'a/d'), 'deep');
+    chmodSync(volume(east, 'a'), 0o550);
+    await until(
+      'they have changed',
+      WITHIN,
+      async () => statSync(volume(west, 'a'), { throwIfNoEntry: false })?.mode === 0o40550,
+    );
+    assert.deepEqual(
+      [readlinkSync(volume(west, 'b')), readFileSync(volume(west, 'b'), 'utf8')],
+      ['a/d', 'deep'],
+    );
+  });
+
+  it('starts again after computed values, a restore and a difference', async () => {
+    const time = await mark(east);
+    await write(east, 'ALTER TABLE copy ADD token CHAR(36) DEFAULT UUID()');
+    await caughtUp(east, west);
+    const tokens = 'SELECT GROUP_CONCAT(token ORDER BY id) FROM copy';
+    assert.equal(await write(west, tokens), await write(east, tokens));
+    await must(east, 'restore', '--to', time, '--yes');
+    await caughtUp(east, west);
+    assert.equal(await idsIn(west), await idsIn(east));
+    await readAll(west, 'DELETE FROM orders WHERE id = 1');
+    assertRefused(await west.run(['database', 'verify', '--site'], WITHIN), 1, /table orders has other rows/);
+    await caughtUp(east, west);
+    assert.equal(await idsIn(west), await idsIn(east));
+  });
+
+  it('is promoted by force, and the old site returns closed, keeps its own writes and follows', async () => {
+    const { origin } = await contentAt(url);
+    s3.behaviour = 'frozen';
+    assert.ok((await fetch(`${url}order/9001`, { method: 'POST' })).ok);
+    await until(
+      'nothing runs',
+      WITHIN,
+      async () => east.processes().map(({ pid }) => killNow(pid)).length === 0,
+    );
+    s3.behaviour = 'correct';
+    assertRefused(
+      await west.run(['site', 'promote', '--force']),
+      2,
+      /loses what the primary site has not archived[^]*--yes/,
+    );
+    assert.match(await must(west, 'site', 'promote', '--force', '--yes'), /new origins/);
+    const ticks = await idsIn(west, 'ticks');
+    await until('events run', WITHIN, async () => (await idsIn(west, 'ticks')) !== ticks);
+    await must(east, 'up', '--detach');
+    assertRefused(
+      await east.run(['site', 'status']),
+      1,
+      /has [1-9]\d* transactions after .* the archive lacks/,
+    );
+    assert.match(await idsIn(east), /9001/);
+    await assert.rejects(order(east, 3), /READ ONLY/);
+    const content = await contentAt(url);
+    assert.deepEqual([content.origin === origin, content.rows.includes(9001)], [false, false]);
+    assertRefused(await east.run(FOLLOW), 2, /set aside/);
+    const { stderr } = await east.run([...FOLLOW, '--yes'], WITHIN);
+    const kept = /former data stays in (\S+)/.exec(stderr)?.[1] ?? assert.fail(stderr);
+    assert.ok(statSync(join(kept, 'shop/orders.ibd')).isFile());
+    assert.ok(filesBelow(volume(east)).some((path) => path.endsWith('replaced/9001')));
+    await caughtUp(west, east);
+  });
+
+  it('stays behind by its delay, and is promoted to just before a mistake', async () => {
+    await east.edit('  site:\n', '  site:\n    delay: 1h\n');
+    await must(east, 'up', '--detach');
+    const range = await rangeOf(east);
+    await order(west, 4);
+    const ids = await idsIn(west);
+    await write(west, 'DROP TABLE orders');
+    await mark(west);
+    assert.notEqual(await idsIn(east), ids);
+    await must(east, 'site', 'promote', '--before', 'DROP TABLE orders', '--yes');
+    assert.deepEqual([await idsIn(east), await rangeOf(east)], [ids, range]);
+    await untilBackup(east);
+    await untilSite(west, 'following');
+    await caughtUp(east, west);
+  });
+});
+
+it('moves between replication and Galera and back, through a failover at each site', async (t) => {
+  await using resources = new AsyncDisposableStack();
+  const { east, west, url } = await startSites(resources, ['replication', 'galera']);
+  await using orders = new Orders(url);
+  for (const [from, to] of [
+    [east, west],
+    [west, east],
+  ] as const) {
+    const range = await rangeOf(to);
+    await write(from, `CREATE TABLE more_${range} (id INT PRIMARY KEY)`);
+    await caughtUp(from, to);
+    for (const site of from === east ? [from, to] : []) {
+      await until(
+        'it has a standby',
+        WITHIN,
+        async () => (await site.run(['database', 'status'])).code === 0,
+      );
+      killNow(
+        (await site.status()).database.members?.find(({ role }) => role === 'primary')?.pid ?? assert.fail(),
+      );
+      await orders.check();
+    }
+    await must(to, 'site', 'promote');
+    t.diagnostic(`writes paused for ${(await orders.check()).pause} ms`);
+    assert.equal(await rangeOf(to), range, await must(to, 'logs', 'backup'));
+    await untilSite(from, 'following');
+    await untilBackup(to);
+  }
+  for (const site of [east, west]) await must(site, 'database', 'verify');
+  await must(east, 'backup', 'verify');
+});
