@@ -38,6 +38,7 @@ import { up } from './up.ts';
 import { verify } from './verify.ts';
 import { volumes } from './volumes.ts';
 import { writers } from './writers.ts';
+import { siteMove, sites } from './sites.ts';
 
 const benches: Readonly<Record<string, Bench>> = {
   up,
@@ -67,6 +68,8 @@ const benches: Readonly<Record<string, Bench>> = {
   verify,
   backup,
   replay,
+  sites,
+  'site-move': siteMove,
   volumes,
   overload,
   'database-cluster': databaseCluster,

@@ -19,7 +19,7 @@ export function readinessOfParts(status: AppStatus): PartReadiness[] {
       .map((component) => componentReadiness(component, status));
   return [
     ...components(false),
-    ...status.services.map((service) => serviceReadiness(service, status)),
+    ...(isReplicaSite(status) ? [] : status.services).map((service) => serviceReadiness(service, status)),
     ...components(true),
   ];
 }
@@ -51,14 +51,14 @@ function componentReadiness(
 }
 
 function serviceReadiness(service: ServiceStatus, status: AppStatus): PartReadiness {
-  const { name, instances, copies } = service;
+  const { name, wanted, instances, copies } = service;
   const waits = status.waiting.filter(({ part }) => part === name || part.startsWith(`${name}-`));
   const ready = instances.filter(({ state }) => state === 'ready');
   const addresses = ready.map(({ id, address }) => `${id} ${address}`.trimEnd()).join(', ');
   const areAllUnresponsive = ready.length > 0 && copies?.silent.length === ready.length;
   return {
     name,
-    done: waits.length === 0 && hasInstances(service, status),
+    done: wanted > 0 && waits.length === 0 && service.ready >= wanted,
     failed:
       hasFailedInstance(service) ||
       (status.state === 'failing' && (areAllUnresponsive || isAborted(service))),
@@ -93,10 +93,6 @@ export function isDecided(status: AppStatus, services?: readonly string[]): bool
   const held = status.migrations.state === 'held' && !runs;
   const blocked = status.database.state === 'failed' || held;
   return blocked || parts.every((part) => part.done || part.failed);
-}
-
-function hasInstances({ wanted, ready }: ServiceStatus, status: AppStatus): boolean {
-return (wanted > 0 || isReplicaSite(status)) && ready >= wanted;
 }
 
 export function isReplicaSite(status: AppStatus | undefined): boolean {

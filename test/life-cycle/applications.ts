@@ -80,6 +80,7 @@ export interface Release {
   readonly storage?: string;
   readonly routerCpu?: string;
   readonly pauseAt?: readonly number[];
+  readonly site?: object;
 }
 
 /** The addresses of the S3 server and of a cluster's registry. */
@@ -104,7 +105,7 @@ export function fileOf(application: Application, release: Release, surroundings:
     router: routerOf(application, release),
     database: databaseOf(application, release),
     migrations: migrationsOf(application, release),
-    backup: backupOf(application, surroundings),
+    backup: { ...backupOf(application, surroundings), ...(release.site && { site: release.site }) },
     // The schedule is 29 February, so that the job runs only on request.
     ...(job && {
       jobs: { interest: { service: 'web', command: 'node server.cjs interest', schedule: '0 0 29 2 *' } },

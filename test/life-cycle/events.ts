@@ -204,6 +204,23 @@ export const EVENTS = {
     await copy.exits(0, `HOLDFAST_SOURCE_PASSWORD=$(cat) ${line}`, password);
     await copy.check();
   },
+  /** The key stays in the file, so the later events happen to a primary site. */
+  async 'move to another site and back'(owner) {
+    await owner.edit({ site: {} });
+    await owner.up();
+    await owner.until('holdfast status', ({ stdout }) => !/turn to restart|the restart of/.test(stdout));
+    await untilComparedAndArchived(owner);
+    await owner.exits(0, 'holdfast backup key > ../key.txt');
+    await using place = await owner.place.staging();
+    const other = owner.at(place);
+    await other.exits(0, 'holdfast site follow --key ../key.txt');
+    await owner.use();
+    owner.model.sessionsMayEnd();
+    await other.exits(0, 'holdfast site promote');
+    await other.check();
+    await owner.exits(0, 'holdfast site promote');
+  },
+
   async 'down and up'(owner) {
     await owner.exits(0, owner.place.commands.down);
     assert.notEqual((await owner.run('holdfast status')).code, 0);
@@ -230,7 +247,7 @@ export const EVENTS = {
     await owner.exits(0, 'holdfast backup list');
     await place.lose();
     owner.model.sessionsMayEnd();
-    if (!application.platform) return owner.advised(place.commands.up);
+    if (!application.platform && !owner.release.site) return owner.advised(place.commands.up);
     if (application.platform === 'helm') await owner.exits(0, `${place.commands.up} --no-hooks`);
     await owner.advised(`holdfast restore --from ${backupLocation(application)} --key ../key.txt`);
   },
@@ -245,6 +262,8 @@ export function canHappen(event: EventName, application: Application): boolean {
   if (event === 'crash and restore during a canary')
     return hasCanaries(application) && !application.isOnCloud;
   if (event === 'job') return job;
+  // Two namespaces cannot have the same node port. `kubernetes/site-move.soak` has a cluster.
+  if (event === 'move to another site and back') return platform === undefined && store !== 'folder';
   // On a cluster, a folder is a volume, which another namespace cannot mount, and which is lost with its own.
   return !['staging copy', 'disaster'].includes(event) || platform === undefined || store === 's3';
 }

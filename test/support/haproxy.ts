@@ -127,7 +127,7 @@ export type Layout = Pick<
   | 'ownNames'
   | 'accessLog'
   | 'maxHeaderSize'
-  | 'retryReads'
+  | 'retryReads' | 'replica'
 >;
 /** What a test changes in the configuration. */
 export type ConfigChange = (config: string) => string;

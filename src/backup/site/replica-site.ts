@@ -1,4 +1,4 @@
-/** A site while it follows the archive. Rows and files follow independently, so that a large file delays no row. */
+/** A site while it follows the archive. The archive's end, rows and files are followed independently, so that a restore or a large file delays nothing else. */
 import { restartDelay } from '../../base/backoff.ts';
 import type { ArchiveTail } from './archive-tail.ts';
 import { Turns } from '../../base/turns.ts';
@@ -13,21 +13,22 @@ import type { PromotionGoal } from './requests.ts';
 import { isOwnEntry } from './handover.ts';
 
 /** All values are in ms. A failed restore is repeated rarely, because it reads a whole base backup. */
-const TIMING = { rows: 300, files: 1_000, waiting: 2_000 } as const;
+const TIMING = { archive: 250, rows: 50, files: 1_000, waiting: 2_000 } as const;
 const BACKOFF = { first: 1_000, most: 60_000 };
+
+type Part = 'archive' | 'rows' | 'files';
 
 export class ReplicaSite {
   readonly tail: ArchiveTail;
   readonly rows: RowFollower;
   readonly files: FileMirror;
   readonly #work: Work;
-  readonly #turns = { rows: new Turns(1), files: new Turns(1) };
+  readonly #turns = { archive: new Turns(1), rows: new Turns(1), files: new Turns(1) };
   readonly #over = new AbortController();
   /** Between the steps of a promotion, the site must not pass its point. */
   goal: PromotionGoal | undefined;
-  readonly failures: Partial<
-    Record<'rows' | 'files', { readonly since: number; readonly problem: string } | undefined>
-  > = {};
+  readonly failures: Partial<Record<Part, { readonly since: number; readonly problem: string } | undefined>> =
+    {};
 
   constructor(tail: ArchiveTail, work: Work, seedWith: typeof seed = seed) {
     this.#work = { ...work, signal: AbortSignal.any([work.signal, this.#over.signal]) };
@@ -44,6 +45,7 @@ export class ReplicaSite {
   async run(): Promise<void> {
     await using _ = this.files;
     await Promise.all([
+      this.#repeat('archive', () => this.#followArchive()),
       this.#repeat('rows', () => this.#followRows()),
       this.#repeat('files', () => this.#followFiles()),
     ]);
@@ -62,7 +64,7 @@ export class ReplicaSite {
     return this.#inTurn('files', () => task(this.files));
   }
 
-  #inTurn<Result>(part: 'rows' | 'files', task: () => Promise<Result>): Promise<Result> {
+  #inTurn<Result>(part: Part, task: () => Promise<Result>): Promise<Result> {
     return this.#turns[part].take(() => {
       if (this.#work.signal.aborted)
         throw new OperationError('the role of this site has changed. See: holdfast site status');
@@ -71,7 +73,7 @@ export class ReplicaSite {
   }
 
   /** @param step returns the pause before the next one */
-  async #repeat(part: 'rows' | 'files', step: () => Promise<number>): Promise<void> {
+  async #repeat(part: Part, step: () => Promise<number>): Promise<void> {
     const { signal, warn } = this.#work;
     for (let failures = 0; !signal.aborted;)
       try {
@@ -86,18 +88,26 @@ export class ReplicaSite {
         if (problem !== before?.problem) warn(problem);
         this.failures[part] = { since: before?.since ?? this.tail.archive.clock.now(), problem };
         await sleep(
-          this.rows.obstacle === undefined ? BACKOFF.first : restartDelay((failures += 1), BACKOFF),
+          this.#isRestoring(part) ? restartDelay((failures += 1), BACKOFF) : BACKOFF.first,
           signal,
         );
       }
   }
 
+  #isRestoring(part: Part): boolean {
+return part === 'rows' && this.rows.obstacle !== undefined;
+}
+
+async #followArchive(): Promise<number> {
+    if (await isOwnEntry(await this.tail.refresh(), this.#work.installation)) this.end();
+    return TIMING.archive;
+  }
+
   async #followRows(): Promise<number> {
     const [{ installation, progress }, { rows, tail }] = [this.#work, this];
-    const head = await tail.refresh();
-    if (await isOwnEntry(head, installation)) this.end();
+    const { head } = tail;
     const isCurrent = (): boolean => rows.position?.entry === head.number && rows.obstacle === undefined;
-    if (this.#over.signal.aborted || isCurrent()) return TIMING.rows;
+    if (isCurrent() || (await isOwnEntry(head, installation))) return TIMING.rows;
     const limit =
       this.goal === undefined ? { delay: installation.settings.site?.delay } : { plan: this.goal.plan };
     if (await rows.step(limit).finally(() => progress(''))) return isCurrent() ? TIMING.rows : 0;

@@ -22,6 +22,12 @@ export interface ReplicaFacts {
 
 /** A failure or a lag may last this many ms, which covers a failover at either site. */
 const PATIENCE = 30_000;
+const BEHIND = 'this site lacks the rows since';
+
+/** A long restore leaves a lag that passes by itself. */
+export function isCatchingUp({ state, problem = '' }: Pick<BackupStatus, 'state' | 'problem'>): boolean {
+  return state === 'preparing' || problem.startsWith(BEHIND);
+}
 
 export function replicaStatus(facts: ReplicaFacts): Pick<BackupStatus, 'state' | 'problem' | 'site'> {
   const [state, problem] = [stateOf(facts), facts.divergence ?? problemOf(facts)];
@@ -63,6 +69,8 @@ function problemOf(facts: ReplicaFacts): string | undefined {
   if (head.site === undefined)
     return 'the primary site runs without backup.site, so it would keep taking writes after a promotion. Release that key there';
   if (now - head.time <= PATIENCE + interval) return lagOf(facts);
+  // This site may be the one that is cut off.
+  if (failures[0] !== undefined) return failures[0].problem;
   if (head.site.released !== undefined)
     return `no site takes writes, because a promotion was interrupted. To continue here: holdfast site promote${head.site.released === 'forced' ? ' --force' : ''}`;
   return `the primary site has archived nothing since ${timeText(head.time + skew)}. If it is lost: holdfast site promote --force`;
@@ -77,5 +85,5 @@ function lagOf({
 }: ReplicaFacts): string | undefined {
   const { interval = 0, site: { delay = 0 } = {} } = settings;
   if (position === undefined || head.time - position.time <= PATIENCE + interval + delay) return undefined;
-  return `this site lacks the rows since ${timeText(position.time + skew)}: ${obstacle}`;
+  return `${BEHIND} ${timeText(position.time + skew)}: ${obstacle}`;
 }

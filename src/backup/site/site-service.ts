@@ -11,7 +11,7 @@ import { NOT_RESTORED_YET } from '../messages.ts';
 import type { SiteRequest, SiteResult } from './requests.ts';
 import { Promotion } from './promotion.ts';
 import { ReplicaSite } from './replica-site.ts';
-import { replicaStatus } from './replica-status.ts';
+import { replicaStatus, isCatchingUp } from './replica-status.ts';
 import { sleep } from '../../base/sleep.ts';
 import { ArchiveClock } from '../archive/archive-clock.ts';
 import type { Log } from '../../base/log.ts';
@@ -225,7 +225,7 @@ export class SiteService implements Controlled {
     switch (request.kind) {
       case 'follow':
         [site.rows.mayReplace, site.rows.divergence, site.goal] = [true, undefined, undefined];
-        await pollUntil(() => this.status().state !== 'preparing', {
+        await pollUntil(() => !isCatchingUp(this.status()), {
           interval: TIMING.poll,
           signal: work.signal,
         });

@@ -24,6 +24,7 @@ import type { ApplyRequest } from './backup-server.ts';
 import { OperationError } from '../../base/errors.ts';
 import { MINIMAL_IMAGE } from '../erasure.ts';
 import { pipeline } from 'node:stream/promises';
+import { LENIENT_SESSION } from './replay-settings.ts';
 
 export interface ApplyTarget extends ToolEnvironment {
   readonly session: ServerSession;
@@ -57,7 +58,7 @@ export async function applyLog(
         ? applier.setFormat(event)
         : applier.add(event, found.isLast ? found.transaction : undefined));
     }
-  await target.requirePrimary();
+  
   await applier.commit(position);
 }
 
@@ -68,7 +69,9 @@ class Applier implements AsyncDisposable {
   #format: Buffer = Buffer.alloc(0);
   readonly #held: Buffer[] = [];
   #heldBytes = 0;
-  #hasFile = false;
+  /** Statements are sent many at once, because a round trip costs more than a row. */
+#script = '';
+#hasFile = false;
   #isUncertain = false;
 
   constructor(target: ApplyTarget, signal: AbortSignal) {
@@ -81,7 +84,7 @@ class Applier implements AsyncDisposable {
 
   async setFormat(event: Buffer): Promise<void> {
     this.#format = Buffer.from(event);
-    await this.#target.session.run(binlogStatement([event]));
+    await this.#send(binlogStatement([event]));
   }
 
   /** @param ended the transaction, if this is its last event */
@@ -94,11 +97,20 @@ class Applier implements AsyncDisposable {
     if (rows === undefined) return this.#applyWithTools(isErasure ? MINIMAL_IMAGE : OWN_SESSION);
     [this.#held.length, this.#heldBytes] = [0, 0];
     if (!rows.isTransactional && !this.#isUncertain) await this.#becomeUncertain();
-    await this.#target.session.run(...rows.statements);
-  }
+    for (const statement of rows.statements) this.#script += `${statement};`;
+ if (this.#script.length >= MAX_HELD_BYTES) await this.#send('');
+}
+
+async #send(last: string): Promise<void> {
+ const script = this.#script + last;
+ this.#script = '';
+ await this.#target.session.run(script);
+}
 
   async commit(position: string): Promise<void> {
-    await this.#target.session.run(`UPDATE ${POSITION_TABLE} SET position = ${hexText(position)}`, 'COMMIT');
+    await this.#send(`UPDATE ${POSITION_TABLE} SET position = ${hexText(position)}`);
+await this.#target.requirePrimary();
+await this.#target.session.run('COMMIT');
   }
 
   async #becomeUncertain(): Promise<void> {
@@ -128,7 +140,7 @@ class Applier implements AsyncDisposable {
     const limitPackets = (bytes: number): Promise<void> =>
       target.session.run(`SET GLOBAL max_allowed_packet = ${bytes}`);
     await limitPackets(1024 ** 3);
-await using _ = { [Symbol.asyncDispose]: () => limitPackets(packet) };
+    await using _ = { [Symbol.asyncDispose]: () => limitPackets(packet) };
     await withLogin(target, target.admin, target.socketPath, async (login) => {
       const reader = start(
         'mariadb-binlog',
@@ -143,7 +155,7 @@ await using _ = { [Symbol.asyncDispose]: () => limitPackets(packet) };
         '--binary-mode',
         '--comments',
         '--max-allowed-packet=1G',
-        `--init-command=${settings}, max_statement_time = 0`,
+        `--init-command=${settings}, ${LENIENT_SESSION}, max_statement_time = 0`,
       );
       const [{ stdout }, { stdin }] = [reader.child, client.child];
       if (stdout === null || stdin === null) throw new OperationError('the tools cannot be connected');

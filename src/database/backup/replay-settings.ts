@@ -2,7 +2,7 @@
  * Decides which settings a replay of the binary log runs under. The log has a statement's `sql_mode`, character sets and time zone,
  * but no other variable. Pure.
  */
-import type { DatabaseSettings } from '../../app/database-settings.ts';
+import { type DatabaseSettings, settingNumber } from '../../app/database-settings.ts';
 
 /**
  * These shape what a statement or a row leaves in a table or its indexes, so the archive records them. No other recorded name
@@ -24,6 +24,11 @@ const LENIENT: DatabaseSettings = {
   max_heap_table_size: '1G',
   system_versioning_alter_history: 'KEEP',
 };
+
+/** The same as assignments, for the session of a replica site. */
+export const LENIENT_SESSION: string = Object.entries(LENIENT)
+  .map(([name, value]) => `${name} = ${settingNumber(value) ?? value}`)
+  .join(', ');
 
 /** Selects `name` and `value` of the shaping variables that do not have their defaults. */
 export const SHAPING_QUERY = `SELECT LOWER(VARIABLE_NAME) AS name, GLOBAL_VALUE AS value FROM information_schema.SYSTEM_VARIABLES

@@ -63,6 +63,8 @@ class Site {
           { plan, isCopy: true },
           work,
         );
+        // A restore outlasts the time after which a silent primary site is reported.
+        await sleep(35_000);
         database.swapIn(rows, number);
         database.data.position = position;
         if (!keepsReplaced) database.replaced.delete(number);
@@ -248,7 +250,7 @@ export class SitesStory {
       new RegExp(`has ${lost.length} transaction`),
       'a loss was not reported',
     );
-    await former.ask({ kind: 'follow' });
+    assert.equal((await former.ask({ kind: 'follow' }))?.status.state, 'ready');
     const kept = [...former.machine.database.replaced.values()].flatMap(({ rows }) => rows);
     assert.deepEqual(
       lost.filter((row) => !kept.includes(row)),

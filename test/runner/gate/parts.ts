@@ -35,6 +35,8 @@ const RELEASES = [
   ...['migration', 'capacity', 'drill', 'load', 'daemon/load'].map(inSource),
 ];
 
+const SITES = [...BACKUP, ...DATABASE, ...ROUTING, ...OPERATOR, 'src/client/', 'src/platform/'];
+
 export const PARTS: Readonly<Record<string, Part>> = {
   'life-cycle': {
     tests: ['test/life-cycle/'],
@@ -217,9 +219,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
     isSerial: true,
   },
   sites: {
-    tests: [...cluster('site-move'), 'test/site/'],
-    sources: [...BACKUP, ...DATABASE, ...OPERATOR, 'src/client/', 'src/platform/', 'src/routing/router/'],
-    isSerial: true,
+    tests: ['test/site/'], sources: SITES },
+'kubernetes-sites': { tests: cluster('site-move'), sources: SITES,
   },
   'kubernetes-releases': {
     tests: [

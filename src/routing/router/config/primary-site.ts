@@ -6,6 +6,9 @@ export const PRIMARY_SITE = 'holdfast_primary_site';
 /** During a promotion each site forwards to the other, so a request is forwarded only once. */
 const MARK = 'Holdfast-Site-Forwarded';
 
+/** HAProxy 2.6 does not read OpenSSL's variable by itself. */
+const AUTHORITIES = `"\${SSL_CERT_FILE-@system-ca}"`;
+
 export function primarySiteSection({ replica }: RouterSpec): string[] {
   if (replica === undefined) return [];
   const forwarding = replica.forwardTo === undefined ? [] : forwardingLines(new URL(replica.forwardTo));
@@ -19,13 +22,14 @@ function forwardingLines({ protocol, hostname, port }: URL): string[] {
     ...(/^[\d.]+$|^\[|^localhost$/.test(hostname)
       ? []
       : ['init-addr libc,none resolvers default resolve-prefer ipv4']),
-    ...(isSecure ? ['ssl verify required ca-file @system-ca sni req.hdr(host),field(1,:)'] : []),
+    ...(isSecure ? [`ssl verify required ca-file ${AUTHORITIES} sni req.hdr(host),field(1,:)`] : []),
   ];
   const server = address(hostname.replaceAll(/[[\]]/g, ''), Number(port || (isSecure ? 443 : 80)));
   return [
     `  http-request deny status 503 if { req.hdr(${MARK}) -m found }`,
     `  http-request set-header ${MARK} 1`,
     '  timeout connect 5s',
+    '  retries 1',
     [`  server primary ${server}`, ...options].join(' '),
   ];
 }
