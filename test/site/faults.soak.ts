@@ -224,7 +224,19 @@ it('moves between replication and Galera and back, through a failover at each si
   ] as const) {
     const range = await rangeOf(to);
     await write(from, `CREATE TABLE more_${range} (id INT PRIMARY KEY)`);
+    // The replica applies such rows in one transaction, although each has its own settings.
+    await write(
+      from,
+      `CREATE TABLE child_${range} (id INT PRIMARY KEY, parent INT REFERENCES more_${range} (id) ON DELETE CASCADE)`,
+      'SET unique_checks = 0, foreign_key_checks = 0',
+      `INSERT INTO more_${range} VALUES (1), (2)`,
+      'SET unique_checks = 1, foreign_key_checks = 1',
+      `INSERT INTO child_${range} VALUES (1, 1), (2, 2)`,
+      `UPDATE child_${range} SET id = id + 2`,
+      `DELETE FROM more_${range} WHERE id = 1`,
+    );
     await caughtUp(from, to);
+    assert.equal(await idsIn(to, `child_${range}`), '4');
     for (const site of from === east ? [from, to] : []) {
       await until(
         'it has a standby',

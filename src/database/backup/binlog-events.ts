@@ -25,9 +25,8 @@ const ROWS: ReadonlySet<number> = new Set([23, 24, 25]);
 const COMPRESSED_ROWS: ReadonlySet<number> = new Set([166, 167, 168]);
 /** The GTID flag of a statement that is not followed by a commit, such as DDL. */
 const STANDALONE = 1;
-/** The GTID flag of a transaction that can be rolled back, and the flag of a statement's last row event. */
+/** The GTID flag of a transaction that can be rolled back. */
 const TRANSACTIONAL = 4;
-const STATEMENT_END = 1;
 /** The flag in a format event that marks a log which is still open. Its checksum is computed without it. */
 const IN_USE = 1;
 
@@ -221,25 +220,17 @@ export function transactionsIn(events: Buffer): Transaction[] {
   });
 }
 
-export function binlogStatement(events: readonly Buffer[]): string {
-  return `BINLOG '${Buffer.concat(events).toString('base64')}'`;
-}
-
-/** Returns the SQL that repeats a transaction within another one, or undefined if it has more than rows. */
-export function rowStatements([gtid, ...events]: readonly Buffer[]):
-  | { readonly statements: string[]; readonly isTransactional: boolean }
+/** Returns the events that repeat a transaction within another one, or undefined if it has more than rows. */
+export function rowEvents([gtid, ...events]: readonly Buffer[]):
+  | { readonly events: Buffer[]; readonly isTransactional: boolean }
   | undefined {
-  const [statements, held]: [string[], Buffer[]] = [[], []];
-  for (const event of events) {
-    const type = typeOf(event);
-    if (type === TABLE_MAP || ROWS.has(type) || COMPRESSED_ROWS.has(type)) {
-      held.push(event);
-      if (type !== TABLE_MAP && (bodyOf(event).readUInt16LE(6) & STATEMENT_END) !== 0)
-        statements.push(binlogStatement(held.splice(0)));
-    } else if (!changesNothing(event)) return undefined;
-  }
-  if (gtid === undefined || held.length > 0) return undefined;
-  return { statements, isTransactional: (bodyOf(gtid).readUInt8(12) & TRANSACTIONAL) !== 0 };
+  const rows = events.filter((event) => !changesNothing(event));
+  const areRows = rows
+    .map(typeOf)
+    .every((type) => type === TABLE_MAP || ROWS.has(type) || COMPRESSED_ROWS.has(type));
+  return gtid && areRows
+    ? { events: rows, isTransactional: (bodyOf(gtid).readUInt8(12) & TRANSACTIONAL) !== 0 }
+    : undefined;
 }
 
 /** A savepoint matters only to a logged rollback, which is text. */

@@ -114,7 +114,7 @@ export class LocalSite implements SiteServer {
     work: (session: ServerSession) => Promise<Result>,
     timeout = QUERY_TIMEOUT_MS,
   ): Promise<Result> {
-    const session = await ServerSession.open(this.#deps.socketPath, await this.#deps.admin(), timeout, true);
+    const session = await ServerSession.open(this.#deps.socketPath, await this.#deps.admin(), timeout);
     return work(session).finally(() => session.end());
   }
 }

@@ -7,13 +7,12 @@ import { join } from 'node:path';
 import { type Account, hexText } from '../accounts.ts';
 import { writeFile, rm } from 'node:fs/promises';
 import {
-  rowStatements,
+  rowEvents,
   TransactionTracker,
   MAGIC,
   type Transaction,
   erasuresOf,
   EventSplitter,
-  binlogStatement,
 } from './binlog-events.ts';
 import { type ServerSession, OWN_SESSION } from '../server/server-session.ts';
 import { type Tool, type ToolEnvironment, DIES_WITH_PARENT, startTool, withLogin } from '../server/tools.ts';
@@ -58,7 +57,7 @@ export async function applyLog(
         ? applier.setFormat(event)
         : applier.add(event, found.isLast ? found.transaction : undefined));
     }
-  
+
   await applier.commit(position);
 }
 
@@ -69,9 +68,10 @@ class Applier implements AsyncDisposable {
   #format: Buffer = Buffer.alloc(0);
   readonly #held: Buffer[] = [];
   #heldBytes = 0;
-  /** Statements are sent many at once, because a round trip costs more than a row. */
-#script = '';
-#hasFile = false;
+  /** The rows of many transactions are sent at once, because a round trip costs more than a row. */
+  readonly #unsent: Buffer[] = [];
+  #unsentBytes = 0;
+  #hasFile = false;
   #isUncertain = false;
 
   constructor(target: ApplyTarget, signal: AbortSignal) {
@@ -84,7 +84,9 @@ class Applier implements AsyncDisposable {
 
   async setFormat(event: Buffer): Promise<void> {
     this.#format = Buffer.from(event);
-    await this.#send(binlogStatement([event]));
+    await this.#send();
+    this.#unsent.push(event);
+    await this.#send();
   }
 
   /** @param ended the transaction, if this is its last event */
@@ -93,24 +95,27 @@ class Applier implements AsyncDisposable {
     if ((this.#heldBytes += event.length) >= MAX_HELD_BYTES) await this.#spill();
     if (ended === undefined) return;
     const isErasure = erasuresOf(ended).length > 0;
-    const rows = this.#hasFile || isErasure ? undefined : rowStatements(this.#held);
+    const rows = this.#hasFile || isErasure ? undefined : rowEvents(this.#held);
     if (rows === undefined) return this.#applyWithTools(isErasure ? MINIMAL_IMAGE : OWN_SESSION);
-    [this.#held.length, this.#heldBytes] = [0, 0];
-    if (!rows.isTransactional && !this.#isUncertain) await this.#becomeUncertain();
-    for (const statement of rows.statements) this.#script += `${statement};`;
- if (this.#script.length >= MAX_HELD_BYTES) await this.#send('');
-}
 
-async #send(last: string): Promise<void> {
- const script = this.#script + last;
- this.#script = '';
- await this.#target.session.run(script);
-}
+    if (!rows.isTransactional && !this.#isUncertain) await this.#becomeUncertain();
+    this.#unsent.push(...rows.events);
+    this.#unsentBytes += this.#heldBytes;
+    [this.#held.length, this.#heldBytes] = [0, 0];
+    if (this.#unsentBytes >= MAX_HELD_BYTES) await this.#send();
+  }
+
+  async #send(): Promise<void> {
+    this.#unsentBytes = 0;
+    if (this.#unsent.length > 0)
+      await this.#target.session.run(`BINLOG '${Buffer.concat(this.#unsent.splice(0)).toString('base64')}'`);
+  }
 
   async commit(position: string): Promise<void> {
-    await this.#send(`UPDATE ${POSITION_TABLE} SET position = ${hexText(position)}`);
-await this.#target.requirePrimary();
-await this.#target.session.run('COMMIT');
+    await this.#send();
+    await this.#target.session.run(`UPDATE ${POSITION_TABLE} SET position = ${hexText(position)}`);
+    await this.#target.requirePrimary();
+    await this.#target.session.run('COMMIT');
   }
 
   async #becomeUncertain(): Promise<void> {

@@ -22,7 +22,7 @@ export class ServerSession {
   }
 
   /** @param timeout the timeout of each query, in ms */
-  static async open(socketPath: string, account: Account, timeout: number, multipleStatements = false): Promise<ServerSession> {
+  static async open(socketPath: string, account: Account, timeout: number): Promise<ServerSession> {
     const { user, password } = account;
     // With `trace`, the driver captures a stack for every query.
     const connection = await createConnection({
@@ -30,7 +30,7 @@ export class ServerSession {
       user,
       password,
       connectTimeout: timeout,
-      trace: false, multipleStatements,
+      trace: false,
     });
     connection.on('error', () => undefined);
     await skipCausalReads(connection, timeout);

@@ -49,6 +49,7 @@ import type { LoadSampler } from '../../scaling/load-sampler.ts';
 import type { Canaries } from '../../scaling/canary/canary.ts';
 import { defined } from '../../base/defined.ts';
 import { requireSharedStore, requireSiteKey } from '../replica-site-role.ts';
+import { observeBackup } from './observe/observe-backup.ts';
 
 export interface ClusterPlatformInput {
   readonly client: KubeClient;
@@ -61,6 +62,7 @@ export interface ClusterPlatformInput {
   readonly controllerNamespace?: string | undefined;
   readonly scale: Readonly<Record<string, number>>;
   readonly restarts: Readonly<Record<string, number>>;
+  readonly active?: App | undefined;
   /** The last known good release. */
   readonly accepted: App | undefined;
   readonly canaries?: Canaries | undefined;
@@ -272,12 +274,19 @@ export class ClusterPlatform {
     return { namespace: this.#namespace, name: this.#name };
   }
 
+  /** After a promotion, pods that wait for the migration files by themselves start beside the Job, which shortens the pause. */
+  #startsEarly(): boolean {
+    const { active, view, now } = this.#input;
+    if (active?.backup?.site === undefined || migrationCommand(active) !== undefined) return false;
+    return observeBackup(active, view, this.#ref(), now())?.site?.role === 'primary';
+  }
+
   #renderContext(): RenderContext {
     const { view, images, ipv6, object, scale, restarts, random, userSecrets } = this.#input;
     const namespace = this.#namespace;
     const memory = view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(this.#name).memory });
     const stopped = stoppedServices(view, this.#ref(), this.#input.now());
-    const replica = replicaIn(memory);
+    const replica = this.#startsEarly() ? undefined : replicaIn(memory);
     // Nobody must use the empty database that waits for its restore. An autoscaler cannot go down to zero.
     const isStopped = (service: Service): boolean =>
       replica !== undefined ||
@@ -299,7 +308,7 @@ export class ClusterPlatform {
       lease: leaseOf(view, this.#ref()),
       restore: { hold: this.#hold, copyOf: object.metadata.annotations?.[ANNOTATIONS.copyOf] },
       deleteData: object.metadata.annotations?.[ANNOTATIONS.deleteData] === 'true',
-      isActive: memory?.data?.['inForce'] !== undefined && replica === undefined,
+      isActive: memory?.data?.['inForce'] !== undefined && replicaIn(memory) === undefined,
       isIsolatedByDefault: isIsolatedByDefault(memory),
       controllerNamespace: this.#input.controllerNamespace,
       count: (service) => (isStopped(service) ? 0 : instanceCount(service, scale)),

@@ -95,6 +95,7 @@ export async function reconcileInputs(
     ...shared,
     scale,
     restarts,
+    active: inForce,
     accepted,
     canaries,
     userSecrets: await userSecrets(client, apps, namespace),
