@@ -167,6 +167,28 @@ routes: { /: login }
   assert.equal(await isSent(instance('pages', 1, 'dead', { failed: true })), true);
 });
 
+test('a site runs migrations and instances only as the primary one, and keeps its version until it has left', () => {
+  const backup = { to: 's3://backups', keep: 1, schedule: '', encrypt: [], site: {} };
+  const active = { ...latest, app: { ...app, backup } };
+  const steps = (site: { role: string; state?: string }, replica?: Desired['replica']): string[] => {
+    const observed = observation({ backup: { state: 'ready', to: '', site } });
+    const planned = plan(
+      MACHINE_PHASES,
+      input(observed, { active, latest: { ...active, migrationSet: 'set2' }, replica }),
+    );
+    return planned
+      .flatMap((phase) => phase.steps)
+      .filter(({ kind }) => kind !== 'start-router')
+      .map((step) => (step.kind === 'admit' && step.isRoleOnly === true ? 'role' : step.kind));
+  };
+  assert.deepEqual(steps({ role: 'unknown' }), []);
+  assert.deepEqual(steps({ role: 'replica', state: 'leaving' }), ['role']);
+  assert.deepEqual(steps({ role: 'primary' }, { isLeaving: true }), ['role']);
+  assert.deepEqual(steps({ role: 'replica', state: 'following' }, { isLeaving: true }), ['admit']);
+  assert.deepEqual(steps({ role: 'primary' }, {}), ['migrate']);
+  assert.ok(steps({ role: 'primary' }).includes('start-instance'));
+});
+
 test('services that the file no longer names are stopped', () => {
   const gone = observation({ instances: [instance('mail', 1, 'ready'), instance('mail', 2, 'dead')] });
   const steps = kinds(input(gone)).filter((step) => step.includes('mail'));

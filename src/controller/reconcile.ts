@@ -290,8 +290,7 @@ function settingsAfter(
   const { latest, active, accepted } = desired;
   switch (step.kind) {
     case 'admit': {
-      // Only the site's role changes for a version that was rolled back.
-      if (settings.refused !== undefined) return { ...settings, replica: step.replica, canaries: {} };
+      if (step.isRoleOnly === true) return { ...settings, replica: step.replica };
       const { contracting, ...others } = kept;
       return {
         ...(contracting === latest.migrationSet ? kept : others),

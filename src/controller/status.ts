@@ -86,6 +86,8 @@ function componentStatuses(input: StatusInput): Pick<Status, ComponentName> {
 /** The database's servers do not know that there is a backup. Only a cluster has objects. */
 function withRestoreAdvice(problem: string, { backup, objects }: Observation): string {
   if (backup === undefined || !isDataLost(problem)) return problem;
+  if (backup.site?.role === 'replica')
+    return `${problem}\nThis is a replica site, so you can also remove it and set it up again.`;
   return `${problem}\n${restoreAdvice(objects === undefined ? '' : ' --context NAME')}`;
 }
 

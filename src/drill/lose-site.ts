@@ -23,7 +23,7 @@ export async function runLoseSiteDrill(target: Target, progress: ShowProgress): 
   const secrets = await siteRequest(access, { kind: 'secrets', identities: [] }, target);
   const [{ status }, blockers] = [
     secrets,
-    await promotionBlockers(access.app, await connectSecrets(target), secrets),
+    await promotionBlockers(access.app, await connectSecrets(target), secrets, target),
   ];
   const refusal = await siteRequest(access, { kind: 'probe' }, target).then(() => undefined, messageOf);
   const { rows, differences } = await compareSite(access, target, progress);

@@ -34,7 +34,6 @@ export class MigrationRefused extends InvalidMigrations {
  */
 const transientErrors = new Set([1205, 1213, 1053, 1317, 1927, 1040, 1047]);
 const forbiddenByOption = 1290;
-const readOnlyTransaction = 1792;
 
 /** The server rejected a statement. The earlier statements are applied and recorded in the journal. */
 export class MigrationFailure extends OperationError {
@@ -62,8 +61,6 @@ export class MigrationFailure extends OperationError {
 
 /** Recognizes a primary that is read-only during a switchover. Other server options use the same error number. */
 export function isReadOnly(error: unknown): boolean {
-  // A server with several sites gives read-only sessions for a moment after its start.
-  if (errorNumber(error) === readOnlyTransaction) return true;
   return errorNumber(error) === forbiddenByOption && messageOf(error).includes('--read-only');
 }
 

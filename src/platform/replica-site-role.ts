@@ -7,11 +7,13 @@ import type { App } from '../app/model.ts';
 export interface ReplicaSiteRole {
   /** The URL to which the router forwards every request. */
   readonly forwardTo?: string | undefined;
+  /** It may still stay the primary site, and then goes on with the version that it had. */
+  readonly isLeaving?: true;
 }
 
 /** Returns the hash of a router's structure with this role, which takes effect by a reload. */
 export function structureAs(structure: string, replica: ReplicaSiteRole | undefined): string {
-  return replica === undefined ? structure : shortDigest(JSON.stringify([structure, replica]));
+  return replica === undefined ? structure : shortDigest(JSON.stringify([structure, replica.forwardTo]));
 }
 
 /** @throws UserError, because without the key a replica would take writes beside the primary site */

@@ -15,6 +15,8 @@ export interface AdmitStep {
   readonly kind: 'admit';
   /** The version becomes active without its migrations, and nothing of it runs but the router. */
   readonly replica?: ReplicaSiteRole;
+  /** Only the site's role changes, and the active version stays. */
+  readonly isRoleOnly?: boolean;
 }
 
 /** Stores the next state of all canaries. */

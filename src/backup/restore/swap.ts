@@ -23,6 +23,9 @@ export async function requirePrimary(work: Work): Promise<Primary> {
     signal: work.signal,
   });
   if (found !== undefined) return found;
+  // At a replica site, a restore would depose the primary one.
+  if (work.installation.settings.site !== undefined)
+    throw new OperationError('no primary of the database responds. See: holdfast status');
   throw new OperationError(
     'no primary of the database responds, and nothing was changed. If its data is lost, restore into an empty installation with --from',
   );

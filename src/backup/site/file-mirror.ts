@@ -10,7 +10,7 @@ import { storedContent } from '../volumes/snapshots/chunks.ts';
 import { type VolumeChoice, planVolumes } from '../volumes/plan-volumes.ts';
 import { chosenFiles, leftIn } from '../volumes/restore-volumes.ts';
 import { entriesIn } from '../volumes/files/pieces.ts';
-import type { FileEntry } from '../volumes/files/file-entry.ts';
+import { type FileEntry, pathText } from '../volumes/files/file-entry.ts';
 import { FILES_AT_ONCE } from '../volumes/snapshots/store-file.ts';
 
 interface Mirrored {
@@ -64,18 +64,18 @@ export class FileMirror implements AsyncDisposable {
     if (checks.length > 0) this.until = Math.min(...checks.map(([, { until }]) => until));
   }
 
-  /** Goes to the files that a restore to this time would have. */
-  async restore(time: number): Promise<void> {
+  /** Goes to the files that a restore to this time would have. One damaged file must not prevent a forced promotion. */
+  async restore(time: number, skipsDamaged = false): Promise<void> {
     const { restored, unknown, untouched } = await planVolumes(this.#archive, time, this.#work);
     for (const volume of unknown)
       this.#work.warn(`the archive has the volume ${volume}, which this site's holdfast.yaml lacks`);
     for (const volume of untouched) this.#work.warn(`the archive has no files of the volume ${volume}`);
     if (restored.length === 0) return;
-    for (const choice of restored) await this.#mirror(choice, time);
+    for (const choice of restored) await this.#mirror(choice, time, skipsDamaged);
     this.until = Math.min(time, ...restored.map(({ lacksSince = time }) => lacksSince));
   }
 
-  async #mirror(choice: VolumeChoice, time: number): Promise<void> {
+  async #mirror(choice: VolumeChoice, time: number, skipsDamaged = false): Promise<void> {
     const [{ volume }, { installation, signal }] = [choice, this.#work];
     const text = JSON.stringify([choice.earlier, choice.later, choice.later.length > 0 && time]);
     if (this.#volumes.get(volume)?.choice === text) return;
@@ -92,7 +92,7 @@ export class FileMirror implements AsyncDisposable {
     };
     this.#volumes.set(volume, mirrored);
     try {
-      await this.#update(mirrored, entries);
+      await this.#update(mirrored, entries, skipsDamaged);
       [mirrored.choice, mirrored.known] = [
         text,
         new Map(entries.map((entry) => [entry.path, versionOf(entry)])),
@@ -105,7 +105,11 @@ export class FileMirror implements AsyncDisposable {
   }
 
   /** A file gets its time last, so one that was left incomplete still differs. */
-  async #update({ files, known }: Mirrored, entries: readonly FileEntry[]): Promise<void> {
+  async #update(
+    { files, known }: Mirrored,
+    entries: readonly FileEntry[],
+    skipsDamaged: boolean,
+  ): Promise<void> {
     const compared = async (): Promise<Pair[]> =>
       (await allOf(joined(entries, entriesIn(files.scan({ tree: 'live' }))))).filter(
         ({ path }) => path !== '',
@@ -116,7 +120,11 @@ export class FileMirror implements AsyncDisposable {
     const missing = pairs.filter((pair) => !isPresent(pair, known)).flatMap(({ left }) => left ?? []);
     for (const entry of missing) if (entry.kind !== 'file') await files.stage(entry);
     const store = (entry: FileEntry): Promise<void> =>
-      files.stage(entry, storedContent(this.#archive, entry));
+      files.stage(entry, storedContent(this.#archive, entry)).catch((error: unknown) => {
+        if (!skipsDamaged || !(error instanceof DamagedArchive)) throw error;
+        this.#work.warn(`the file ${pathText(entry.path)} is lost: ${error.message}`);
+        return files.unstage(entry);
+      });
     for await (const _ of mapAhead(
       Readable.from(missing.filter(({ kind }) => kind === 'file')),
       FILES_AT_ONCE,

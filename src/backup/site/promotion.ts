@@ -1,7 +1,7 @@
 /** The two steps of a replica site's promotion. Between them no site takes writes, and any replica can take the second. */
 import { requirePrimary } from '../restore/swap.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
-import type { Archive, Entry } from '../archive/archive.ts';
+import { type Archive, type Entry, DamagedArchive } from '../archive/archive.ts';
 import { erasuresAfter } from '../restore/later-writes.ts';
 import { holdMigrationsSql } from '../../database/migration-hold.ts';
 import type { Work } from '../restore/work.ts';
@@ -18,11 +18,14 @@ import { randomUUID } from 'node:crypto';
 import { UNCERTAIN } from '../../database/backup/site-fence.ts';
 import type { FileMirror } from './file-mirror.ts';
 import { pointSchema } from '../archive/format.ts';
-import { describeOmitted } from '../messages.ts';
 
 /** All values are in ms. A primary site that has written nothing for `silence` is taken to be down. */
 const TIMING = { poll: 100, base: 1_000, renewal: 10_000, silence: 60_000 } as const;
 const FORCE = 'If it is lost: holdfast site promote --force';
+
+const OVERTAKEN = 'another site has been promoted meanwhile';
+/** A request's statements travel in its URL. */
+const STATEMENTS_AT_ONCE = 10;
 
 export class Promotion {
   readonly #site: ReplicaSite;
@@ -43,13 +46,16 @@ export class Promotion {
       throw new UserError(
         `the primary site runs without backup.site, so it cannot be asked to stop. Release that key there first. ${FORCE}`,
       );
-    for (const line of describeOmitted((await this.#archive.bases()).at(-1)?.omitted ?? [], false))
-      this.#work.warn(line);
+    if (site.goal?.plan !== undefined && this.#goal.plan === undefined)
+      throw new UserError(
+        `a promotion to ${timeText(site.goal.plan.time)} was interrupted, so repeat its --to or --before. To give that point up: holdfast site follow`,
+      );
     site.goal = this.#goal;
     try {
       await site.withRows(async () => this.#catchUp(await site.tail.refresh()));
       await site.withFiles((files) => this.#mirror(files, site.tail.head, !this.#goal.isForced));
       await (this.#goal.isForced ? this.#force() : this.#request());
+      site.goal = { ...this.#goal, releasedAt: site.tail.head.number };
     } catch (error) {
       site.goal = undefined;
       throw error;
@@ -67,9 +73,8 @@ export class Promotion {
     do {
       signal.throwIfAborted();
       progress('applying the rest of the archive');
-      if ((await rows.step({ plan, isForced })) || isThere()) continue;
-      if (rows.divergence !== undefined)
-        throw new UserError(`${rows.divergence}. If no other site is left: holdfast backup now --take-over`);
+      if ((await rows.step({ plan, isForced }).catch(orEarlier)) || isThere()) continue;
+      if (rows.divergence !== undefined) throw new UserError(rows.divergence);
       progress(`waiting for a base backup, because ${rows.obstacle?.reason}`);
       await sleep(TIMING.base, signal);
       requireAlive(await tail.refresh());
@@ -91,13 +96,14 @@ export class Promotion {
     this.#work.progress('copying the last files');
     return plan === undefined && isComplete
       ? files.follow(entry)
-      : files.restore(plan?.archiveTime ?? entry.time);
+      : files.restore(plan?.archiveTime ?? entry.time, this.#goal.isForced);
   }
 
   async #force(): Promise<void> {
     const { tail } = this.#site;
     while ((await tail.refresh()).site?.released === undefined) {
       this.#work.signal.throwIfAborted();
+      if ((this.#goal.writer ?? tail.head.writer) !== tail.head.writer) throw new OperationError(OVERTAKEN);
       await appendRelease(
         { archive: this.#archive, head: tail.head, last: tail.last },
         { released: 'forced' },
@@ -116,7 +122,7 @@ export class Promotion {
       requireAlive(head);
       if (refused?.id === id)
         throw new OperationError(`the primary site has kept its role: ${refused.reason}`);
-      if (head.writer !== writer) throw new OperationError('another site has been promoted meanwhile');
+      if (head.writer !== writer) throw new OperationError(OVERTAKEN);
       progress('waiting for the primary site to stop, and to archive the rest');
       if (time - renewedAt > TIMING.renewal) {
         await archive.store.remove(REQUEST);
@@ -133,7 +139,7 @@ export class Promotion {
     return site.withRows(async () => {
       const released = await site.tail.refresh();
       const kind = released.site?.released;
-      if (kind === undefined) throw new OperationError('another site has been promoted meanwhile');
+      if (kind === undefined) throw new OperationError(OVERTAKEN);
       if (kind === 'forced' && !isForced)
         throw new UserError(`the primary site has not archived its last writes. ${FORCE}`);
       await this.#catchUp(released);
@@ -146,7 +152,7 @@ export class Promotion {
           continues: plan === undefined,
         };
         if (!(await appendPromotion(this.#archive, promotion, this.#work)))
-          throw new OperationError('another site has been promoted meanwhile');
+          throw new OperationError(OVERTAKEN);
         site.end();
       });
     });
@@ -160,13 +166,20 @@ export class Promotion {
       this.#work,
     );
     const erasures = [...plan.erasures, ...later].map(erasureStatement);
-    const statements = [
-      ...(holdsMigrations ? holdMigrationsSql(timeText(plan.time)) : []),
-      ...(erasures.length > 0 ? [MINIMAL_IMAGE, ...erasures] : []),
-    ];
+    const statements = [...(holdsMigrations ? holdMigrationsSql(timeText(plan.time)) : []), ...erasures];
     if (statements.length === 0) return;
     const [{ server }, { database }] = [await requirePrimary(this.#work), this.#work.installation.settings];
     await server.site.position({ database, set: UNCERTAIN });
-    await server.site.position({ database, statements });
+    while (statements.length > 0)
+      await server.site.position({
+        database,
+        statements: [MINIMAL_IMAGE, ...statements.splice(0, STATEMENTS_AT_ONCE)],
+      });
   }
+}
+
+/** The archive's end cannot be reached after a gap without a base backup, or through a damaged entry. */
+function orEarlier(error: unknown): never {
+  if (!(error instanceof UserError || error instanceof DamagedArchive)) throw error;
+  throw new UserError(`${error.message}. To continue from an earlier time, add --to TIME`);
 }

@@ -26,7 +26,7 @@ export class ReplicaSite {
   readonly #turns = { archive: new Turns(1), rows: new Turns(1), files: new Turns(1) };
   readonly #over = new AbortController();
   /** Between the steps of a promotion, the site must not pass its point. */
-  goal: PromotionGoal | undefined;
+  goal: (PromotionGoal & { readonly releasedAt?: number }) | undefined;
   readonly failures: Partial<Record<Part, { readonly since: number; readonly problem: string } | undefined>> =
     {};
 
@@ -87,19 +87,17 @@ export class ReplicaSite {
         const [problem, before] = [messageOf(error), this.failures[part]];
         if (problem !== before?.problem) warn(problem);
         this.failures[part] = { since: before?.since ?? this.tail.archive.clock.now(), problem };
-        await sleep(
-          this.#isRestoring(part) ? restartDelay((failures += 1), BACKOFF) : BACKOFF.first,
-          signal,
-        );
+        await sleep(this.#isRestoring(part) ? restartDelay((failures += 1), BACKOFF) : BACKOFF.first, signal);
       }
   }
 
   #isRestoring(part: Part): boolean {
-return part === 'rows' && this.rows.obstacle !== undefined;
-}
+    return part === 'rows' && this.rows.obstacle !== undefined;
+  }
 
-async #followArchive(): Promise<number> {
+  async #followArchive(): Promise<number> {
     if (await isOwnEntry(await this.tail.refresh(), this.#work.installation)) this.end();
+    if (this.tail.head.number > (this.goal?.releasedAt ?? Infinity)) this.goal = undefined;
     return TIMING.archive;
   }
 

@@ -6,6 +6,8 @@ import type { BackupStatus } from '../report.ts';
 export interface PromotionGoal {
   /** It does not wait for the primary site, so writes may be lost. */
   readonly isForced: boolean;
+  /** The primary site that the user has meant. */
+  readonly writer?: string | undefined;
   /** An earlier point than the archive's end. */
   readonly plan?: RestorePlan | undefined;
 }
@@ -25,6 +27,10 @@ export interface SiteResult {
   readonly outdated?: UserSecrets;
   /** The former primary site has put every write into the archive. */
   readonly isComplete?: boolean;
+  readonly isHeld?: boolean | undefined;
+  /** The primary site, and its tables that this one cannot have. */
+  readonly writer?: string;
+  readonly omitted?: readonly string[];
   readonly comparison?: SiteComparison;
 }
 

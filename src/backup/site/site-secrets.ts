@@ -9,11 +9,13 @@ export async function secretsAt(
   archive: Archive,
   head: Entry,
   { installation }: Work,
-): Promise<Pick<SiteResult, 'state' | 'outdated'>> {
+): Promise<Pick<SiteResult, 'state' | 'outdated' | 'writer'>> {
   if (head.state === undefined) throw new OperationError('the archive has no secrets yet');
   const state = await archive.readState(head.state).catch((error: unknown) => {
     throw error instanceof WrongKey
-      ? new UserError("no key of this site opens the primary site's secrets. Add --key FILE")
+      ? new UserError(
+          "no key of this site opens the primary site's secrets. Run: holdfast site follow --key FILE",
+        )
       : error;
   });
   const { secrets: own = {} } = await installation.readState();
@@ -26,5 +28,5 @@ export async function secretsAt(
         ),
       ] as const,
   );
-  return { state, outdated: Object.fromEntries(outdated) };
+  return { state, writer: head.writer, outdated: Object.fromEntries(outdated) };
 }

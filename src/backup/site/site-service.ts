@@ -7,7 +7,7 @@ import { readClaim, authorOf } from '../archive/writer-claim.ts';
 import type { SnapshotSummary } from '../volumes/snapshots/take-snapshot.ts';
 import type { Work } from '../restore/work.ts';
 import { PrimarySite, type SiteDependencies } from './primary-site.ts';
-import { NOT_RESTORED_YET } from '../messages.ts';
+import { NOT_RESTORED_YET, describeOmitted } from '../messages.ts';
 import type { SiteRequest, SiteResult } from './requests.ts';
 import { Promotion } from './promotion.ts';
 import { ReplicaSite } from './replica-site.ts';
@@ -133,9 +133,8 @@ export class SiteService implements Controlled {
 
   async #hasFollowed(): Promise<boolean> {
     const { work } = this.#deps;
-    const read = async (): Promise<StoredPosition> =>
-      (await requirePrimary(work)).server.site.position({ database: work.installation.settings.database });
-    const stored = await pollUntil(() => read().catch(() => undefined), {
+
+    const stored = await pollUntil(() => storedPosition(work).catch(() => undefined), {
       interval: TIMING.retry,
       signal: work.signal,
     });
@@ -235,11 +234,15 @@ export class SiteService implements Controlled {
       case 'probe':
         return probeWrites(await open()).then(() => ({}));
       case 'secrets':
-        return secretsAt(await open(request), await site.tail.refresh(), work);
+        return {
+          ...(await secretsAt(await open(request), await site.tail.refresh(), work)),
+          omitted: await omittedIn(site.tail.archive),
+        };
       case 'release':
         await new Promotion(site, await open(), request, work).release();
         return {
           ...(await secretsAt(await open(), site.tail.head, work)),
+          isHeld: (await storedPosition(work)).isHeld,
           isComplete: site.tail.head.site?.released === 'planned',
         };
       case 'promote':
@@ -289,4 +292,12 @@ export class SiteService implements Controlled {
     if (this.#role instanceof PrimarySite) return this.#role.service;
     throw new OperationError(this.#problem ?? IS_REPLICA);
   }
+}
+
+async function storedPosition(work: Work): Promise<StoredPosition> {
+  return (await requirePrimary(work)).server.site.position({ database: work.installation.settings.database });
+}
+
+async function omittedIn(archive: Archive): Promise<string[]> {
+  return describeOmitted((await archive.bases()).at(-1)?.omitted ?? [], false);
 }

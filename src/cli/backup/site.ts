@@ -74,7 +74,7 @@ function showStatus(
     ...[problem, progress].filter((text) => text !== undefined),
     ...siteFacts(site, Date.now()).map(([label, text]) => `${label.padEnd(9)} ${text}`),
     ...(site.state === 'following'
-      ? ['', `A planned promotion loses no data. ${SESSIONS_STAY}`, forcedLoss(site)]
+      ? ['', `A planned promotion loses nothing that is backed up. ${SESSIONS_STAY}`, forcedLoss(site)]
       : []),
   ];
   if (options.json === true) printJson(context, { ...site, ready: state === 'ready', problem });
@@ -111,11 +111,12 @@ function earlierPoint(options: PromoteOptions): RestoreTarget | undefined {
 }
 
 async function announce(
-  { status: { site }, plan }: PlannedPromotion,
+  { status: { site }, plan, caveats }: PlannedPromotion,
   { force, yes }: PromoteOptions,
   context: CommandContext,
 ): Promise<void> {
   const losses = [
+    ...caveats,
     ...(plan === undefined ? [] : describePlan(plan, false)),
     ...(force === true && site !== undefined
       ? [`${forcedLoss(site)} If that site still runs, it takes writes until it reaches the store.`]
@@ -126,7 +127,7 @@ async function announce(
 }
 
 function describePromoted(
-  { lossless, time = 0, newLedgerOrigins, migrationsHeld }: Promoted,
+  { lossless, time, newLedgerOrigins, migrationsHeld }: Promoted,
   options: PromoteOptions,
 ): string {
   return [

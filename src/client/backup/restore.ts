@@ -18,6 +18,7 @@ import type { Rebuild, RebuildRequest } from './rebuild.ts';
 import { continueLedger, lostSinceCheckpoints, type LostReceipts } from './continue-ledger.ts';
 import { missingSecrets, neededValues, unsetSecretsWarning } from './saved-secrets.ts';
 import { undoesMigration } from './undone-migrations.ts';
+import type { App } from '../../app/model.ts';
 
 export interface PlannedRestore {
   readonly plan: RestorePlan;
@@ -77,7 +78,7 @@ export async function planRestore(
   const notes = [
     effect,
     state === null ? NEW_SECRETS : undefined,
-    source.isReadOnly === true ? undefined : takeOverNote(plan),
+    source.isReadOnly === true ? undefined : takeOverNote(plan, rebuild.app),
   ];
   return {
     plan,
@@ -197,9 +198,9 @@ function requireOwn({ writer }: RestorePlan): void {
     );
 }
 
-function takeOverNote({ writer, archivedUntil }: RestorePlan): string | undefined {
+function takeOverNote({ writer, archivedUntil }: RestorePlan, { backup }: App): string | undefined {
   return writer === 'another' && Date.now() - archivedUntil < RECENTLY
-    ? `Another installation wrote to this archive at ${timeText(archivedUntil)}. If it is still running, its backups stop.`
+    ? `Another installation wrote to this archive at ${timeText(archivedUntil)}. If it is still running, ${backup?.site === undefined ? 'its backups stop' : 'it stops serving. To follow it instead, use holdfast site follow'}.`
     : undefined;
 }
 

@@ -18,6 +18,7 @@ import { hasSecret } from '../../backup/find-state.ts';
 import { missingSecrets } from './saved-secrets.ts';
 import type { App } from '../../app/model.ts';
 import type { SecretStore } from '../secrets/secrets.ts';
+import { targetFlags } from '../problems.ts';
 
 export interface PlannedFollow {
   /** This site has data that the archive may lack. */
@@ -36,6 +37,8 @@ export interface PromotionOptions {
 export interface PlannedPromotion {
   readonly status: BackupStatus;
   readonly plan: RestorePlan | undefined;
+  /** What else the user has to agree to, one sentence each. */
+  readonly caveats: readonly string[];
   apply(): Promise<Promoted>;
 }
 
@@ -43,7 +46,7 @@ export interface Promoted {
   /** This site has every write of the former one. */
   readonly lossless: boolean;
   /** The time of its data. */
-  readonly time: number | undefined;
+  readonly time: number;
   readonly newLedgerOrigins: boolean;
   readonly migrationsHeld: boolean;
   /** Something other than recent writes may differ, as the warnings have said. */
@@ -138,12 +141,12 @@ export async function planPromotion(
   const ask = (request: SiteRequest): Promise<SiteResult> => siteRequest(access, request, target, progress);
   const { status } = await ask({ kind: 'status' });
   if (status.site?.role === 'primary') return undefined;
+  requireFollowing(status);
   const secrets = await ask({ kind: 'secrets', identities });
   const rebuild = await connectRebuild(target, { identities, secrets: true }, progress);
   if (rebuild === undefined) throw new Error('a restore of the secrets is never one in place');
-  const [blocker] = await promotionBlockers(access.app, rebuild.secrets, secrets);
-  if (blocker !== undefined && !isForced) throw new UserError(`${blocker}. Nothing was changed`);
-  if (blocker !== undefined) target.notify(`warning: ${blocker}`);
+  const blockers = await promotionBlockers(access.app, rebuild.secrets, secrets, target);
+  if (blockers.length > 0 && !isForced) throw new UserError(blockers.join('\n'));
   const { source } = rebuild;
   const plan = to && (await rebuild.run('plan', { source, target: sentAt(to, Date.now()) }, progress));
   const holdsMigrations =
@@ -152,27 +155,27 @@ export async function planPromotion(
     await adoptSecrets(rebuild, secrets, target, progress);
     // What this site remembers of its migrations is about other data.
     if (access.app.migrations !== undefined) await (await client.database()).rerunMigrations();
-    const released = await ask({ kind: 'release', isForced, plan });
+    const released = await ask({ kind: 'release', isForced, plan, writer: secrets.writer });
     if (essentialsOf(released) !== essentialsOf(secrets))
       await adoptSecrets(rebuild, released, target, progress);
     const lossless = released.isComplete === true && plan === undefined;
     const hasLedger = access.app.ledger !== undefined;
     if (hasLedger) await setCheckpoints(client, lossless ? released.state?.checkpoints : {});
-    if (holdsMigrations)
-      await (await client.database()).holdMigrationCommand(holdReason(timeText(plan.time)));
+    const [time, migrationsHeld] = [timeOf(plan, released), holdsMigrations || released.isHeld === true];
+    if (migrationsHeld) await (await client.database()).holdMigrationCommand(holdReason(timeText(time)));
     const promoted = await ask({ kind: 'promote', isForced, plan, holdsMigrations });
     await untilPromoted(client, target, progress);
     return {
       lossless,
-      time: timeOf(plan, released),
+      time,
       newLedgerOrigins: hasLedger && !lossless,
-      migrationsHeld: holdsMigrations,
+      migrationsHeld,
       inexact: [released, promoted].some(({ warnings = [] }) =>
         warnings.some((text) => text.includes('other values')),
       ),
     };
   };
-  return { status, plan, apply };
+  return { status, plan, apply, caveats: [...blockers, ...caveatsOf(access.app, secrets, holdsMigrations)] };
 }
 
 /** Returns why the application could not start here as it runs at the primary site. */
@@ -180,16 +183,37 @@ export async function promotionBlockers(
   app: App,
   store: SecretStore,
   { state }: SiteResult,
+  target: Target,
 ): Promise<string[]> {
   const missing = (await missingSecrets(store, app)).filter((one) => !hasSecret(state?.secrets, one));
   return missing.map(
     ({ secret, key }) =>
-      `the secret ${secret} is neither here nor in the archive, so set it: holdfast secret set ${secret} ${key ?? 'KEY'}`,
+      `the secret ${secret} is neither here nor in the archive, so set it: holdfast secret set ${secret} ${key ?? 'KEY'}${targetFlags(target)}`,
   );
 }
 
-function timeOf(plan: RestorePlan | undefined, { status }: SiteResult): number | undefined {
-  return plan?.time ?? status.site?.archivedUntil;
+/** It may have newer secrets than the archive, so it is refused before it adopts any. */
+function requireFollowing({ site, problem }: BackupStatus): void {
+  if (site?.state === 'diverged')
+    throw new UserError(`${problem}. If no other site is left: holdfast backup now --take-over`);
+}
+
+function caveatsOf({ volumes = [] }: App, { omitted = [] }: SiteResult, holdsMigrations: boolean): string[] {
+  return [
+    ...omitted,
+    ...volumes
+      .filter(({ backup }) => !backup)
+      .map(({ name }) => `The volume ${name} is not backed up, so its files do not move.`),
+    ...(holdsMigrations
+      ? [
+          'That undoes a migration, so no service starts until you release a version without it here, or resume the migrations.',
+        ]
+      : []),
+  ];
+}
+
+function timeOf(plan: RestorePlan | undefined, { status }: SiteResult): number {
+  return plan?.time ?? status.site?.archivedUntil ?? 0;
 }
 
 function essentialsOf({ state }: SiteResult): string {

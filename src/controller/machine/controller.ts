@@ -226,7 +226,10 @@ export class Controller<P extends ResolvedApp> {
 
   async #apply(step: PlannedStep, desired: MachineDesired<P>): Promise<void> {
     const { latest, active, canaries } = desired;
-    if (step.kind === 'admit') return this.store.admit(latest, step.replica);
+    if (step.kind === 'admit')
+      return step.isRoleOnly === true
+        ? this.store.setRole(step.replica)
+        : this.store.admit(latest, step.replica);
     if (step.kind === 'update-canaries') return this.store.updateCanaries(canaries, step.canaries);
     const routed = active && asRouted(active, desired);
     if (routed !== undefined && step.kind === 'start-instance' && step.revision !== undefined)

@@ -140,6 +140,10 @@ export class DesiredStore<P extends ResolvedApp> {
     });
   }
 
+  async setRole(replica: ReplicaSiteRole | undefined): Promise<void> {
+    await this.#inTurn(() => this.#save({ ...this.#settings, replica }));
+  }
+
   /** Returns the canaries that activating `next` would leave. By default, only a change of the file begins one. */
   canariesWith(next: P, isNewVersion?: Release['isNewVersion']): Pick<ControllerState, 'canaries'> {
     const [stable, before] = [this.#active, this.#settings.canaries];

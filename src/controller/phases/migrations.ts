@@ -4,9 +4,7 @@ import type { AdmitStep, SharedStep } from '../../platform/step.ts';
 import { hasBegunContract, waitsForContract } from '../contract.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 import { awaitsPromotion } from './canaries.ts';
-import { isDeepStrictEqual } from 'node:util';
-import { defined } from '../../base/defined.ts';
-import { siteRole } from '../site-role.ts';
+import { planSiteRole } from '../site-role.ts';
 
 /**
  * The migrations phase applies the desired set of migrations, and only then activates the desired version. While the
@@ -14,28 +12,14 @@ import { siteRole } from '../site-role.ts';
  */
 export function planMigrations(input: PhaseInput): PhasePlan<AdmitStep | SharedStep> {
   const { desired, observed } = input;
-  if (siteRole(input) !== 'primary') return withoutWrites(input);
-  if (desired.refused !== undefined)
-    return { steps: desired.replica === undefined ? [] : [{ kind: 'admit' }], waiting: [] };
+  const ofSite = planSiteRole(input);
+  if (ofSite !== undefined) return ofSite;
+  if (desired.refused !== undefined) return { steps: [], waiting: [] };
   const set = desired.latest.migrationSet;
   if (set !== undefined && !(observed.migrations.state === 'applied' && observed.migrations.set === set))
     return applySet(set, input);
   const contract = hasBegunContract(desired) ? waitsForContract(input) : undefined;
   return contract === undefined ? admit(input) : wait(contract);
-}
-
-/** A replica site gets its schema from the archive, so each version is active at once. */
-function withoutWrites(input: PhaseInput): PhasePlan<AdmitStep> {
-  const {
-    desired,
-    observed: { backup },
-  } = input;
-  if (siteRole(input) !== 'replica') return untilRoleKnown(backup?.problem);
-  const replica = defined({ forwardTo: backup?.site?.primaryUrl });
-  const isActive =
-    (desired.active === desired.latest || desired.refused !== undefined) &&
-    isDeepStrictEqual(desired.replica, replica);
-  return { steps: isActive ? [] : [{ kind: 'admit', replica }], waiting: [] };
 }
 
 function admit(input: PhaseInput): PhasePlan<AdmitStep> {
@@ -102,8 +86,3 @@ function extentOf({ desired, observed }: PhaseInput): 'expand' | 'everything' {
 }
 
 const HAS_BEEN_READY: ReadonlySet<InstanceState> = new Set(['ready', 'unready', 'leaving', 'stopping']);
-
-function untilRoleKnown(problem: string | undefined): PhasePlan<never> {
-  const reason = `it is not known yet whether this is the primary site${problem === undefined ? '' : `: ${problem}`}`;
-  return { steps: [], waiting: [{ part: 'backup', reason }] };
-}

@@ -54,6 +54,8 @@ export interface StoredPosition {
   readonly position?: string | undefined;
   /** The application has no tables. */
   readonly isEmpty: boolean;
+  /** A restore has put a hold on its migrations. */
+  readonly isHeld?: boolean;
 }
 
 /** The position that the database must have, and the one that it gets. */

@@ -18,6 +18,7 @@ import { ToolFailure } from '../server/tools.ts';
 import { join } from 'node:path';
 import { ServerSession } from '../server/server-session.ts';
 import { keepLocal, readEvents, reloadEvent, writeStatus } from '../events/event-sql.ts';
+import { holdTable } from '../migration-hold.ts';
 
 /** Rows of a table without a key can take this many ms to find. */
 const APPLY_TIMEOUT_MS = 6 * 3_600_000;
@@ -68,9 +69,11 @@ export class LocalSite implements SiteServer {
         if (!this.#deps.role.isMember) await disablePastEvents(session, database);
         await session.run(`DELETE FROM ${POSITION_TABLE}`);
       }
+      const tables = (await session.rows('SHOW TABLES')).flatMap((table) => Object.values(table));
       return {
         position: row && String(row['position']),
-        isEmpty: (await session.rows('SHOW TABLES')).length === 0,
+        isEmpty: tables.length === 0,
+        isHeld: tables.includes(holdTable),
       };
     });
   }

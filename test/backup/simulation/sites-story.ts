@@ -23,6 +23,7 @@ export const SITE_FAULTS = [
   'outage',
   'gap',
   'misdirected',
+  'abandoned',
 ] as const;
 export type SiteFault = (typeof SITE_FAULTS)[number];
 
@@ -279,6 +280,14 @@ export class SitesStory {
     await sleep(10_000);
     assert.match(this.#replica.status?.problem ?? '', /has no archive/);
     this.#replica.start();
+  }
+
+  /** The command is killed between its steps, and is run at the former primary site instead. */
+  async abandoned(): Promise<void> {
+    assert.ok(await this.#replica.ask({ kind: 'release', isForced: false }));
+    await sleep(35_000);
+    assert.match(this.#primary.status?.problem ?? '', /no site takes writes.*holdfast site promote$/);
+    assert.ok(await this.#primary.promote(false));
   }
 
   async gap(): Promise<void> {
