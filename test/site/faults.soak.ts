@@ -119,6 +119,13 @@ describe('two single servers with an encrypted archive', () => {
       await answersOf(await migratorUrl(west), ['a']),
       await answersOf(await migratorUrl(east), ['a']),
     );
+    const logged = filesBelow(west.state.database)
+      .filter((path) => /binlog\.\d+$/.test(path))
+      .map((path) => readFileSync(path));
+    assert.deepEqual(
+      ['bulk', "BINLOG '"].map((text) => Buffer.concat(logged).includes(text)),
+      [true, false],
+    );
     assert.match(await must(west, 'drill', 'lose-site'), /PASS/);
   });
 

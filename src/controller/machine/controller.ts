@@ -77,11 +77,12 @@ export class Controller<P extends ResolvedApp> {
    * Sets the desired version.
    * @throws UserError when it is not acceptable, in which case nothing changes
    */
-  async want(app: App): Promise<void> {
+  async want(app: App, onAccepted?: () => void): Promise<void> {
     await this.store.want(app, (latest) => {
       const [desired, observed] = [this.store.desired, this.#observed];
       const closed = desired && observed && downgradeBlocker(latest, { desired, observed });
       if (closed !== undefined) throw new UserError(closed);
+      onAccepted?.();
     });
   }
 
@@ -218,6 +219,7 @@ export class Controller<P extends ResolvedApp> {
 
   /** Starts a step, unless the same component has one in progress or has just failed one. */
   #begin(step: PlannedStep, desired: MachineDesired<P>): void {
+    if (step.kind === 'migrate' && desired.latest !== this.store.desired?.latest) return;
     const part = componentOfStep(step);
     if (!this.#atWork.mayBegin(part)) return;
     this.#emit(part, 'step', describeStep(step));

@@ -144,7 +144,8 @@ function controlOf(
     await platform.rest.wake();
     await platform.tryAgain();
     if (shell !== undefined) platform.useShell(shell);
-    await controller.want(app);
+    // Any earlier, the former file's command would run while the new file restarts the database.
+    await controller.want(app, () => platform.retryMigrations());
   };
   return {
     pace: PACE,

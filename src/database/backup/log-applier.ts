@@ -35,6 +35,8 @@ export interface ApplyTarget extends ToolEnvironment {
 
 /** A larger transaction is kept in a file. No event below this size comes in fragments. */
 const MAX_HELD_BYTES = 256 * 1024;
+/** This site's binary log would otherwise repeat the whole BINLOG statement before each of its rows. */
+const NO_ANNOTATIONS = 'binlog_annotate_row_events = OFF';
 const IDENTITY = /^\/\*M?!\d+ SET @@session\.(gtid_domain_id|server_id|gtid_seq_no)=.*\n/gm;
 
 /** The caller closes the session, which rolls back whatever has not committed. */
@@ -45,7 +47,7 @@ export async function applyLog(
   signal: AbortSignal,
 ): Promise<void> {
   const { session } = target;
-  await session.run('START TRANSACTION');
+  await session.run(`SET SESSION ${NO_ANNOTATIONS}`, 'START TRANSACTION');
   const [row] = await session.rows(`SELECT position FROM ${POSITION_TABLE} FOR UPDATE`);
   if (row?.['position'] !== after) throw new OperationError('the database is at another position');
   await using applier = new Applier(target, signal);
@@ -160,7 +162,7 @@ class Applier implements AsyncDisposable {
         '--binary-mode',
         '--comments',
         '--max-allowed-packet=1G',
-        `--init-command=${settings}, ${LENIENT_SESSION}, max_statement_time = 0`,
+        `--init-command=${settings}, ${LENIENT_SESSION}, ${NO_ANNOTATIONS}, max_statement_time = 0`,
       );
       const [{ stdout }, { stdin }] = [reader.child, client.child];
       if (stdout === null || stdin === null) throw new OperationError('the tools cannot be connected');

@@ -120,13 +120,17 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
     return this.#triedShell.run({ ...this.#shell, ...shell }, work);
   }
 
-  /** Retries everything that has failed without waiting for its backoff, because the user has fixed something. */
+  /** Retries every process that has failed without waiting for its backoff, because the user has fixed something. */
   async tryAgain(): Promise<void> {
-    this.#migrations.retry();
     this.#router.retry();
     await this.#table.forgive();
     // A restore or `ledger new-origin` may have ended a halt since the last probe.
     await this.#ledger.probeNow();
+  }
+
+  /** Lets failed migrations and a migration command run again. */
+  retryMigrations(): void {
+    this.#migrations.retry();
   }
 
   async prepare(
