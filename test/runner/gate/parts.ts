@@ -219,9 +219,10 @@ export const PARTS: Readonly<Record<string, Part>> = {
     isSerial: true,
   },
   sites: {
-    tests: ['test/site/'], sources: SITES },
-'kubernetes-sites': { tests: cluster('site-move'), sources: SITES,
+    tests: ['test/site/'],
+    sources: SITES,
   },
+  'kubernetes-sites': { tests: cluster('site-move', 'site-example'), sources: SITES, isSerial: true },
   'kubernetes-releases': {
     tests: [
       ...cluster('nodes', 'capacity', 'pods', 'release', 'address-family', 'scaling-by-load', 'zones'),
