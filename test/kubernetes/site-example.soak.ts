@@ -35,7 +35,7 @@ test('every acknowledged payment is in the database and the ledger after both mo
   const install = ['install', 'community', 'charts/app', `--namespace=${namespace.name}`];
   const { code, output } = await holdfast.helm('helm4', install, {
     ...(parse(file) as object),
-    global: { holdfast: APP_CHART_IMAGE },
+    global: { holdfast: { image: APP_CHART_IMAGE } },
   });
   assert.equal(code, 0, output);
   await cluster.kubectl('wait', 'app/community', '--for=condition=SiteFollowing', '--timeout=200s');

@@ -7,12 +7,12 @@ import { createSite, startPrimary, FOLLOW } from './sites.ts';
 import type { AppFolder } from '../support/app-folder.ts';
 
 export interface TwoSites {
- readonly s3: S3Server;
- readonly machine: AppFolder;
- readonly cluster: DeployedFolder;
- /** The machine's URL. */
- readonly url: string;
- readonly follow: () => Promise<void>;
+  readonly s3: S3Server;
+  readonly machine: AppFolder;
+  readonly cluster: DeployedFolder;
+  /** The machine's URL. */
+  readonly url: string;
+  readonly follow: () => Promise<void>;
 }
 
 export async function machineAndCluster(resources: AsyncDisposableStack): Promise<TwoSites> {

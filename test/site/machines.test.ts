@@ -25,6 +25,9 @@ test('a planned move keeps every row, file, secret and ledger entry, and the old
   assert.equal(await write(west, 'SELECT MAX(price) FROM orders'), '7');
   await untilSite(east, 'following');
   assert.deepEqual((await east.status()).services[0]?.instances, []);
-  assert.match(await must(east, 'metrics'), /^holdfast_site_rows_timestamp_seconds\S* [1-9][^]*^holdfast_site_delay_seconds/m);
-assert.match(await must(east, 'database', 'verify', '--site'), /same definitions/);
+  assert.match(
+    await must(east, 'metrics'),
+    /^holdfast_site_rows_timestamp_seconds\S* [1-9][^]*^holdfast_site_delay_seconds/m,
+  );
+  assert.match(await must(east, 'database', 'verify', '--site'), /same definitions/);
 });

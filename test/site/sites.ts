@@ -49,7 +49,7 @@ export async function createSite({
         }
       : { run: `'${process.execPath}' server.cjs` }),
     instances: { min: 1, ...(isCluster && { max: 2, cpu: '70%' }) },
-...(isCluster && { resources: { cpu: '200m' } }),
+    ...(isCluster && { resources: { cpu: '200m' } }),
     stop: '2s',
     env: { TOKEN: { generate: 16 }, MAIL: { secret: 'mail', key: 'password' } },
     volumes: { files: { path: '/files' } },

@@ -127,7 +127,8 @@ export type Layout = Pick<
   | 'ownNames'
   | 'accessLog'
   | 'maxHeaderSize'
-  | 'retryReads' | 'replica'
+  | 'retryReads'
+  | 'replica'
 >;
 /** What a test changes in the configuration. */
 export type ConfigChange = (config: string) => string;

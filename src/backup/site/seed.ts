@@ -41,7 +41,7 @@ export async function seed({ history, plan, keepsReplaced }: SeedRequest, work: 
       `the table ${printable(table)} may have other values than at the primary site, which a schema change computed`,
     );
   await swapIn(scratch, number, work);
-await settleReplaced(number, keepsReplaced, work);
+  await settleReplaced(number, keepsReplaced, work);
 }
 
 async function settleReplaced(number: number, keepsReplaced: boolean, work: Work): Promise<void> {

@@ -9,8 +9,7 @@ import { keepsOldVersion } from '../../scaling/canary/canary.ts';
 
 export function planRelease({ desired, observed }: PhaseInput): PhasePlan<ReleaseStep> {
   const { active, accepted } = desired;
-  if (active === undefined || !isOnTrial(desired))
-    return { steps: [], waiting: [] };
+  if (active === undefined || !isOnTrial(desired)) return { steps: [], waiting: [] };
   const rollouts = active.app.services.map(({ name }) => ({ name, ...observed.rollouts?.[name] }));
   const stuck = rollouts.filter(({ state, name }) => state === 'stuck' && isUpToDate(name, observed));
   const canaries = Object.entries(desired.canaries ?? {}).filter(([, canary]) => keepsOldVersion(canary));
