@@ -58,6 +58,13 @@ test('every view is accessible in the dark and on a phone, and the page recovers
   await cause.getByText('worker-1: dead').click();
   await cause.getByText('at frame30').waitFor();
   await assertAccessible(page, 'a database outage');
+
+  const site = { role: 'replica', state: 'following', rowsUntil: 1, pending: 2 };
+  fake.status = { ...OUTAGE, backup: { state: 'ready', to: 's3://backups', site } };
+  await page.getByText('replica site, following').waitFor();
+  await show(page, 'Database');
+  await page.getByText('2 transactions to apply').waitFor();
+  await assertAccessible(page, 'a replica site');
 });
 
 test('the page follows 100 services with 1,000 instances', async (t) => {

@@ -58,6 +58,7 @@ export async function backupStatus(options: CommonOptions, context: CommandConte
   const fresh = await access.run('status', {}).catch(() => observed);
   const status = { ...fresh, to: observed.to };
   if (options.json === true) printJson(context, status);
+  else if (status.site?.role === 'replica') print(context, restorableSentence(status));
   else print(context, describeStatus(status, access.app).join('\n'));
   return status.state === 'ready' ? 0 : EXIT_FAILED;
 }

@@ -6,6 +6,7 @@ import type { Snapshot } from '../view.ts';
 import { Shape, State, toneOf, wordOf } from './parts.tsx';
 import type { ViewProps } from './view-props.ts';
 import { Wires, type Wire } from './wires.tsx';
+import type { BackupStatus } from '../../backup/report.ts';
 
 /** A service with more instances shows the ready ones as shapes without names. */
 const NAMED_INSTANCES = 6;
@@ -160,11 +161,7 @@ function Data({ snapshot: { status, problems } }: { snapshot: Snapshot }): VNode
 
 function Copies({ snapshot }: { snapshot: Snapshot }): VNode {
   const { backup } = snapshot.status;
-  const until = backup?.until;
-  const reach =
-    until === undefined
-      ? 'nothing to restore yet'
-      : `restorable to ${duration(Math.max(0, snapshot.at - until))} ago`;
+  const reach = reachOf(backup, snapshot.at);
   return (
     <Column title="Copies">
       {replicasOf(snapshot).map(({ id, state, behind }) => {
@@ -179,4 +176,12 @@ function Copies({ snapshot }: { snapshot: Snapshot }): VNode {
       )}
     </Column>
   );
+}
+
+function reachOf(backup: BackupStatus | undefined, now: number): string {
+  const { site, until } = backup ?? {};
+  if (site?.role === 'replica') return `replica site, ${site.state}`;
+  return until === undefined
+    ? 'nothing to restore yet'
+    : `restorable to ${duration(Math.max(0, now - until))} ago`;
 }

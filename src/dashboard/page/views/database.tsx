@@ -7,6 +7,7 @@ import { dateAndTime } from '../format.ts';
 import { Bar, Card, Empty, Failure, State } from '../parts.tsx';
 import type { ViewProps } from '../view-props.ts';
 import { Comparison } from './comparison.tsx';
+import { siteFacts } from '../../../backup/site/site-text.ts';
 
 export function Database({ snapshot, propose }: ViewProps): VNode {
   const { failover, standby, status } = snapshot;
@@ -32,7 +33,7 @@ export function Database({ snapshot, propose }: ViewProps): VNode {
         >
           <p class="lead">{failover.sentence}</p>
         </Card>
-        <Migrations snapshot={snapshot} />
+        {status.backup?.site?.role !== 'replica' && <Migrations snapshot={snapshot} />}
       </div>
       <Card title={`Servers (${status.database.topology})`} aside={switchover}>
         <Failure error={status.database.problem} />
