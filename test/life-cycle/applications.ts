@@ -172,11 +172,15 @@ const PLACEMENT = {
   podAnnotations: { 'example.org/owner': 'bank' },
 };
 
-function routerOf({ platform, upgrade, isOnCloud }: Application, { routerCpu = '20m' }: Release): object {
+function routerOf(
+  { platform, upgrade, isOnCloud }: Application,
+  { routerCpu = '20m', site }: Release,
+): object {
   const onCluster = {
     instances: 1,
     service: 'NodePort',
-    nodePort: 30_482,
+    // The second site is a namespace of the same cluster.
+    ...(!site && { nodePort: 30_482 }),
     externalTrafficPolicy: 'Cluster',
     annotations: { 'example.org/owner': 'bank' },
     resources: { cpu: routerCpu },

@@ -262,8 +262,12 @@ export function canHappen(event: EventName, application: Application): boolean {
   if (event === 'crash and restore during a canary')
     return hasCanaries(application) && !application.isOnCloud;
   if (event === 'job') return job;
-  // Two namespaces cannot have the same node port. `kubernetes/site-move.soak` has a cluster.
-  if (event === 'move to another site and back') return platform === undefined && store !== 'folder';
+  // `kubernetes/site-example.soak` has Helm.
+  if (event === 'move to another site and back') return canMove(application);
   // On a cluster, a folder is a volume, which another namespace cannot mount, and which is lost with its own.
   return !['staging copy', 'disaster'].includes(event) || platform === undefined || store === 's3';
+}
+
+function canMove({ platform, store, isOnCloud }: Application): boolean {
+  return platform !== 'helm' && store !== 'folder' && !isOnCloud;
 }
