@@ -1,15 +1,16 @@
-/** Tries at a replica site what a forced promotion needs. It restores into a scratch server, and the primary site notices nothing. */
-import { messageOf } from '../base/errors.ts';
+/** Rehearses a forced promotion on a scratch copy of a replica site. The primary site notices nothing. */
+import { messageOf, OperationError } from '../base/errors.ts';
 import { forcedLoss } from '../backup/site/site-text.ts';
 import { connect, connectSecrets } from '../client/connect.ts';
 import type { Target } from '../client/app-client.ts';
 import type { ShowProgress } from '../client/backup/backup-access.ts';
-import { siteRequest, compareSite, promotionBlockers } from '../client/backup/site.ts';
+import { siteRequest, promotionBlockers } from '../client/backup/site.ts';
 import { counted } from '../base/format.ts';
+import type { Rehearsal } from '../backup/site/requests.ts';
 
 export const LOSE_SITE_DRILL = {
   name: 'lose-site',
-  does: 'at a replica site: compares its rows with a scratch restore, opens the secrets and tries the store; `all` leaves it out',
+  does: 'at a replica site: promotes a scratch copy, opens the secrets and tries the store; `all` leaves it out',
   noticed: 'nothing; the replica stops following while its database is read',
 } as const;
 
@@ -26,7 +27,10 @@ export async function runLoseSiteDrill(target: Target, progress: ShowProgress): 
     await promotionBlockers(access.app, await connectSecrets(target), secrets, target),
   ];
   const refusal = await siteRequest(access, { kind: 'probe' }, target).then(() => undefined, messageOf);
-  const { rows, differences } = await compareSite(access, target, progress);
+  const { comparison, rehearsal } = await siteRequest(access, { kind: 'rehearse' }, target, progress);
+  if (comparison === undefined || rehearsal === undefined)
+    throw new OperationError('the backup process is of an older Holdfast, so upgrade this site first');
+  const { rows, differences } = comparison;
   const wrong = [
     ...(status.state === 'ready' ? [] : [status.problem ?? 'this site is not up to date yet']),
     ...blockers,
@@ -37,6 +41,7 @@ export async function runLoseSiteDrill(target: Target, progress: ShowProgress): 
     passed: wrong.length === 0,
     found: [
       `${counted(rows, 'row')} were compared with a restore, and the secrets open`,
+      describeRehearsal(rehearsal),
       ...(status.site ? [forcedLoss(status.site)] : []),
     ],
     notShown: [
@@ -47,4 +52,9 @@ export async function runLoseSiteDrill(target: Target, progress: ShowProgress): 
     ],
     wrong,
   };
+}
+
+function describeRehearsal({ transactions, files, restoreReason }: Rehearsal): string {
+  const rest = `a scratch copy was promoted, with the last ${counted(transactions, 'transaction')} and ${counted(files, 'file')}`;
+  return restoreReason === undefined ? rest : `${rest}. That took a whole restore, because ${restoreReason}`;
 }

@@ -6,7 +6,7 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { createServer, request, type IncomingMessage, type ServerResponse } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { AwsV4Signer } from 'aws4fetch';
+import { AwsClient, AwsV4Signer } from 'aws4fetch';
 import { cachedProgram } from '../cluster/programs.ts';
 import { until } from '../database/command.ts';
 import { freePort } from '../support/free-port.ts';
@@ -40,7 +40,7 @@ export class S3Server implements AsyncDisposable {
     const [own, port] = [await freePort(), await freePort()];
     server.#root = await mkdtemp(join(tmpdir(), 'holdfast-s3-'));
     await mkdir(server.folder);
-    const args = ['--port', `127.0.0.1:${own}`, '--quiet', 'posix', server.#root];
+    const args = ['--port', `127.0.0.1:${own}`, '--quiet', '--iam-dir', server.#root, 'posix', server.#root];
     server.#child = spawn('setpriv', ['--pdeathsig=KILL', await cachedProgram('versitygw'), ...args], {
       env: { PATH: process.env['PATH'], ROOT_ACCESS_KEY, ROOT_SECRET_KEY },
       stdio: ['ignore', 'ignore', 'inherit'],
@@ -52,6 +52,37 @@ export class S3Server implements AsyncDisposable {
       () => fetch(server.directEndpoint).then(Boolean, () => false),
     );
     return server;
+  }
+
+  /** Creates an account that the bucket's policy allows only to read, and returns its variables. */
+  async addReader(): Promise<S3Server['env']> {
+    const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey } = this.env;
+    const client = new AwsClient({
+      accessKeyId,
+      secretAccessKey,
+      service: 's3',
+      region: 'us-east-1',
+      retries: 0,
+    });
+    const secret = randomBytes(16).toString('hex');
+    const rule = {
+      Effect: 'Allow',
+      Principal: { AWS: ['reader'] },
+      Action: ['s3:GetObject', 's3:ListBucket'],
+      Resource: [`arn:aws:s3:::${BUCKET}`, `arn:aws:s3:::${BUCKET}/*`],
+    };
+    for (const [method, path, body] of [
+      [
+        'PATCH',
+        'create-user',
+        `<Account><Access>reader</Access><Secret>${secret}</Secret><Role>user</Role></Account>`,
+      ],
+      ['PUT', `${BUCKET}?policy`, JSON.stringify({ Statement: [rule] })],
+    ] as const) {
+      const response = await client.fetch(`${this.directEndpoint}/${path}`, { method, body });
+      if (!response.ok) throw new Error(await response.text());
+    }
+    return { ...this.env, AWS_ACCESS_KEY_ID: 'reader', AWS_SECRET_ACCESS_KEY: secret };
   }
 
   /** The bucket's objects are files in this folder. */

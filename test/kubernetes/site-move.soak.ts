@@ -33,4 +33,13 @@ test('no acknowledged row, file or ledger entry is lost on the way to a cluster 
   await assertIdle();
   await untilBackup(machine);
   await cluster.must('drill', 'lose-site');
+
+  // The machine never stops, so it learns of the forced promotion from the store.
+  await orders[Symbol.asyncDispose]();
+  await must(machine, 'backup', 'now');
+  const { rows, files } = await contentAt(url);
+  await cluster.must('site', 'promote', '--force', '--yes');
+  await untilSite(machine, 'diverged');
+  const forced = await contentAt(await cluster.url('shop'));
+  assert.deepEqual([forced.rows, forced.files, forced.origin === origin], [rows, files, false]);
 });

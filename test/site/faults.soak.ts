@@ -27,29 +27,19 @@ import {
 } from '../backup/shop.ts';
 import { until } from '../cluster/until.ts';
 import { killNow, type AppFolder } from '../support/app-folder.ts';
-import { contentAt, createSite, FOLLOW, Orders, startPrimary, untilSite, WITHIN } from './sites.ts';
+import {
+  caughtUp,
+  rangeOf,
+  contentAt,
+  createSite,
+  FOLLOW,
+  Orders,
+  startPrimary,
+  untilSite,
+  WITHIN,
+} from './sites.ts';
 import { write, readAll } from '../support/database-sql.ts';
 import { S3Server, BUCKET } from '../backup/s3-server.ts';
-import { sequenceOf } from '../../src/database/replication/gtid.ts';
-import { SEQUENCES_PER_RESTORE } from '../../src/database/backup/restored-data.ts';
-
-let markers = 0;
-
-/** Waits until the replica has a row that the primary site writes now. */
-async function caughtUp(primary: AppFolder, replica: AppFolder): Promise<void> {
-  const id = (markers -= 1);
-  await order(primary, id);
-  await until(`the replica has ${id}`, WITHIN, async () =>
-    (await idsIn(replica)).split(',').includes(String(id)),
-  ).catch(async (error: unknown) =>
-    assert.fail(`${String(error)}\n${await must(replica, 'logs', 'backup')}`),
-  );
-}
-
-/** Each start from a base backup begins a new range of sequence numbers. */
-async function rangeOf(site: AppFolder): Promise<number> {
-  return Math.floor(sequenceOf(await write(site, 'SELECT @@gtid_binlog_pos')) / SEQUENCES_PER_RESTORE);
-}
 
 async function startSites(
   resources: AsyncDisposableStack,
@@ -211,13 +201,39 @@ describe('two single servers with an encrypted archive', () => {
     await order(west, 4);
     const ids = await idsIn(west);
     await write(west, 'DROP TABLE orders');
+    writeFileSync(volume(west, 'late'), 'late');
+    await write(west, 'ALTER TABLE copy ADD token CHAR(36) DEFAULT UUID()');
+    await must(west, 'backup', 'now');
     await mark(west);
+    assert.match(
+      await must(east, 'drill', 'lose-site'),
+      /last [1-9]\d* transactions? and [1-9]\d* files?\. That took a whole restore/,
+    );
     assert.notEqual(await idsIn(east), ids);
     await must(east, 'site', 'promote', '--before', 'DROP TABLE orders', '--yes');
     assert.deepEqual([await idsIn(east), await rangeOf(east)], [ids, range]);
     await untilBackup(east);
     await untilSite(west, 'following');
     await caughtUp(east, west);
+  });
+
+  it('takes the archive back when the site that was promoted by force is lost', async () => {
+    await must(west, 'site', 'promote', '--force', '--yes');
+    await untilSite(east, 'diverged');
+    await must(west, 'down');
+    assertRefused(
+      await east.run(['site', 'promote', '--force', '--yes']),
+      2,
+      /holdfast backup now --take-over/,
+    );
+    await must(east, 'backup', 'now', '--take-over');
+    await untilBackup(east);
+    await until(
+      'it takes orders',
+      WITHIN,
+      async () => (await fetch(`${url}order/9002`, { method: 'POST' })).ok,
+    );
+    await must(east, 'backup', 'verify');
   });
 });
 

@@ -4,11 +4,14 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { build } from 'esbuild';
 import { stringify } from 'yaml';
-import { must, ORDERS, start } from '../backup/shop.ts';
+import { idsIn, must, order, ORDERS, start } from '../backup/shop.ts';
 import { until } from '../cluster/until.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { freePort } from '../support/free-port.ts';
 import { gzipSync } from 'node:zlib';
+import { sequenceOf } from '../../src/database/replication/gtid.ts';
+import { SEQUENCES_PER_RESTORE } from '../../src/database/backup/restored-data.ts';
+import { write } from '../support/database-sql.ts';
 
 export const WITHIN = 300_000;
 export const FOLLOW = ['site', 'follow', '--key', 'key.txt'];
@@ -146,4 +149,22 @@ export async function contentAt(url: string): Promise<Content> {
   const text = await response.text();
   assert.equal(response.status, 200, text);
   return JSON.parse(text) as Content;
+}
+
+let markers = 0;
+
+/** Waits until the replica has a row that the primary site writes now. */
+export async function caughtUp(primary: AppFolder, replica: AppFolder): Promise<void> {
+  const id = (markers -= 1);
+  await order(primary, id);
+  await until(`the replica has ${id}`, WITHIN, async () =>
+    (await idsIn(replica)).split(',').includes(String(id)),
+  ).catch(async (error: unknown) =>
+    assert.fail(`${String(error)}\n${await must(replica, 'logs', 'backup')}`),
+  );
+}
+
+/** Each start from a base backup begins a new range of sequence numbers. */
+export async function rangeOf(site: AppFolder): Promise<number> {
+  return Math.floor(sequenceOf(await write(site, 'SELECT @@gtid_binlog_pos')) / SEQUENCES_PER_RESTORE);
 }

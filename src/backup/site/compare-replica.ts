@@ -1,27 +1,39 @@
 /** Compares a replica site's database with a restore of the primary site's last base backup and log. */
-import { openScratch, restoreAside, type RestoredServer } from '../restore/restore-aside.ts';
+import { openScratch, restoreAside, type RestoredServer, type Scratch } from '../restore/restore-aside.ts';
 import { History, endOf } from '../archive/history.ts';
 import type { Work } from '../restore/work.ts';
 import { downloadDigest, linesOf } from '../verify/fetch-digest.ts';
 import { requirePrimary } from '../restore/swap.ts';
 import { OperationError } from '../../base/errors.ts';
-import { parsePosition, isAt } from './position.ts';
+import { parsePosition, isAt, type Position } from './position.ts';
 import { compareRestore } from '../verify/compare-restore.ts';
 import { printable } from '../../base/format.ts';
 import type { ReplicaSite } from './replica-site.ts';
 import { join } from 'node:path';
 import type { SiteComparison } from './requests.ts';
+import { positionOn } from './site-database.ts';
 
-/** The site follows again as soon as its database has been read. */
-export async function compareReplica(site: ReplicaSite, work: Work): Promise<SiteComparison> {
+/** A scratch server with the data that the replica site should have. */
+export interface ReplicaCopy extends RestoredServer {
+  readonly scratch: Scratch;
+  readonly position: Position;
+}
+
+/**
+ * The site follows again as soon as its database has been read.
+ * @param afterwards may change the restored data
+ */
+export async function compareReplica(
+  site: ReplicaSite,
+  work: Work,
+  afterwards?: (copy: ReplicaCopy) => Promise<void>,
+): Promise<SiteComparison> {
   const { archive } = site.tail;
   await using scratch = await openScratch(work);
   const file = join(scratch.scratch, 'digest');
   const position = await site.withRows(async () => {
     const { server } = await requirePrimary(work);
-    const found = parsePosition(
-      (await server.site.position({ database: work.installation.settings.database })).position,
-    );
+    const found = parsePosition((await positionOn(server.site, work)).position);
     if (found === undefined)
       throw new OperationError('this site has no data of the archive yet. See: holdfast site status');
     await downloadDigest(server, file, work);
@@ -30,8 +42,11 @@ export async function compareReplica(site: ReplicaSite, work: Work): Promise<Sit
   const history = await History.read(archive, () => undefined);
   const isWhole = isAt(endOf(await archive.header(position.entry)), position);
   const routes = await history.routes({ ...position, entry: position.entry + (isWhole ? 0 : 1) });
-  const use = ({ session }: RestoredServer): ReturnType<typeof compareRestore> =>
-    compareRestore(session, linesOf({ file }), work);
+  const use = async (server: RestoredServer): ReturnType<typeof compareRestore> => {
+    const compared = await compareRestore(server.session, linesOf({ file }), work);
+    await afterwards?.({ ...server, scratch, position });
+    return compared;
+  };
   const { rows, findings } = await restoreAside(archive, { routes, scratch, use }, work);
   const differences = findings.map(({ object, detail }) => printable(`the ${object} ${detail}`));
   if (differences.length > 0) site.rows.obstacle = { reason: 'its data differs from a restore', after: 0 };

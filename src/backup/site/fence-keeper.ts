@@ -4,6 +4,7 @@ import { Turns } from '../../base/turns.ts';
 import type { Work } from '../restore/work.ts';
 import { requirePrimary } from '../restore/swap.ts';
 import type { BackupServer } from '../../database/backup/backup-server.ts';
+import { positionOn } from './site-database.ts';
 
 const POLL_MS = 500;
 /** How long closing waits for a server that is not the primary. */
@@ -39,7 +40,7 @@ export class FenceKeeper {
     return this.#turns.take(async () => {
       if (this.isOpen || this.#goal !== 'open') return;
       const { server } = await requirePrimary(this.#work);
-      await server.site.position({ database: this.#work.installation.settings.database, set: null });
+      await positionOn(server.site, this.#work, { set: null });
       this.isOpen = this.#goal === 'open';
       await this.#tell(server);
     });

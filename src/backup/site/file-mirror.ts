@@ -75,6 +75,20 @@ export class FileMirror implements AsyncDisposable {
     this.until = Math.min(time, ...restored.map(({ lacksSince = time }) => lacksSince));
   }
 
+  /** Reads the files that `restore` would have to copy, and returns their number. No volume changes. */
+  async readMissing(time: number, work: Work): Promise<number> {
+    let count = 0;
+    for (const choice of (await planVolumes(this.#archive, time, work)).restored) {
+      const known = this.#volumes.get(choice.volume)?.known;
+      for await (const entry of (await chosenFiles(this.#archive, choice, time)).listing()) {
+        if (entry.kind !== 'file' || known?.get(entry.path) === versionOf(entry)) continue;
+        for await (const _ of storedContent(this.#archive, entry)) work.signal.throwIfAborted();
+        count += 1;
+      }
+    }
+    return count;
+  }
+
   async #mirror(choice: VolumeChoice, time: number, skipsDamaged = false): Promise<void> {
     const [{ volume }, { installation, signal }] = [choice, this.#work];
     const text = JSON.stringify([choice.earlier, choice.later, choice.later.length > 0 && time]);

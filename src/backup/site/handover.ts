@@ -18,6 +18,7 @@ import { SEQUENCES_PER_RESTORE } from '../../database/backup/restored-data.ts';
 import { isAt, parsePosition } from './position.ts';
 import { UNCERTAIN } from '../../database/backup/site-fence.ts';
 import type { Installation } from '../installation.ts';
+import { positionOn } from './site-database.ts';
 
 export const REQUEST = 'site/request.json';
 /** A primary site ignores a request after this many ms, because whoever made it may be gone. */
@@ -89,7 +90,7 @@ export async function appendPromotion(
 /** A position before the last applied transaction would have that archived a second time. */
 async function endOfLog(from: Point, work: Work): Promise<LogPosition> {
   const { server, sequence } = await requirePrimary(work);
-  const { position } = await server.site.position({ database: work.installation.settings.database });
+  const { position } = await positionOn(server.site, work);
   if (position !== UNCERTAIN && !isAt(parsePosition(position), from))
     throw new OperationError('the database has changed its primary. Run the command again');
   const end = async (): Promise<LogPosition | undefined> => {

@@ -25,6 +25,7 @@ import { SITE_INTERVAL } from '../archiver/next-entry.ts';
 import { sleep } from '../../base/sleep.ts';
 import { lockName } from '../../database/lock-name.ts';
 import { SNAPSHOTS } from '../volumes/snapshots/snapshot-format.ts';
+import { positionOn, siteServer } from './site-database.ts';
 
 export interface SiteDependencies {
   readonly work: Work;
@@ -146,7 +147,8 @@ export class PrimarySite implements WriterSite {
       this.leavingFor = request;
       await using _ = fileWriters.length === 0 ? undefined : await volumes.stopServices(fileWriters, signal);
       await fence.close();
-      await (await requirePrimary(work)).server.site.position({ database });
+      // On Galera, this waits for the last writes of the other servers.
+      await positionOn(await siteServer(work), work);
       const isArchived = await Promise.race([
         this.#archiveAll().then(() => true),
         sleep(TIMING.last, signal, { ref: false }),
@@ -168,8 +170,7 @@ export class PrimarySite implements WriterSite {
     const { server } = await requirePrimary(work);
     if ((await writesAfter(head, server)) !== 0)
       throw new OperationError('the database has taken a write after it was closed');
-    await server.site.position({
-      database: work.installation.settings.database,
+    await positionOn(server.site, work, {
       set: JSON.stringify(positionAt(head)),
     });
     return appendRelease({ archive: await open(), head, last: head.number }, { released: 'planned', url });

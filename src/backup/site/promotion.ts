@@ -1,5 +1,5 @@
 /** The two steps of a replica site's promotion. Between them no site takes writes, and any replica can take the second. */
-import { requirePrimary } from '../restore/swap.ts';
+import { positionOn, siteServer } from './site-database.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { type Archive, type Entry, DamagedArchive } from '../archive/archive.ts';
 import { erasuresAfter } from '../restore/later-writes.ts';
@@ -168,11 +168,10 @@ export class Promotion {
     const erasures = [...plan.erasures, ...later].map(erasureStatement);
     const statements = [...(holdsMigrations ? holdMigrationsSql(timeText(plan.time)) : []), ...erasures];
     if (statements.length === 0) return;
-    const [{ server }, { database }] = [await requirePrimary(this.#work), this.#work.installation.settings];
-    await server.site.position({ database, set: UNCERTAIN });
+    const server = await siteServer(this.#work);
+    await positionOn(server, this.#work, { set: UNCERTAIN });
     while (statements.length > 0)
-      await server.site.position({
-        database,
+      await positionOn(server, this.#work, {
         statements: [MINIMAL_IMAGE, ...statements.splice(0, STATEMENTS_AT_ONCE)],
       });
   }

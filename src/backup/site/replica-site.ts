@@ -11,6 +11,7 @@ import { seed } from './seed.ts';
 import { FileMirror } from './file-mirror.ts';
 import type { PromotionGoal } from './requests.ts';
 import { isOwnEntry } from './handover.ts';
+import { siteServer } from './site-database.ts';
 
 /** All values are in ms. A failed restore is repeated rarely, because it reads a whole base backup. */
 const TIMING = { archive: 250, rows: 50, files: 1_000, waiting: 2_000 } as const;
@@ -27,6 +28,8 @@ export class ReplicaSite {
   readonly #over = new AbortController();
   /** Between the steps of a promotion, the site must not pass its point. */
   goal: (PromotionGoal & { readonly releasedAt?: number }) | undefined;
+  /** The time of the rows when the files last matched them. */
+  filesFollowedAt: number | undefined;
   readonly failures: Partial<Record<Part, { readonly since: number; readonly problem: string } | undefined>> =
     {};
 
@@ -36,6 +39,7 @@ export class ReplicaSite {
     this.rows = new RowFollower({
       tail,
       work: this.#work,
+      server: () => siteServer(this.#work),
       seed: seedWith,
       setFilesAside: () => this.withFiles((files) => files.setAside()),
     });
@@ -114,8 +118,10 @@ export class ReplicaSite {
 
   async #followFiles(): Promise<number> {
     const [{ position }, { head, archive }] = [this.rows, this.tail];
-    if (position !== undefined && Object.keys(head.volumes ?? {}).length > 0)
+    if (position === undefined) return TIMING.files;
+    if (Object.keys(head.volumes ?? {}).length > 0)
       await this.files.follow(position.entry === head.number ? head : await archive.header(position.entry));
+    this.filesFollowedAt = position.time;
     return TIMING.files;
   }
 }

@@ -14,6 +14,7 @@ export interface ReplicaFacts {
   readonly head: Pick<Entry, 'time' | 'totals' | 'site'>;
   readonly position: Position | undefined;
   readonly filesUntil: number | undefined;
+  readonly filesFollowedAt: number | undefined;
   readonly lacksFiles: boolean;
   readonly obstacle: string | undefined;
   readonly divergence: string | undefined;
@@ -22,7 +23,9 @@ export interface ReplicaFacts {
 
 /** A failure or a lag may last this many ms, which covers a failover at either site. */
 const PATIENCE = 30_000;
-const BEHIND = 'this site lacks the rows since';
+/** Files may lag for longer, because a single one can be large. */
+const FILE_PATIENCE = 300_000;
+const BEHIND = 'this site lacks the';
 
 /** A long restore leaves a lag that passes by itself. */
 export function isCatchingUp({ state, problem = '' }: Pick<BackupStatus, 'state' | 'problem'>): boolean {
@@ -68,7 +71,7 @@ function problemOf(facts: ReplicaFacts): string | undefined {
   if (lasting !== undefined) return lasting.problem;
   if (head.site === undefined)
     return 'the primary site runs without backup.site, so it would keep taking writes after a promotion. Release that key there';
-  if (now - head.time <= PATIENCE + interval) return lagOf(facts);
+  if (now - head.time <= PATIENCE + interval) return lagOf(facts) ?? fileLagOf(facts);
   // This site may be the one that is cut off.
   if (failures[0] !== undefined) return failures[0].problem;
   if (head.site.released !== undefined)
@@ -85,5 +88,16 @@ function lagOf({
 }: ReplicaFacts): string | undefined {
   const { interval = 0, site: { delay = 0 } = {} } = settings;
   if (position === undefined || head.time - position.time <= PATIENCE + interval + delay) return undefined;
-  return `${BEHIND} ${timeText(position.time + skew)}: ${obstacle}`;
+  return `${BEHIND} rows since ${timeText(position.time + skew)}: ${obstacle}`;
+}
+
+/** The age of the files says nothing, because snapshots may have a schedule. */
+function fileLagOf({ position, filesFollowedAt, skew }: ReplicaFacts): string | undefined {
+  if (
+    position === undefined ||
+    filesFollowedAt === undefined ||
+    position.time - filesFollowedAt <= FILE_PATIENCE
+  )
+    return undefined;
+  return `${BEHIND} files that were archived since ${timeText(filesFollowedAt + skew)}: it is copying them`;
 }

@@ -14,7 +14,7 @@ export interface PromotionGoal {
 
 export type SiteRequest =
   | { readonly kind: 'status' }
-  | { readonly kind: 'follow' | 'verify' | 'probe' }
+  | { readonly kind: 'follow' | 'verify' | 'rehearse' | 'probe' }
   | { readonly kind: 'secrets'; readonly identities: readonly string[] }
   | ({ readonly kind: 'release' } & PromotionGoal)
   | ({ readonly kind: 'promote'; readonly holdsMigrations: boolean } & PromotionGoal);
@@ -32,6 +32,15 @@ export interface SiteResult {
   readonly writer?: string;
   readonly omitted?: readonly string[];
   readonly comparison?: SiteComparison;
+  readonly rehearsal?: Rehearsal;
+}
+
+/** What a forced promotion had left to do. */
+export interface Rehearsal {
+  readonly transactions: number;
+  readonly files: number;
+  /** Why it took a whole restore. */
+  readonly restoreReason: string | undefined;
 }
 
 export interface SiteComparison {

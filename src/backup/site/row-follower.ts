@@ -1,5 +1,5 @@
 /** Applies the archive to a replica site's database. The position is in that database, so this keeps nothing that a kill could lose. */
-import type { ApplyRequest, StoredPosition, BackupServer } from '../../database/backup/backup-server.ts';
+import type { ApplyRequest, StoredPosition, SiteServer } from '../../database/backup/backup-server.ts';
 import { requirePrimary } from '../restore/swap.ts';
 import { type Entry, DamagedArchive } from '../archive/archive.ts';
 import { parsePosition, positionAt, isAt, obstacleIn, hasExactBase, type Position } from './position.ts';
@@ -18,6 +18,7 @@ import { readClaim } from '../archive/writer-claim.ts';
 import type { Work } from '../restore/work.ts';
 import { total } from '../../base/latency-buckets.ts';
 import { SERVER_ERROR } from '../../database/backup/site-fence.ts';
+import { positionOn } from './site-database.ts';
 
 /** How far to go. By default that is the archive's end. */
 export interface Limit extends Partial<PromotionGoal> {
@@ -27,6 +28,7 @@ export interface Limit extends Partial<PromotionGoal> {
 export interface RowDependencies {
   readonly tail: ArchiveTail;
   readonly work: Work;
+  readonly server: () => Promise<SiteServer>;
   readonly seed: typeof seed;
   readonly setFilesAside: () => Promise<void>;
 }
@@ -59,11 +61,10 @@ export class RowFollower {
 
   /** Does the next piece of work, and returns whether there was any. */
   async step(limit: Limit): Promise<boolean> {
-    const { work } = this.#deps;
-    const { server } = await requirePrimary(work);
-    const stored = await server.site.position({ database: work.installation.settings.database });
+    const server = await this.#deps.server();
+    const stored = await positionOn(server, this.#deps.work);
     this.position = parsePosition(stored.position);
-    if (stored.position === undefined) return this.#begin(server, stored, limit);
+    if (stored.position === undefined) return this.#begin(stored, limit);
     [this.divergence, this.mayReplace] = [undefined, false];
     if (this.position === undefined)
       this.obstacle ??= { reason: 'a schema change or a large transaction did not finish here', after: 0 };
@@ -74,7 +75,7 @@ export class RowFollower {
     return this.#apply(server, this.position, stored.position, limit);
   }
 
-  async #begin(server: BackupServer, { isEmpty }: StoredPosition, limit: Limit): Promise<boolean> {
+  async #begin({ isEmpty }: StoredPosition, limit: Limit): Promise<boolean> {
     const {
       tail,
       work: { installation },
@@ -82,6 +83,7 @@ export class RowFollower {
     } = this.#deps;
     const isNew = isEmpty && (await readClaim(installation.claim)) === undefined;
     if (!isNew && !this.mayReplace) {
+      const { server } = await requirePrimary(this.#deps.work);
       this.divergence ??= await describeDivergence(tail.archive, server, await installation.writer());
       return false;
     }
@@ -128,7 +130,7 @@ export class RowFollower {
     return this.position === undefined ? head : undefined;
   }
 
-  async #apply(server: BackupServer, from: Position, after: string, limit: Limit): Promise<boolean> {
+  async #apply(server: SiteServer, from: Position, after: string, limit: Limit): Promise<boolean> {
     const batch: { open: OpenEntry; leg: Leg }[] = [];
     let position = from;
     for await (const open of this.#dueEntries(from, limit)) {
@@ -166,7 +168,7 @@ export class RowFollower {
   }
 
   async #send(
-    server: BackupServer,
+    server: SiteServer,
     request: ApplyRequest,
     batch: readonly { open: OpenEntry; leg: Leg }[],
   ): Promise<void> {
@@ -175,7 +177,7 @@ export class RowFollower {
       for (const { open, leg } of batch) yield* filter.passEntry(open, leg);
     };
     try {
-      await server.site.apply(request, Readable.from(events()), this.#deps.work.signal);
+      await server.apply(request, Readable.from(events()), this.#deps.work.signal);
       this.#failures = 0;
     } catch (error) {
       const reason = `the binary log could not be applied: ${messageOf(error)}`;

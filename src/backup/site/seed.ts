@@ -9,6 +9,7 @@ import { restoreData } from '../restore/restore-data.ts';
 import type { Work } from '../restore/work.ts';
 import { UserError } from '../../base/errors.ts';
 import { describeOmitted } from '../messages.ts';
+import { INEXACT } from './site-text.ts';
 
 export interface SeedRequest {
   readonly history: History;
@@ -37,9 +38,7 @@ export async function seed({ history, plan, keepsReplaced }: SeedRequest, work: 
   };
   const { number, inexact = [] } = await restoreData(history, request, work);
   for (const { table } of inexact)
-    work.warn(
-      `the table ${printable(table)} may have other values than at the primary site, which a schema change computed`,
-    );
+    work.warn(`the table ${printable(table)} ${INEXACT}, which a schema change computed`);
   await swapIn(scratch, number, work);
   await settleReplaced(number, keepsReplaced, work);
 }

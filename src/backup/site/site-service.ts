@@ -29,7 +29,7 @@ import { defined } from '../../base/defined.ts';
 import { FenceKeeper } from './fence-keeper.ts';
 import { pollUntil } from '../../base/poll.ts';
 import type { BackupService } from '../archiver/backup-service.ts';
-import { requirePrimary } from '../restore/swap.ts';
+import { positionOn, siteServer } from './site-database.ts';
 import type { StoredPosition } from '../../database/backup/backup-server.ts';
 
 /** All values are in ms. */
@@ -164,7 +164,7 @@ export class SiteService implements Controlled {
     };
   }
 
-  #replicaStatus({ tail: { head }, rows, files, failures }: ReplicaSite): BackupStatus {
+  #replicaStatus({ tail: { head }, rows, files, filesFollowedAt, failures }: ReplicaSite): BackupStatus {
     const {
       clock,
       work: {
@@ -181,6 +181,7 @@ export class SiteService implements Controlled {
       position: rows.position,
       divergence: rows.divergence,
       filesUntil: files.until,
+      filesFollowedAt,
       lacksFiles: files.until === undefined && Object.keys(head.volumes ?? {}).length > 0,
       failures: Object.values(failures).filter((one) => one !== undefined),
     };
@@ -231,6 +232,8 @@ export class SiteService implements Controlled {
         return {};
       case 'verify':
         return { comparison: await (await import('./compare-replica.ts')).compareReplica(site, work) };
+      case 'rehearse':
+        return (await import('./rehearsal.ts')).rehearsePromotion(site, work);
       case 'probe':
         return probeWrites(await open()).then(() => ({}));
       case 'secrets':
@@ -295,7 +298,7 @@ export class SiteService implements Controlled {
 }
 
 async function storedPosition(work: Work): Promise<StoredPosition> {
-  return (await requirePrimary(work)).server.site.position({ database: work.installation.settings.database });
+  return positionOn(await siteServer(work), work);
 }
 
 async function omittedIn(archive: Archive): Promise<string[]> {

@@ -33,3 +33,6 @@ export function forcedLoss({ archivedUntil = 0, filesUntil, delay }: SiteStatus)
 }
 
 export const SESSIONS_STAY = 'In-memory sessions do not move between sites.';
+
+/** A warning with these words makes a promotion inexact. */
+export const INEXACT = 'may have other values than at the primary site';

@@ -19,6 +19,7 @@ import { missingSecrets } from './saved-secrets.ts';
 import type { App } from '../../app/model.ts';
 import type { SecretStore } from '../secrets/secrets.ts';
 import { targetFlags } from '../problems.ts';
+import { INEXACT } from '../../backup/site/site-text.ts';
 
 export interface PlannedFollow {
   /** This site has data that the archive may lack. */
@@ -171,7 +172,7 @@ export async function planPromotion(
       newLedgerOrigins: hasLedger && !lossless,
       migrationsHeld,
       inexact: [released, promoted].some(({ warnings = [] }) =>
-        warnings.some((text) => text.includes('other values')),
+        warnings.some((text) => text.includes(INEXACT)),
       ),
     };
   };
