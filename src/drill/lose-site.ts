@@ -28,7 +28,7 @@ export async function runLoseSiteDrill(target: Target, progress: ShowProgress): 
   ];
   const refusal = await siteRequest(access, { kind: 'probe' }, target).then(() => undefined, messageOf);
   const { comparison, rehearsal } = await siteRequest(access, { kind: 'rehearse' }, target, progress);
-  if (comparison === undefined || rehearsal === undefined)
+  if (comparison === undefined)
     throw new OperationError('the backup process is of an older Holdfast, so upgrade this site first');
   const { rows, differences } = comparison;
   const wrong = [
@@ -41,7 +41,7 @@ export async function runLoseSiteDrill(target: Target, progress: ShowProgress): 
     passed: wrong.length === 0,
     found: [
       `${counted(rows, 'row')} were compared with a restore, and the secrets open`,
-      describeRehearsal(rehearsal),
+      ...(rehearsal ? [describeRehearsal(rehearsal)] : []),
       ...(status.site ? [forcedLoss(status.site)] : []),
     ],
     notShown: [

@@ -201,6 +201,8 @@ describe('two single servers with an encrypted archive', () => {
     await order(west, 4);
     const ids = await idsIn(west);
     await write(west, 'DROP TABLE orders');
+    // An entry with computed values cannot be applied in part, so the mistake gets one of its own.
+    await mark(west);
     writeFileSync(volume(west, 'late'), 'late');
     await write(west, 'ALTER TABLE copy ADD token CHAR(36) DEFAULT UUID()');
     await must(west, 'backup', 'now');

@@ -21,12 +21,12 @@ export interface ReplicaCopy extends RestoredServer {
 
 /**
  * The site follows again as soon as its database has been read.
- * @param afterwards may change the restored data
+ * @param ifEqual may change the restored data
  */
 export async function compareReplica(
   site: ReplicaSite,
   work: Work,
-  afterwards?: (copy: ReplicaCopy) => Promise<void>,
+  ifEqual?: (copy: ReplicaCopy) => Promise<void>,
 ): Promise<SiteComparison> {
   const { archive } = site.tail;
   await using scratch = await openScratch(work);
@@ -42,13 +42,12 @@ export async function compareReplica(
   const history = await History.read(archive, () => undefined);
   const isWhole = isAt(endOf(await archive.header(position.entry)), position);
   const routes = await history.routes({ ...position, entry: position.entry + (isWhole ? 0 : 1) });
-  const use = async (server: RestoredServer): ReturnType<typeof compareRestore> => {
-    const compared = await compareRestore(server.session, linesOf({ file }), work);
-    await afterwards?.({ ...server, scratch, position });
-    return compared;
+  const use = async (server: RestoredServer): Promise<SiteComparison> => {
+    const { rows, findings } = await compareRestore(server.session, linesOf({ file }), work);
+    const differences = findings.map(({ object, detail }) => printable(`the ${object} ${detail}`));
+    if (differences.length > 0) site.rows.obstacle = { reason: 'its data differs from a restore', after: 0 };
+    else await ifEqual?.({ ...server, scratch, position });
+    return { time: archive.clock.shown(position.time), rows, differences };
   };
-  const { rows, findings } = await restoreAside(archive, { routes, scratch, use }, work);
-  const differences = findings.map(({ object, detail }) => printable(`the ${object} ${detail}`));
-  if (differences.length > 0) site.rows.obstacle = { reason: 'its data differs from a restore', after: 0 };
-  return { time: archive.clock.shown(position.time), rows, differences };
+  return await restoreAside(archive, { routes, scratch, use }, work);
 }

@@ -3,7 +3,7 @@ import { SNAPSHOTS } from '../volumes/snapshots/snapshot-format.ts';
 import type { Work } from '../restore/work.ts';
 import { joined, mapAhead, type Pair } from '../volumes/files/listings.ts';
 import { type VolumeFiles, findVolume } from '../volumes/files/volume-files.ts';
-import { type Entry, DamagedArchive, type Archive } from '../archive/archive.ts';
+import { type Entry, DamagedArchive, unlessDamaged, type Archive } from '../archive/archive.ts';
 import { Readable } from 'node:stream';
 import { UserError } from '../../base/errors.ts';
 import { storedContent } from '../volumes/snapshots/chunks.ts';
@@ -82,7 +82,11 @@ export class FileMirror implements AsyncDisposable {
       const known = this.#volumes.get(choice.volume)?.known;
       for await (const entry of (await chosenFiles(this.#archive, choice, time)).listing()) {
         if (entry.kind !== 'file' || known?.get(entry.path) === versionOf(entry)) continue;
-        for await (const _ of storedContent(this.#archive, entry)) work.signal.throwIfAborted();
+        const isIntact = await Readable.from(storedContent(this.#archive, entry))
+          .every(() => true, { signal: work.signal })
+          .catch(unlessDamaged);
+        if (isIntact !== true)
+          work.warn(`the file ${pathText(entry.path)} would be lost, because it is damaged in the archive`);
         count += 1;
       }
     }

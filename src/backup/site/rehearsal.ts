@@ -3,14 +3,14 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { LocalSite } from '../../database/backup/local-site.ts';
 import { FENCE } from '../../database/backup/site-fence.ts';
-import { openScratch, RESTORE_USER, restoreAside } from '../restore/restore-aside.ts';
+import { RESTORE_USER } from '../restore/restore-aside.ts';
 import type { Work } from '../restore/work.ts';
 import { ArchiveTail } from './archive-tail.ts';
 import { compareReplica, type ReplicaCopy } from './compare-replica.ts';
 import type { ReplicaSite } from './replica-site.ts';
 import type { SiteResult } from './requests.ts';
 import { RowFollower } from './row-follower.ts';
-import type { SeedRequest } from './seed.ts';
+import { trySeed, type SeedRequest } from './seed.ts';
 import { positionOn } from './site-database.ts';
 
 interface CatchUp {
@@ -31,12 +31,9 @@ export async function rehearsePromotion(
     await end.refresh();
     caughtUp = await promoteCopy(copy, end, work);
   });
+  if (comparison.differences.length > 0) return { comparison };
   const { transactions, restore } = caughtUp;
-  if (restore !== undefined) {
-    await using scratch = await openScratch(work);
-    const routes = await restore.history.routes(restore.plan.point);
-    await restoreAside(archive, { routes, scratch, use: () => Promise.resolve() }, work);
-  }
+  if (restore !== undefined) await trySeed(restore, work);
   work.progress('reading the last files');
   const files = await site.files.readMissing(end.head.time, work);
   return { comparison, rehearsal: { transactions, files, restoreReason: restore?.reason } };

@@ -28,7 +28,7 @@ export class ReplicaSite {
   readonly #over = new AbortController();
   /** Between the steps of a promotion, the site must not pass its point. */
   goal: (PromotionGoal & { readonly releasedAt?: number }) | undefined;
-  /** The time of the rows when the files last matched them. */
+  /** When the last pass over the files ended. It is unset until the first, which copies all of them. */
   filesFollowedAt: number | undefined;
   readonly failures: Partial<Record<Part, { readonly since: number; readonly problem: string } | undefined>> =
     {};
@@ -118,10 +118,9 @@ export class ReplicaSite {
 
   async #followFiles(): Promise<number> {
     const [{ position }, { head, archive }] = [this.rows, this.tail];
-    if (position === undefined) return TIMING.files;
-    if (Object.keys(head.volumes ?? {}).length > 0)
+    if (position !== undefined && Object.keys(head.volumes ?? {}).length > 0)
       await this.files.follow(position.entry === head.number ? head : await archive.header(position.entry));
-    this.filesFollowedAt = position.time;
+    this.filesFollowedAt = position && archive.clock.now();
     return TIMING.files;
   }
 }

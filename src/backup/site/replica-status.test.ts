@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isCatchingUp, replicaStatus } from './replica-status.ts';
+import { hasOnlyCopy, isCatchingUp, replicaStatus } from './replica-status.ts';
 
 const [MINUTE, NOW] = [60_000, Date.UTC(2026, 0, 2)];
 
@@ -23,7 +23,7 @@ function statusWith({ archive = 0, rows = 0, files = 0, delay = 0 }) {
 }
 
 test('neither a delay nor rare snapshots count as a lag of a replica site', () => {
-  assert.equal(statusWith({ rows: 60, files: 64, delay: 60 }).state, 'ready');
+  assert.equal(statusWith({ rows: 60, files: 4, delay: 60 }).state, 'ready');
 });
 
 test('a replica site names what is late, and whether waiting helps', () => {
@@ -36,4 +36,10 @@ test('a replica site names what is late, and whether waiting helps', () => {
     assert.match(status.problem ?? '', problem);
     assert.deepEqual([status.state, isCatchingUp(status)], ['failed', passes]);
   }
+});
+
+test('a site may have data of its own until it has found its position in the archive', () => {
+  assert.equal(hasOnlyCopy(statusWith({}).site), true);
+  for (const state of ['starting', 'released', 'leaving', 'diverged'])
+    assert.equal(hasOnlyCopy({ role: 'replica', state }), false, state);
 });

@@ -32,6 +32,11 @@ export function isCatchingUp({ state, problem = '' }: Pick<BackupStatus, 'state'
   return state === 'preparing' || problem.startsWith(BEHIND);
 }
 
+/** Returns whether `site follow` need not ask. A site that has just started has not looked at its data yet. */
+export function hasOnlyCopy(site: SiteStatus | undefined): boolean {
+  return site?.rowsUntil !== undefined || site?.state === 'seeding';
+}
+
 export function replicaStatus(facts: ReplicaFacts): Pick<BackupStatus, 'state' | 'problem' | 'site'> {
   const [state, problem] = [stateOf(facts), facts.divergence ?? problemOf(facts)];
   const site = { role: 'replica', state, ...figuresOf(facts) };
@@ -92,12 +97,7 @@ function lagOf({
 }
 
 /** The age of the files says nothing, because snapshots may have a schedule. */
-function fileLagOf({ position, filesFollowedAt, skew }: ReplicaFacts): string | undefined {
-  if (
-    position === undefined ||
-    filesFollowedAt === undefined ||
-    position.time - filesFollowedAt <= FILE_PATIENCE
-  )
-    return undefined;
+function fileLagOf({ now, filesFollowedAt = now, skew }: ReplicaFacts): string | undefined {
+  if (now - filesFollowedAt <= FILE_PATIENCE) return undefined;
   return `${BEHIND} files that were archived since ${timeText(filesFollowedAt + skew)}: it is copying them`;
 }

@@ -35,7 +35,7 @@ export interface SiteResult {
   readonly rehearsal?: Rehearsal;
 }
 
-/** What a forced promotion had left to do. */
+/** What the scratch copy lacked of the archive, which includes the writes during its restore. */
 export interface Rehearsal {
   readonly transactions: number;
   readonly files: number;

@@ -2,7 +2,7 @@
 import type { RestorePlan } from '../restore/plan-restore.ts';
 import { positionAt } from './position.ts';
 import { printable } from '../../base/format.ts';
-import { openScratch } from '../restore/restore-aside.ts';
+import { openScratch, restoreAside } from '../restore/restore-aside.ts';
 import { swapIn, requirePrimary } from '../restore/swap.ts';
 import type { History } from '../archive/history.ts';
 import { restoreData } from '../restore/restore-data.ts';
@@ -19,9 +19,7 @@ export interface SeedRequest {
 }
 
 export async function seed({ history, plan, keepsReplaced }: SeedRequest, work: Work): Promise<void> {
-  // Each write to such a table would fail here, and lead to another restore.
-  const [missing] = describeOmitted(plan.omitted?.filter(({ cause }) => cause === 'directory') ?? []);
-  if (missing !== undefined) throw new UserError(missing);
+  requireTables(plan);
   const { sequence } = await requirePrimary(work);
   const position = JSON.stringify(
     positionAt(await history.archive.header(plan.point.entry), plan.point.sequence),
@@ -37,10 +35,32 @@ export async function seed({ history, plan, keepsReplaced }: SeedRequest, work: 
     flush: () => Promise.resolve(),
   };
   const { number, inexact = [] } = await restoreData(history, request, work);
-  for (const { table } of inexact)
-    work.warn(`the table ${printable(table)} ${INEXACT}, which a schema change computed`);
+  warnOfValues(inexact, work);
   await swapIn(scratch, number, work);
   await settleReplaced(number, keepsReplaced, work);
+}
+
+/** Restores as `seed` does, and throws the result away. */
+export async function trySeed({ history, plan }: SeedRequest, work: Work): Promise<void> {
+  requireTables(plan);
+  await using scratch = await openScratch(work);
+  const routes = await history.routes(plan.point);
+  await restoreAside(
+    history.archive,
+    { routes, scratch, use: async ({ dependent }) => warnOfValues(dependent, work) },
+    work,
+  );
+}
+
+/** Each write to a missing table would fail here, and lead to another restore. */
+function requireTables({ omitted = [] }: RestorePlan): void {
+  const [missing] = describeOmitted(omitted.filter(({ cause }) => cause === 'directory'));
+  if (missing !== undefined) throw new UserError(missing);
+}
+
+function warnOfValues(statements: readonly { readonly table: string }[], { warn }: Work): void {
+  for (const { table } of statements)
+    warn(`the table ${printable(table)} ${INEXACT}, which a schema change computed`);
 }
 
 async function settleReplaced(number: number, keepsReplaced: boolean, work: Work): Promise<void> {

@@ -1,7 +1,7 @@
 /** Sets up and promotes a replica site. Each is planned first, so that the caller can show what is at stake and ask. */
 import { connectRebuild, siteDefinition, connect } from '../connect.ts';
 import { holdReason } from '../../database/migration-hold.ts';
-import type { BackupStatus } from '../../backup/report.ts';
+import type { BackupStatus, SiteStatus } from '../../backup/report.ts';
 import type { SiteComparison, SiteRequest, SiteResult } from '../../backup/site/requests.ts';
 import type { RebuildRequest, Rebuild } from './rebuild.ts';
 import { type RestoreTarget, sentAt } from '../../backup/restore/restore-target.ts';
@@ -20,6 +20,7 @@ import type { App } from '../../app/model.ts';
 import type { SecretStore } from '../secrets/secrets.ts';
 import { targetFlags } from '../problems.ts';
 import { INEXACT } from '../../backup/site/site-text.ts';
+import { hasOnlyCopy } from '../../backup/site/replica-status.ts';
 
 export interface PlannedFollow {
   /** This site has data that the archive may lack. */
@@ -77,7 +78,7 @@ export async function planFollow(
 ): Promise<PlannedFollow> {
   const { backup } = await siteDefinition(target);
   if (backup?.site === undefined) throw new UserError(NO_SITE);
-  const mayHaveOwnData = (await replicaState(target)) === 'diverged';
+  const mayHaveOwnData = !hasOnlyCopy(await replicaAt(target));
   const { from = backup.to } = request;
 
   const rebuild = isOtherBucket(from, backup.to)
@@ -104,15 +105,15 @@ function isOtherBucket(from: string, to: string): boolean {
   return isBucket(from) && from.replace(/\/$/, '') !== to.replace(/\/$/, '');
 }
 
-/** A site that does not run counts as diverged. */
-async function replicaState(target: Target): Promise<string> {
+/** Returns undefined for a site that does not run. */
+async function replicaAt(target: Target): Promise<SiteStatus | undefined> {
   const status = await connect(target)
     .then((client) => client.status())
     .catch(() => undefined);
-  const { role, state = 'diverged' } = status?.backup?.site ?? {};
-  if (role === 'primary')
+  const site = status?.backup?.site;
+  if (site?.role === 'primary')
     throw new UserError('this is the primary site. Run this where the replica is to be');
-  return state;
+  return site;
 }
 
 /** Resolves when the site has the archive's data, or cannot get it. */
