@@ -1,3 +1,9 @@
 import { testLifeOnCluster } from '../life-cycle/cluster-life.ts';
 
-testLifeOnCluster(4, ['lost node under the database', 'lost node under the volume', 'restore to a time']);
+// The new servers of the topology change need a zone that has no node yet.
+testLifeOnCluster(4, [
+  'lost node under the database',
+  'lost node under the volume',
+  'restore to a time',
+  'topology change',
+]);

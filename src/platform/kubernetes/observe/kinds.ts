@@ -96,6 +96,7 @@ export interface StatefulSet extends KubeObject {
       readonly metadata?: { readonly annotations?: Readonly<Record<string, string>> };
       readonly spec: {
         readonly containers: readonly ContainerSpec[];
+        readonly topologySpreadConstraints?: readonly { readonly whenUnsatisfiable: string }[];
       };
     };
   };

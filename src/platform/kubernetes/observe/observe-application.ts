@@ -54,7 +54,13 @@ import { observeLedger } from './observe-ledger.ts';
 import { observeLoad } from './observe-load.ts';
 import { observeMigrations } from './observe-migrations.ts';
 import { observeObjects } from './observe-objects.ts';
-import { leaseOf, membersChange, failoverReadinessOf, runsSingleServer } from './observe-members.ts';
+import {
+  leaseOf,
+  membersChange,
+  failoverReadinessOf,
+  runsSingleServer,
+  singleWaitsForZones,
+} from './observe-members.ts';
 import { observeRedundancy } from './observe-redundancy.ts';
 import { observeRollout, withProgressDeadline } from './observe-rollout.ts';
 import { observeRouter } from './observe-router.ts';
@@ -295,9 +301,10 @@ function databaseObservation(
   };
 }
 
-/** A single server keeps serving for as long as a failed check holds back its change to several. */
+/** A single server keeps serving for as long as a failed check or a missing zone holds back its change to several. */
 function servesAlone(input: ApplicationInput, trial: DatabaseObservation['trial']): boolean {
   if (input.desired.app.database?.topology === 'single') return true;
+  if (singleWaitsForZones(input.desired.app, input.view, input)) return true;
   return trial?.problem !== undefined && runsSingleServer(input.view, input);
 }
 

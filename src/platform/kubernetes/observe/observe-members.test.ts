@@ -64,6 +64,22 @@ test('a former single server is restarted first, because the others wait for its
   assert.equal(memberToReplace(SET, pods({}, waiting, waiting), NO_LEASE), 'db-0');
 });
 
+test('with required zones, no running server gives up its place while another has none', () => {
+  const spec = { containers: [], topologySpreadConstraints: [{ whenUnsatisfiable: 'DoNotSchedule' }] };
+  const set = { ...SET, spec: { ...SET.spec, template: { spec } } };
+  const waiting = { revision: 'new', ready: false } as const;
+  const next = (placed: number, ...facts: PodFacts[]): string | undefined =>
+    memberToReplace(
+      set,
+      pods(...facts).map((pod, n) => (n < placed ? { ...pod, spec: { nodeName: 'node' } } : pod)),
+      NO_LEASE,
+    );
+  assert.equal(next(1, {}), undefined);
+  assert.equal(next(2, {}, waiting, waiting), undefined);
+  assert.equal(next(3, {}, waiting, waiting), 'db-0');
+  assert.equal(next(2, {}, waiting, { ready: false }), 'db-2');
+});
+
 test('a template that Kubernetes has not observed yet is waited for', () => {
   const set = { ...SET, metadata: { name: 'db', generation: 3 } };
   assert.equal(memberToReplace(set, pods({}, {}, {}), LEASE), undefined);

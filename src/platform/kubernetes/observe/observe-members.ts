@@ -13,7 +13,8 @@ import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { leaseIn } from '../database/config-map-lease.ts';
 import { MEMBERS_VARIABLE, memberSettings } from '../objects/database-members.ts';
 import { ANNOTATIONS, databaseServers, namesOf } from '../objects/names.ts';
-import { isConditionTrue, type ConfigMap, type Pod, type StatefulSet } from './kinds.ts';
+import { conditionOf, isConditionTrue, type ConfigMap, type Pod, type StatefulSet } from './kinds.ts';
+import { podProblem } from './pod-problem.ts';
 
 /**
  * Returns the lease, which may be left over from earlier servers. It is undefined if there have never been several
@@ -101,7 +102,7 @@ export function membersChange(
   if (length > 0)
     return defined({
       held,
-      changing: restartProgress(length, pods.length, lease),
+      changing: placeProblem(set, pods) ?? restartProgress(length, pods.length, lease),
     });
   const { topology } = app.database;
   const isChanging = lease !== undefined && (topologyOf(lease) ?? topology) !== topology;
@@ -119,6 +120,12 @@ export function isSingleRestarting(set: StatefulSet | undefined, pods: readonly 
   if (updateRevision === undefined) return pods.some(({ spec }) => memberCountIn(spec) > 0);
   const isOld = ({ metadata }: Pod): boolean => metadata.labels?.[REVISION] !== updateRevision;
   return observedGeneration !== set.metadata.generation || pods.some(isOld);
+}
+
+function placeProblem(set: StatefulSet | undefined, pods: readonly Pod[]): string | undefined {
+  const pending = pods.find((pod) => conditionOf(pod, 'PodScheduled')?.status === 'False');
+  if (pending === undefined || !lacksPlace(set, pods)) return undefined;
+  return `no server restarts until ${pending.metadata.name} has a node, as database.zones requires: ${podProblem(pending, new Set())?.text}`;
 }
 
 function restartProgress(outdated: number, all: number, lease: DatabaseLease | undefined): string {
@@ -213,7 +220,24 @@ export function memberToReplace(
     isOutdated: outdated.includes(pod),
     isNew: known?.includes(JSON.stringify(pod.metadata.name)) === false,
   }));
-  return nextToRestart(members, lease, pods.length === set.spec.replicas);
+  const next = nextToRestart(members, lease, pods.length === set.spec.replicas);
+  const isRunning = members.some(({ id, isReady }) => id === next && isReady);
+  return isRunning && lacksPlace(set, pods) ? undefined : next;
+}
+
+/** With required zones, a pod without a node would take the place of one that restarts, whose disk allows it no other. */
+function lacksPlace(set: StatefulSet | undefined, pods: readonly Pod[]): boolean {
+  const { replicas = 0, template } = set?.spec ?? {};
+  const isRequired = template?.spec.topologySpreadConstraints?.some(
+    ({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule',
+  );
+  return isRequired === true && pods.filter(({ spec }) => spec.nodeName !== undefined).length < replicas;
+}
+
+/** Returns whether a single server keeps running, because the servers that are to join it have not all found a zone. */
+export function singleWaitsForZones(app: App, view: ClusterView, ref: AppRef): boolean {
+  const { set, pods } = membersIn(app, view, ref);
+  return lacksPlace(set, pods) && pods.some(({ spec }) => memberCountIn(spec) === 0);
 }
 
 /** Returns true while the StatefulSet controller has not seen the new template, or a pod is already terminating. */
