@@ -147,6 +147,8 @@ export interface DatabaseObservation extends Omit<DatabaseMember, 'id' | 'role' 
   readonly held?: string;
   /** Kubernetes only: the progress of such a change, with several servers. */
   readonly changing?: string;
+  /** Kubernetes only: a single server keeps running until the servers that are to join it have their zones. */
+  readonly waitsForZones?: boolean;
   /** Kubernetes only: which requested volume change is impossible, and what to do about it. */
   readonly volumeProblem?: string;
   /** Kubernetes only: the failover readiness, that is, what would happen if the primary failed now. */

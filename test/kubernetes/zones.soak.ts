@@ -6,12 +6,13 @@ import { until } from '../cluster/until.ts';
 import { NoteLoad } from '../handoff/note-load.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { NotesApp } from './support/notes-app.ts';
+import { ReplicatedApp } from './support/replicated-app.ts';
 
 const LABEL = 'topology.kubernetes.io/zone';
 const ZONES: Readonly<Record<string, string>> = { node1: 'a', node2: 'a', node3: 'b' };
 const SETTLED_WITHIN = 120_000;
 
-describe('sessions on nodes in two zones', () => {
+describe('nodes in two zones', () => {
   const resources = new AsyncDisposableStack();
   let holdfast: Holdfast;
   let app: NotesApp;
@@ -31,7 +32,7 @@ describe('sessions on nodes in two zones', () => {
   });
   after(() => resources.disposeAsync());
 
-  it('have their replicas in the other zone, also with more instances than zones', async () => {
+  it('sessions have their replicas in the other zone, also with more instances than zones', async () => {
     await app.scale(4);
     await app.whole(4);
     const zones = new Set((await app.pods()).map(({ spec }) => ZONES[spec.nodeName ?? '']));
@@ -43,7 +44,7 @@ describe('sessions on nodes in two zones', () => {
     );
   });
 
-  it('all survive when a whole zone dies at once', async () => {
+  it('all sessions survive when a whole zone dies at once', async () => {
     const load = new NoteLoad({ host: await app.host(), port: 80, users: 100, think: 500 });
     try {
       await until('everybody has a session', SETTLED_WITHIN, () =>
@@ -61,5 +62,32 @@ describe('sessions on nodes in two zones', () => {
     } finally {
       await load.end();
     }
+  });
+
+  it('a single database server keeps running while a third zone is missing', async (t) => {
+    await using database = await ReplicatedApp.start(holdfast);
+    await using writers = await database.writers();
+    const uid = async (): Promise<unknown> => (await database.pods())[0]?.metadata.uid;
+    const single = await uid();
+    await writers.outlast(t, async () => {
+      await database.apply({ topology: 'replication', zones: 3 });
+      await database.until('a new server reports its wait', () =>
+        database.lease().then(
+          ({ blocked }) => blocked !== null,
+          () => false,
+        ),
+      );
+      await assert.rejects(
+        database.verb('wait', '--timeout', '5s'),
+        /no server restarts until \S+ has a node/,
+      );
+      assert.equal(
+        (await database.conditions()).find(({ type }) => type === 'DatabaseReady')?.status,
+        'True',
+      );
+      assert.match(await database.verb('database', 'status').catch(String), /There is one server/);
+      await database.become({ topology: 'single' });
+    });
+    assert.equal(await uid(), single);
   });
 });

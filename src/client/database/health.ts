@@ -22,7 +22,11 @@ const COMPARISON = { interval: 100, timeout: 5_000 } as const;
 
 export async function databaseHealth(client: AppClient, signal: AbortSignal): Promise<DatabaseHealth> {
   const database = await databaseStatusOf(client);
-  const lease = hasSeveralServers(database) ? await comparedLease(client, signal) : undefined;
+  // A single server keeps running while its change to several is held back.
+  const lease =
+    hasSeveralServers(database) && database.members?.length !== 1
+      ? await comparedLease(client, signal)
+      : undefined;
   // The lease is newer than the controller's status.
   const comparison = defined({ comparison: comparisonStatus(lease) });
   return { database: { ...database, ...comparison }, lease, failover: failoverOf(database, lease) };

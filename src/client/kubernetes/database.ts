@@ -12,8 +12,8 @@ import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { ConfigMapLease } from '../../platform/kubernetes/database/config-map-lease.ts';
 import { accountsSecret, RECORD_KEY } from '../../platform/kubernetes/objects/database-objects.ts';
 import { ANNOTATIONS, namesOf, PORTS, writePort } from '../../platform/kubernetes/objects/names.ts';
-import type { Secret, StatefulSet } from '../../platform/kubernetes/observe/kinds.ts';
-import { areMembers } from '../../platform/kubernetes/observe/observe-members.ts';
+import type { Pod, Secret, StatefulSet } from '../../platform/kubernetes/observe/kinds.ts';
+import { areMembers, isSingleServer } from '../../platform/kubernetes/observe/observe-members.ts';
 import type { DatabaseClient, Target, UrlRequest } from '../app-client.ts';
 import { withAgentReports } from './agent-reports.ts';
 import { changeApp, readApp, type AppRef } from './app-access.ts';
@@ -80,7 +80,10 @@ async function runsAlone(client: KubeClient, { namespace, name }: AppRef): Promi
   const set = await client
     .get<StatefulSet>(RESOURCE_TYPES.StatefulSet, { namespace, name: namesOf(name).database })
     .catch(unlessForbidden);
-  return set !== undefined && !areMembers(set);
+  const first = await client
+    .get<Pod>(RESOURCE_TYPES.Pod, { namespace, name: `${namesOf(name).database}-0` })
+    .catch(unlessForbidden);
+  return (set !== undefined && !areMembers(set)) || isSingleServer(first);
 }
 
 /** The Jobs record what was applied to the former data. The controller recreates them once the database is ready. */

@@ -31,12 +31,14 @@ function admit(input: PhaseInput): PhasePlan<AdmitStep> {
 }
 
 /**
- * Services must not get the addresses of several servers while the table check still holds those servers back. A new
+ * Services must not get the addresses of several servers while the table check or a missing zone holds those servers back. A new
  * version may also depend on the new settings.
  */
 function isDatabaseHeld({ desired, observed }: PhaseInput): boolean {
-  const { trial, hasNewSettings = false } = observed.database;
-  return hasNewSettings || (trial !== undefined && hasSeveralServers(desired.latest.app.database));
+  const { trial, hasNewSettings = false, waitsForZones = false } = observed.database;
+  return (
+    hasNewSettings || waitsForZones || (trial !== undefined && hasSeveralServers(desired.latest.app.database))
+  );
 }
 
 function applySet(set: string, input: PhaseInput): PhasePlan<AdmitStep | SharedStep> {

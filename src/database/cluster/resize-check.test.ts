@@ -26,6 +26,11 @@ test('a single server has more writes than an older lease covers, so the lease i
     assert.deepEqual(decide(count, { running: 'alone', present: pods(1), lease: by('db-1') }), OUTDATED);
 });
 
+test('the notice of servers that never joined a single server is deleted with them', () => {
+  const lease = { ...NO_LEASE, blocked: 'db-0 does not respond' };
+  assert.deepEqual([decide(3, { lease }), decide(1, { running: 'alone', lease })], [FINE, OUTDATED]);
+});
+
 test('members continue with their lease, even after the App was deleted and recreated', () => {
   for (const running of ['members', 'none'] as const)
     for (const primary of ['db-2', null]) assert.deepEqual(decide(3, { running, lease: by(primary) }), FINE);

@@ -28,7 +28,9 @@ const FINE: ResizeDecision = { isOutdated: false };
 
 export function checkResize(facts: ResizeFacts): ResizeDecision {
   const { desired, running, lease } = facts;
-  if (lease === undefined || lease.epoch === 0) return FINE;
+  if (lease === undefined) return FINE;
+  // Servers that were removed before their first start may have left a notice, which nobody else would clear.
+  if (lease.epoch === 0) return { isOutdated: running === 'alone' && lease.blocked !== null };
   if (running === 'alone') return { isOutdated: true };
   const { primary } = lease;
   if (desired.length > 1 && (primary === null || desired.includes(primary))) return FINE;

@@ -55,7 +55,7 @@ import { observeLoad } from './observe-load.ts';
 import { observeMigrations } from './observe-migrations.ts';
 import { observeObjects } from './observe-objects.ts';
 import {
-  leaseOf,
+  leaseInEffect,
   membersChange,
   failoverReadinessOf,
   runsSingleServer,
@@ -261,7 +261,7 @@ function databaseObservation(
   // The controller never connects to an external database, so it is assumed to be ready.
   if (database.topology === 'external') return { state: 'ready', ...externalAddress(database) };
   const address = `${namesOf(name).database}:${PORTS.database}`;
-  const lease = leaseOf(view, input);
+  const lease = leaseInEffect(desired.app, view, input);
   const trial = observePreflight(input, silent);
   const isSingle = servesAlone(input, trial);
   const isPrimary = (id: string): boolean => isSingle || (lease?.primary === id && lease.state === 'active');

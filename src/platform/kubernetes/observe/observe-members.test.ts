@@ -76,6 +76,7 @@ test('with required zones, no running server gives up its place while another ha
     );
   assert.equal(next(1, {}), undefined);
   assert.equal(next(2, {}, waiting, waiting), undefined);
+  assert.equal(next(2, { ready: false }, waiting, waiting), undefined);
   assert.equal(next(3, {}, waiting, waiting), 'db-0');
   assert.equal(next(2, {}, waiting, { ready: false }), 'db-2');
 });

@@ -26,13 +26,19 @@ export function leaseOf(view: ClusterView, { namespace, name }: AppRef): Databas
   return map && orUndefined(() => leaseIn(map));
 }
 
+/** New servers note in the lease that they wait for the single one, which is no outage while that keeps running. */
+export function leaseInEffect(app: App, view: ClusterView, ref: AppRef): DatabaseLease | undefined {
+  return singleWaitsForZones(app, view, ref) ? undefined : leaseOf(view, ref);
+}
+
 /**
  * Returns what would happen if the primary failed now. It is undefined unless several servers are desired and their
  * lease exists.
  */
 export function failoverReadinessOf(app: App, view: ClusterView, ref: AppRef): FailoverReadiness | undefined {
-  const lease = leaseOf(view, ref);
+  const lease = leaseInEffect(app, view, ref);
   if (!hasSeveralServers(app.database) || lease === undefined) return undefined;
+
   return failoverReadiness(app.database.topology, lease);
 }
 
@@ -61,7 +67,13 @@ export function presentMembers(view: ClusterView, ref: AppRef): string[] {
 /** Returns false for several servers, and for a database that does not exist yet. */
 export function runsSingleServer(view: ClusterView, ref: AppRef): boolean {
   const set = setOf(view, ref);
-  return set !== undefined && !areMembers(set);
+  const first = view.get<Pod>('Pod', { ...ref, name: `${namesOf(ref.name).database}-0` });
+  return (set !== undefined && !areMembers(set)) || isSingleServer(first);
+}
+
+/** Its pod can outlast its StatefulSet, until it is restarted as a member. */
+export function isSingleServer(pod: Pod | undefined): boolean {
+  return pod !== undefined && pod.metadata.deletionTimestamp === undefined && memberCountIn(pod.spec) === 0;
 }
 
 /** Returns the database name that the servers currently use. */
@@ -89,7 +101,7 @@ export function membersChange(
   app: App,
   view: ClusterView,
   ref: AppRef,
-): Pick<DatabaseObservation, 'held' | 'changing'> {
+): Pick<DatabaseObservation, 'held' | 'changing' | 'waitsForZones'> {
   const { problem: held } = verdictOf(app, view, ref);
   const { set, pods } = membersIn(app, view, ref);
   // Until a former member has run as a single server, its data belongs to a lease that is deleted.
@@ -102,6 +114,7 @@ export function membersChange(
   if (length > 0)
     return defined({
       held,
+      waitsForZones: singleWaitsForZones(app, view, ref),
       changing: placeProblem(set, pods) ?? restartProgress(length, pods.length, lease),
     });
   const { topology } = app.database;
@@ -221,8 +234,11 @@ export function memberToReplace(
     isNew: known?.includes(JSON.stringify(pod.metadata.name)) === false,
   }));
   const next = nextToRestart(members, lease, pods.length === set.spec.replicas);
-  const isRunning = members.some(({ id, isReady }) => id === next && isReady);
-  return isRunning && lacksPlace(set, pods) ? undefined : next;
+  const isNeeded = (pod: Pod): boolean =>
+    isConditionTrue(pod, 'Ready') || (isSingleServer(pod) && pod.spec.nodeName !== undefined);
+  return pods.some((pod) => pod.metadata.name === next && isNeeded(pod)) && lacksPlace(set, pods)
+    ? undefined
+    : next;
 }
 
 /** With required zones, a pod without a node would take the place of one that restarts, whose disk allows it no other. */
@@ -237,7 +253,7 @@ function lacksPlace(set: StatefulSet | undefined, pods: readonly Pod[]): boolean
 /** Returns whether a single server keeps running, because the servers that are to join it have not all found a zone. */
 export function singleWaitsForZones(app: App, view: ClusterView, ref: AppRef): boolean {
   const { set, pods } = membersIn(app, view, ref);
-  return lacksPlace(set, pods) && pods.some(({ spec }) => memberCountIn(spec) === 0);
+  return lacksPlace(set, pods) && pods.some(isSingleServer);
 }
 
 /** Returns true while the StatefulSet controller has not seen the new template, or a pod is already terminating. */
