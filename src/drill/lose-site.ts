@@ -4,7 +4,7 @@ import { forcedLoss } from '../backup/site/site-text.ts';
 import { connect, connectSecrets } from '../client/connect.ts';
 import type { Target } from '../client/app-client.ts';
 import type { ShowProgress } from '../client/backup/backup-access.ts';
-import { siteRequest, promotionBlockers } from '../client/backup/site.ts';
+import { caveatsOf, siteRequest, promotionBlockers } from '../client/backup/site.ts';
 import { counted } from '../base/format.ts';
 import type { Rehearsal } from '../backup/site/requests.ts';
 
@@ -35,6 +35,7 @@ export async function runLoseSiteDrill(target: Target, progress: ShowProgress): 
     ...(status.state === 'ready' ? [] : [status.problem ?? 'this site is not up to date yet']),
     ...blockers,
     ...differences,
+    ...(rehearsal?.problems ?? []),
   ];
   return {
     name: LOSE_SITE_DRILL.name,
@@ -43,6 +44,7 @@ export async function runLoseSiteDrill(target: Target, progress: ShowProgress): 
       `${counted(rows, 'row')} were compared with a restore, and the secrets open`,
       ...(rehearsal ? [describeRehearsal(rehearsal)] : []),
       ...(status.site ? [forcedLoss(status.site)] : []),
+      ...caveatsOf(access.app, secrets, false),
     ],
     notShown: [
       'that the services start here',

@@ -1,15 +1,30 @@
 /** A replica site that may only read the store, while both sites change. Each test continues from the previous one. */
 import assert from 'node:assert/strict';
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { chunkName } from '../../src/backup/volumes/snapshots/snapshot-format.ts';
+import { sha256 } from '../../src/base/digest.ts';
 import { BUCKET, S3Server } from '../backup/s3-server.ts';
-import { assertRefused, filesBelow, idsIn, listing, must, order, start } from '../backup/shop.ts';
+import { assertRefused, filesBelow, idsIn, listing, mark, must, order, start } from '../backup/shop.ts';
 import { until } from '../cluster/until.ts';
 import { killNow, type AppFolder } from '../support/app-folder.ts';
 import { readAll, untilAll, untilRedundant, write } from '../support/database-sql.ts';
 import { InstalledMariadb } from '../support/installed-mariadb.ts';
 import { caughtUp, createSite, FOLLOW, rangeOf, startPrimary, WITHIN } from './sites.ts';
+
+function assertFailed({ code, stdout, stderr }: Awaited<ReturnType<AppFolder['run']>>, cause: RegExp): void {
+  assert.equal(code, 1, stdout + stderr);
+  assert.match(stdout, cause, stdout + stderr);
+}
+
+async function addVolumes(site: AppFolder): Promise<void> {
+  await site.edit(
+    'volumes:\n',
+    'volumes:\n      scans: { path: /scans }\n      cache: { path: /cache, backup: false }\n',
+  );
+  await must(site, 'up', '--detach');
+}
 
 describe('a replica site with read access only', () => {
   const resources = new AsyncDisposableStack();
@@ -50,6 +65,43 @@ describe('a replica site with read access only', () => {
       assert.match(await must(west, 'drill', 'lose-site'), /may write to the store.*AccessDenied/);
       for (const flags of [[], ['--force', '--yes']])
         assertRefused(await west.run(['site', 'promote', ...flags], WITHIN), 1, /AccessDenied/);
+    }));
+
+  it('fails the drill while a promotion would lose a file, or compute other values', () =>
+    assertFollows('by a base backup', async () => {
+      const drill = () => west.run(['drill', 'lose-site'], WITHIN);
+      await west.edit('  site:\n', '  site:\n    delay: 1h\n');
+      await must(west, 'up', '--detach');
+      await addVolumes(east);
+      writeFileSync(join(east.state.volumes, 'files/invoice'), 'paid');
+      await must(east, 'backup', 'now');
+      await mark(east);
+      const chunk = join(s3.folder, 'shop', chunkName(sha256('paid').slice(0, 40)));
+      const intact = readFileSync(chunk);
+      writeFileSync(chunk, Buffer.alloc(intact.length));
+      assertFailed(await drill(), /has the volume scans[^]*the file invoice would be lost/);
+      writeFileSync(chunk, intact);
+      await addVolumes(west);
+
+      const mariadb = installed.get(east) ?? assert.fail();
+      await mariadb.script('mariadb-backup', 'exit 1');
+      await write(
+        east,
+        'CREATE TABLE tokens (id INT PRIMARY KEY) SELECT 1 AS id',
+        'ALTER TABLE tokens ADD token CHAR(36) DEFAULT UUID()',
+      );
+      await until(
+        'the change is archived',
+        WITHIN,
+        async () => (await east.status()).backup?.inexact !== undefined,
+      );
+      assertFailed(await drill(), /tokens may have other values/);
+      await mariadb.install('10.11');
+
+      await must(east, 'backup', 'now');
+      assert.match(await must(west, 'drill', 'lose-site'), /The volume cache is not backed up/);
+      await west.edit('    delay: 1h\n', '');
+      await must(west, 'up', '--detach');
     }));
 
   it('is killed during a schema change', () =>

@@ -66,19 +66,19 @@ export class FileMirror implements AsyncDisposable {
 
   /** Goes to the files that a restore to this time would have. One damaged file must not prevent a forced promotion. */
   async restore(time: number, skipsDamaged = false): Promise<void> {
-    const { restored, unknown, untouched } = await planVolumes(this.#archive, time, this.#work);
-    for (const volume of unknown)
-      this.#work.warn(`the archive has the volume ${volume}, which this site's holdfast.yaml lacks`);
-    for (const volume of untouched) this.#work.warn(`the archive has no files of the volume ${volume}`);
+    const restored = await this.#choose(time, this.#work);
     if (restored.length === 0) return;
     for (const choice of restored) await this.#mirror(choice, time, skipsDamaged);
     this.until = Math.min(time, ...restored.map(({ lacksSince = time }) => lacksSince));
   }
 
   /** Reads the files that `restore` would have to copy, and returns their number. No volume changes. */
-  async readMissing(time: number, work: Work): Promise<number> {
+  async readMissing({ volumes = {}, time }: Entry, work: Work): Promise<number> {
+    for (const volume of Object.keys(volumes))
+      if (findVolume(work.installation.settings.volumes, volume) === undefined)
+        work.warn(describeUnknown(volume));
     let count = 0;
-    for (const choice of (await planVolumes(this.#archive, time, work)).restored) {
+    for (const choice of await this.#choose(time, work)) {
       const known = this.#volumes.get(choice.volume)?.known;
       for await (const entry of (await chosenFiles(this.#archive, choice, time)).listing()) {
         if (entry.kind !== 'file' || known?.get(entry.path) === versionOf(entry)) continue;
@@ -93,12 +93,21 @@ export class FileMirror implements AsyncDisposable {
     return count;
   }
 
+  /** Its own warnings do not fail a rehearsal, because the archive keeps a removed volume, and has nothing of a new one. */
+  async #choose(time: number, work: Work): Promise<readonly VolumeChoice[]> {
+    const { restored, unknown, untouched } = await planVolumes(this.#archive, time, work);
+    for (const volume of unknown)
+      this.#work.warn(`the archive has the volume ${volume}, which this site's holdfast.yaml lacks`);
+    for (const volume of untouched) this.#work.warn(`the archive has no files of the volume ${volume}`);
+    return restored;
+  }
+
   async #mirror(choice: VolumeChoice, time: number, skipsDamaged = false): Promise<void> {
     const [{ volume }, { installation, signal }] = [choice, this.#work];
     const text = JSON.stringify([choice.earlier, choice.later, choice.later.length > 0 && time]);
     if (this.#volumes.get(volume)?.choice === text) return;
     if (findVolume(installation.settings.volumes, volume) === undefined)
-      throw new UserError(`the primary site has the volume ${volume}, so release its holdfast.yaml here too`);
+      throw new UserError(describeUnknown(volume));
     const { sources, listing } = await chosenFiles(this.#archive, choice, time);
     const entries = await allOf(listing());
     const mirrored = this.#volumes.get(volume) ?? {
@@ -169,6 +178,10 @@ async function clearWay(files: VolumeFiles, pairs: readonly Pair[]): Promise<voi
       await files.closeFolder({ ...right, mode: right.mode | OWNER_MAY_ALL });
   for (const { left, right } of pairs.toReversed())
     if (right !== undefined && left?.kind !== right.kind) await files.unstage(right);
+}
+
+function describeUnknown(volume: string): string {
+  return `the primary site has the volume ${volume}, so release its holdfast.yaml here too`;
 }
 
 function versionOf({ sha256, mode }: FileEntry): string {

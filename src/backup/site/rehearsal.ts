@@ -27,16 +27,28 @@ export async function rehearsePromotion(
   // The archive keeps growing, so the rehearsal has an end of its own.
   const end = new ArchiveTail(archive, site.tail.head);
   let caughtUp: CatchUp = { transactions: 0 };
+  // A forced promotion only warns of damage, because it has no choice. A rehearsal is the time to repair it.
+  const problems = new Set<string>();
+  const strict: Work = {
+    ...work,
+    warn: (text) => {
+      problems.add(text);
+      work.warn(text);
+    },
+  };
   const comparison = await compareReplica(site, work, async (copy) => {
     await end.refresh();
-    caughtUp = await promoteCopy(copy, end, work);
+    caughtUp = await promoteCopy(copy, end, strict);
   });
   if (comparison.differences.length > 0) return { comparison };
   const { transactions, restore } = caughtUp;
-  if (restore !== undefined) await trySeed(restore, work);
+  if (restore !== undefined) await trySeed(restore, strict);
   work.progress('reading the last files');
-  const files = await site.files.readMissing(end.head.time, work);
-  return { comparison, rehearsal: { transactions, files, restoreReason: restore?.reason } };
+  const files = await site.files.readMissing(end.head, strict);
+  return {
+    comparison,
+    rehearsal: { transactions, files, restoreReason: restore?.reason, problems: [...problems] },
+  };
 }
 
 async function promoteCopy(copy: ReplicaCopy, tail: ArchiveTail, work: Work): Promise<CatchUp> {

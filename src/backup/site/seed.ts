@@ -35,7 +35,7 @@ export async function seed({ history, plan, keepsReplaced }: SeedRequest, work: 
     flush: () => Promise.resolve(),
   };
   const { number, inexact = [] } = await restoreData(history, request, work);
-  warnOfValues(inexact, work);
+  warnOfValues(plan, inexact, work);
   await swapIn(scratch, number, work);
   await settleReplaced(number, keepsReplaced, work);
 }
@@ -47,7 +47,7 @@ export async function trySeed({ history, plan }: SeedRequest, work: Work): Promi
   const routes = await history.routes(plan.point);
   await restoreAside(
     history.archive,
-    { routes, scratch, use: async ({ dependent }) => warnOfValues(dependent, work) },
+    { routes, scratch, use: async ({ dependent }) => warnOfValues(plan, dependent, work) },
     work,
   );
 }
@@ -58,8 +58,14 @@ function requireTables({ omitted = [] }: RestorePlan): void {
   if (missing !== undefined) throw new UserError(missing);
 }
 
-function warnOfValues(statements: readonly { readonly table: string }[], { warn }: Work): void {
-  for (const { table } of statements)
+function warnOfValues(
+  { failedOver }: RestorePlan,
+  statements: readonly { readonly table: string }[],
+  { warn }: Work,
+): void {
+  const tables = new Set(statements.map(({ table }) => table));
+  if (failedOver !== undefined) tables.add(failedOver);
+  for (const table of tables)
     warn(`the table ${printable(table)} ${INEXACT}, which a schema change computed`);
 }
 

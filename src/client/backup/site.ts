@@ -200,7 +200,11 @@ function requireFollowing({ site, problem }: BackupStatus): void {
     throw new UserError(`${problem}. If no other site is left: holdfast backup now --take-over`);
 }
 
-function caveatsOf({ volumes = [] }: App, { omitted = [] }: SiteResult, holdsMigrations: boolean): string[] {
+export function caveatsOf(
+  { volumes = [] }: App,
+  { omitted = [] }: SiteResult,
+  holdsMigrations: boolean,
+): string[] {
   return [
     ...omitted,
     ...volumes
