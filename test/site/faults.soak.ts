@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import {
   chmodSync,
+  existsSync,
   mkdirSync,
   readFileSync,
   readlinkSync,
@@ -12,6 +13,8 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { createConnection } from 'mysql2/promise';
+import { InstalledMariadb } from '../support/installed-mariadb.ts';
 import { answersOf, createEveryKind, fillEveryKind } from '../backup/object-types.ts';
 import {
   ageKey,
@@ -38,7 +41,7 @@ import {
   untilSite,
   WITHIN,
 } from './sites.ts';
-import { write, readAll } from '../support/database-sql.ts';
+import { adminUrls, write, readAll, untilRedundant } from '../support/database-sql.ts';
 import { S3Server, BUCKET } from '../backup/s3-server.ts';
 
 async function startSites(
@@ -49,12 +52,42 @@ async function startSites(
   const s3 = resources.use(await S3Server.start());
   const options = { backup: { to: `s3://${BUCKET}/shop`, endpoint: s3.endpoint, ...more }, env: s3.env };
   const east = resources.use(await createSite({ ...options, topology: topologies[0] }));
-  const west = resources.use(await createSite({ ...options, topology: topologies[1] }));
+  const mariadb = resources.use(await InstalledMariadb.create('10.11'));
+  const env = { ...s3.env, PATH: mariadb.path };
+  const west = resources.use(await createSite({ ...options, env, topology: topologies[1] }));
   const url = await startPrimary(east, west);
   assertRefused(await west.run(['site', 'follow']), 2, /--key FILE/);
   await must(west, ...FOLLOW);
   assert.ok((await fetch(`${url}order/9000`, { method: 'POST' })).ok);
-  return { s3, east, west, url };
+  return { s3, east, west, url, mariadb };
+}
+
+/** Pauses a Galera replica as the end of a clone does, just when it applies a schema change. */
+async function changeDuringClone(
+  primary: AppFolder,
+  replica: AppFolder,
+  mariadb: InstalledMariadb,
+): Promise<void> {
+  await untilRedundant(replica);
+  const marker = join(mariadb.folder, 'applying');
+  await mariadb.script(
+    'mariadb-binlog',
+    `touch '${marker}'; while [ -e '${marker}' ]; do sleep 0.1; done; exec /usr/bin/mariadb-binlog "$@"`,
+  );
+  await write(primary, 'CREATE TABLE during_clone (id INT PRIMARY KEY) SELECT 1 AS id');
+  await until('it applies the change', WITHIN, async () => existsSync(marker));
+  const copier = await createConnection((await adminUrls(replica))[0] ?? assert.fail());
+  try {
+    for (const stage of ['START', 'BLOCK_COMMIT']) await copier.query(`BACKUP STAGE ${stage}`);
+    rmSync(marker);
+    await until('it tries again', WITHIN, async () => existsSync(marker));
+    await copier.query('BACKUP STAGE END');
+  } finally {
+    copier.destroy();
+  }
+  await mariadb.install('10.11');
+  await caughtUp(primary, replica);
+  assert.equal(await idsIn(replica, 'during_clone'), '1');
 }
 
 describe('two single servers with an encrypted archive', () => {
@@ -241,7 +274,7 @@ describe('two single servers with an encrypted archive', () => {
 
 it('moves between replication and Galera and back, through a failover at each site', async (t) => {
   await using resources = new AsyncDisposableStack();
-  const { east, west, url } = await startSites(resources, ['replication', 'galera']);
+  const { east, west, url, mariadb } = await startSites(resources, ['replication', 'galera']);
   await using orders = new Orders(url);
   for (const [from, to] of [
     [east, west],
@@ -262,6 +295,7 @@ it('moves between replication and Galera and back, through a failover at each si
     );
     await caughtUp(from, to);
     assert.equal(await idsIn(to, `child_${range}`), '4');
+    if (to === west) await changeDuringClone(from, to, mariadb);
     for (const site of from === east ? [from, to] : []) {
       await until(
         'it has a standby',

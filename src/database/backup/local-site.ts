@@ -14,7 +14,7 @@ import type { SiteServer, ApplyRequest, StoredPosition, PositionRequest } from '
 import { type Account, quotedName } from '../accounts.ts';
 import { errorNumber } from '../server-error.ts';
 import type { Readable } from 'node:stream';
-import { ToolFailure } from '../server/tools.ts';
+import { retryWhilePaused } from '../galera/paused-donor.ts';
 import { join } from 'node:path';
 import { ServerSession } from '../server/server-session.ts';
 import { keepLocal, readEvents, reloadEvent, writeStatus } from '../events/event-sql.ts';
@@ -59,8 +59,9 @@ export class LocalSite implements SiteServer {
   position({ database, set, statements = [] }: PositionRequest): Promise<StoredPosition> {
     const { data } = serverPaths(this.#deps.folder);
     return this.#onPrimary(async (session) => {
-      await session.run(`USE ${quotedName(database)}`, ...statements);
-      if (typeof set === 'string') await session.run(...createPositionSql(set));
+      await session.run(`USE ${quotedName(database)}`);
+      for (const sql of [...statements, ...(typeof set === 'string' ? createPositionSql(set) : [])])
+        await retryWhilePaused(() => session.run(sql));
 
       const [row] = hasPositionTable(data)
         ? await session.rows(`SELECT position FROM ${POSITION_TABLE}`)
@@ -134,6 +135,6 @@ async function disablePastEvents(session: ServerSession, database: string): Prom
 
 /** MariaDB's own text can quote a row, and this ends up in the status. */
 function withoutValues(error: unknown): never {
-  const number = error instanceof ToolFailure ? /^ERROR (\d+)/m.exec(error.stderr)?.[1] : errorNumber(error);
+  const number = errorNumber(error);
   throw number === undefined ? error : new OperationError(`${SERVER_ERROR} ${number}`);
 }

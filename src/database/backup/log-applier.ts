@@ -15,7 +15,14 @@ import {
   EventSplitter,
 } from './binlog-events.ts';
 import { type ServerSession, OWN_SESSION } from '../server/server-session.ts';
-import { type Tool, type ToolEnvironment, DIES_WITH_PARENT, startTool, withLogin } from '../server/tools.ts';
+import {
+  type Tool,
+  type ToolEnvironment,
+  DIES_WITH_PARENT,
+  startTool,
+  ToolFailure,
+  withLogin,
+} from '../server/tools.ts';
 import { UNCERTAIN, POSITION_TABLE } from './site-fence.ts';
 import { randomUUID } from 'node:crypto';
 import { TOLERATE_MEMORY_TABLES } from '../tables/memory-tables.ts';
@@ -23,6 +30,7 @@ import type { ApplyRequest } from './backup-server.ts';
 import { OperationError } from '../../base/errors.ts';
 import { MINIMAL_IMAGE } from '../erasure.ts';
 import { pipeline } from 'node:stream/promises';
+import { retryWhilePaused } from '../galera/paused-donor.ts';
 import { LENIENT_SESSION } from './replay-settings.ts';
 
 export interface ApplyTarget extends ToolEnvironment {
@@ -148,7 +156,7 @@ class Applier implements AsyncDisposable {
       target.session.run(`SET GLOBAL max_allowed_packet = ${bytes}`);
     await limitPackets(1024 ** 3);
     await using _ = { [Symbol.asyncDispose]: () => limitPackets(packet) };
-    await withLogin(target, target.admin, target.socketPath, async (login) => {
+    const run = async (login: string): Promise<void> => {
       const reader = start(
         'mariadb-binlog',
         '--no-defaults',
@@ -172,14 +180,22 @@ class Applier implements AsyncDisposable {
         reader.done,
         pipeline(stdout, withoutIdentity, stdin),
       ]);
-      for (const result of results) if (result.status === 'rejected') throw result.reason;
-    });
+      for (const result of results) if (result.status === 'rejected') throw asServerError(result.reason);
+    };
+    await withLogin(target, target.admin, target.socketPath, (login) => retryWhilePaused(() => run(login)));
     this.#hasFile = false;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return rm(this.#file, { force: true });
   }
+}
+
+/** The client may print the failed statement before its error. */
+function asServerError(error: unknown): unknown {
+  const lines = error instanceof ToolFailure ? [...error.stderr.matchAll(/^ERROR (\d+).*/gm)] : [];
+  const [message, number] = lines.at(-1) ?? [];
+  return message === undefined ? error : Object.assign(new Error(message), { errno: Number(number) });
 }
 
 /** Removes the lines that would keep the other site's GTID. They come before any text of the transaction itself. */
