@@ -55,13 +55,16 @@ export async function live({ application, events, seed, staysOld }: Life, progra
     const began = performance.now();
     const line = owner.history.push(name) - 1;
     await event();
+    // On a machine a rolling restart outlasts `up`, and its switchover would cut the connection of a check or of the next event.
+    if (!application.platform)
+      await owner.until(
+        'holdfast status',
+        ({ code, stdout }) => code === 0 && !/turn to restart|the restart of/.test(stdout),
+      );
     await owner.until('holdfast status');
     if (Object.keys(owner.model.data.rows).length > 0) await owner.check();
     await owner.use();
     await owner.check();
-    // On a machine a rolling restart outlasts `up`, and its switchover would cut the next event's connection.
-    if (!application.platform)
-      await owner.until('holdfast status', ({ stdout }) => !/turn to restart|the restart of/.test(stdout));
     owner.history[line] += ` (${Math.round((performance.now() - began) / 1000)} s)`;
   };
   try {
