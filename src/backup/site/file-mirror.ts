@@ -73,10 +73,9 @@ export class FileMirror implements AsyncDisposable {
   }
 
   /** Reads the files that `restore` would have to copy, and returns their number. No volume changes. */
-  async readMissing({ volumes = {}, time }: Entry, work: Work): Promise<number> {
-    for (const volume of Object.keys(volumes))
-      if (findVolume(work.installation.settings.volumes, volume) === undefined)
-        work.warn(describeUnknown(volume));
+  async readMissing(head: Entry, work: Work): Promise<number> {
+    warnOfUnknown(head, work);
+    const { time } = head;
     let count = 0;
     for (const choice of await this.#choose(time, work)) {
       const known = this.#volumes.get(choice.volume)?.known;
@@ -178,6 +177,11 @@ async function clearWay(files: VolumeFiles, pairs: readonly Pair[]): Promise<voi
       await files.closeFolder({ ...right, mode: right.mode | OWNER_MAY_ALL });
   for (const { left, right } of pairs.toReversed())
     if (right !== undefined && left?.kind !== right.kind) await files.unstage(right);
+}
+
+function warnOfUnknown({ volumes = {} }: Entry, { installation, warn }: Work): void {
+  for (const volume of Object.keys(volumes))
+    if (findVolume(installation.settings.volumes, volume) === undefined) warn(describeUnknown(volume));
 }
 
 function describeUnknown(volume: string): string {
