@@ -27,7 +27,7 @@ export async function requirePrimary(work: Work): Promise<Primary> {
   if (work.installation.settings.site !== undefined)
     throw new OperationError('no primary of the database responds. See: holdfast status');
   throw new OperationError(
-    'no primary of the database responds, and nothing was changed. If its data is lost, restore into an empty installation with --from',
+    'no primary of the database responds, and nothing was changed. Try again when it is ready. If its data is lost, restore into an empty installation with --from',
   );
 }
 

@@ -14,7 +14,7 @@ export interface MemberRoleDependencies {
   readonly asDonor: BackupRole['guardBase'];
 }
 
-/** How long a base backup waits for Galera members that are joining, in ms. */
+/** How long a base backup waits for Galera members that are joining or leaving, in ms. */
 const JOIN_WAIT = { interval: 500, timeout: 60_000 };
 
 export function memberRole(deps: MemberRoleDependencies): BackupRole {
@@ -22,13 +22,27 @@ export function memberRole(deps: MemberRoleDependencies): BackupRole {
     safeSequence: () => safeSequence(deps),
     isMember: true,
     async guardBase(work, signal) {
-      // A donor can hang if a member joins meanwhile (see hung-donor.ts).
-      const isCalm = async (): Promise<boolean> =>
-        (await deps.otherStates()).every((state) => state?.galera?.isSynced !== false);
+      const isCalm = async (): Promise<boolean> => isMembershipStable(await deps.otherStates(), deps.lease());
       await pollUntil(isCalm, { ...JOIN_WAIT, signal });
       return deps.asDonor(work, signal);
     },
   };
+}
+
+/**
+ * A Galera donor can hang if a member joins or leaves meanwhile (see hung-donor.ts). A member under repair stays synced while it
+ * fetches its clone, and restarts just after that. Pure.
+ */
+export function isMembershipStable(
+  others: readonly (MemberState | undefined)[],
+  lease: Pick<DatabaseLease, 'comparison'> | undefined,
+): boolean {
+  const { repair, differences = [] } = lease?.comparison ?? {};
+  const isRepairing = repair !== undefined || differences.some(({ isToRepair }) => isToRepair);
+  return others.every(
+    (state) =>
+      state?.galera === undefined || (state.galera.isSynced && state.isStopping !== true && !isRepairing),
+  );
 }
 
 /**
