@@ -245,17 +245,12 @@ function rolloutOf(application: Application, { pauseAt }: Release): object {
   return hasCanaries(application) ? { rollout: { steps: [50], hold: '1s', pauseAt } } : {};
 }
 
-/** `up` waits only a minute longer than this, which the database alone can take on a busy machine. */
-function startTimeOf({ platform }: Application, { version }: Release): string {
-  return platform === undefined && !['broken', 'never'].includes(version) ? '3m' : '20s';
-}
-
 function serviceOf(application: Application, release: Release, surroundings: Surroundings): object {
   const { migrations, volume, secrets, handoff, platform, upgrade } = application;
   return {
     ...processOf(application, surroundings),
     instances: { min: 2, max: 3 },
-    health: { ready: '/ready', start: startTimeOf(application, release) },
+    health: { ready: '/ready', start: '20s' },
     stateful: { key: { header: 'x-user' }, handoff, drain: handoff ? '1m' : '1s' },
     ...(secrets && !upgrade && { envFrom: [{ secret: 'mail' }] }),
     ...rolloutOf(application, release),

@@ -26,6 +26,8 @@ export class Owner {
   release: Release;
   /** How long `until` waits, in ms. */
   patience = WITHIN;
+  /** A switchover closes the database's connections, so one request may have to be repeated. */
+  expectsSwitchover = false;
   #payments = 0;
 
   private constructor(application: Application, place: Place, model = new Model(), history: string[] = []) {
@@ -134,9 +136,18 @@ export class Owner {
   async #request(): Promise<(path: string, user?: string) => Promise<unknown>> {
     const url = await this.place.url();
     return async (path, user = 'auditor') => {
-      const response = await fetch(`${url}${path}`, { method: 'POST', headers: { 'x-user': user } });
-      const body = await response.text();
-      assert.equal(response.status, 200, `${path}: ${body}`);
+      const post = async (): Promise<[number, string]> => {
+        const response = await fetch(`${url}${path}`, { method: 'POST', headers: { 'x-user': user } });
+        return [response.status, await response.text()];
+      };
+      let [status, body] = await post();
+      if (this.expectsSwitchover && body.includes('The server closed the connection')) {
+        this.expectsSwitchover = false;
+        [status, body] = await post();
+        // The first attempt has committed, which the next check verifies.
+        if (body.includes('Duplicate entry')) return {};
+      }
+      assert.equal(status, 200, `${path}: ${body}`);
       return JSON.parse(body) as unknown;
     };
   }
