@@ -87,6 +87,7 @@ function lastInstance(count: number): Measurement {
     name: `size.${count}-instances.plan`,
     value: (performance.now() - began) / 1000,
     unit: 's',
+    goal: 2,
     about,
   };
 }

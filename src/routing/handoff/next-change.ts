@@ -8,7 +8,6 @@
  */
 import type { Member } from '../../protocol/handoff-table.ts';
 import { NOBODY } from '../owner-table.ts';
-import { SLOTS } from '../../protocol/slot.ts';
 import { tableFromDraft } from './table-draft.ts';
 import { replaceLost, type PublishChange } from './replace-lost.ts';
 import { bestBackupOwners } from './backup-owners.ts';
@@ -111,6 +110,7 @@ function moveOwners(view: HandoffView, from: From): HandoffStep | undefined {
   const givers = [...participants.keys()].filter(
     (place) => isResponding(view, place) && (from === 'anybody' || isLeaving(view, place)),
   );
+  if (givers.length === 0) return undefined;
   const { canary = [], stable = [] } = Object.groupBy(able, (place) =>
     participants[place]?.isCanary ? 'canary' : 'stable',
   );
@@ -163,11 +163,14 @@ function slotsToReplicate(view: HandoffView, best: Uint16Array, whose: From): nu
   const { owners, seconds } = view.draft;
   const isDue = (second: number): boolean =>
     whose === 'anybody' || second === NOBODY || isLeaving(view, second);
+  return differingSlots(best, seconds).filter(
+    (slot) => isDue(seconds[slot] ?? NOBODY) && isResponding(view, owners[slot] ?? NOBODY),
+  );
+}
+
+function differingSlots(a: Uint16Array, b: Uint16Array): number[] {
   const found: number[] = [];
-  for (let slot = 0; slot < SLOTS; slot += 1) {
-    const [owner = NOBODY, second = NOBODY] = [owners[slot], seconds[slot]];
-    if (best[slot] !== second && isDue(second) && isResponding(view, owner)) found.push(slot);
-  }
+  for (let slot = 0; slot < a.length; slot += 1) if (a[slot] !== b[slot]) found.push(slot);
   return found;
 }
 

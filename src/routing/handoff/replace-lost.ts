@@ -57,6 +57,8 @@ function addBackupOwners({ owners, seconds }: TableDraft, best: Uint16Array): vo
  */
 function dropLost(view: HandoffView): number[] | undefined {
   const { owners, seconds } = view.draft;
+  if (view.participants.every((_, place) => isResponding(view, place)) && !owners.includes(NOBODY))
+    return undefined;
   const [heard, living] = livenessFlags(view);
   const empty: number[] = [];
   let isLost = false;
@@ -71,7 +73,7 @@ function dropLost(view: HandoffView): number[] | undefined {
   return isLost ? empty : undefined;
 }
 
-/** Returns the slots that may have lost a member. This loop runs at every reconciliation and usually finds none. */
+/** Returns the slots that may have lost a member. */
 function suspectSlots({ owners, seconds }: TableDraft, responding: Uint8Array, living: Uint8Array): number[] {
   const found: number[] = [];
   for (let slot = 0; slot < owners.length; slot += 1)

@@ -100,9 +100,10 @@ function slotsToMove(
 export function countsOf(owners: Uint16Array, places: number): Uint32Array {
   const counts = new Uint32Array(places);
   // Owners from `places` on, such as `NOBODY`, are not counted.
-  for (let slot = 0; slot < owners.length; slot += 1) {
-    const owner = owners[slot] ?? 0;
-    if (owner < places) counts[owner] = (counts[owner] ?? 0) + 1;
+  for (let from = 0, to = 0; from < owners.length; from = to) {
+    const owner = owners[from] ?? 0;
+    while (to < owners.length && owners[to] === owner) to += 1;
+    if (owner < places) counts[owner] = (counts[owner] ?? 0) + to - from;
   }
   return counts;
 }
