@@ -19,6 +19,7 @@ const BACKUP = ['src/backup/', 'src/database/backup/', 'src/client/backup/', 'sr
 const ROUTING = ['src/routing/', 'src/protocol/', 'src/daemon/router/', 'src/daemon/drain/'];
 const OPERATOR = ['src/platform/kubernetes/', 'src/daemon/operator/', 'src/controller/', 'src/kube/'];
 const CLUSTER_LIFE = ['src/', 'bin/', 'charts/', 'images/'];
+const CLUSTER_COMMANDS = [...OPERATOR, 'src/client/kubernetes/', 'src/drill/', 'src/migration/'];
 const DEPLOYMENT = [
   'src/client/kubernetes/',
   'src/kube/',
@@ -235,10 +236,14 @@ export const PARTS: Readonly<Record<string, Part>> = {
     sources: [...ROUTING, ...OPERATOR, ...['capacity', 'drill', 'load', 'daemon/load'].map(inSource)],
     isSerial: true,
   },
-  'kubernetes-services': {
-    tests: [...cluster('controller', 'commands', 'killed-drills', 'placement'), 'test/kubernetes/'],
-    sources: [...OPERATOR, 'src/client/kubernetes/', 'src/drill/', 'src/migration/'],
+  'kubernetes-controller': {
+    tests: cluster('controller', 'commands', 'placement'),
+    sources: CLUSTER_COMMANDS,
     counts: { CONTROLLER_KILLS: 5 },
+  },
+  'kubernetes-services': {
+    tests: [...cluster('killed-drills'), 'test/kubernetes/'],
+    sources: CLUSTER_COMMANDS,
   },
 };
 
