@@ -33,6 +33,11 @@ const SETUPS: readonly Setup[] = [
   { name: 'bare', start: roundRobin, kinds: ['stateless'] },
   { name: 'routes-3', start: holdfast({ routes: 3 }), goal: GOALS.defaults },
   { name: 'routes-100', start: holdfast({ routes: 100 }), goal: GOALS.defaults },
+  // Before HAProxy 3.4, this equals `routes-3`.
+  {
+    name: 'whole-buffers',
+    start: holdfast({ routes: 3 }, (config) => config.replace(/.*use-small-buffers.*\n/, '')),
+  },
   { name: 'hosts-3', start: holdfast({ routes: 3, byHost: true }), kinds: ['stateless'] },
   { name: 'hosts-100', start: holdfast({ routes: 100, byHost: true }), kinds: ['stateless'] },
   { name: 'small-headers', start: holdfast({ routes: 3, maxHeaderSize: SMALL }) },

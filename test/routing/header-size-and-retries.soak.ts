@@ -67,6 +67,14 @@ test('by default, a GET that got no response is sent again', async (t) => {
   assert.deepEqual(await statuses(await running(t, ''), DROPS), [200, 200, 200]);
 });
 
+test('it is sent again whether or not it fits the small buffer of HAProxy 3.4', async (t) => {
+  const { port } = await running(t, '');
+  for (const bytes of [3_000, 3_700, 3_800, 3_900, 4_000, 4_100, 30_000]) {
+    const request = { path: `/sticky/${bytes}/drop`, headers: { cookie: 'x'.repeat(bytes) } };
+    assert.equal((await askAs(port, 'ann', request)).status, 200, request.path);
+  }
+});
+
 test('with retryReads off it gets 502, and a failed connection is still retried', async (t) => {
   const router = await running(t, 'retryReads: false');
   assert.deepEqual(await statuses(router, DROPS), [502, 502, 502]);

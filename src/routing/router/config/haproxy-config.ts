@@ -70,6 +70,14 @@ const MAX_HEADER_SIZE = 32 * 1024;
  */
 const BUFFER_RESERVE = 8 * 1024;
 
+/** A request of up to this many bytes is kept for its retry in a small buffer, which is cheaper to copy. A browser's usually fits. */
+const SMALL_BUFFER = 4 * 1024;
+
+/** HAProxy decides this itself, so one configuration serves every version. */
+function sinceVersion(version: string, line: string): string[] {
+  return [`.if version_atleast(${version})`, line, '.endif'];
+}
+
 function globalSection(spec: RouterSpec): string[] {
   const { generation, sockets, maxHeaderSize = MAX_HEADER_SIZE } = spec;
   return [
@@ -79,10 +87,13 @@ function globalSection(spec: RouterSpec): string[] {
     '  hard-stop-after 1h',
     '  unix-bind mode 600',
     `  tune.bufsize ${maxHeaderSize + BUFFER_RESERVE}`,
+    ...sinceVersion('3.4', `  tune.bufsize.small ${SMALL_BUFFER}`),
     '  tune.http.maxhdr 500',
     `  description ${quoted(generation)}`,
     `  stats socket ${quoted(sockets.runtime)} mode 600 level admin expose-fd listeners`,
     ...tlsGlobalLines(spec.tls),
+    // This is the default, but HAProxy warns unless it is set.
+    ...sinceVersion('3.4', '  tune.lua.bool-sample-conversion pre-3.1-bug'),
     INSTANCE_SCRIPT_LINE,
     ...(hasStickySessions(spec) ? syncScriptLines(sockets.runtime) : []),
     '',
@@ -117,6 +128,7 @@ function defaultsSection({
     '  mode http',
     '  option http-keep-alive',
     '  http-reuse safe',
+    ...sinceVersion('3.4', '  option use-small-buffers l7-retries'),
     '  timeout connect 1s',
     '  timeout check 2s',
     '  timeout http-request 10s',
