@@ -28,6 +28,7 @@ import { pods } from './pods.ts';
 import { reported, type Measurement } from './measurement.ts';
 import { describeMachine, measureNoise } from './noise.ts';
 import { replay } from './replay.ts';
+import { galeraWrites, replicationWrites } from './replicated-writes.ts';
 import { renderTable } from './report.ts';
 import { percentiles, router } from './router.ts';
 import { routing } from './routing.ts';
@@ -62,6 +63,8 @@ const benches: Readonly<Record<string, Bench>> = {
   database,
   'database-rest': databaseRest,
   galera,
+  'replication-writes': replicationWrites,
+  'galera-writes': galeraWrites,
   writers,
   settings,
   import: importBench,
@@ -87,7 +90,7 @@ async function main(args: string[]): Promise<number> {
   });
   const unknown = positionals.filter((name) => !Object.hasOwn(benches, name));
   if (unknown.length > 0) {
-    const known = Object.entries(benches).map(([name, { title }]) => `  ${name.padEnd(16)} ${title}`);
+    const known = Object.entries(benches).map(([name, { title }]) => `  ${name.padEnd(18)} ${title}`);
     say(`Unknown benchmark: ${unknown.join(', ')}. The benchmarks are:\n${known.join('\n')}`);
     return 2;
   }

@@ -2,16 +2,12 @@
  * Compares Holdfast's defaults for the redo log and the I/O capacity with MariaDB's, under sysbench's write load. Both
  * run on one server with the same data, whose `database.settings` change between the turns.
  */
-import { execFile } from 'node:child_process';
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { parseConnectionUrl } from '../src/database/connection-url.ts';
 import { AppFolder } from '../test/support/app-folder.ts';
 import { readAll } from '../test/support/database-sql.ts';
 import { services } from '../test/support/services.ts';
 import type { Bench } from './bench.ts';
 import { median, spread, type Measurement } from './measurement.ts';
+import { sysbench } from './sysbench.ts';
 
 const TURNS = 3;
 /** A turn must write more redo than MariaDB's default log holds, in seconds. */
@@ -51,7 +47,7 @@ export const settings: Bench = {
   async run(progress) {
     await using app = await AppFolder.create(file(''));
     await app.must('up', '--detach');
-    await sysbench(app, 'prepare');
+    await runWorkload(app, 'prepare');
     const turns: Record<keyof typeof SIDES, Turn[]> = { holdfast: [], mariadb: [] };
     for (let turn = 0; turn < TURNS; turn += 1)
       for (const side of ['mariadb', 'holdfast'] as const) {
@@ -69,21 +65,15 @@ export const settings: Bench = {
 };
 
 async function measure(app: AppFolder): Promise<Turn> {
-  await sysbench(app, 'prewarm');
+  await runWorkload(app, 'prewarm');
   const before = Number(await readAll(app, PAGES));
-  const report = await sysbench(app, `--time=${SECONDS}`, '--percentile=99', 'run');
+  const report = await runWorkload(app, `--time=${SECONDS}`, '--percentile=99', 'run');
   const [, count, rate] = /transactions:\s+(\d+)\s+\(([\d.]+)/.exec(report) ?? [];
   const pages = (Number(await readAll(app, PAGES)) - before) / Number(count);
   return { rate: Number(rate), p99: Number(/99th percentile:\s+([\d.]+)/.exec(report)?.[1]), pages };
 }
 
-async function sysbench(app: AppFolder, ...args: readonly string[]): Promise<string> {
+async function runWorkload(app: AppFolder, ...args: readonly string[]): Promise<string> {
   const url = (await app.must('database', 'url', '--login', 'migrator')).stdout.trim();
-  const { host, port, user, password } = parseConnectionUrl(url);
-  const login = Object.entries({ host, port, user, password, db: 'shop' }).map(
-    ([key, value]) => `mysql-${key}=${value}\n`,
-  );
-  const config = join(app.path, 'sysbench.cnf');
-  await writeFile(config, login.join(''), { mode: 0o600 });
-  return (await promisify(execFile)('sysbench', [`--config-file=${config}`, ...WORKLOAD, ...args])).stdout;
+  return sysbench(url, [...WORKLOAD, ...args]);
 }

@@ -32,8 +32,8 @@ const nobody = 65_534;
 const provider = '/usr/lib/galera/libgalera_smm.so';
 const startTimeoutMs = 60_000;
 
-/** Starts `count` nodes; all are synced when this resolves. */
-export async function startGalera(count: number): Promise<GaleraCluster> {
+/** Starts `count` nodes with these further `options` of mariadbd; all are synced when this resolves. */
+export async function startGalera(count: number, options: readonly string[] = []): Promise<GaleraCluster> {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-galera-'));
   const children = new Map<number, ChildProcess>();
   const end = async (child: ChildProcess | undefined): Promise<void> => {
@@ -61,7 +61,10 @@ export async function startGalera(count: number): Promise<GaleraCluster> {
       const weight = node === count - 1 ? count : 1;
       children.set(
         node,
-        startNode(nodeArguments(data, { members, group, sql, transfer, copy, isFirst, weight })),
+        startNode([
+          ...nodeArguments(data, { members, group, sql, transfer, copy, isFirst, weight }),
+          ...options,
+        ]),
       );
       await synced(adminUrls[node] ?? '', { size, log: join(data, 'error.log') });
     };
