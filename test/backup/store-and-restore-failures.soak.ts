@@ -308,6 +308,16 @@ test('a bucket that is emptied gets a new base backup', async () => {
   assert.match(await must(app, 'logs', 'backup'), /has disappeared, so a new base backup is taken/);
 });
 
+test('a bucket that is emptied just before a base backup gets the secrets again', async () => {
+  await using s3 = await S3Server.start();
+  await using app = await createShop({ backup: inBucket(s3), env: s3.env });
+  await start(app);
+  await must(app, 'backup', 'now');
+  renameSync(join(s3.folder, 'shop'), join(s3.folder, 'gone'));
+  await must(app, 'backup', 'now');
+  await must(app, 'backup', 'verify');
+});
+
 test('a held migration runs after migrate resume', async () => {
   await using app = await createShop();
   await start(app);

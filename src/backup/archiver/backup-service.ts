@@ -246,6 +246,11 @@ export class BackupService {
   }
 
   async takeBase(): Promise<Base> {
+    // Reopening the archive any later would fail the request.
+    await Promise.race([
+      this.#session?.maintenance.reopenIfEmptied(),
+      sleep(TIMING.check, undefined, { ref: false }),
+    ]);
     // A base backup waits much longer for a large transaction than a flush does.
     await this.flush().catch((error: unknown) => {
       if (!(error instanceof CatchingUp)) throw error;

@@ -8,7 +8,7 @@ import { sleep } from '../../base/sleep.ts';
 import type { OmittedTable } from '../../database/backup/omitted-tables.ts';
 import { lockName } from '../../database/lock-name.ts';
 import type { Archive } from '../archive/archive.ts';
-import { baseNames, type Base, type Verification } from '../archive/format.ts';
+import { baseNames, MANIFEST, type Base, type Verification } from '../archive/format.ts';
 import { History } from '../archive/history.ts';
 import { findMissing } from '../archive/holes.ts';
 import { LogMerger } from '../archive/merge-log.ts';
@@ -49,6 +49,7 @@ interface Known {
 const TIMING = { poll: 500, retention: 6 * 3_600_000, omitted: 30_000, mergeRetry: 600_000 } as const;
 /** The last base backup is looked for after this many entries and ms, which costs an idle application little. */
 const CHECK_AFTER = { entries: 10, time: 30_000 } as const;
+const NEW_BASE = 'a new base backup is taken';
 const BASE_BACKOFF = { first: 2_000, most: 600_000 };
 
 export class Maintenance {
@@ -196,18 +197,36 @@ export class Maintenance {
 
   /** A bucket that someone has emptied still accepts entries, which are then of no use. */
   async #checkBase({ lastBase }: Known): Promise<void> {
-    const { archive, archiver, now, log, reopen } = this.#deps;
+    const { archiver, now } = this.#deps;
     const entry = archiver.head?.number ?? 0;
     if (entry - this.#checked.entry < CHECK_AFTER.entries || now() - this.#checked.at < CHECK_AFTER.time)
       return;
     this.#checked = { entry, at: now() };
     const { note, data } = baseNames(lastBase?.id ?? '');
     this.#checksData = !this.#checksData;
-    const name = this.#checksData ? data : note;
+    if (await this.#reopenWithout(this.#checksData ? data : note, NEW_BASE)) return;
+    if (this.#checksData) await this.#reopenWithout(archiver.state, 'it is stored again');
+  }
+
+  /**
+   * The manifest and unchanged secrets are stored only when the archive is opened. A base backup in an emptied bucket would hide their loss.
+   * @returns whether one of them is gone
+   */
+  async reopenIfEmptied(): Promise<boolean> {
+    return (
+      (await this.#reopenWithout(MANIFEST, NEW_BASE)) ||
+      this.#reopenWithout(this.#deps.archiver.state, NEW_BASE)
+    );
+  }
+
+  /** Has the archive opened again if an object is gone, and returns whether it is. */
+  async #reopenWithout(name: string | undefined, consequence: string): Promise<boolean> {
+    const { archive, log, reopen } = this.#deps;
     // The archiver reports a store that is away.
-    if (await archive.store.has(name).catch(() => true)) return;
-    log(`${archive.damaged(name, 'has disappeared').message}, so a new base backup is taken`, 'error');
+    if (name === undefined || (await archive.store.has(name).catch(() => true))) return false;
+    log(`${archive.damaged(name, 'has disappeared').message}, so ${consequence}`, 'error');
     reopen();
+    return true;
   }
 
   async refresh(): Promise<History> {
@@ -233,6 +252,7 @@ export class Maintenance {
   async #base(signal: AbortSignal): Promise<void> {
     const { archive, archiver, installation, now, log } = this.#deps;
     const { database } = installation.settings;
+    if (await this.reopenIfEmptied()) return;
     const count = this.#requests.length;
     const onBytes = (bytes: number): void =>
       void (this.progress = `a base backup has stored ${megabytes(bytes)}`);
