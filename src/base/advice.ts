@@ -1,8 +1,8 @@
 /** Completes the commands that messages recommend. Pure. */
 
-/** A command that also works on a cluster, with at most one subcommand or argument, and its flags, between a colon and the end of a sentence or color. */
+/** A command that also works on a cluster, with at most one subcommand or argument (`rollout` has both), and its flags, between a colon and the end of a sentence or color. */
 const ADVICE =
-  /(?<=: )holdfast (?!(?:up|init|install-service|migrate run)\b)[a-z]+(?: [a-z][\w-]*)?(?: --[a-z-]+(?: (?!--)[^\s.\p{Cc}]+)?)*(?=\.?(?:$|\p{Cc})|\. )/gmu;
+  /(?<=: )holdfast (?!(?:up|init|install-service|migrate run)\b)(?:rollout )?[a-z]+(?: [a-z][\w-]*)?(?: --[a-z-]+(?: (?!--)[^\s.\p{Cc}]+)?)*(?=\.?(?:$|\p{Cc})|\. )/gmu;
 
 /**
  * Points the commands in a text at a cluster. The controller and the agents word their advice alike on both platforms, and without

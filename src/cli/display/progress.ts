@@ -24,6 +24,8 @@ export class Progress {
   readonly #doneAt = new Map<string, number>();
   /** The failures that were already printed. They can alternate, as they do when an image cannot be pulled. */
   readonly #printed = new Map<string, Set<string>>();
+  /** The last step that was printed of each service's canary. */
+  readonly #canarySteps = new Map<string, string>();
   #frame = 0;
   /** How long the migrations must have run for the next reminder, in ms. */
   #remindAfter = FIRST_REMINDER;
@@ -47,7 +49,10 @@ export class Progress {
     this.#remindOfMigrations(status);
     this.#frame++;
     if (this.#picture) this.#picture.draw(parts.map((part) => this.#line(part)).join('\n'));
-    else for (const part of parts) this.#printOnce(part);
+    else {
+      for (const part of parts) this.#printOnce(part);
+      this.#printCanarySteps(status);
+    }
   }
 
   /** Prints a permanent line above the progress display. */
@@ -65,6 +70,17 @@ export class Progress {
     if (Date.now() - this.#migratingSince < this.#remindAfter) return;
     this.#remindAfter *= 2;
     this.note(`migrations: ${reason}`);
+  }
+
+  /** A canary takes minutes, and a pause would look like a hang in a pipeline's log. */
+  #printCanarySteps({ services }: AppStatus): void {
+    for (const { name, rollout } of services) {
+      if (rollout?.state !== 'serving' && rollout?.state !== 'paused') continue;
+      const step = `${rollout.state} ${rollout.share}`;
+      if (this.#canarySteps.get(name) !== step)
+        this.note(`${name}: ${withTargetFlags(rollout.message, this.#flags)}`);
+      this.#canarySteps.set(name, step);
+    }
   }
 
   #line(part: PartReadiness): string {
