@@ -16,6 +16,7 @@ const cluster = (...names: string[]): string[] => names.map((name) => `test/kube
 const DATABASE = ['src/database/', 'src/daemon/agent.ts', 'src/client/database/'];
 const MACHINE_DATABASE = [...DATABASE, 'src/platform/machine/database/'];
 const BACKUP = ['src/backup/', 'src/database/backup/', 'src/client/backup/', 'src/daemon/backup.ts'];
+const MACHINE_BACKUP = [...BACKUP, 'src/database/compare/', 'src/platform/machine/backup/'];
 const ROUTING = ['src/routing/', 'src/protocol/', 'src/daemon/router/', 'src/daemon/drain/'];
 const OPERATOR = ['src/platform/kubernetes/', 'src/daemon/operator/', 'src/controller/', 'src/kube/'];
 const CLUSTER_LIFE = ['src/', 'bin/', 'charts/', 'images/'];
@@ -109,13 +110,12 @@ export const PARTS: Readonly<Record<string, Part>> = {
     },
   },
   backup: {
-    tests: [
-      ...['point-in-time', 'store-and-restore-failures', 'topologies', 'recovery', 'quiet-store'].map(
-        (name) => `test/backup/${name}.`,
-      ),
-      'test/backup/',
-    ],
-    sources: [...BACKUP, 'src/database/compare/', 'src/platform/machine/backup/'],
+    tests: [...['recovery', 'quiet-store'].map(inBackup), 'test/backup/'],
+    sources: MACHINE_BACKUP,
+  },
+  restores: {
+    tests: ['point-in-time', 'store-and-restore-failures', 'topologies'].map(inBackup),
+    sources: MACHINE_BACKUP,
     counts: { RESTORES: 8 },
   },
   failover: {
@@ -249,6 +249,10 @@ export const PARTS: Readonly<Record<string, Part>> = {
 
 function inSource(folder: string): string {
   return `src/${folder}/`;
+}
+
+function inBackup(name: string): string {
+  return `test/backup/${name}.`;
 }
 
 function inDatabase(name: string): string {
