@@ -2,7 +2,13 @@
  * Encodes a table as a delta against earlier ones, so that a handoff step costs only what it changes. A slot's term
  * shows when it last changed. Consecutive slots with equal values share one entry.
  */
-import { decodeMembers, encodeMembers, invalidTable, type EncodedMembers } from './table-form.ts';
+import {
+  decodeMembers,
+  encodeMembers,
+  invalidTable,
+  unownedSlots,
+  type EncodedMembers,
+} from './table-form.ts';
 import { NOBODY, type Member, type HandoffTable } from './handoff-table.ts';
 
 /** The first slot, the count, the owner, the backup owner, the term, and the two members' `since`. */
@@ -10,7 +16,7 @@ type DeltaEntry = readonly [number, number, number, number, number, number, numb
 const NUMBERS = 7;
 
 export interface EncodedChanges extends EncodedMembers {
-  /** The delta applies to the table of this epoch or a later one. */
+  /** The delta applies to the table of this epoch or a later one. With 0 it needs none. */
   readonly after: number;
   readonly changes: readonly DeltaEntry[];
 }
@@ -75,13 +81,19 @@ export function applyChanges(
   const { after, changes } = value as Partial<EncodedChanges>;
   if (!Number.isSafeInteger(after) || !Array.isArray(changes))
     throw invalidTable('after and changes are needed');
-  if (known === undefined || known.epoch < Number(after) || known.epoch >= head.epoch) return undefined;
-  const table = { ...copyOf(known, spare), ...head };
-  renumberMembers(table, placesIn(head.members, known.members));
+  const base = baseFor(Number(after), known);
+  if (base === undefined || base.epoch >= head.epoch) return undefined;
+  const table = { ...(base === known ? copyOf(base, spare) : base), ...head };
+  renumberMembers(table, placesIn(head.members, base.members));
   for (const stretch of changes) change(table, stretch);
   if (table.owners.includes(UNNAMED) || table.seconds.includes(UNNAMED))
     throw invalidTable('a slot that has not changed belongs to an instance that is not named');
   return table;
+}
+
+function baseFor(after: number, known: HandoffTable | undefined): HandoffTable | undefined {
+  if (known !== undefined) return known.epoch < after ? undefined : known;
+  return after === 0 ? { service: '', epoch: 0, members: [], gone: new Set(), ...unownedSlots() } : undefined;
 }
 
 const ARRAYS = ['owners', 'seconds', 'terms', 'ownerSince', 'secondSince'] as const;

@@ -7,6 +7,8 @@ import type { HandoffTable } from './handoff-table.ts';
 const RECENT_TABLES = 8;
 /** With more entries, the full table is no larger. */
 const MOST_CHANGES = 2_048;
+/** A table of this many ranges, as after a start, is sent as a delta that needs no earlier table. */
+const FEW_RUNS = 16;
 
 /**
  * Whether the response to a delta is final, because it was accepted or a newer table is known. Any other response calls
@@ -43,7 +45,9 @@ export class TableEncodings {
   #changesText(): string | undefined {
     const { epoch } = this.#table;
     const after = Math.max(1, epoch - RECENT_TABLES);
-    const changes = epoch > after ? encodeChanges(this.#table, after, MOST_CHANGES) : undefined;
+    const changes =
+      encodeChanges(this.#table, 0, FEW_RUNS) ??
+      (epoch > after ? encodeChanges(this.#table, after, MOST_CHANGES) : undefined);
     return changes && JSON.stringify(changes);
   }
 }

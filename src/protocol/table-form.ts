@@ -67,13 +67,7 @@ export function decodeHandoffTable(value: unknown): HandoffTable {
   const { slots: text } = value as Partial<EncodedHandoffTable>;
   if (typeof text !== 'string') throw invalidTable('slots are needed');
   const slots = inflated(text);
-  const arrays = {
-    owners: new Uint16Array(SLOTS),
-    seconds: new Uint16Array(SLOTS),
-    terms: new Uint32Array(SLOTS),
-    ownerSince: new Uint32Array(SLOTS),
-    secondSince: new Uint32Array(SLOTS),
-  };
+  const arrays = unownedSlots();
   readSlots(slots, arrays, head.members.length);
   return { ...head, ...arrays };
 }
@@ -90,6 +84,16 @@ export function decodeMembers(value: unknown): Pick<HandoffTable, 'service' | 'e
 }
 
 type SlotArrays = Pick<HandoffTable, 'owners' | 'seconds' | 'terms' | 'ownerSince' | 'secondSince'>;
+
+export function unownedSlots(): SlotArrays {
+  return {
+    owners: new Uint16Array(SLOTS).fill(NOBODY),
+    seconds: new Uint16Array(SLOTS).fill(NOBODY),
+    terms: new Uint32Array(SLOTS),
+    ownerSince: new Uint32Array(SLOTS),
+    secondSince: new Uint32Array(SLOTS),
+  };
+}
 
 /** This loop is a function of its own, for the reason given at `writeSlots`. */
 function readSlots(

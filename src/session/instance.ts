@@ -7,7 +7,7 @@ import { setImmediate } from 'node:timers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { AwakeTime } from './awake-time.ts';
 import { parse } from './http/body.ts';
-import type { SessionImport } from './messages.ts';
+import { BACKGROUND_CHARACTERS, type SessionImport } from './messages.ts';
 import type { Recipient } from './state/handoffs.ts';
 import { SessionKeeper } from './state/keeper.ts';
 import { OpenStreams } from './http/open-streams.ts';
@@ -26,6 +26,8 @@ const TICK_MS = 50;
 const SWEEP_TICKS = 200;
 /** The approximate size limit of one import, in characters. A single slot may exceed it. */
 const IMPORT_CHARACTERS = 4 * 1024 * 1024;
+/** A pre-copy is given up after this many ms, so that the rest of the handoff fits into the controller's timeout. */
+const PRE_COPY_MS = 2_000;
 /** The slot number for a wait that is not tied to a slot. */
 const NO_SLOT = -1;
 
@@ -132,6 +134,7 @@ export class SessionInstance {
 
   /** Exports slots for a table that is not yet published. Returns undefined if that table is already known. */
   async handOff({ epoch, slots, to, as }: SlotHandoffRequest): Promise<HandoffResult | undefined> {
+    const preCopy = await this.#preCopy({ epoch, slots, to });
     const frozen = this.keeper.freeze(epoch, slots, now());
     if (frozen === undefined) return undefined;
     const recipient = { to: to.incarnation, as };
@@ -139,18 +142,29 @@ export class SessionInstance {
     const isReady = (slot: number): boolean => this.keeper.isReady(slot, recipient);
     await this.waiting.until(NO_SLOT, () => (frozen.every(isReady) ? true : undefined));
     const ready = frozen.filter(isReady);
-    const exported = this.keeper.export(epoch, ready, { recipient, now: now() });
+    const exported = this.keeper.export(epoch, ready, { recipient, now: now(), preCopy: preCopy?.preCopy });
     this.keeper.leaveOut(epoch, frozen);
     this.look();
     const sent: SessionImport[] = [];
-    for (const part of parts(exported)) {
+    for (const part of parts(exported, IMPORT_CHARACTERS)) {
       if (await this.#peers?.import(to, part)) sent.push(part);
     }
+    const unchanged = new Set(sent.flatMap((part) => part.unchanged ?? []));
+    const earlier = preCopy?.sessions.filter(({ slot }) => unchanged.has(slot)) ?? [];
     return {
       epoch,
       slots: sent.flatMap(({ slots }) => slots),
-      sessions: sent.reduce((sum, { sessions }) => sum + sessions.length, 0),
+      sessions: sent.reduce((sum, { sessions }) => sum + sessions.length, earlier.length),
     };
+  }
+
+  /** Returns undefined unless the target has confirmed all of it. The import then carries every session. */
+  async #preCopy({ epoch, slots, to }: Omit<SlotHandoffRequest, 'as'>): Promise<SessionImport | undefined> {
+    const began = now();
+    const whole = this.keeper.preCopy(epoch, slots, { id: randomUUID(), now: began });
+    for (const part of parts(whole, BACKGROUND_CHARACTERS))
+      if (now() - began > PRE_COPY_MS || !(await this.#peers?.preCopy(to, part))) return undefined;
+    return whole.slots.length === 0 ? undefined : whole;
   }
 
   /** Whether the newest table names this instance for any slot. */
@@ -215,7 +229,7 @@ export function now(): number {
 }
 
 /** Splits an import into parts that each fit into one request. */
-function parts(whole: SessionImport): SessionImport[] {
+function parts(whole: SessionImport, characters: number): SessionImport[] {
   const found: { slots: number[]; sessions: SessionImport['sessions'][number][] }[] = [];
   const bySlot = Map.groupBy(whole.sessions, ({ slot }) => slot);
   let room = 0;
@@ -225,13 +239,18 @@ function parts(whole: SessionImport): SessionImport[] {
     const part = last === undefined || room < 0 ? { slots: [], sessions: [] } : last;
     if (part !== last) {
       found.push(part);
-      room = IMPORT_CHARACTERS;
+      room = characters;
     }
     part.slots.push(slot);
     part.sessions.push(...sessions);
     for (const { key, text } of sessions) room -= key.length + text.length + 100;
   }
-  return found.map(({ slots, sessions }) => ({ ...whole, slots, sessions }));
+  const unchanged = new Set(whole.unchanged);
+  return found.map((part) => ({
+    ...whole,
+    ...part,
+    ...(whole.unchanged && { unchanged: part.slots.filter((slot) => unchanged.has(slot)) }),
+  }));
 }
 
 /** Returns the table of a standalone instance, which owns every slot. */

@@ -1,5 +1,8 @@
 /** The messages that instances exchange about sessions. `wire.ts` has their encoding. */
 
+/** The approximate size limit of a message for which no user waits. Encoding a larger one would delay requests. */
+export const BACKGROUND_CHARACTERS = 64 * 1024;
+
 /** A session in transit. */
 export interface CarriedSession {
   readonly slot: number;
@@ -48,4 +51,8 @@ export interface SessionImport {
   readonly from: string;
   readonly slots: readonly number[];
   readonly sessions: readonly CarriedSession[];
+  /** The id of a pre-copy, which is sent while the owner still serves the slots. */
+  readonly preCopy?: string;
+  /** The slots that have not been used since that pre-copy. Their sessions are left out. */
+  readonly unchanged?: readonly number[];
 }

@@ -25,6 +25,8 @@ const LEAVING_MS = 100;
 const LAST_MS = 10 * 60_000;
 /** After this long without a user request, the routers are assumed to have stopped sending any. */
 const QUIET_MS = 500;
+/** After this long without one, the controller may poll less often. */
+const IDLE_MS = 60_000;
 
 /** The session of one user. */
 export interface UserSession<Value> {
@@ -101,7 +103,8 @@ export class Sessions<Value> {
       return;
     }
     const upgrade = (session: CarriedSession): CarriedSession => upgraded(session, format);
-    this.#server = createInstanceServer({ instance, token, formatVersion, upgrade });
+    const isIdle = (): boolean => this.#guard.running === 0 && now() - this.#guard.lastAt >= IDLE_MS;
+    this.#server = createInstanceServer({ instance, token, formatVersion, upgrade, isIdle });
     // Only the listening server keeps the process alive, and `left` releases that.
     this.#server.on('connection', (socket) => socket.unref());
     this.#server.listen(participation.port, participation.host);

@@ -55,10 +55,11 @@ function editedTable(
   const next = {
     ...active,
     epoch,
-    slots: active.slots.slice(),
+    // Moving replicas changes no owner, and every copied array brings the next full garbage collection nearer.
+    slots: as === 'second' ? active.slots : active.slots.slice(),
     seconds: active.seconds.slice(),
     terms: active.terms.slice(),
-    ownerSince: active.ownerSince.slice(),
+    ownerSince: as === 'second' ? active.ownerSince : active.ownerSince.slice(),
     secondSince: active.secondSince.slice(),
   };
   const before = new Set<number>();

@@ -77,10 +77,14 @@ function plannedChange(situation: HandoffState): HandoffChange | undefined {
   const lost = replaceLost(view);
   if (lost !== undefined || situation.isBusy) return lost;
   const first = cancelUnfinished(view) ?? moveOwners(view, 'leaving');
-  if (first !== undefined) return first;
-  const best = bestBackupOwners(view.draft, view.able, placementsOf(view));
-  const due = moveReplicas(view, best, 'leaving') ?? moveOwners(view, 'anybody');
-  return due ?? (awaitsFormats(view) ? undefined : moveReplicas(view, best, 'anybody'));
+  return first ?? rebalance(view);
+}
+
+function rebalance(view: HandoffView): HandoffChange | undefined {
+  const isUrgent =
+    view.draft.seconds.includes(NOBODY) || view.participants.some((_, place) => isLeaving(view, place));
+  const due = (isUrgent ? moveReplicas(view, 'leaving') : undefined) ?? moveOwners(view, 'anybody');
+  return due ?? (awaitsFormats(view) ? undefined : moveReplicas(view, 'anybody'));
 }
 
 /** The places of a canary's replicas depend on the session formats, which a new controller first has to ask for. */
@@ -129,8 +133,9 @@ function isLeaving({ participants }: HandoffView, place: number): boolean {
 }
 
 /** Moves session replicas from one backup owner to another. */
-function moveReplicas(view: HandoffView, best: Uint16Array, whose: From): HandoffChange | undefined {
+function moveReplicas(view: HandoffView, whose: From): HandoffChange | undefined {
   const { draft, situation } = view;
+  const best = bestBackupOwners(draft, view.able, placementsOf(view));
   const { active, service } = situation;
   const { owners, seconds } = draft;
   const moves = new Map<number, number[]>();

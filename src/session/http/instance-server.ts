@@ -5,7 +5,7 @@ import { OperationError } from '../../base/errors.ts';
 import { jsonLines, parse, readText, BodyTooLargeError } from './body.ts';
 import type { CarriedSession, ReplicationResponse, SessionImport } from '../messages.ts';
 import { now, type SlotHandoffRequest, type SessionInstance } from '../instance.ts';
-import { readCopy, readImport, type Addressed } from './wire.ts';
+import { readCopy, readImport } from './wire.ts';
 
 /** With Node's default of 5 s, a connection sometimes closes just as a busy peer or the controller reuses it. */
 const KEEP_ALIVE_MS = 120_000;
@@ -14,6 +14,8 @@ export interface InstanceServerOptions {
   readonly instance: SessionInstance;
   readonly token: string;
   readonly formatVersion: number;
+  /** Returns whether no user has made a request for a while. */
+  readonly isIdle: () => boolean;
   /**
    * Converts a session to this instance's format.
    * @throws OperationError if that fails
@@ -57,8 +59,18 @@ export function tokenCheck(token: string): (request: IncomingMessage) => boolean
   return ({ headers }) => timingSafeEqual(digest(headers.authorization ?? ''), expected);
 }
 
-function routesOf({ instance, formatVersion, upgrade }: InstanceServerOptions): Map<string, Route> {
+function routesOf({ instance, formatVersion, upgrade, isIdle }: InstanceServerOptions): Map<string, Route> {
   const { keeper } = instance;
+  const importRoute =
+    (store: (sessions: SessionImport) => boolean): Route =>
+    async (request) => {
+      const { to, body } = await readImport(jsonLines(request));
+      if (to !== instance.incarnation) return gone(to);
+      const sessions = body.sessions.map(upgrade);
+      return store({ ...body, sessions })
+        ? { status: 200, body: { sessions: sessions.length, preCopy: body.preCopy } }
+        : stale(keeper.epoch);
+    };
   return new Map<string, Route>([
     [
       'PUT /table',
@@ -85,7 +97,15 @@ function routesOf({ instance, formatVersion, upgrade }: InstanceServerOptions): 
         const unreadable = keeper.countNewer(formatVersion);
         return Promise.resolve({
           status: 200,
-          body: { instance: id, incarnation, leaving, ...keeper.state(), formatVersion, unreadable },
+          body: {
+            instance: id,
+            incarnation,
+            leaving,
+            ...keeper.state(),
+            formatVersion,
+            unreadable,
+            idle: isIdle(),
+          },
         });
       },
     ],
@@ -98,16 +118,8 @@ function routesOf({ instance, formatVersion, upgrade }: InstanceServerOptions): 
         return answer === undefined ? stale(keeper.epoch) : { status: 200, body: copyAnswer(answer) };
       },
     ],
-    [
-      'POST /import',
-      async (request) => {
-        const { to, body }: Addressed<SessionImport> = await readImport(jsonLines(request));
-        if (to !== instance.incarnation) return gone(to);
-        const sessions = body.sessions.map(upgrade);
-        const isKept = keeper.import({ ...body, sessions }, now());
-        return isKept ? { status: 200, body: { sessions: sessions.length } } : stale(keeper.epoch);
-      },
-    ],
+    ['POST /pre-copy', importRoute((sessions) => keeper.takePreCopy(sessions, now()))],
+    ['POST /import', importRoute((sessions) => keeper.import(sessions, now()))],
     [
       'POST /hand-over',
       async (request) => {

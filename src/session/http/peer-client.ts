@@ -1,6 +1,8 @@
 /** The HTTP client for other instances. Every failure counts as a missing response, which the protocol tolerates. */
 import { Agent } from 'node:http';
 import type { ReplicationMessage, ReplicationResponse, SessionImport } from '../messages.ts';
+import { parseJson } from '../../base/or-undefined.ts';
+import { valueAt } from '../../base/raw-value.ts';
 import { parse } from './body.ts';
 import { sendMessage, type ProtocolResponse } from '../../protocol/send-message.ts';
 import { isAboutEpoch, type TableEncodings } from '../../protocol/table-encodings.ts';
@@ -46,6 +48,19 @@ export class PeerClient {
     return readCopyAnswer(
       await this.#send({ url: peer.url, method: 'POST', path: '/copy', body, timeoutMs: COPY_TIMEOUT_MS }),
     );
+  }
+
+  /** Returns whether the peer has stored it. The id in the response proves that the peer knows this optional request. */
+  async preCopy(peer: PeerAddress, sessions: SessionImport): Promise<boolean> {
+    const body = importLines(sessions, peer.incarnation);
+    const text = await this.#send({
+      url: peer.url,
+      method: 'POST',
+      path: '/pre-copy',
+      body,
+      timeoutMs: COPY_TIMEOUT_MS,
+    });
+    return valueAt(parseJson(text), 'preCopy') === sessions.preCopy;
   }
 
   /** Returns whether the peer confirmed the whole import. */

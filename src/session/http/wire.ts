@@ -14,8 +14,11 @@ export function copyLines({ from, sequence, epoch, entries }: ReplicationMessage
   return `${[JSON.stringify({ from, to, sequence, epoch }), ...entries.map(entryLine)].join('\n')}\n`;
 }
 
-export function importLines({ from, epoch, slots, sessions }: SessionImport, to: string): string {
-  const first = JSON.stringify({ from, to, epoch, slots });
+export function importLines(
+  { from, epoch, slots, sessions, preCopy, unchanged }: SessionImport,
+  to: string,
+): string {
+  const first = JSON.stringify({ from, to, epoch, slots, preCopy, unchanged });
   const last = JSON.stringify({ end: true, sessions: sessions.length });
   return `${[first, ...sessions.map((session) => sessionLine(session)), last].join('\n')}\n`;
 }
@@ -67,7 +70,14 @@ export async function readImport(lines: AsyncIterable<unknown>): Promise<Address
   }
   if (head === undefined || end?.['sessions'] !== sessions.length) throw malformed('its end is missing');
   const { from, to, epoch, slots } = head;
-  return { to: text(to), body: { from: text(from), epoch: count(epoch), slots: counts(slots), sessions } };
+  return {
+    to: text(to),
+    body: { from: text(from), epoch: count(epoch), slots: counts(slots), sessions, ...preCopyIn(head) },
+  };
+}
+
+function preCopyIn({ preCopy, unchanged = [] }: Fields): Pick<SessionImport, 'preCopy' | 'unchanged'> {
+  return preCopy === undefined ? {} : { preCopy: text(preCopy), unchanged: counts(unchanged) };
 }
 
 function readEntry(entry: Fields): ReplicationEntry {

@@ -94,6 +94,7 @@ function beginToOwn(state: SlotState, { imported, servesFrom, ownership }: SlotC
   state.role = 'owner';
   state.ownership = ownership;
   state.running = 0;
+  state.preCopy = undefined;
   state.frozenFor = 0;
   state.exported = undefined;
   state.staging = undefined;

@@ -1,6 +1,6 @@
 /**
- * Tracks handoffs in progress: slots that are frozen and exported on the old owner, and imported on the target. Only a
- * table decides whether they have moved, so nothing changes until one arrives with at least the handoff's epoch.
+ * Tracks handoffs in progress: slots that are pre-copied, frozen and exported on the old owner, and imported on the target.
+ * Only a table decides whether they have moved, so nothing changes until one arrives with at least the handoff's epoch.
  */
 import type { CarriedSession, SessionImport } from '../messages.ts';
 import type { Imported } from './apply-slot-change.ts';
@@ -20,11 +20,25 @@ export interface Recipient {
   readonly as: 'owner' | 'second';
 }
 
+export interface PreCopyOptions {
+  /** It is never used twice. */
+  readonly id: string;
+  readonly now: number;
+}
+
+export interface ExportOptions {
+  readonly recipient: Recipient;
+  readonly now: number;
+  /** The id of a pre-copy that the target has confirmed. */
+  readonly preCopy?: string | undefined;
+}
+
 export class Handoffs {
   readonly #self: string;
   readonly #owned: (slot: number) => SlotState | undefined;
   readonly #frozen = new Set<number>();
   readonly #imports = new Map<number, Imported>();
+  readonly #preCopies = new Map<number, Imported & { readonly id: string | undefined }>();
 
   /** @param owned returns a slot's state if this instance owns it */
   constructor(self: string, owned: (slot: number) => SlotState | undefined) {
@@ -68,30 +82,53 @@ export class Handoffs {
     }
   }
 
-  /** @param slots slots that are ready; any that are not frozen for this epoch are skipped */
-  export(epoch: number, slots: readonly number[], { to, now }: { to: string; now: number }): SessionImport {
-    const given: number[] = [];
-    const sessions: CarriedSession[] = [];
-    for (const slot of slots) {
-      const state = this.#owned(slot);
-      if (state?.frozenFor !== epoch) continue;
-      given.push(slot);
-      state.exported = { epoch, to };
-      for (const entry of state.sessions ?? []) sessions.push(carried(slot, entry, now));
-    }
-    return { epoch, from: this.#self, slots: given, sessions };
+  /** Returns the sessions of slots that go on serving. A slot without sessions needs no pre-copy. */
+  preCopy(epoch: number, slots: readonly number[], { id, now }: PreCopyOptions): SessionImport {
+    const states = slots.flatMap((slot) => this.#owned(slot) ?? []).filter(({ sessions }) => sessions?.size);
+    for (const state of states) state.preCopy = id;
+    return {
+      epoch,
+      from: this.#self,
+      slots: slotsOf(states),
+      sessions: sessionsOf(states, now),
+      preCopy: id,
+    };
   }
 
-  import({ epoch, slots, sessions }: SessionImport, now: number): void {
-    const bySlot = new Map<number, Sessions>();
-    for (const session of sessions) {
-      const found = bySlot.get(session.slot) ?? new Map<string, StoredSession>();
-      bySlot.set(session.slot, found.set(session.key, arrived(session, now)));
+  /** A pre-copy lacks later writes, so no table makes it count. Only an import can. */
+  takePreCopy({ epoch, slots, sessions, preCopy: id }: SessionImport, now: number): void {
+    const bySlot = arrivedBySlot(sessions, now);
+    for (const slot of slots) this.#preCopies.set(slot, { id, epoch, sessions: bySlot.get(slot) });
+  }
+
+  /** @param slots slots that are ready; any that are not frozen for this epoch are skipped */
+  export(epoch: number, slots: readonly number[], { recipient, now, preCopy }: ExportOptions): SessionImport {
+    const states = slots
+      .flatMap((slot) => this.#owned(slot) ?? [])
+      .filter(({ frozenFor }) => frozenFor === epoch);
+    const exported = { epoch, to: recipient.to };
+    for (const state of states) state.exported = exported;
+    const head = { epoch, from: this.#self, slots: slotsOf(states) };
+    if (preCopy === undefined) return { ...head, sessions: sessionsOf(states, now) };
+    const { same = [], changed = [] } = Object.groupBy(states, (state) =>
+      state.preCopy === preCopy ? 'same' : 'changed',
+    );
+    return { ...head, sessions: sessionsOf(changed, now), preCopy, unchanged: slotsOf(same) };
+  }
+
+  /** Stores nothing and returns false if the import refers to a pre-copy that is not here. */
+  import({ epoch, slots, sessions, preCopy, unchanged = [] }: SessionImport, now: number): boolean {
+    const bySlot = arrivedBySlot(sessions, now);
+    for (const slot of unchanged) {
+      const earlier = this.#preCopies.get(slot);
+      if (earlier?.sessions === undefined || earlier.id !== preCopy) return false;
+      bySlot.set(slot, earlier.sessions);
     }
     for (const slot of slots) {
       if ((this.#imports.get(slot)?.epoch ?? 0) > epoch) continue;
       this.#imports.set(slot, { epoch, sessions: bySlot.get(slot) });
     }
+    return true;
   }
 
   /**
@@ -108,7 +145,8 @@ export class Handoffs {
   /** Ends the handoffs up to `epoch`, because a table with that epoch has arrived. */
   decided(epoch: number): void {
     for (const slot of this.#frozen) this.#thaw(slot, epoch);
-    for (const [slot, imported] of this.#imports) if (imported.epoch <= epoch) this.#imports.delete(slot);
+    for (const received of [this.#imports, this.#preCopies])
+      for (const [slot, one] of received) if (one.epoch <= epoch) received.delete(slot);
   }
 
   #thaw(slot: number, epoch: number): void {
@@ -119,4 +157,24 @@ export class Handoffs {
     state.frozenFor = 0;
     state.exported = undefined;
   }
+}
+
+function slotsOf(states: readonly SlotState[]): number[] {
+  return states.map(({ slot }) => slot);
+}
+
+function sessionsOf(states: readonly SlotState[], now: number): CarriedSession[] {
+  const found: CarriedSession[] = [];
+  for (const { slot, sessions } of states)
+    for (const entry of sessions ?? []) found.push(carried(slot, entry, now));
+  return found;
+}
+
+function arrivedBySlot(sessions: readonly CarriedSession[], now: number): Map<number, Sessions> {
+  const bySlot = new Map<number, Sessions>();
+  for (const session of sessions) {
+    const found = bySlot.get(session.slot) ?? new Map<string, StoredSession>();
+    bySlot.set(session.slot, found.set(session.key, arrived(session, now)));
+  }
+  return bySlot;
 }

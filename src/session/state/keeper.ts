@@ -6,7 +6,7 @@
 import type { Admission, MayRespond, ResolvedTickets, RunningRequest, SessionWrite } from './admission.ts';
 import type { ReplicationMessage, ReplicationResponse, SessionImport } from '../messages.ts';
 import { applySlotChange, type ServesFrom } from './apply-slot-change.ts';
-import { Handoffs, type Recipient } from './handoffs.ts';
+import { Handoffs, type ExportOptions, type PreCopyOptions, type Recipient } from './handoffs.ts';
 import type { SlotState, StoredSession } from './slot-state.ts';
 import { IncomingCopies } from './incoming-copies.ts';
 import { OutgoingCopies, type CopyOutcome } from './outgoing-copies.ts';
@@ -86,8 +86,7 @@ export class SessionKeeper {
       takenOver: (from) => this.#takesOverAt(from, now),
       empty: (slot) => (isUnowned(slot, before, table) ? now : now + PROMISE_MS),
     };
-    for (const slot of changedSlots(before?.terms ?? NO_TERMS, table.terms))
-      this.#follow(slot, table, servesFrom);
+    this.#followAll(changedSlots(before?.terms ?? NO_TERMS, table.terms), table, servesFrom);
     for (const peer of this.peers()) this.#outgoing.caughtUp(peer);
     this.#handoffs.decided(table.epoch);
     this.#incoming.forgetAllBut(new Set(table.members.map(({ incarnation }) => incarnation)));
@@ -206,6 +205,18 @@ export class SessionKeeper {
 
   // Handoff
 
+  /** Returns the sessions of slots that are about to be frozen, so that only those used meanwhile are exported then. */
+  preCopy(epoch: number, slots: readonly number[], options: PreCopyOptions): SessionImport {
+    return this.#handoffs.preCopy(epoch, slots, options);
+  }
+
+  /** Returns false if the pre-copy's table or a later one is already known. */
+  takePreCopy(sessions: SessionImport, now: number): boolean {
+    if (sessions.epoch <= this.epoch) return false;
+    this.#handoffs.takePreCopy(sessions, now);
+    return true;
+  }
+
   /**
    * Freezes those of `slots` that can be handed off for table `epoch`. Returns undefined if that table is already
    * known.
@@ -227,23 +238,17 @@ export class SessionKeeper {
   /**
    * Returns the sessions of the slots that are ready. From now on, only a table with at least this epoch thaws them.
    */
-  export(
-    epoch: number,
-    slots: readonly number[],
-    { recipient, now }: { recipient: Recipient; now: number },
-  ): SessionImport {
-    const ready = slots.filter((slot) => this.isReady(slot, recipient));
-    return this.#handoffs.export(epoch, ready, { to: recipient.to, now });
+  export(epoch: number, slots: readonly number[], options: ExportOptions): SessionImport {
+    const ready = slots.filter((slot) => this.isReady(slot, options.recipient));
+    return this.#handoffs.export(epoch, ready, options);
   }
 
   /**
    * Stores sessions that a coming table may assign to this instance. Returns false if that table or a later one is
-   * already known.
+   * already known, or if its pre-copy is missing.
    */
   import(sessions: SessionImport, now: number): boolean {
-    if (sessions.epoch <= this.epoch) return false;
-    this.#handoffs.import(sessions, now);
-    return true;
+    return sessions.epoch > this.epoch && this.#handoffs.import(sessions, now);
   }
 
   /** Counts the owned sessions whose format is newer than `formatVersion`. */
@@ -279,6 +284,14 @@ export class SessionKeeper {
   #endIdle(state: SlotState | undefined, now: number): void {
     if (state?.role !== 'owner' || state.frozenFor > 0 || !this.#mayServe(state, now)) return;
     this.#sessions.endIdle(state, now);
+  }
+
+  #followAll(slots: readonly number[], table: HandoffTable, servesFrom: ServesFrom): void {
+    const { owners, seconds, members } = table;
+    const self = members.findIndex(({ incarnation }) => incarnation === this.#self.incarnation);
+    for (const slot of slots)
+      if (owners[slot] === self || seconds[slot] === self || this.#slots[slot] !== undefined)
+        this.#follow(slot, table, servesFrom);
   }
 
   #follow(slot: number, table: HandoffTable, servesFrom: ServesFrom): void {

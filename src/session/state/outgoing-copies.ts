@@ -4,13 +4,20 @@
  * counts for a slot only if the slot's term has not changed since the copy was made.
  */
 import { carried, unsend, type SlotState } from './slot-state.ts';
-import type { ReplicationMessage, ReplicationResponse, ReplicationEntry } from '../messages.ts';
+import {
+  BACKGROUND_CHARACTERS,
+  type ReplicationMessage,
+  type ReplicationResponse,
+  type ReplicationEntry,
+} from '../messages.ts';
 import { SlotSet } from './slot-set.ts';
 import type { Tally } from './tally.ts';
 import { HEARTBEAT_MS, RETRY_MS, LEASE_MS } from '../timing.ts';
 
 /** The approximate size limit of one copy, in characters. */
 const COPY_CHARACTERS = 2 * 1024 * 1024;
+/** A slot without sessions counts as this many, for the work that it causes. */
+const EMPTY_SLOT_CHARACTERS = 32;
 /** A use is replicated when the last replicated one is older than this fraction of the idle time. */
 export const USE_SHARE = 1 / 8;
 
@@ -32,7 +39,10 @@ interface CopyInFlight {
 }
 
 interface Peer {
+  /** The slots with changed sessions, which go first. */
   readonly due: SlotSet;
+  /** The slots that only need a full copy under their new term. */
+  readonly backlog: SlotSet;
   underWay: CopyInFlight | undefined;
   /** The highest term of the slots that it has backed up. The owner needs a lease that covers it. */
   term: number;
@@ -76,6 +86,7 @@ export class OutgoingCopies {
       const lease = { epoch: 0, until: 0 };
       this.#peers.set(second, {
         due: new SlotSet(),
+        backlog: new SlotSet(),
         underWay: undefined,
         term: 0,
         lastSentAt: -Infinity,
@@ -94,14 +105,17 @@ export class OutgoingCopies {
 
   /** Marks a slot as having something to replicate. */
   due(state: SlotState): void {
-    if (state.second !== undefined) this.#peers.get(state.second.incarnation)?.due.add(state.slot);
+    const peer = state.second && this.#peers.get(state.second.incarnation);
+    peer?.[state.pending === undefined ? 'backlog' : 'due'].add(state.slot);
   }
 
   /** Returns when the next copy for this backup owner is due, in ms, or Infinity while one is in flight. */
   nextAt(to: string, now: number): number {
     const peer = this.#peers.get(to);
     if (peer === undefined || peer.underWay !== undefined) return Infinity;
-    return Math.max(peer.notBefore, peer.due.size > 0 ? now : peer.lastSentAt + HEARTBEAT_MS);
+    const isDue = peer.due.size > 0 || (peer.backlog.size > 0 && knowsTerms(peer));
+    const interval = knowsTerms(peer) ? HEARTBEAT_MS : RETRY_MS;
+    return Math.max(peer.notBefore, now, isDue ? now : peer.lastSentAt + interval);
   }
 
   /** Counts the sessions with changes that a backup owner does not have. */
@@ -120,22 +134,31 @@ export class OutgoingCopies {
   next(to: string, epoch: number, now: number): ReplicationMessage | undefined {
     const peer = this.#peers.get(to);
     if (peer === undefined || this.nextAt(to, now) > now) return undefined;
-    const parts: Part[] = [];
-    let characters = 0;
-    for (const slot of peer.due) {
-      if (characters > COPY_CHARACTERS) break;
-      peer.due.delete(slot);
-      const state = this.#stateOf(slot);
-      if (state?.role !== 'owner' || state.second?.incarnation !== to) continue;
-      const part = takePart(state);
-      parts.push(part);
-      characters += size(part);
-    }
+    const parts = [
+      ...this.#take(to, peer, 'due'),
+      ...(knowsTerms(peer) ? this.#take(to, peer, 'backlog') : []),
+    ];
     this.#sequence += 1;
     const sequence = this.#sequence;
     peer.underWay = { sequence, epoch, sentAt: now, parts };
     peer.lastSentAt = now;
     return { from: this.#self, sequence, epoch, entries: entriesOf(parts, now) };
+  }
+
+  #take(to: string, peer: Peer, queue: 'due' | 'backlog'): Part[] {
+    const parts: Part[] = [];
+    let room = queue === 'due' ? COPY_CHARACTERS : BACKGROUND_CHARACTERS;
+    for (const slot of peer[queue]) {
+      if (room < 0) break;
+      peer.due.delete(slot);
+      peer.backlog.delete(slot);
+      const state = this.#stateOf(slot);
+      if (state?.role !== 'owner' || state.second?.incarnation !== to) continue;
+      const part = takePart(state);
+      parts.push(part);
+      room -= size(part);
+    }
+    return parts;
   }
 
   /** Records that an owned slot has a new term. */
@@ -153,7 +176,7 @@ export class OutgoingCopies {
     const peer = this.#peers.get(to);
     if (peer === undefined) return;
     peer.notBefore = -Infinity;
-    if (peer.lease.epoch < peer.term) peer.lastSentAt = -Infinity;
+    if (!knowsTerms(peer)) peer.lastSentAt = -Infinity;
   }
 
   /** Handles the response to a copy, or its failure if `answer` is undefined. */
@@ -223,6 +246,11 @@ export interface ReceivedResponse {
   readonly now: number;
 }
 
+/** Until the backup owner has responded under the newest terms, it might refuse the backlog, and users wait for that response. */
+function knowsTerms({ lease, term }: Peer): boolean {
+  return lease.epoch >= term;
+}
+
 function gapBetween(own: number, theirs: number): CopyOutcome['gap'] {
   if (theirs === own) return undefined;
   return theirs < own ? 'behind' : 'ahead';
@@ -257,7 +285,7 @@ function settleKey(state: SlotState, key: string): number[] {
 }
 
 function size({ state, whole, keys }: Part): number {
-  if (state.sessions === undefined) return keys.length * 100;
+  if (state.sessions === undefined) return EMPTY_SLOT_CHARACTERS + keys.length * 100;
   const copied = whole ? [...(state.sessions?.keys() ?? [])] : keys;
   return copied.reduce(
     (sum, key) => sum + key.length + (state.sessions?.get(key)?.text.length ?? 0) + 100,

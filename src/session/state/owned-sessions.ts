@@ -27,6 +27,7 @@ export class OwnedSessions {
       return undefined;
     }
     session.used = now;
+    state.preCopy = undefined;
     if (state.second !== undefined && shouldReplicateUse(session, idleMs, now)) {
       session.replicatedUse = now;
       this.#changed(state, key);
@@ -72,6 +73,7 @@ export class OwnedSessions {
   }
 
   #leave(state: SlotState, key: string): void {
+    state.preCopy = undefined;
     const session = state.sessions?.get(key);
     if (session === undefined) return;
     this.#parts.tally.countSession(session.formatVersion, -1);

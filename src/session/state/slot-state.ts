@@ -58,6 +58,8 @@ export interface SlotState {
   frozenFor: number;
   /** On the owner: the coming table and the target's run id, once the slot has been exported. */
   exported: { readonly epoch: number; readonly to: string } | undefined;
+  /** On the owner: the id of the last pre-copy, until one of the sessions is used or changed. */
+  preCopy: string | undefined;
 
   /** On the backup owner: the full copy that is being received. */
   staging: Sessions | undefined;
@@ -82,6 +84,7 @@ export function newSlotState(slot: number, owner: Member): SlotState {
     pending: undefined,
     frozenFor: 0,
     exported: undefined,
+    preCopy: undefined,
     staging: undefined,
   };
 }

@@ -11,6 +11,7 @@ import type {
   RunningRequest,
   SessionWrite,
 } from '../../../src/session/state/admission.ts';
+import type { ExportOptions } from '../../../src/session/state/handoffs.ts';
 import { SessionKeeper, type KeeperOptions } from '../../../src/session/state/keeper.ts';
 import type { KeeperState } from '../../../src/session/state/tally.ts';
 import { assignmentOf, type HandoffTable } from '../../../src/protocol/handoff-table.ts';
@@ -133,6 +134,14 @@ class ImportsNothing extends SessionKeeper {
   }
 }
 
+/** Does not export again what has changed since the pre-copy. */
+class TrustsPreCopy extends SessionKeeper {
+  override export(epoch: number, slots: readonly number[], options: ExportOptions): SessionImport {
+    if (options.preCopy !== undefined) this.preCopy(epoch, slots, { id: options.preCopy, now: options.now });
+    return super.export(epoch, slots, options);
+  }
+}
+
 /** Fails to count imported sessions. */
 class Miscounts extends SessionKeeper {
   #imported = 0;
@@ -157,5 +166,6 @@ export const FAULTY: Readonly<Record<string, (options: KeeperOptions) => Session
   'a backup owner that breaks its promise': (options) => new BreaksPromises(options),
   'a backup owner that hides that it knows a newer table': (options) => new HidesNewerTables(options),
   'an import that keeps nothing': (options) => new ImportsNothing(options),
+  'an owner that ignores writes during a pre-copy': (options) => new TrustsPreCopy(options),
   'an instance that counts wrong': (options) => new Miscounts(options),
 };

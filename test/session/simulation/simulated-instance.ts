@@ -82,7 +82,25 @@ export class SimulatedInstance {
     });
   }
 
-  handOver({ epoch, slots, recipient }: HandOver, reply: (answer: SessionImport | undefined) => void): void {
+  handOver(order: HandOver, reply: (answer: SessionImport | undefined) => void): void {
+    const { world } = this.#around;
+    const target = this.#around.find(order.recipient.to);
+    // An instance of an earlier release makes no pre-copy.
+    if (target === undefined || world.random.chance(0.3)) return this.#export(order, undefined, reply);
+    const id = `${this.incarnation} ${(this.#ticket += 1)}`;
+    const sessions = this.keeper.preCopy(order.epoch, order.slots, { id, now: this.process.now });
+    world.call<boolean>(
+      { from: this.process, to: target.process, timeoutMs: COPY_TIMEOUT_MS },
+      (reply) => reply(target.keeper.takePreCopy(sessions, target.process.now)),
+      (isKept) => this.#export(order, isKept === true ? id : undefined, reply),
+    );
+  }
+
+  #export(
+    { epoch, slots, recipient }: HandOver,
+    preCopy: string | undefined,
+    reply: (answer: SessionImport | undefined) => void,
+  ): void {
     const frozen = this.keeper.freeze(epoch, slots, this.process.now);
     if (frozen === undefined) return reply(undefined);
     const until = this.process.now + WAIT_MS;
@@ -91,7 +109,7 @@ export class SimulatedInstance {
       if (busy.length > 0 && this.process.now < until) return false;
       this.keeper.leaveOut(epoch, busy);
       const quiet = frozen.filter((slot) => !busy.includes(slot));
-      const sessions = this.keeper.export(epoch, quiet, { recipient, now: this.process.now });
+      const sessions = this.keeper.export(epoch, quiet, { recipient, preCopy, now: this.process.now });
       this.#sendImport(sessions, recipient.to, reply);
       return true;
     });
