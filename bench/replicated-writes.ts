@@ -33,7 +33,7 @@ export const replicationWrites = compareWrites('replication', [
   stockReplication('replica-binlog', [REPLICA_BINLOG]),
   stockReplication('parallel-apply', [
     REPLICA_BINLOG,
-    '--slave-parallel-threads=8',
+    '--slave-parallel-threads=32',
     '--slave-parallel-mode=conservative',
   ]),
   holdfast('replication'),

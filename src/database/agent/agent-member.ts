@@ -49,6 +49,8 @@ const SESSION_TIMEOUT = 10_000;
 const COMPARISON_TIMEOUT = 6 * 3_600_000;
 /** At rest, the proxies' checks of a replica share one state for this many ms. */
 const STATE_MAX_AGE = 900;
+/** The longest time for which such a check is held, in ms. */
+const REPLICA_POLL = 1_000;
 /** The interval between checks whether the lease holder has started to accept writes, in ms. */
 const OPEN_POLL = 10;
 const clock = (): number => performance.now();
@@ -309,6 +311,13 @@ export class AgentMember {
       if (stopped.aborted || keeper.lease?.primary === self) await keeper.nextChange(keeper.relax(OPEN_POLL));
       else await keeper.nextChange(end - clock(), stopped);
     }
+  }
+
+  /** At rest, resolves when the lease changes, or well before the proxy's check of a replica would time out. */
+  async whileResting(): Promise<void> {
+    const { member, keeper, stopped } = this.#lifecycle;
+    if (member.isResting)
+      await keeper.nextChange(Math.min(REPLICA_POLL, this.#deps.membership.failoverTimeout / 2), stopped);
   }
 
   /** Runs until the agent stops. A primary then switches over first, if there is a standby. */

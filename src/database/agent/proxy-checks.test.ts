@@ -26,6 +26,7 @@ test('only a single complete health check bypasses the HTTP server', () => {
 test('a check fails for another member, and drains a replica that is behind', async () => {
   const member: CheckedMember = {
     untilPrimary: async () => undefined,
+    whileResting: async () => undefined,
     acceptsWrites: true,
     proxies: new ProxyRoutes(() => 0),
     coWriter: 'up',

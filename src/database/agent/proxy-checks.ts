@@ -23,7 +23,7 @@ export type CheckResult = readonly [text: string, status: 200 | 404 | 503];
 
 export type CheckedMember = Pick<
   AgentMember,
-  'untilPrimary' | 'acceptsWrites' | 'proxies' | 'coWriter' | 'differs' | 'recentState'
+  'untilPrimary' | 'whileResting' | 'acceptsWrites' | 'proxies' | 'coWriter' | 'differs' | 'recentState'
 >;
 
 const NO: CheckResult = ['no', 503];
@@ -56,6 +56,10 @@ async function checkPrimary(member: CheckedMember, { serverState, proxy }: Proxy
 }
 
 async function checkReplica(member: CheckedMember, check: ProxyCheck): Promise<CheckResult> {
+  // HAProxy opens a connection for each check, so at rest one that would change nothing is a long poll. After a failed
+  // check its state is `UP 1/2`, and the next gets the whole timeout.
+  if (check.serverState?.startsWith(member.acceptsWrites ? 'DOWN;' : 'UP;') === true)
+    await member.whileResting();
   const { role, applies, behind = Infinity } = await member.recentState();
   if (role !== 'replica') return NO;
   if (member.differs) return ['differs', 404];

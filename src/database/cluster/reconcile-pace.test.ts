@@ -66,3 +66,19 @@ test('it does not pause while the application writes', async (t) => {
   void pause();
   assert.equal(pace.isResting, true);
 });
+
+test('writes that advance lengthen the pause, and a stall restores the full pace', async (t) => {
+  const { pace, world, pause } = paced(t);
+  const timer = t.mock.method(globalThis, 'setTimeout');
+  pace.noteWrites(0);
+  world.now += 1_000;
+  for (const count of [100, 200, 200, 200]) {
+    pace.noteWrites(count);
+    await pause();
+  }
+  assert.deepEqual(
+    timer.mock.calls.map((call) => call.arguments[1]),
+    [5, 5],
+  );
+  assert.deepEqual([pace.isResting, world.watches], [false, 1]);
+});

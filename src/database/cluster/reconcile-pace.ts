@@ -15,6 +15,8 @@ const ALERT = 1_000;
 const WINDOW = 1_000;
 /** With more transactions per second than this, the application is writing. The heartbeat and the ledger make six. */
 const QUIET_RATE = 9;
+/** Writes that advance show that nothing hangs, so the pause is then this many times as long. */
+const ADVANCING_FACTOR = 5;
 
 export interface PaceDependencies {
   readonly keeper: Pick<LeaseKeeper, 'relax' | 'onChange'>;
@@ -35,6 +37,9 @@ export class ReconcilePace {
   readonly #deps: PaceDependencies;
   readonly #interval: number;
   #alertUntil = 0;
+  #writingUntil = 0;
+  #count = 0;
+  #isAdvancing = false;
   #writes: { readonly count: number; readonly at: number } | undefined;
   #watch: AbortController | undefined;
   #wake: (() => void) | undefined;
@@ -67,17 +72,17 @@ export class ReconcilePace {
   }
 
   /**
-   * A member does not rest while the application writes, since each ms by which it noticed a hang later would delay
-   * those writes.
+   * A member does not rest while the application writes, and returns to its full pace as soon as the writes stall.
    * @param count a counter of transactions
    */
   noteWrites(count: number): void {
+    [this.#isAdvancing, this.#count] = [count !== this.#count, count];
     const [before, at] = [this.#writes, this.#deps.clock()];
     if (before !== undefined && at - before.at < WINDOW) return;
     const rate = before === undefined ? 0 : (1_000 * (count - before.count)) / (at - before.at);
     this.#writes = { count, at };
-    // The next count arrives before this alert is over.
-    if (rate > QUIET_RATE) this.#alertUntil = at + WINDOW + ALERT;
+    // The next count arrives before this time is over.
+    if (rate > QUIET_RATE) this.#writingUntil = at + WINDOW + ALERT;
   }
 
   /**
@@ -87,11 +92,17 @@ export class ReconcilePace {
   async pause(rest: Rest | undefined, signal: AbortSignal): Promise<void> {
     const { keeper, clock } = this.#deps;
     const interval = keeper.relax(this.#interval);
-    this.isResting = rest !== undefined && clock() >= this.#alertUntil && !signal.aborted;
-    if (rest === undefined || !this.isResting) return sleep(interval, signal);
+    const isCalm = rest !== undefined && clock() >= this.#alertUntil && !signal.aborted;
+    this.isResting = isCalm && clock() >= this.#writingUntil;
+    if (!isCalm || !(this.isResting || this.#isAdvancing)) return sleep(interval, signal);
+    const ms = this.isResting ? rest.ms : ADVANCING_FACTOR * this.#interval;
+    return this.#wait({ ...rest, ms: Math.max(interval, ms) });
+  }
+
+  async #wait(rest: Rest): Promise<void> {
     if (rest.watching !== undefined) this.#watch ??= this.#startWatch(rest.watching);
     const { promise, resolve } = Promise.withResolvers<void>();
-    const timer = setTimeout(resolve, Math.max(interval, rest.ms));
+    const timer = setTimeout(resolve, rest.ms);
     this.#wake = resolve;
     await promise;
     clearTimeout(timer);

@@ -10,6 +10,7 @@ import type { ReplicationDependencies } from './dependencies.ts';
 import type { ServerSession } from '../server/server-session.ts';
 
 const INTERVAL = 200;
+const REST_INTERVAL = 500;
 /** A heartbeat that takes more ms than this is the first sign that the server or its standby hangs. */
 const LATE = 40;
 /** How long a heartbeat may wait for its acknowledgement before its connection is closed, in ms. */
@@ -21,7 +22,9 @@ const SWEEP_EVERY = 500;
 const SWEEP = `DELETE FROM ${HEARTBEAT_TABLE} WHERE id < (SELECT MAX(id) - ${KEPT} FROM ${HEARTBEAT_TABLE})`;
 
 /** Returns the pause between two heartbeats, in ms. */
-export function heartbeatInterval(keeper: LeaseKeeper): number {
+export function heartbeatInterval(keeper: LeaseKeeper, isResting: boolean): number {
+  // The primary turns to the lease store when half of the term has passed without an acknowledgement.
+  if (isResting) return Math.min(keeper.relax(REST_INTERVAL), keeper.term / 3);
   return Math.min(keeper.relax(INTERVAL), keeper.term / 6);
 }
 
@@ -38,7 +41,7 @@ export async function runHeartbeat(
   const { keeper } = deps;
   const heart = new HeartbeatWriter(deps, pace);
   while (!signal.aborted) {
-    await sleep(heartbeatInterval(keeper), signal);
+    await sleep(heartbeatInterval(keeper, pace.isResting), signal);
     const epoch = keeper.held;
     if (epoch === undefined || !isOpen() || !keeper.hasStandby) heart.rest();
     else await heart.beat(epoch);

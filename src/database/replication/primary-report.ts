@@ -11,6 +11,7 @@ import { appliedPosition } from './replication-sql.ts';
 /** All values are in ms. */
 const TIMING = {
   poll: 250,
+  restPoll: 1_000,
   /** A lag grows by at most a second per second, so a standby without one is polled this rarely at rest. */
   rest: 2_500,
   /** The interval between polls of the standby, and between position updates while the primary has the only copy. */
@@ -41,7 +42,7 @@ export class PrimaryReport {
   async run(serving: () => RunningServer | undefined, signal: AbortSignal): Promise<void> {
     const { keeper, clock } = this.#deps;
     while (!signal.aborted) {
-      await sleep(TIMING.poll, signal);
+      await sleep(this.#pace.isResting ? TIMING.restPoll : TIMING.poll, signal);
       const [running, { lease }] = [serving(), keeper];
       if (running === undefined || lease?.state !== 'active') {
         await keeper.untilHeld(signal);

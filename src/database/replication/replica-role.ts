@@ -42,8 +42,9 @@ const TRIES = 3;
 const RETRY_DELAY = 500;
 /** The retry count is reset after this many ms without an error. */
 const RETRY_RESET = 10_000;
-/** The replica status is read only once in this many reconciliations. */
+/** The replica status is read only once in this many reconciliations, or at rest after this many ms. */
 const STATUS_EVERY = 4;
+const STATUS_MAX_AGE = 900;
 /** The interval between polls of the standby's lag, in ms. The other replicas add it to their own. */
 const LAG_INTERVAL = 1_000;
 /** A lag grows by at most a second per second, so a standby without one is polled this rarely, in ms. */
@@ -67,6 +68,7 @@ export class ReplicaRole {
   #position: PositionCheck = { kind: 'unverified' };
   #connectedAt = 0;
   #reconciliations = 0;
+  #statusAt = Infinity;
   /** The number of retries of the current apply error. */
   #tries = 0;
   #triedAt = 0;
@@ -217,12 +219,19 @@ export class ReplicaRole {
       await startReplicating(session);
       this.#position = { kind: 'verified' };
     }
-    this.#reconciliations += 1;
-    if (this.#reconciliations % STATUS_EVERY !== 0) return;
+    if (!this.#isStatusDue()) return;
     const status = await replicaStatus(session);
     if (status !== undefined) await this.#repair(status, lease, running);
     await this.#measureLag(upstream, lease, running, status);
     if (!isDeepStrictEqual(await this.#deps.upstream(upstream), this.#upstream)) this.#follows = undefined;
+  }
+
+  #isStatusDue(): boolean {
+    const now = this.#deps.clock();
+    this.#reconciliations += 1;
+    if (this.#reconciliations < STATUS_EVERY && now - this.#statusAt < STATUS_MAX_AGE) return false;
+    [this.#reconciliations, this.#statusAt] = [0, now];
+    return true;
   }
 
   /** Lag is measured continuously, since it counts from when a transaction was first seen. */

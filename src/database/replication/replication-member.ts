@@ -29,9 +29,9 @@ import { StandbyRole } from './standby-role.ts';
 const TIMING = {
   renewal: 300,
   reconcile: 20,
-  /** The pauses at rest. The standby's is the heartbeat's interval, since it has to time the last one. */
+  /** The pauses at rest. The standby's is a little longer than the heartbeat's interval, so that each poll finds one. */
   primaryRest: 1_000,
-  replicaRest: 250,
+  replicaRest: 1_000,
   /** A primary whose server does not respond for this long is replaced, if a standby is there. */
   hang: 3_000,
   /** How long a member without a server waits for a failover to finish, before it starts the server for an election. */
@@ -168,7 +168,7 @@ export class ReplicationMember implements ClusterMember {
   #replicaRest(isTheStandby: boolean, primary: MemberAddress | undefined): Rest | undefined {
     if (!this.#replica.isSteady) return undefined;
     if (!isTheStandby) return { ms: TIMING.replicaRest };
-    const ms = heartbeatInterval(this.#deps.keeper);
+    const ms = heartbeatInterval(this.#deps.keeper, true) + TIMING.reconcile;
     return this.#standby.isSteady ? { ms, watching: primary } : undefined;
   }
 

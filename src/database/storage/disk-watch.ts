@@ -2,7 +2,7 @@
 import { readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { messageOf } from '../../base/errors.ts';
-import { sleep } from '../../base/sleep.ts';
+import { sleep, untilTick } from '../../base/sleep.ts';
 import type { MaintenanceDependencies } from '../cluster/maintenance.ts';
 import { volumeOf } from '../server/volume.ts';
 import { serverPaths } from '../server/server-config.ts';
@@ -24,7 +24,7 @@ export class DiskWatch {
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       await this.#check();
-      await sleep(POLL_INTERVAL_MS, signal);
+      await sleep(untilTick(POLL_INTERVAL_MS), signal);
     }
   }
 

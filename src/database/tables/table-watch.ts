@@ -3,7 +3,7 @@
  * rule out.
  */
 import type { SeveralServers } from '../../app/several-servers.ts';
-import { sleep } from '../../base/sleep.ts';
+import { sleep, untilTick } from '../../base/sleep.ts';
 import type { MaintenanceDependencies } from '../cluster/maintenance.ts';
 import type { MemberState } from '../cluster/member.ts';
 import { tablesFingerprint } from './tables-fingerprint.ts';
@@ -50,7 +50,7 @@ export class TableWatch {
     while (!signal.aborted) {
       // A failure here, such as a locked table, is retried at the next poll.
       if (await this.#refresh()) await this.#resendMemoryTables().catch(() => undefined);
-      await sleep(POLL_MS, signal);
+      await sleep(untilTick(POLL_MS), signal);
     }
   }
 

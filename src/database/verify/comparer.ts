@@ -18,6 +18,7 @@ import { dueReason, takenOver, withDueRun } from './record-changes.ts';
 import { RepairOrders } from './repair-orders.ts';
 import { Survey, type SurveyDependencies } from './survey.ts';
 import type { ComparisonDependencies } from './table-comparison.ts';
+import { untilTick } from '../../base/sleep.ts';
 import type { Queryable } from '../compare/read-objects.ts';
 
 /** All values are in ms. */
@@ -89,7 +90,7 @@ export class Comparer {
         this.#problem = messageOf(error);
       }
       const isAwaited = keeper.lease?.wanted !== null;
-      await keeper.nextChange(keeper.relax(isAwaited ? TIMING.hurry : TIMING.poll), signal);
+      await keeper.nextChange(keeper.relax(isAwaited ? TIMING.hurry : untilTick(TIMING.poll)), signal);
     }
   }
 
