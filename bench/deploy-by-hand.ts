@@ -6,7 +6,7 @@ import { RESOURCE_TYPES, type KubeObject } from '../src/kube/kube-object.ts';
 
 /**
  * `same` has the pods that Holdfast creates, so the difference is the cost of the command and the controller. `plain`
- * has only the service's container and its readiness probe, so the difference also includes the cost of those pods.
+ * has only the service's container and its readiness probe, and Kubernetes' default surge.
  */
 export const BASELINES = ['same', 'plain'] as const;
 export type Baseline = (typeof BASELINES)[number];
@@ -23,6 +23,7 @@ export async function deploymentsByHand(client: KubeClient, namespace: string): 
     metadata: { name },
     spec: {
       ...spec,
+      ...(name === 'plain' && { strategy: {} }),
       selector: { matchLabels: { baseline: name } },
       template: { metadata: { labels: { baseline: name } }, spec: podSpec },
     },

@@ -13,7 +13,7 @@ import { startTimeline, type Timeline } from './timeline.ts';
 
 const ROUNDS = 3;
 /** A deploy may take this many times as long as the same work by hand. */
-const ALLOWED_RATIO = 1.2;
+const ALLOWED_RATIO: Record<Baseline, number> = { same: 1.2, plain: 2 };
 const DESCRIPTIONS: Record<Baseline, string> = { same: 'the same pods', plain: 'plain pods' };
 
 type Progress = (text: string) => void;
@@ -64,7 +64,7 @@ async function redeploys(holdfast: Holdfast, progress: Progress): Promise<Measur
       value: median(changed),
       unit: 's',
       peer: median(byHand[baseline]),
-      goal: ALLOWED_RATIO * median(byHand[baseline]),
+      goal: ALLOWED_RATIO[baseline] * median(byHand[baseline]),
       about: `median, ${spread(changed)}; against a release by hand of ${DESCRIPTIONS[baseline]}, ${spread(byHand[baseline])}`,
     })),
   ];

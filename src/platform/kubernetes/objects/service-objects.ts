@@ -204,10 +204,21 @@ export function progressDeadline({ health, strategy, stop }: Service): number {
   return seconds(health.start + RELEASE_MARGIN + (strategy === 'recreate' ? stop : 0));
 }
 
-function strategyOf({ strategy }: Service): DeploymentStrategy {
-  return strategy === 'recreate'
+function strategyOf(service: Service): DeploymentStrategy {
+  return service.strategy === 'recreate'
     ? { type: 'Recreate' }
-    : { type: 'RollingUpdate', rollingUpdate: { maxSurge: '25%', maxUnavailable: 0 } };
+    : { type: 'RollingUpdate', rollingUpdate: { maxSurge: surgeOf(service), maxUnavailable: 0 } };
+}
+
+/** A release starts up to this many pods of a small service together, because each wave costs several seconds. */
+const SMALL_SURGE = 3;
+
+/**
+ * The old pods of a stateful service would drain together, and share the time for that. A worker has no probe that would
+ * stop a broken version after its first pod.
+ */
+function surgeOf({ stateful, isWorker, instances }: Service): number | string {
+  return stateful === undefined && !isWorker && instances.max <= 4 * SMALL_SURGE ? SMALL_SURGE : '25%';
 }
 
 function autoscaler(
