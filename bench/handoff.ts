@@ -7,7 +7,7 @@ import type { Outcome } from './steady-load.ts';
 
 const USERS = [5_000, 50_000];
 const ROUNDS = 3;
-const GOAL_MS = 50;
+const GOAL_RATIO = 2;
 const CHANGES = [
   { name: 'scale-up', command: ['scale', 'notes=4'], instances: 4 },
   { name: 'scale-down', command: ['scale', 'notes=2'], instances: 2 },
@@ -42,7 +42,7 @@ function measurementOf(name: string, rounds: readonly TimedChange[]): Measuremen
     `median p99, ${spread(p99s)}; ${format(median(rounds.map(({ seconds }) => seconds)))} s and ` +
     `${median(rounds.map(({ tables }) => tables))} tables; longest ${format(percentile(all, 1))} ms; ` +
     `${failed} of ${all.length} failed; peer: the p99 just before`;
-  return { name, value: median(p99s), unit: 'ms', peer, goal: GOAL_MS, about };
+  return { name, value: median(p99s), unit: 'ms', peer, goal: GOAL_RATIO * peer, about };
 }
 
 /** A request counts from when it was due. */

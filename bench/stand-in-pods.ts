@@ -28,7 +28,7 @@ function instance({ metadata: { name, uid } }: Pod): Answer {
   return (route, body) => {
     if (route === 'POST /hand-over') return { slots: body.slots };
     if (route === 'PUT /table') epoch = Math.max(epoch, body.epoch ?? 0);
-    return { instance: name, incarnation: uid, epoch, ...counts };
+    return { instance: name, incarnation: uid, epoch, idle: true, ...counts };
   };
 }
 

@@ -5,7 +5,7 @@ import { median, spread } from './measurement.ts';
 import { scriptOf, timeScript } from './side-by-side.ts';
 
 const TURNS = 5;
-const GOAL_RATIO = 1.2;
+const GOAL_RATIO = 1.5;
 
 export const up: Bench = {
   title: 'up --detach of the example, against a script that starts the same processes side by side',

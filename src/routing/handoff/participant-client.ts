@@ -27,6 +27,8 @@ const stateResponse = z.object({
   incarnation: z.string().min(1),
   /** Whether it has been told to stop. */
   leaving: z.boolean().optional(),
+  /** Whether it has had no user request for a while. */
+  idle: z.boolean().optional().catch(undefined),
   /** The version of its sessions' format. */
   formatVersion: z.int().optional().catch(undefined),
   epoch: z.int(),

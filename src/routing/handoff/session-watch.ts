@@ -84,6 +84,13 @@ export class SessionWatch {
     this.#polledAt = now();
   }
 
+  /** Whether every instance has responded to the last poll, and reported that it gets no requests. */
+  get isIdle(): boolean {
+    return [...this.#states.values()].every(
+      ({ answer, respondedAt }) => answer?.idle === true && respondedAt === this.#polledMs,
+    );
+  }
+
   /** Polls all instances and returns the result for each, by id. */
   async listen(
     instances: readonly PollTarget[],

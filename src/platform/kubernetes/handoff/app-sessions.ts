@@ -288,6 +288,10 @@ export class AppSessions {
     this.#watchConnections();
   }
 
+  get isIdle(): boolean {
+    return !this.#isUnsettled && this.#watch.isIdle;
+  }
+
   /** Polls the instances between reconciliations, and requests one when a response has changed. */
   async pulse(): Promise<void> {
     if (this.#polled.length === 0) return;

@@ -3,6 +3,8 @@ import { AppSessions } from './app-sessions.ts';
 
 /** The interval at which instances are polled between reconciliations, in ms. */
 const POLL_INTERVAL_MS = 300;
+/** An App without requests is polled only once in this many intervals. A crash is still noticed at once. */
+const IDLE_INTERVALS = 6;
 
 export interface ClusterSessionsDependencies {
   /** Requests a reconciliation of the App with this `namespace/name`. */
@@ -21,8 +23,10 @@ export class ClusterSessions {
 
   /** Polls until the signal is aborted. */
   start(signal: AbortSignal): void {
+    let ticks = 0;
     const timer = setInterval(() => {
-      for (const app of this.#apps.values()) void app.pulse();
+      ticks = (ticks + 1) % IDLE_INTERVALS;
+      for (const app of this.#apps.values()) if (ticks === 0 || !app.isIdle) void app.pulse();
     }, POLL_INTERVAL_MS);
     const end = (): void => {
       clearInterval(timer);
