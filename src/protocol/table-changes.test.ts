@@ -67,7 +67,7 @@ test('a delta turns any table since its base into the full table', () => {
         assert.deepEqual(applyChanges(known, changes, wire(made[0] ?? NO_TABLE)), found, 'in reused memory');
       }
       assert.deepEqual(tables, made.slice(0, -1).map(wire), 'the known tables are unchanged');
-      assert.equal(applyChanges(undefined, changes), undefined);
+      assert.deepEqual(applyChanges(undefined, changes), after === 0 ? last : undefined);
       assert.equal(applyChanges(last, changes), undefined);
     }),
     { numRuns: inSoak(60, 10) },

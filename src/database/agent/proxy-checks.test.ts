@@ -23,6 +23,28 @@ test('only a single complete health check bypasses the HTTP server', () => {
   for (const text of [...parts, ...others]) assert.equal(parseCheck(text, 'a'), undefined, text);
 });
 
+test("a replica's check is held only while the proxy's verdict is right and undisputed", async (t) => {
+  const whileResting = t.mock.fn(async () => undefined);
+  const member: CheckedMember = {
+    untilPrimary: async () => undefined,
+    whileResting,
+    acceptsWrites: false,
+    proxies: new ProxyRoutes(() => 0),
+    coWriter: 'down',
+    differs: false,
+    recentState: async () => ({ role: 'replica', applies: true, behind: 0 }),
+  };
+  for (const verdict of ['DOWN', 'UP 1/2', 'NOLB', 'UP']) {
+    await checkMember(member, 'db-1', {
+      path: '/replica',
+      behind: undefined,
+      serverState: STATE.replace('UP', verdict),
+      proxy: 'a',
+    });
+    assert.equal(whileResting.mock.callCount(), verdict === 'UP' ? 1 : 0, verdict);
+  }
+});
+
 test('a check fails for another member, and drains a replica that is behind', async () => {
   const member: CheckedMember = {
     untilPrimary: async () => undefined,

@@ -200,3 +200,19 @@ test('an instance that accepts no newer table for a long time is unresponsive un
   said = 50_000;
   assert.equal(await isSilentAt(41_000, 50_000), false);
 });
+
+test('a watch is idle only while every poll is answered with `idle`', async () => {
+  let state: object | undefined;
+  await using one = await instance((_, response) =>
+    state === undefined ? response.destroy() : response.end(JSON.stringify(state)),
+  );
+  const time = clock();
+  const watch = new SessionWatch(time.now);
+  const found: boolean[] = [];
+  for (state of [STATE, { ...STATE, idle: true }, undefined, { ...STATE, idle: false }]) {
+    time.at += 300;
+    await watch.listen([one.listened], 60_000);
+    found.push(watch.isIdle);
+  }
+  assert.deepEqual(found, [false, true, false, false]);
+});

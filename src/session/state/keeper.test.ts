@@ -335,3 +335,43 @@ test('a table that names an earlier run of the instance gives it no slots', () =
   restarted.tell(table({ epoch: 1, seat: 'ab' }), 0);
   assert.deepEqual(restarted.admit(0, 0), { to: 'nobody' });
 });
+
+for (const isChanged of [false, true])
+  test(`an import after a pre-copy carries ${isChanged ? 'a slot that has changed' : 'no unchanged slot'}`, () => {
+    const [[a, b], c] = [pair(), keeper('c')];
+    write(a, 'ann', '1', 1);
+    const early = a.preCopy(2, [0], { id: 'first', now: 0 });
+    assert.equal(a.admit(0, 0).to, 'run');
+    if (isChanged) write(a, 'ann', '2', 2);
+    copyAll(a, b, 0);
+    a.freeze(2, [0], 0);
+    const last = a.export(2, [0], { recipient: { to: 'c1', as: 'owner' }, preCopy: 'first', now: 0 });
+    assert.equal(last.sessions.length, isChanged ? 1 : 0);
+    c.takePreCopy({ ...early, preCopy: 'another' }, 0);
+    assert.equal(c.import(last, 0), isChanged, 'another pre-copy does not count');
+    c.takePreCopy(early, 0);
+    assert.equal(c.import(last, 0), true);
+    c.tell(table({ epoch: 2, seat: 'c-', since: [2, 0] }), 0);
+    assert.equal(c.read(0, 'ann', 0)?.text, isChanged ? '2' : '1');
+  });
+
+test('a backup owner that takes over during a pre-copy keeps its newer replica', () => {
+  const [a, b] = pair();
+  write(a, 'ann', '1', 1);
+  b.takePreCopy(a.preCopy(2, [0], { id: 'first', now: 0 }), 0);
+  write(a, 'ann', '2', 2);
+  copyAll(a, b, 0);
+  b.tell(table({ epoch: 2, seat: 'b-', gone: ['a1'] }), 0);
+  assert.equal(b.read(0, 'ann', 0)?.text, '2');
+});
+
+test('the lease for a new term does not wait for the full copy', () => {
+  const [a, b] = pair();
+  for (const one of [a, b]) one.tell(table({ epoch: 2, seat: 'ab' }), 0);
+  const first = copyOf(a, 'b1', 0);
+  assert.deepEqual(first.entries, []);
+  a.copyAnswered('b1', first.sequence, { answer: b.takeCopy(first, 0), now: 0 });
+  assert.deepEqual([a.admit(0, 0).to, a.state().incomplete], ['run', 1]);
+  copyAll(a, b, 0);
+  assert.equal(a.state().incomplete, 0);
+});

@@ -282,3 +282,16 @@ test('a canary stops scaling up by memory, which both versions would add to, but
     [true, false, false],
   );
 });
+
+test('only a small stateless service starts several pods at once, and none loses capacity', () => {
+  const strategy = (web: object): unknown => {
+    const objects = rendered({ name: 'shop', services: { web: { image: 'web:1', ...web } } });
+    const deployment = objects.find(
+      ({ kind, metadata }) => kind === 'Deployment' && metadata.name === 'shop-web',
+    );
+    return valueAt(deployment, 'spec', 'strategy', 'rollingUpdate');
+  };
+  assert.deepEqual(strategy({}), { maxSurge: 3, maxUnavailable: 0 });
+  for (const web of [{ instances: { max: 13 } }, { stateful: { key: { header: 'x-user' } } }])
+    assert.deepEqual(strategy(web), { maxSurge: '25%', maxUnavailable: 0 });
+});
