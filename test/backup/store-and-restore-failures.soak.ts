@@ -318,6 +318,23 @@ test('a bucket that is emptied just before a base backup gets the secrets again'
   await must(app, 'backup', 'verify');
 });
 
+test('secrets that disappear from the bucket are stored again', async () => {
+  await using s3 = await S3Server.start();
+  await using app = await createShop({ backup: inBucket(s3), env: s3.env });
+  await start(app);
+  await must(app, 'backup', 'now');
+  const state = join(s3.folder, 'shop', 'state');
+  renameSync(state, join(s3.folder, 'gone'));
+  await using client = new NumberedWrites(app);
+  await client.goOn();
+  await until(
+    () => 'the secrets are back',
+    async () => existsSync(state) && readdirSync(state).length > 0,
+  );
+  await must(app, 'backup', 'verify');
+  assert.match(await must(app, 'logs', 'backup'), /has disappeared, so it is stored again/);
+});
+
 test('a held migration runs after migrate resume', async () => {
   await using app = await createShop();
   await start(app);

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LEASE_MS, WAIT_MS } from '../../src/session/timing.ts';
 import { TestCluster, type ServiceProcess } from './support/cluster.ts';
 import { assertKept, listOf, Load, runTwice } from './support/load.ts';
+import { checkOut, PREVIOUS } from '../support/released.ts';
 import { soak } from '../support/soak.ts';
 
 const IDS = ['notes-1', 'notes-2', 'notes-3'];
@@ -56,6 +57,25 @@ soak(
     assert.deepEqual(await ended, [0, null]);
   },
 );
+
+soak('sessions move to an instance of the previous release and back, under load', async (t) => {
+  const notes = 'test/session/fixtures/notes.ts';
+  await using released = await checkOut(PREVIOUS, ['src', 'package.json', notes]);
+  if (released === undefined) return t.skip(`this clone lacks the commit ${PREVIOUS}: git fetch --unshallow`);
+  await using cluster = await TestCluster.start(IDS.slice(0, 2));
+  const [current, old] = [cluster.at(0), await cluster.add('notes-3', `${released.folder}/${notes}`)];
+  await cluster.publish((_, row) => row);
+  await using load = new Load(cluster, USERS, 5);
+  await load.more(100);
+  await handAllOver(cluster, current, old);
+  await replaceAsSecond(cluster, current);
+  await load.more(100);
+  await handAllOver(cluster, old, current);
+  await load.more(100);
+  await load.end();
+  assert.deepEqual(load.failed, []);
+  await assertKept(cluster, load);
+});
 
 test('an idle instance that gets SIGTERM outlasts its last table, which the routers get after it', async () => {
   await using cluster = await TestCluster.start(IDS.slice(0, 2));

@@ -75,8 +75,8 @@ export class TestCluster implements AsyncDisposable {
     return process;
   }
 
-  async add(id: string): Promise<ServiceProcess> {
-    const child = spawn(process.execPath, [this.#service], {
+  async add(id: string, service = this.#service): Promise<ServiceProcess> {
+    const child = spawn(process.execPath, [service], {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: {
         PATH: process.env['PATH'] ?? '',
