@@ -14,7 +14,7 @@ const READY_TIMEOUT_MS = 600_000;
 /** The steps that follow readiness are over when the controller has written nothing for this many ms. */
 const QUIET_MS = 3_000;
 const IDLE_MS = 10_000;
-const GOAL = { seconds: 60, megabytes: 200 };
+const GOAL = { seconds: 60, megabytes: 200, idle: 5 };
 
 export const apps: Bench = {
   title: 'one Kubernetes controller with 10 and 100 Apps, whose pods are stand-ins',
@@ -76,7 +76,13 @@ async function restart(cluster: TestCluster, size: number): Promise<Measurement[
       goal: 0,
       about: ["all but its Lease's", ...new Set(writes)].join('; '),
     },
-    { name: 'idle.cpu', value: idle, unit: '% of a core', about: `over the next ${IDLE_MS / 1000} s` },
+    {
+      name: 'idle.cpu',
+      value: idle,
+      unit: '% of a core',
+      goal: GOAL.idle,
+      about: `over the next ${IDLE_MS / 1000} s`,
+    },
   ];
   return measurements.map((one) => ({ ...one, name: `apps.${size}.${one.name}` }));
 }

@@ -24,7 +24,8 @@ import { cpuSeconds, findProcesses } from './process-cost.ts';
 
 const TURNS = 5;
 const ENTRIES = 50_000;
-const GOAL = 25_000;
+/** The share of the throughput of plain INSERTs. */
+const GOAL = 0.7;
 
 const OPEN_RATE = 10_000;
 const OPEN_SECONDS = 10;
@@ -111,7 +112,7 @@ async function measureRates({ connection, client, jetStream, processor }: Measur
       name: 'ledger.append',
       ...appended,
       peer: each(rates.plain),
-      goal: 1_000_000 / GOAL,
+      goal: each(rates.plain) / GOAL,
       about: `an entry, appended over HTTP: ${spread(rates.appended)} entries a second; peer: rows by plain INSERTs of ${BATCH}, ${spread(rates.plain)}`,
     },
     ...(rates.nats.length === 0

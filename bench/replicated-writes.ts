@@ -13,6 +13,7 @@ const CLIENTS = [1, 8, 64];
 const TURNS = Number(process.env['WRITE_TURNS'] ?? 3);
 const SECONDS = Number(process.env['WRITE_SECONDS'] ?? 20);
 const BASELINE = 'stock';
+const GOAL_RATIOS = { sustained: 1 / 0.95, latency: 1.1 };
 const WORKLOAD = ['oltp_insert', '--table-size=1', '--create-secondary=off'];
 const LAST_ROW = 'SELECT MAX(id) FROM sbtest1';
 const REPLICA_BINLOG = '--log-slave-updates';
@@ -20,7 +21,7 @@ const REPLICA_BINLOG = '--log-slave-updates';
 interface Turn {
   readonly setup: string;
   readonly clients: number;
-  /** Rows per second, until the last server has applied them. A backlog therefore gains nothing. */
+  /** The µs per row, until the last server has applied them. A backlog therefore gains nothing. */
   readonly sustained: number;
   /** The mean, in ms. */
   readonly latency: number;
@@ -51,7 +52,7 @@ function compareWrites(topology: string, setups: readonly StartServers[]): Bench
           for await (const turn of turnsOf(start)) {
             const { setup, clients, sustained, latency, backlog } = turn;
             progress(
-              `${setup}, ${clients} clients: ${format(sustained)}/s, ${latency} ms, ${format(backlog)} s behind`,
+              `${setup}, ${clients} clients: ${format(1e6 / sustained)}/s, ${latency} ms, ${format(backlog)} s behind`,
             );
             turns.push(turn);
           }
@@ -70,7 +71,7 @@ async function* turnsOf(start: StartServers): AsyncGenerator<Turn> {
       const figure = (label: string): number =>
         Number(new RegExp(`${label}:\\s+([\\d.]+)`).exec(report)?.[1]);
       const backlog = await catchUp(adminUrls);
-      const sustained = figure('transactions') / (figure('total time') + backlog);
+      const sustained = (1e6 * (figure('total time') + backlog)) / figure('transactions');
       yield { setup, clients, sustained, latency: figure('avg'), backlog };
     }
 }
@@ -99,8 +100,9 @@ function measurementsOf(topology: string, turns: readonly Turn[]): Measurement[]
       return {
         name: `${name}.${figure}`,
         value: median(own),
-        unit: figure === 'latency' ? 'ms' : '/s',
+        unit: figure === 'latency' ? 'ms' : 'µs',
         peer: median(peer),
+        ...(group[0]?.setup === 'proxy' && { goal: GOAL_RATIOS[figure] * median(peer) }),
         about: `${spread(own)} turns of ${SECONDS} s; stock MariaDB ${spread(peer)}`,
       };
     }),
