@@ -3,6 +3,7 @@
  * lease store. Every write must be acknowledged on data that has the previous one, and after a restore on the restored data. Each
  * change must complete on all members without an operator.
  */
+import assert from 'node:assert/strict';
 import type { SeveralServers } from '../../../src/app/several-servers.ts';
 import { VirtualTime } from '../../simulation/virtual-time.ts';
 import { randomFrom, type Random } from '../../support/random.ts';
@@ -35,6 +36,12 @@ export async function simulateRestores(seed: number, count: number): Promise<Out
   using time = new VirtualTime();
   const simulation = new ChangeSimulation(time, seed);
   return await simulation.run(count, () => simulation.restore());
+}
+
+export async function simulateOvertakenChange(seed: number): Promise<Outcome> {
+  using time = new VirtualTime();
+  const simulation = new ChangeSimulation(time, seed);
+  return await simulation.run(1, () => simulation.overtakeChange());
 }
 
 class ChangeSimulation {
@@ -113,6 +120,30 @@ class ChangeSimulation {
       await this.#until(RECOVERY_TIMEOUT, () => agent.process !== process);
       if (left.size > 0) await this.#until(RECOVERY_TIMEOUT, () => this.#isHealthy);
     }
+  }
+
+  /** The primary hangs as it stops its member to commit the change, and wakes up to the lease of its successor. */
+  async overtakeChange(): Promise<void> {
+    const [time, store] = [this.#time, this.#store];
+    await this.changeTopology();
+    const primary = (): ChangingAgent | undefined =>
+      this.#agents.find(({ address }) => address.id === store.lease.primary);
+    await this.#until(RECOVERY_TIMEOUT, () => primary()?.lifecycle?.stopped.aborted === true);
+    const agent = primary();
+    const keeper = agent?.lifecycle?.keeper;
+    assert.ok(agent && keeper && store.lease.topology !== this.#desired, 'the race was not staged');
+    time.freeze(agent.process, true);
+    await this.#until(RECOVERY_TIMEOUT, () => primary() !== agent && store.lease.state === 'active');
+    // This stands for a write that was in flight. It fails, and its response has the current lease.
+    void time.as(time.world, () => keeper.change({}, keeper.lease ?? store.lease));
+    await this.#until(RESTART);
+    time.freeze(agent.process, false);
+    const { epoch, primary: successor } = store.lease;
+    store.unreached.add(primary()?.number ?? 0);
+    await this.#until(RESTART);
+    if (store.lease.epoch > epoch && store.lease.primary === successor)
+      this.#clients.wrong.push('a former primary has committed the change');
+    store.unreached.clear();
   }
 
   /** Commits restored data on the primary's volume, as the last step of the command does. */

@@ -38,13 +38,13 @@ interface Faulty {
 
 export const FAULTY: Readonly<Record<string, Faulty>> = {
   'a Galera cluster that expects the last writes on a primary that has yet to catch up': {
-    seed: 4,
+    seed: 8,
     scenario: 'Galera power cuts',
     finding: /asks without need.*lost or older/,
     makeFaulty: alsoWriting({ flushed: {} }),
   },
   'a Galera cluster that continues without the volume of its last writer': {
-    seed: 9,
+    seed: 18,
     scenario: 'Galera power cuts',
     finding: /was acknowledged, and the cluster continues at/,
     makeFaulty: alsoWriting({ activity: 'final' }),
@@ -71,7 +71,9 @@ export const FAULTY: Readonly<Record<string, Faulty>> = {
     }),
   },
   'a member that does what it decided by an older lease': {
-    seed: 3_013,
+    seed: 1,
+    scenario: 'outdated claim',
+    finding: /acknowledged/,
     makeFaulty: replacing(LeaseKeeper.prototype, 'change', {
       value: function (this: LeaseKeeper, ...[next, basis]: Parameters<typeof change>) {
         return change.call(this, next, this.lease ?? basis);
@@ -80,19 +82,19 @@ export const FAULTY: Readonly<Record<string, Faulty>> = {
   },
   'a member that believes its volume after a restart': { seed: 15, makeFaulty: believeOwnVolume },
   'a primary that acknowledges alone': {
-    seed: 3,
+    seed: 7,
     makeFaulty: replacing(SimulatedMariadb.prototype, 'waitForReplica', {
       value: () => undefined,
     }),
   },
   'a primary that goes on when its right has ended': {
-    seed: 16,
+    seed: 31,
     makeFaulty: replacing(LeaseKeeper.prototype, 'validFor', {
       get: () => Infinity,
     }),
   },
   'a primary that becomes a replica while clients are led to it': {
-    seed: 22,
+    seed: 51,
     makeFaulty: replacing(ProxyRoutes.prototype, 'withdrawn', {
       value: () => Promise.resolve(),
     }),

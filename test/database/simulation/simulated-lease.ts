@@ -2,6 +2,7 @@
  * A simulated lease store. It may be unreachable for some members, and a response may be lost although the write
  * succeeded.
  */
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { NO_LEASE, type DatabaseLease } from '../../../src/database/cluster/lease.ts';
 import type { LeaseStore } from '../../../src/database/cluster/lease-store.ts';
 import { needsOperator } from '../../../src/database/recovery/data-report.ts';
@@ -42,7 +43,8 @@ export class SimulatedLease {
       news: () =>
         new Promise((resolve) => {
           this.#time.after(NEWS, () => resolve());
-          this.#waiting.push(() => this.#time.after(0, () => resolve()));
+          // The timer must belong to the waiting process, so that a frozen one gets no news.
+          this.#waiting.push(AsyncLocalStorage.bind(() => void this.#time.after(0, () => resolve())));
         }),
     };
   }

@@ -3,13 +3,16 @@
  * node:test tracks every promise there.
  */
 import { parentPort, workerData } from 'node:worker_threads';
-import { simulateRestores, simulateTopologyChanges } from './change-simulation.ts';
+import { simulateOvertakenChange, simulateRestores, simulateTopologyChanges } from './change-simulation.ts';
 import { FAULTY } from './faulty-members.ts';
 import { simulateGalera } from './galera-simulation.ts';
-import { simulate, simulatePowerCuts, type Scenario } from './simulation.ts';
+import { simulate, simulatePowerCuts, simulateRace, type Scenario } from './simulation.ts';
 
 const SCENARIOS = {
   faults: simulate,
+  'overtaken change': simulateOvertakenChange,
+  'outdated claim': simulateRace('outdateClaim'),
+  'overtaken switchover': simulateRace('overtakeSwitchover'),
   'replication power cuts': simulatePowerCuts,
   'Galera power cuts': simulateGalera,
   'topology changes': simulateTopologyChanges,

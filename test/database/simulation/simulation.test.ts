@@ -67,12 +67,17 @@ describe('the simulated database', { concurrency: inSoak(availableParallelism(),
     });
 
   it('a primary that is replaced while it hangs does not commit its topology change', async () => {
-    const { failed } = await simulated({ scenario: 'topology changes', firstSeed: 39, count: 1 });
+    const { failed } = await simulated({ scenario: 'overtaken change', firstSeed: 1, count: 2 });
     assert.deepEqual(failed?.wrong, undefined);
   });
 
   it('a primary whose switchover is overtaken by a failover lets the third member replicate from it', async () => {
-    const { failed } = await simulated({ scenario: 'faults', firstSeed: 558_693_218, count: 1 });
+    const { failed } = await simulated({ scenario: 'overtaken switchover', firstSeed: 1, count: 3 });
+    assert.deepEqual(failed?.wrong, undefined);
+  });
+
+  it('a standby that was replaced while it applied its relay log does not take over', async () => {
+    const { failed } = await simulated({ scenario: 'outdated claim', firstSeed: 1, count: 3 });
     assert.deepEqual(failed?.wrong, undefined);
   });
 

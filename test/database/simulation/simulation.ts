@@ -3,6 +3,7 @@
  * members' decision code is real, and servers, disks, network and time are simulated. The seed determines the whole
  * run.
  */
+import assert from 'node:assert/strict';
 import { randomFrom, type Random } from '../../support/random.ts';
 import { cutPower } from './power-cut.ts';
 import { SimulatedAgent, type AgentSurroundings } from './simulated-agent.ts';
@@ -26,6 +27,9 @@ const OPERATOR = 20_000;
 
 export type Scenario =
   | 'faults'
+  | 'outdated claim'
+  | 'overtaken change'
+  | 'overtaken switchover'
   | 'replication power cuts'
   | 'Galera power cuts'
   | 'topology changes'
@@ -52,6 +56,17 @@ export async function simulatePowerCuts(seed: number, cuts: number): Promise<Out
   using time = new VirtualTime();
   const simulation = new Simulation(time, randomFrom(seed), { isQuiet: seed % 3 === 1 });
   return await simulation.run(() => simulation.cutPower(cuts));
+}
+
+/** Stages a race that random faults hit too rarely. A seed that hits it would stop doing so with the next change of a timer. */
+export function simulateRace(
+  race: 'outdateClaim' | 'overtakeSwitchover',
+): (seed: number) => Promise<Outcome> {
+  return async (seed) => {
+    using time = new VirtualTime();
+    const simulation = new Simulation(time, randomFrom(seed), { isQuiet: false });
+    return await simulation.run(() => simulation[race]());
+  };
 }
 
 class Simulation {
@@ -144,6 +159,63 @@ class Simulation {
       await time.until(() => time.now >= end || this.#isWell() || store.question !== undefined);
       if (store.question !== undefined) this.#clients.wrong.push(`it asks without need: ${store.question}`);
     }
+  }
+
+  /** The standby decides to take over, and is replaced while it applies its relay log. Then the primary dies. */
+  async outdateClaim(): Promise<void> {
+    const [{ primary, standby, third }, store] = [this.#roles(), this.#lease];
+    const server = standby.server ?? assert.fail('the standby has no server');
+    server.isBusy = true;
+    await this.#pass(500);
+    this.#cut.add(pairOf(primary.number, standby.number));
+    store.unreached.add(primary.number);
+    await this.#pass(4_000);
+    store.unreached.clear();
+    await this.#reach(() => store.lease.standby?.id === third.address.id);
+    await this.#pass(1_000);
+    store.unreached.add(third.number);
+    primary.server?.kill();
+    await this.#reach(() => store.lease.state === 'released');
+    await this.#pass(300);
+    server.isBusy = false;
+    await this.#pass(2_000);
+    store.unreached.clear();
+    this.#cut.clear();
+  }
+
+  /** The primary cannot release the lease, so the standby takes it. The former primary then becomes the standby. */
+  async overtakeSwitchover(): Promise<void> {
+    const [{ primary, standby, third }, store] = [this.#roles(), this.#lease];
+    this.#cut.add(pairOf(standby.number, third.number));
+    store.change({ wanted: standby.address.id });
+    await this.#reach(() => primary.server?.isReadOnly === true);
+    store.unreached.add(primary.number);
+    await this.#reach(() => store.lease.primary === standby.address.id);
+    store.unreached.clear();
+    await this.#reach(() => store.lease.standby?.id === primary.address.id);
+    this.#cut.clear();
+    await this.#pass(3_000);
+  }
+
+  #roles(): Record<'primary' | 'standby' | 'third', SimulatedAgent> {
+    const { lease } = this.#lease;
+    const [primary, standby] = [lease.primary, lease.standby?.id].map((id) =>
+      this.#agents.find(({ address }) => address.id === id),
+    );
+    const third = this.#agents.find((agent) => agent !== primary && agent !== standby);
+    assert.ok(primary && standby && third);
+    return { primary, standby, third };
+  }
+
+  #pass(ms: number): Promise<void> {
+    const end = this.#time.now + ms;
+    return this.#time.until(() => this.#time.now >= end);
+  }
+
+  async #reach(isReached: () => boolean): Promise<void> {
+    const end = this.#time.now + RECOVERS;
+    await this.#time.until(() => isReached() || this.#time.now > end);
+    assert.ok(isReached(), `the race was not staged:\n${this.#said.join('\n')}`);
   }
 
   get #isBroken(): boolean {
