@@ -160,6 +160,7 @@ function inputOf(app: App, service: Service, context: RenderContext): ServiceInp
     count: context.count(service),
     isIdle: context.replica !== undefined,
     exists: context.deployed(service.name) !== undefined,
+    hasSurge: ANNOTATIONS.surge in (context.deployed(service.name) ?? {}),
     revision: digest([
       secretValues(secretsOf(app, service), context),
       restarts[service.name] ?? 0,

@@ -28,6 +28,8 @@ export const ANNOTATIONS = {
   applied: 'holdfast.dev/applied',
   /** On a Deployment: its pod template as JSON, which is reused until the service itself changes. */
   pod: 'holdfast.dev/pod',
+  /** On a Deployment: how many pods a release starts together, if that is not a quarter. */
+  surge: 'holdfast.dev/surge',
   /**
    * On a database pod: the version of the accounts Secret. Changing it makes the kubelet refresh the mount immediately.
    */

@@ -295,3 +295,11 @@ test('only a small stateless service starts several pods at once, and none loses
   for (const web of [{ instances: { max: 13 } }, { stateful: { key: { header: 'x-user' } } }])
     assert.deepEqual(strategy(web), { maxSurge: '25%', maxUnavailable: 0 });
 });
+
+test('a service keeps its surge once it is deployed', () => {
+  const pages = (objects: readonly Manifest[]): unknown =>
+    objects.find(({ kind, metadata }) => kind === 'Deployment' && metadata.name === 'shop-pages');
+  const before = changed(rendered(FULL), {});
+  assert.equal(valueAt(pages(before), 'spec', 'strategy', 'rollingUpdate', 'maxSurge'), 3);
+  assert.deepEqual(pages(changed(before, {})), pages(before));
+});

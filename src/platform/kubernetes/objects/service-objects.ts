@@ -33,6 +33,8 @@ export interface ServiceInput extends InstancePodInput {
   readonly kept?: PodTemplateSpec;
   /** Whether its Deployment or StatefulSet exists. */
   readonly exists: boolean;
+  /** Whether it already starts several pods together. Otherwise that waits for its next release, so that an upgrade changes nothing. */
+  readonly hasSurge?: boolean;
   /** The site is a replica, so not even an autoscaler may start pods. */
   readonly isIdle?: boolean;
   readonly namespace: string;
@@ -168,15 +170,20 @@ function workload(input: ServiceInput, part: string, labels: Readonly<Record<str
     ...(service.isWorker ? { minReadySeconds: WORKER_MIN_READY_SECONDS } : {}),
   };
   if (workloadKind(service) === 'Deployment')
-    return manifest('apps/v1 Deployment', name, about, {
-      spec: {
-        ...common,
-        progressDeadlineSeconds: progressDeadline(service),
-        selector,
-        strategy: strategyOf(service),
-        template,
+    return manifest(
+      'apps/v1 Deployment',
+      name,
+      { ...about, annotations: { ...about.annotations, ...surgeAnnotation(input) } },
+      {
+        spec: {
+          ...common,
+          progressDeadlineSeconds: progressDeadline(service),
+          selector,
+          strategy: strategyOf(input),
+          template,
+        },
       },
-    });
+    );
   return manifest('apps/v1 StatefulSet', name, about, {
     spec: {
       ...common,
@@ -204,10 +211,13 @@ export function progressDeadline({ health, strategy, stop }: Service): number {
   return seconds(health.start + RELEASE_MARGIN + (strategy === 'recreate' ? stop : 0));
 }
 
-function strategyOf(service: Service): DeploymentStrategy {
-  return service.strategy === 'recreate'
+function strategyOf(input: ServiceInput): DeploymentStrategy {
+  return input.service.strategy === 'recreate'
     ? { type: 'Recreate' }
-    : { type: 'RollingUpdate', rollingUpdate: { maxSurge: surgeOf(service), maxUnavailable: 0 } };
+    : {
+        type: 'RollingUpdate',
+        rollingUpdate: { maxSurge: startsTogether(input) ? SMALL_SURGE : '25%', maxUnavailable: 0 },
+      };
 }
 
 /** A release starts up to this many pods of a small service together, because each wave costs several seconds. */
@@ -217,8 +227,14 @@ const SMALL_SURGE = 3;
  * The old pods of a stateful service would drain together, and share the time for that. A worker has no probe that would
  * stop a broken version after its first pod.
  */
-function surgeOf({ stateful, isWorker, instances }: Service): number | string {
-  return stateful === undefined && !isWorker && instances.max <= 4 * SMALL_SURGE ? SMALL_SURGE : '25%';
+function startsTogether({ service, kept, hasSurge }: ServiceInput): boolean {
+  const { stateful, isWorker, instances, strategy } = service;
+  if (stateful !== undefined || isWorker || strategy === 'recreate') return false;
+  return instances.max <= 4 * SMALL_SURGE && (kept === undefined || hasSurge === true);
+}
+
+function surgeAnnotation(input: ServiceInput): Record<string, string> {
+  return startsTogether(input) ? { [ANNOTATIONS.surge]: String(SMALL_SURGE) } : {};
 }
 
 function autoscaler(
