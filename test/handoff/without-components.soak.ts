@@ -14,6 +14,7 @@ import { AppFolder, killNow } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { fixture } from '../support/programs.ts';
 import { NoteLoad } from './note-load.ts';
+import { isEvenOver } from './notes-app.ts';
 
 const USERS = 100;
 /** How long the controller is down. This is longer than any timeout of the protocol. */
@@ -41,7 +42,7 @@ interface Scene {
 async function underLoad(): Promise<Scene> {
   const app = resources.use(await AppFolder.create(NOTES));
   await app.must('up', '--detach');
-  await statusWhen(app, 'all have copies', isWhole);
+  await statusWhen(app, 'both instances have their share and its copies', isEvenOver(2));
   const load = new NoteLoad({ port: await app.routerPort(), users: USERS, think: 300 });
   resources.defer(() => load.end());
   await answeredAgain(load);
@@ -76,7 +77,7 @@ async function assertNothingLost({ app, load }: Scene): Promise<void> {
 test('without a controller users are still served, and those who lose an instance are rejected until it is back but lose nothing', async () => {
   const scene = await underLoad();
   const { app, load } = scene;
-  await app.killController();
+  assert.ok(await app.killController());
   await delay(AWAY_MS);
   await answeredAgain(load);
   assert.deepEqual(load.failures, [], 'nobody misses the controller');

@@ -49,10 +49,11 @@ export function matching(files: readonly string[], parts: readonly string[]): st
 
 /**
  * These run with no other file beside them, because on two cores they then miss their time limits, or make the others miss theirs. The
- * first applies heavy load, and the others start the whole example with two clones and a base backup.
+ * first two apply heavy load, and the others start the whole example with two clones and a base backup.
  */
 export const EXCLUSIVE: readonly string[] = [
   'test/example/thousand-members.soak.ts',
+  'test/handoff/drill.soak.ts',
   'test/dashboard/example.soak.ts',
   'test/metrics/scrape.soak.ts',
 ];
