@@ -63,6 +63,26 @@ describe('a release under load', () => {
     }
   });
 
+  it('goes on one by one if a quota leaves room for one more pod', async () => {
+    const pods = (await app.pods()).filter(isReady).length + 1;
+    await app.create('v1', 'ResourceQuota', 'pods', { spec: { hard: { pods: String(pods) } } });
+    const load = await startLoad(url, crew(1));
+    using history = await PodHistory.watch(app);
+    try {
+      await app.apply(({ services }) => {
+        services.community.image = 'localhost/community/community:3';
+      });
+      await settled();
+      assert.deepEqual(await imagesOf('community'), new Set(['localhost/community/community:3']));
+      assert.ok(Math.min(...Object.values(history.fewest)) >= 2, 'two instances were always ready');
+      await assertUnharmedIn(app, load);
+      assert.match((await app.story()).join('\n'), /exceeded quota/);
+    } finally {
+      await load.end();
+      await holdfast.cluster.kubectl(['delete', 'resourcequota/pods', '--namespace', app.namespace]);
+    }
+  });
+
   it('scales login up and down, and each session stays on its instance until that has drained', async () => {
     const load = await startLoad(url, crew(2));
     using history = await PodHistory.watch(app);
