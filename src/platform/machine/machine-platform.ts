@@ -89,7 +89,7 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
     this.#migrations = new MachineMigrations(shadow, commandPlace, changed);
     const processes = { table: this.#table, tables: this.#tables, state };
     this.#router = new MachineRouter({ ...processes, searchPath });
-    this.#sessions = new MachineSessions({ ...processes, router: this.#router });
+    this.#sessions = new MachineSessions({ ...processes, router: this.#router, wake: changed });
     const now = (): number => performance.now();
     this.#load = new MachineLoad({ pinsOf: (service) => this.#router.pinsOf(service), now });
   }
@@ -290,6 +290,7 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
     this.#database.close();
     this.#ledger.close();
     this.#instances.close();
+    this.#sessions.close();
     await this.#router.close();
     await this.#migrations.close();
     await this.#table.close();

@@ -216,3 +216,13 @@ test('a watch is idle only while every poll is answered with `idle`', async () =
   }
   assert.deepEqual(found, [false, true, false, false]);
 });
+
+test("at the watch's own pace, a hang is noticed 3 s after the last response", async () => {
+  const time = clock();
+  await using one = await instance((_, response) =>
+    time.at > 5_000 ? response.destroy() : response.end(JSON.stringify(STATE)),
+  );
+  const watch = new SessionWatch(time.now);
+  while (!(await watch.listen([one.listened], 60_000)).get('login-1')?.isSilent) time.at += watch.pause;
+  assert.equal(time.at, 8_100);
+});

@@ -6,6 +6,7 @@
  * that never accepts a table.
  */
 import { OperationError } from '../../base/errors.ts';
+import { untilTick } from '../../base/sleep.ts';
 import {
   fetchParticipantState,
   fetchTableEpoch,
@@ -48,6 +49,8 @@ const RESPONSE_WAIT_MS = 200;
  * polls.
  */
 const COUNTED_MS = 1_000;
+/** The pause between polls while a response is missing, in ms. */
+const RETRY_MS = 100;
 /** An instance is unresponsive after this many ms without a response. */
 const UNRESPONSIVE_AFTER_MS = 3_000;
 /** The most CPU starvation that is excused, in ms. An instance that never gets CPU is of no use. */
@@ -89,6 +92,13 @@ export class SessionWatch {
     return [...this.#states.values()].every(
       ({ answer, respondedAt }) => answer?.idle === true && respondedAt === this.#polledMs,
     );
+  }
+
+  /** When the next poll is due, in ms from now. A longer pause would not count in full, and a hang would be noticed late. */
+  get pause(): number {
+    const isInDoubt = ({ respondedAt, silentSince }: PollState): boolean =>
+      respondedAt < this.#polledMs && silentSince === undefined;
+    return [...this.#states.values()].some(isInDoubt) ? RETRY_MS : untilTick(COUNTED_MS, this.#now());
   }
 
   /** Polls all instances and returns the result for each, by id. */

@@ -3,8 +3,8 @@ import { AppSessions } from './app-sessions.ts';
 
 /** The interval at which instances are polled between reconciliations, in ms. */
 const POLL_INTERVAL_MS = 300;
-/** An App without requests is polled only once in this many intervals. A crash is still noticed at once. */
-const IDLE_INTERVALS = 6;
+/** An App without requests is polled only once in this many intervals. A pause of over a second would delay noticing a hang. */
+const IDLE_INTERVALS = 3;
 
 export interface ClusterSessionsDependencies {
   /** Requests a reconciliation of the App with this `namespace/name`. */

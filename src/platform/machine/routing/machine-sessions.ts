@@ -7,7 +7,7 @@ import { OperationError } from '../../../base/errors.ts';
 import { isReplicated, type ReplicatedTable } from '../../../routing/handoff/replicated-table.ts';
 import { unownedTable } from '../../../routing/handoff/after-handoff.ts';
 import type { HandoffStep } from '../../../routing/handoff/next-change.ts';
-import { SessionWatch, type PollTarget } from '../../../routing/handoff/session-watch.ts';
+import { SessionWatch, type PollResult, type PollTarget } from '../../../routing/handoff/session-watch.ts';
 import type { Member } from '../../../protocol/handoff-table.ts';
 import { HandoffCoordinator, type StoreTable } from '../../handoff/coordinator.ts';
 import { drainingMembers } from '../../handoff/draining-members.ts';
@@ -25,6 +25,8 @@ export interface MachineSessionsDependencies {
   readonly tables: TableFiles;
   readonly router: MachineRouter;
   readonly state: StateFolder;
+  /** Requests a reconciliation. */
+  readonly wake: () => void;
 }
 
 export class MachineSessions {
@@ -33,6 +35,10 @@ export class MachineSessions {
   readonly #coordinator: HandoffCoordinator;
   /** The token of each service, cached because every handoff step needs it. */
   readonly #tokens = new Map<string, string>();
+  /** The ids of the instances that the last reconciliation saw as unresponsive. */
+  #silent = '';
+  #nextPoll: NodeJS.Timeout | undefined;
+  #isClosed = false;
 
   constructor(deps: MachineSessionsDependencies) {
     this.#deps = deps;
@@ -46,8 +52,8 @@ export class MachineSessions {
 
   /** Adds each instance's reported session state to its observation. */
   async observe(instances: readonly InstanceObservation[]): Promise<InstanceObservation[]> {
-    const listened = await Promise.all(this.#records().map((record) => this.#pollTarget(record)));
-    const heard = await this.#watch.listen(listened);
+    const heard = await this.#poll();
+    this.#silent = silentIds(heard);
     const seen = instances.map((instance) => {
       const about = instance.state === 'dead' ? undefined : heard.get(instance.id);
       const record = this.#deps.table.get(instance.id);
@@ -60,6 +66,26 @@ export class MachineSessions {
     for (const table of Object.values(this.#deps.tables.all()))
       if (isReplicated(table)) this.#coordinator.giveWay(table.service, drainingMembers(table, seen));
     return seen;
+  }
+
+  async #poll(): Promise<ReadonlyMap<string, PollResult>> {
+    const targets = await Promise.all(this.#records().map((record) => this.#pollTarget(record)));
+    const results = await this.#watch.listen(targets);
+    clearTimeout(this.#nextPoll);
+    if (targets.length > 0 && !this.#isClosed)
+      this.#nextPoll = setTimeout(() => void this.#pollBetween(), this.#watch.pause).unref();
+    return results;
+  }
+
+  /** A controller at rest reconciles too rarely to notice a hang in time. If the poll fails, a reconciliation reports why. */
+  async #pollBetween(): Promise<void> {
+    const silent = await this.#poll().then(silentIds, () => undefined);
+    if (silent !== this.#silent) this.#deps.wake();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#nextPoll);
   }
 
   activity(): Record<string, HandoffActivity> {
@@ -143,6 +169,10 @@ export class MachineSessions {
     this.#tokens.set(service, token);
     return token;
   }
+}
+
+function silentIds(results: ReadonlyMap<string, PollResult>): string {
+  return [...results].flatMap(([id, { isSilent }]) => (isSilent ? id : [])).join();
 }
 
 function addresses({ id, host, port, sessionPort }: ProcessRecord): Omit<Member, 'incarnation'> {
