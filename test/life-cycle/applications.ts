@@ -100,8 +100,9 @@ export function fileOf(application: Application, release: Release, surroundings:
     services: {
       web: serviceOf(application, release, surroundings),
       ...(hasCache(application) && { cache: cacheOf(application, surroundings) }),
+      ...ratesOf(application, surroundings),
     },
-    routes: { '/': 'web', '/api': 'web' },
+    routes: routesOf(application),
     router: routerOf(application, release),
     database: databaseOf(application, release),
     migrations: migrationsOf(application, release),
@@ -224,6 +225,20 @@ function processOf(
 
 function hasCache({ volume, upgrade, source }: Application): boolean {
   return !volume && !upgrade && source !== 'build';
+}
+
+/** One application on each platform has an HTTP/2 service. */
+export function hasRates(application: Application): boolean {
+  return hasCache(application) && application.topology === 'galera';
+}
+
+function ratesOf(application: Application, surroundings: Surroundings): object {
+  const rates = { ...processOf(application, surroundings, 'rates'), protocol: 'h2c', instances: { min: 1 } };
+  return hasRates(application) ? { rates } : {};
+}
+
+function routesOf(application: Application): object {
+  return { '/': 'web', '/api': 'web', ...(hasRates(application) && { '/rates': 'rates' }) };
 }
 
 function cacheOf(application: Application, surroundings: Surroundings): object {

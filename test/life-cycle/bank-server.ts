@@ -1,9 +1,11 @@
 /**
  * The application whose life is tested. A payment is a row and a file, and a visit counts in the user's session. With the argument
- * `migrate` it is a framework's migrator, with `interest` a job, and with `cache` a TCP service.
+ * `migrate` it is a framework's migrator, with `interest` a job, with `cache` a TCP service, and with `rates` an HTTP/2 service.
  */
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage } from 'node:http';
+import { createServer as createHttp2Server } from 'node:http2';
+import type { Server } from 'node:net';
 import { join } from 'node:path';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { sessionsFromEnvironment } from '../../src/session/index.ts';
@@ -59,12 +61,16 @@ function serve(): void {
     process.once(signal, () => void sessions.left().then(() => server.close()));
 }
 
-function serveCache(): void {
-  createServer().listen(Number(process.env['PORT']), process.env['HOST']);
+function serveWithoutState(server: Server): void {
+  server.listen(Number(process.env['PORT']), process.env['HOST']);
   for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, () => process.exit());
 }
 
 if (process.argv[2] === 'migrate') void migrate();
 else if (process.argv[2] === 'interest') void pay(`interest-${VERSION}`);
-else if (process.argv[2] === 'cache') serveCache();
+else if (process.argv[2] === 'cache') serveWithoutState(createServer());
+else if (process.argv[2] === 'rates')
+  serveWithoutState(
+    createHttp2Server(({ httpVersion }, response) => response.end(JSON.stringify(httpVersion))),
+  );
 else serve();

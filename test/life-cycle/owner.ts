@@ -8,7 +8,7 @@ import { until } from '../cluster/until.ts';
 import { runProgram } from '../kubernetes/support/new-user.ts';
 import type { Result } from '../support/app-folder.ts';
 import { followAdvice } from './advice.ts';
-import { fileOf, hasDisk, type Application, type Release } from './applications.ts';
+import { fileOf, hasDisk, hasRates, type Application, type Release } from './applications.ts';
 import { Model, type Contents } from './model.ts';
 import type { Place, Staging } from './places.ts';
 
@@ -176,7 +176,9 @@ export class Owner {
   }
 
   async check(): Promise<void> {
-    const contents = (await (await this.#request())('/contents')) as Contents;
+    const request = await this.#request();
+    const contents = (await request('/contents')) as Contents;
+    if (hasRates(this.application)) assert.equal(await request('/rates'), '2.0');
     const tail = 'holdfast ledger tail payments --from 1 --json';
     const lines = this.application.ledger ? (await this.exits(0, tail)).stdout.trim().split('\n') : [];
     const entries = lines.map((line) => (JSON.parse(line) as { key: string }).key);
