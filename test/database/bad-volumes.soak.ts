@@ -82,11 +82,13 @@ for (const [topology, differences] of TOPOLOGIES) {
     underWrites(async (database) => {
       await prepareForeign(database);
       const { third } = await rolesOf(database);
+      let log = '';
       for (const fault of ['foreign', 'corrupt'] as const) {
         await whileDown(database, [third], () => spoilVolume(database, third, fault));
         await redundant(database);
+        log += database.agents.get(third)?.output() ?? '';
       }
       const kept = (await readdir(join(database.folder, third))).filter((name) => name.startsWith('data.'));
-      assert.deepEqual(kept.toSorted(), ['data.replaced', 'data.replaced-2']);
+      assert.deepEqual(kept.toSorted(), ['data.replaced', 'data.replaced-2'], `${kept.join()}\n${log}`);
     }, differences));
 }

@@ -1,10 +1,12 @@
 /** Volumes and leases that come back empty, older, foreign or corrupt, with real servers under writes. */
 import assert from 'node:assert/strict';
-import { readdir, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { delimiter, join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { RowDataPacket } from 'mysql2/promise';
+import { requireProgram } from '../../src/base/programs.ts';
 import { soak } from '../support/soak.ts';
 import { endAgent } from './by-topology.ts';
 import { connected } from './connected.ts';
@@ -24,6 +26,37 @@ test('no acknowledged write is lost when all members crash and the volume of the
     await writers[Symbol.asyncDispose]();
     assert.deepEqual(await contradictionsIn(database, writers.writes), []);
   }));
+
+const { PATH = '' } = process.env;
+/** mariadb-backup often records too early a position for a busy replica. This one always does, once the file `lags` exists. */
+const LAGGING_BACKUP = `#!/bin/sh
+[ "$1" = --prepare ] && [ -e "$(dirname "$0")/lags" ] && sed -i 's/-[0-9]*$/-1/' "\${2#*=}"/*_binlog_info
+exec '${requireProgram('mariadb-backup', PATH)}' "$@"
+`;
+
+soak(
+  'a clone of the standby applies no transaction twice, although its recorded position lags',
+  async (t) => {
+    const programs = await mkdtemp(join(tmpdir(), 'lagging-'));
+    t.after(() => rm(programs, { recursive: true }));
+    await writeFile(join(programs, 'mariadb-backup'), LAGGING_BACKUP, { mode: 0o755 });
+    await underWrites(
+      async (database, writers) => {
+        const { standby, third } = await rolesOf(database);
+        await writeFile(join(programs, 'lags'), '');
+        await whileDown(database, [third], () => spoilVolume(database, third, 'empty'));
+        const log = (): string => database.agents.get(third)?.output() ?? '';
+        await until(log, () => log().includes('replication starts at GTID position'));
+        assert.match(log(), new RegExp(`clones the data of ${standby}`));
+        assert.doesNotMatch(log(), /starts at GTID position '0-\d-1'/);
+        await writers[Symbol.asyncDispose]();
+        await assertKept(database, writers.writes);
+        assert.doesNotMatch(log(), /needs a re-clone/);
+      },
+      { env: { PATH: programs + delimiter + PATH } },
+    );
+  },
+);
 
 soak('with two lost volumes the members stop until the third is named', () =>
   underWrites(async (database, writers) => {

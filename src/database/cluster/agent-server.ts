@@ -21,6 +21,7 @@ import { serverPaths } from '../server/server-config.ts';
 import { clonedPosition, receiveClone, settleSwap, type CloneChoice, type CloneTarget } from './clone.ts';
 import type { MemberAddress, MemberServer } from './member.ts';
 import { relayLogs, replayRelayLog } from '../recovery/relay-replay.ts';
+import { sequenceOf } from '../replication/gtid.ts';
 import { ServerSession } from '../server/server-session.ts';
 
 /** How long a server may take to respond after it starts, including crash recovery, in ms. */
@@ -298,11 +299,15 @@ export class AgentServer implements MemberServer {
     await writeFileSafely(this.#clonePosition, position);
   }
 
-  /** Sets the replication position of a fresh clone, which its server does not know. */
+  /**
+   * Sets the replication position of a fresh clone, which a primary's data does not have. A replica's data has it, and is
+   * exact. mariadb-backup records a position from the donor's memory, which lags behind commits in parallel replication.
+   */
   async #setClonePosition(session: ServerSession): Promise<void> {
     const position = await readFile(this.#clonePosition, 'utf8').catch(() => undefined);
     if (position === undefined) return;
-    await session.rows('SET GLOBAL gtid_slave_pos = ?', [position]);
+    if (sequenceOf(position) >= sequenceOf(await session.text('@@GLOBAL.gtid_slave_pos')))
+      await session.rows('SET GLOBAL gtid_slave_pos = ?', [position]);
     await rm(this.#clonePosition, { force: true });
   }
 
