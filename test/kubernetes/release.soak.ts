@@ -65,7 +65,9 @@ describe('a release under load', () => {
 
   it('goes on one by one if a quota leaves room for one more pod', async () => {
     const pods = (await app.pods()).filter(isReady).length + 1;
-    await app.create('v1', 'ResourceQuota', 'pods', { spec: { hard: { pods: String(pods) } } });
+    const kubectl = (...args: string[]): Promise<string> =>
+      holdfast.cluster.kubectl([...args, '--namespace', app.namespace]);
+    await kubectl('create', 'quota', 'pods', `--hard=pods=${pods}`);
     const load = await startLoad(url, crew(1));
     using history = await PodHistory.watch(app);
     try {
@@ -79,7 +81,7 @@ describe('a release under load', () => {
       assert.match((await app.story()).join('\n'), /exceeded quota/);
     } finally {
       await load.end();
-      await holdfast.cluster.kubectl(['delete', 'resourcequota/pods', '--namespace', app.namespace]);
+      await kubectl('delete', 'quota', 'pods');
     }
   });
 

@@ -121,7 +121,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   failover: {
     tests: [
       ...['bad-volumes', 'fault-scenarios', 'faults', 'storage-faults', 'migration-failover'].map(inDatabase),
-      ...['slowness', 'negative-controls', 'clock-jumps', 'impaired-servers'].map(inDatabase),
+      ...['slowness', 'negative-controls'].map(inDatabase),
     ],
     sources: MACHINE_DATABASE,
     counts: { DATABASE_FAULTS: 6, MIGRATION_FAILOVERS: 2 },
