@@ -164,11 +164,13 @@ export type ClusterJobStep =
  */
 export interface UpkeepStep {
   /** A denied step skips the remaining ones of the same part. */
-  readonly part: 'record' | 'volumes' | 'backup';
+  readonly part: 'record' | 'volumes' | 'backup' | 'pods';
 }
 
 export interface Upkeep<S extends UpkeepStep = UpkeepStep> {
   readonly steps: readonly S[];
+  /** The time until more steps are due without an event, in ms. */
+  readonly pause?: number;
   /** @throws StepRefused */
   apply(step: S): Promise<void>;
 }

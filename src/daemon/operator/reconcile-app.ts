@@ -115,7 +115,8 @@ export async function reconcileApp(
     );
   }
   const again = result.awaitsRouters && !paused ? confirmed.pause(key) : requeueAfter(result);
-  return { result, again: Math.min(again, untilNextPoll(key, result, context), untilJobsStart(result)) };
+  const due = [untilNextPoll(key, result, context), untilJobsStart(result), inputs.upkeep?.pause ?? Infinity];
+  return { result, again: Math.min(again, ...due) };
 }
 
 function forget(key: string, context: ReconcileContext): void {

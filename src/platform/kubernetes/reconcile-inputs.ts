@@ -24,8 +24,9 @@ import { issuedSecret } from './objects/router-ingress.ts';
 import { userObjectsOf, type UserObjectRef } from './objects/user-objects.ts';
 import type { PerApp } from './per-app.ts';
 import type { Images } from './objects/container-settings.ts';
-import type { AppObject, ConfigMap, Pod, Secret } from './observe/kinds.ts';
+import type { AppObject, ConfigMap, Deployment, Pod, Secret } from './observe/kinds.ts';
 import type { ReconcileCache } from './reconcile-cache.ts';
+import { podRetries } from './refused-pods.ts';
 import type { ConnectRouters } from './routers/router-states.ts';
 import type { UnreadyProbes } from './observe/unready-probes.ts';
 import type { Upkeep } from '../step.ts';
@@ -34,7 +35,7 @@ export interface ReconcileInputs {
   readonly platform: ClusterPlatform;
   readonly store: ConfigMapStateStore;
   readonly latest: App | UserError;
-  /** The steps for the database's data record, the owners of claims, volume agents, and the backup's notes. */
+  /** The steps for the database's data record, the owners of claims, volume agents, the backup's notes, and refused pods. */
   readonly upkeep: Upkeep<ClusterUpkeepStep>;
 }
 
@@ -117,17 +118,19 @@ export async function reconcileInputs(
   };
   const record = { ...known, memory: defined({ inForce, accepted }), stamp: agent?.stamp };
   const deleteData = object.metadata.annotations?.[ANNOTATIONS.deleteData] === 'true';
+  const retries = podRetries(view.of<Deployment>('Deployment', known), known.now);
   const upkeep = [
     ...(hasOwnDatabase(current) ? recordSteps(record) : []),
     ...claimOwnerSteps(view.of('PersistentVolumeClaim', known), known.owner, deleteData),
     ...(current === undefined ? [] : agentSteps({ ...known, app: current })),
     ...backupNoteSteps({ ...known, app: current, accepted }),
+    ...retries.steps,
   ];
   return {
     platform,
     store,
     latest: desired,
-    upkeep: { steps: upkeep, apply: (step) => asStep(applyUpkeep(client, step)) },
+    upkeep: { steps: upkeep, pause: retries.pause, apply: (step) => asStep(applyUpkeep(client, step)) },
   };
 }
 

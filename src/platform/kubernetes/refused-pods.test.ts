@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Condition, Deployment } from './observe/kinds.ts';
+import { podRetries } from './refused-pods.ts';
+
+const REFUSED = { type: 'ReplicaFailure', status: 'True' } as const;
+
+function deployment(...conditions: Condition[]): Deployment {
+  const metadata = { name: 'web', annotations: { 'holdfast.dev/retried': new Date(5_000).toISOString() } };
+  return { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: {}, status: { conditions } };
+}
+
+test('refused pods are retried once in 5 s, also after the clock was set back', () => {
+  const retries = [5_000, 9_999, 10_000, 0].map((now) => podRetries([deployment(REFUSED)], now));
+  assert.deepEqual(
+    retries.map(({ steps }) => steps.length),
+    [0, 0, 1, 1],
+  );
+  assert.ok(retries.every(({ pause }) => pause === 5_000));
+});
+
+test('a Deployment that is well, or past its deadline, is left alone', () => {
+  const stuck = deployment(REFUSED, { type: 'Progressing', status: 'False' });
+  assert.deepEqual(podRetries([deployment(), stuck], 0), { steps: [], pause: Infinity });
+});
