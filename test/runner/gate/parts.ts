@@ -211,7 +211,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     sources: [...BACKUP, ...ROUTING, 'src/client/kubernetes/restore/', 'src/platform/kubernetes/'],
   },
   'kubernetes-rollouts': {
-    tests: cluster('migrations', 'handoff'),
+    tests: cluster('migrations', 'handoff', 'https', 'host-routes'),
     sources: RELEASES,
   },
   canaries: {
@@ -225,10 +225,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   'kubernetes-sites': { tests: cluster('site-move', 'site-example'), sources: SITES, isSerial: true },
   'kubernetes-releases': {
-    tests: [
-      ...cluster('nodes', 'capacity', 'pods', 'release', 'address-family', 'scaling-by-load', 'zones'),
-      ...cluster('https', 'host-routes'),
-    ],
+    tests: cluster('nodes', 'capacity', 'pods', 'release', 'address-family', 'scaling-by-load', 'zones'),
     sources: RELEASES,
   },
   'kubernetes-drills': {
