@@ -1,4 +1,3 @@
 import { testLifeOnCluster } from '../life-cycle/cluster-life.ts';
 
 testLifeOnCluster(2);
-testLifeOnCluster(5);

@@ -134,6 +134,12 @@ test('a truncated reply and a missing one are detected', async () => {
   await assert.rejects(socket.ask('show info'), RouterUnreachable);
 });
 
+test('more commands at once than the socket’s backlog holds are all answered', async () => {
+  const { router } = await running();
+  const replies = await Promise.all(Array.from({ length: 100 }, () => router.runtime.ask('show info')));
+  for (const reply of replies) assert.match(reply, /^Name: HAProxy/);
+});
+
 test('a command can be aborted', async () => {
   const path = join(await folder(), 'silent.sock');
   const server = createServer(() => {}).listen(path);

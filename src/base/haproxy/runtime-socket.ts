@@ -2,9 +2,11 @@
  * A client for HAProxy's runtime socket in non-interactive mode, which uses one connection for each command. The reply
  * is everything until HAProxy closes the connection, and a complete reply ends with a line break.
  */
-import { createConnection } from 'node:net';
+import { once } from 'node:events';
+import { createConnection, type Socket } from 'node:net';
 import { addAbortSignal } from 'node:stream';
-import { OperationError } from '../errors.ts';
+import { errorCode, OperationError } from '../errors.ts';
+import { pollUntil } from '../poll.ts';
 
 /** The inactivity timeout within one command. */
 const SILENCE_TIMEOUT_MS = 5_000;
@@ -66,13 +68,11 @@ export class RuntimeSocket {
    */
   async *parts(command: string, signal?: AbortSignal): AsyncGenerator<string> {
     signal?.throwIfAborted();
-    const socket = createConnection(this.#path).setEncoding('utf8');
-    if (signal !== undefined) addAbortSignal(signal, socket);
-    socket.setTimeout(SILENCE_TIMEOUT_MS, () =>
-      socket.destroy(new Error(`silent for ${SILENCE_TIMEOUT_MS} ms`)),
-    );
+    let socket: Socket | undefined;
     let last = '';
     try {
+      socket = await connect(this.#path, signal);
+      if (signal !== undefined) addAbortSignal(signal, socket);
       socket.write(`${command}\n`);
       for await (const part of socket) {
         last = String(part);
@@ -82,13 +82,36 @@ export class RuntimeSocket {
       signal?.throwIfAborted();
       throw new RouterUnreachable(`The router does not answer at ${this.#path}: ${String(cause)}`, { cause });
     } finally {
-      socket.destroy();
+      socket?.destroy();
     }
     if (!last.endsWith('\n')) {
       throw new RouterUnreachable(
         `The router closed the connection during its reply to "${firstLine(command)}"`,
       );
     }
+  }
+}
+
+/** HAProxy serves ten clients at once. Unlike TCP, a Unix socket with a full backlog fails at once, so this waits. */
+async function connect(path: string, signal: AbortSignal | undefined): Promise<Socket> {
+  // The first attempt nearly always succeeds, and needs none of the timers that polling creates.
+  const socket =
+    (await connectUnlessFull(path)) ??
+    (await pollUntil(() => connectUnlessFull(path), { interval: 10, timeout: SILENCE_TIMEOUT_MS, signal }));
+  if (socket === undefined) throw new Error(`its backlog was full for ${SILENCE_TIMEOUT_MS} ms`);
+  return socket
+    .setEncoding('utf8')
+    .setTimeout(SILENCE_TIMEOUT_MS, () => socket.destroy(new Error(`silent for ${SILENCE_TIMEOUT_MS} ms`)));
+}
+
+async function connectUnlessFull(path: string): Promise<Socket | undefined> {
+  const socket = createConnection(path);
+  try {
+    await once(socket, 'connect');
+    return socket;
+  } catch (error) {
+    if (errorCode(error) === 'EAGAIN') return undefined;
+    throw error;
   }
 }
 

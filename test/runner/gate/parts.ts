@@ -45,7 +45,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     sources: ['src/', 'bin/', 'package-lock.json', 'scripts/bundle.js'],
   },
   'kubernetes-life-cycle': {
-    tests: cluster('life-deploy', 'life-helm', 'lost-machine', 'volume-claims'),
+    tests: cluster('life-helm', 'life-deploy', 'lost-machine', 'volume-claims'),
     sources: CLUSTER_LIFE,
   },
   'kubernetes-long-lives': {
