@@ -9,6 +9,7 @@ import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { readStampFile, storedData } from '../../src/database/data-stamp.ts';
 import { memberFolder } from '../../src/platform/machine/database/member-processes.ts';
+import type { Status } from '../../src/platform/status.ts';
 import { statusWhen } from '../machine-services/support.ts';
 import { killNow, VERB_TIMEOUT_MS, type AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
@@ -29,6 +30,17 @@ async function hasStandby(app: AppFolder): Promise<void> {
   await eventually('all members are ready, and one is the standby', async () => {
     const { code, stdout } = await app.run(['database', 'status']);
     return code === 0 && stdout.match(/ ready /g)?.length === 3;
+  });
+}
+
+/** In the old release, a replica counts as ready before it knows whether its source has its position. */
+async function untilReplicating(app: AppFolder): Promise<void> {
+  let former: (string | undefined)[] = [];
+  await eventually('the position of every member advances', async () => {
+    const { members = [] } = (JSON.parse((await app.run(['status', '--json'])).stdout) as Status).database;
+    const before = former;
+    former = members.map(({ state, problem, gtid }) => (state === 'ready' && !problem ? gtid : undefined));
+    return former.filter((gtid, index) => gtid && before[index] && gtid !== before[index]).length === 3;
   });
 }
 
@@ -136,13 +148,18 @@ test('the state folder of running members is migrated, and they are replaced onc
   runReleased(released, app, 'up', '--detach');
   await hasStandby(app);
   await query(app, 'INSERT INTO entry VALUES (1)');
+  await untilReplicating(app);
+  const members = ['database', 'database-2', 'database-3'];
+  // What that release has re-cloned while it started must not be blamed on the upgrade.
+  for (const id of members)
+    await rm(join(memberFolder(app.state, id), 'data.replaced'), { recursive: true, force: true });
   const before = app.pids();
-  for (const { pid, id } of app.processes()) if (id === undefined) killNow(pid);
+  const controller = app.processes().find(({ command }) => command.includes('controller'));
+  killNow(controller?.pid ?? assert.fail('the old controller does not run'));
   await app.must('up', '--dry-run');
   assert.deepEqual([version(), existsSync(app.state.databaseLease)], [{ version: 1 }, false]);
 
   await app.must('up', '--detach');
-  const members = ['database', 'database-2', 'database-3'];
   const parts = [...members, 'database-proxy'];
   await eventually('all are replaced', () =>
     parts.every((id) => ![undefined, before[id]].includes(app.pids()[id])),

@@ -68,6 +68,13 @@ export async function readWsrepStatus(session: Pick<ServerSession, 'rows'>): Pro
 /** Short flow control pauses are normal. Users notice them above this fraction of the time. */
 const NOTICEABLE_PAUSE = 0.1;
 
+const CONFLICT_ERROR = '(error 1213)';
+
+/** Whether a member's problem is a recent conflict, which it stops reporting by itself. */
+export function isRecentConflict(problem: string | undefined): boolean {
+  return problem?.includes(CONFLICT_ERROR) === true;
+}
+
 /**
  * Describes a user-visible problem from the status change over the last `during` ms. Returns undefined if the member is
  * healthy.
@@ -77,7 +84,7 @@ export function wsrepProblem(before: WsrepStatus, now: WsrepStatus, during: numb
     return 'it has lost quorum, and rejects all queries until it reconnects to a majority of the servers';
   if (now.conflicts > before.conflicts)
     return (
-      'transactions were rolled back because another server had changed the same rows (error 1213): ' +
+      `transactions were rolled back by a schema change, or because another server had changed the same rows ${CONFLICT_ERROR}: ` +
       'write only through DATABASE_URL, and retry them'
     );
   const hasPaused = before.isPausing || now.pauses > before.pauses;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NO_LEASE, type DatabaseLease } from '../../database/cluster/lease.ts';
+import { wsrepProblem, wsrepStatus } from '../../database/galera/wsrep-status.ts';
 import type { MemberStatus, Status } from '../../platform/status.ts';
 import { DrillNotApplicable, type ActiveDrill } from './fault.ts';
 import { loseDisk } from './lose-disk.ts';
@@ -49,6 +50,20 @@ test('lose-disk is refused unless every member is healthy and there is a standby
   const alone = scene();
   alone.world.lease = { ...alone.world.lease, standby: null };
   await assert.rejects(alone.prepare(), refusal(/There is no standby/));
+});
+
+test('lose-disk waits until a conflict is no longer reported, and then judges the member', async () => {
+  const calm = { ...wsrepStatus(new Map()), isConnected: true };
+  const conflict = wsrepProblem(calm, { ...calm, conflicts: 1 }, 2_000);
+  assert.match(conflict ?? '', /schema change/);
+  const afterConflict = (problem?: string) => {
+    const { world, prepare } = scene();
+    const reports = [conflict, conflict, conflict];
+    Object.defineProperty(world.members[1], 'problem', { get: () => reports.shift() ?? problem });
+    return prepare();
+  };
+  await assert.doesNotReject(afterConflict());
+  await assert.rejects(afterConflict('its disk is full'), refusal(/b is not healthy: its disk is full/));
 });
 
 test('no disk is lost when the standby has gone since the drill began', async () => {

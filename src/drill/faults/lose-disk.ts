@@ -3,6 +3,7 @@ import { isUnverified } from '../../database/verify/comparison-record.ts';
 import { pollUntil } from '../../base/poll.ts';
 import type { DatabaseLease } from '../../database/cluster/lease.ts';
 import { failoverReadiness } from '../../database/cluster/failover-readiness.ts';
+import { isRecentConflict } from '../../database/galera/wsrep-status.ts';
 import { Interrupted } from '../../load/interrupted.ts';
 import type { MemberStatus, Status } from '../../platform/status.ts';
 import { requireTopology } from './database.ts';
@@ -18,7 +19,13 @@ export interface MemberDisk extends Pick<Fault, 'finish'> {
 
 /** A clone takes longer than any other recovery, since it copies all data. */
 const CLONE_TIMEOUT_MS = 600_000;
-const COMPARISON_TIMEOUT_MS = 120_000;
+const SETTLE_TIMEOUT_MS = 120_000;
+
+interface Observed {
+  readonly lease: DatabaseLease;
+  /** It is undefined if the controller does not respond. */
+  readonly database: Status['database'] | undefined;
+}
 
 /** @throws DrillNotApplicable unless the database can lose a disk without losing data */
 export async function loseDisk(
@@ -29,7 +36,7 @@ export async function loseDisk(
   requireTopology('lose-disk', status, ['replication', 'galera']);
   const victim = status.database.members?.find(({ role }) => role === 'primary');
   if (victim === undefined) throw new DrillNotApplicable('there is no primary');
-  const risk = whyNotRedundant(status.database, await leaseAfterComparison(drilled));
+  const risk = whyNotRedundant(await untilSettled(drilled));
   if (risk !== undefined)
     throw new DrillNotApplicable(`lose-disk needs healthy members and a standby. ${risk}`);
   const disk = diskOf(victim);
@@ -37,8 +44,8 @@ export async function loseDisk(
   return {
     act: async () => {
       // The load has run for a while since the first check, and this fault cannot be undone.
-      const [now, database] = [await leaseAfterComparison(drilled), await databaseNow(drilled)];
-      const change = now.primary === victim.id ? whyNotRedundant(database, now) : 'The primary has changed.';
+      const now = await untilSettled(drilled);
+      const change = now.lease.primary === victim.id ? whyNotRedundant(now) : 'The primary has changed.';
       if (change !== undefined) return `no disk was lost. ${change}`;
       const problem = await untilWritten([disk.lose()], drilled);
       if (problem !== undefined) return problem;
@@ -57,7 +64,7 @@ export async function loseDisk(
 }
 
 /** Why the database could not lose its primary's disk safely right now. Pure. */
-function whyNotRedundant(database: Status['database'] | undefined, lease: DatabaseLease): string | undefined {
+function whyNotRedundant({ database, lease }: Observed): string | undefined {
   if (database === undefined) return 'The controller does not respond.';
   const { topology, members = [] } = database;
   const unhealthy = members.find(({ state, problem }) => state !== 'ready' || problem !== undefined);
@@ -67,13 +74,21 @@ function whyNotRedundant(database: Status['database'] | undefined, lease: Databa
   return isSafe && !isUnverified(lease, lease.standby?.id) ? undefined : sentence;
 }
 
-/** After a schema change, which the drill itself makes, the primary's disk may have the only copy of some values. */
-async function leaseAfterComparison({ lease, control, interrupted }: ActiveDrill): Promise<DatabaseLease> {
-  const isCompared = (now: DatabaseLease): boolean => !isUnverified(now, now.standby?.id);
-  const limits = { interval: control.pace, timeout: COMPARISON_TIMEOUT_MS, signal: interrupted };
-  await pollUntil(async () => isCompared(await lease()), limits);
+/**
+ * Waits out the effects of a schema change, which the drill itself makes. Until the standby has been compared, the primary's disk may have the
+ * only copy of some values. On Galera the change may also roll back a transaction, and the report of that would hide a member's other problems.
+ */
+async function untilSettled(drilled: ActiveDrill): Promise<Observed> {
+  const { lease, control, interrupted } = drilled;
+  const isSettled = async (): Promise<boolean> => {
+    const now = await lease();
+    if (isUnverified(now, now.standby?.id)) return false;
+    const members = (await databaseNow(drilled))?.members ?? [];
+    return !members.some(({ problem }) => isRecentConflict(problem));
+  };
+  await pollUntil(isSettled, { interval: control.pace, timeout: SETTLE_TIMEOUT_MS, signal: interrupted });
   if (interrupted.aborted) throw new Interrupted();
-  return lease();
+  return { lease: await lease(), database: await databaseNow(drilled) };
 }
 
 async function untilRecloned(
@@ -89,7 +104,7 @@ async function untilRecloned(
     // Only the status on a machine includes positions.
     if (victim.gtid !== undefined && !(sequenceIn(now?.gtid) > sequenceIn(victim.gtid)))
       return `${victim.id} has not caught up`;
-    return whyNotRedundant(database, await lease());
+    return whyNotRedundant({ database, lease: await lease() });
   };
   let problem: string | undefined;
   const limits = { interval: control.pace, timeout: CLONE_TIMEOUT_MS, signal: interrupted };

@@ -13,6 +13,10 @@ export interface Part {
 
 const cluster = (...names: string[]): string[] => names.map((name) => `test/kubernetes/${name}.`);
 
+const MACHINE = [
+  ...['platform/machine', 'client/machine', 'daemon/local', 'controller', 'scaling', 'cli'].map(inSource),
+  'examples/',
+];
 const DATABASE = ['src/database/', 'src/daemon/agent.ts', 'src/client/database/'];
 const MACHINE_DATABASE = [...DATABASE, 'src/platform/machine/database/'];
 const BACKUP = ['src/backup/', 'src/database/backup/', 'src/client/backup/', 'src/daemon/backup.ts'];
@@ -143,20 +147,20 @@ export const PARTS: Readonly<Record<string, Part>> = {
     counts: { DATABASE_FAULTS: 3, POWER_CUTS: 5, SECOND_SERIES_KILLS: 20, RANDOM_CHANGE_ROUNDS: 2 },
   },
   machine: {
+    tests: [...['kill', 'storage-faults', 'topology', 'upgrade'].map(inMachine), 'test/machine/'],
+    sources: MACHINE,
+    counts: { CONTROLLER_KILLS: 10 },
+  },
+  'machine-services': {
     tests: [
       'test/machine-services/drills.',
+      inMachine('resize'),
       'test/example/',
-      'test/machine/',
       'test/machine-services/',
       'test/metrics/',
       'test/dashboard/',
     ],
-    sources: [
-      ...['platform/machine', 'client/machine', 'daemon/local', 'controller', 'scaling'].map(inSource),
-      ...['capacity', 'drill', 'load', 'dashboard', 'cli'].map(inSource),
-      'examples/',
-    ],
-    counts: { CONTROLLER_KILLS: 10 },
+    sources: [...MACHINE, ...['capacity', 'drill', 'load', 'dashboard'].map(inSource)],
   },
   'kubernetes-install': {
     tests: cluster('upgrade', 'install', 'first-deploy'),
@@ -254,4 +258,8 @@ function inBackup(name: string): string {
 
 function inDatabase(name: string): string {
   return `test/database/${name}.`;
+}
+
+function inMachine(name: string): string {
+  return `test/machine/${name}.`;
 }
