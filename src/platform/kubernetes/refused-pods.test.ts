@@ -19,7 +19,18 @@ test('refused pods are retried once in 5 s, also after the clock was set back', 
   assert.ok(retries.every(({ pause }) => pause === 5_000));
 });
 
+test('the annotation is removed when pods are no longer refused', () => {
+  const { steps, pause } = podRetries([deployment()], 0);
+  assert.deepEqual(
+    steps.map((step) => step.kind === 'patch' && step.patch),
+    [{ metadata: { annotations: { 'holdfast.dev/retried': null } } }],
+  );
+  assert.equal(pause, Infinity);
+});
+
 test('a Deployment that is well, or past its deadline, is left alone', () => {
-  const stuck = deployment(REFUSED, { type: 'Progressing', status: 'False' });
-  assert.deepEqual(podRetries([deployment(), stuck], 0), { steps: [], pause: Infinity });
+  const well = { ...deployment(), metadata: { name: 'web' } };
+  const late = { type: 'Progressing', status: 'False' } as const;
+  const all = [well, deployment(REFUSED, late), deployment(late)];
+  assert.deepEqual(podRetries(all, 0), { steps: [], pause: Infinity });
 });

@@ -17,25 +17,26 @@ export interface PodRetries {
 
 /** @param now in ms since the epoch */
 export function podRetries(deployments: readonly Deployment[], now: number): PodRetries {
-  const waiting = deployments.filter(awaitsRoom);
+  const progressing = deployments.filter(isWithinDeadline);
   const attempt = new Date(now - (now % RETRY_MS)).toISOString();
+  const steps = progressing.flatMap((deployment) =>
+    annotate(deployment, isRefused(deployment) ? attempt : null),
+  );
+  return { steps, pause: progressing.some(isRefused) ? RETRY_MS : Infinity };
+}
+
+/** `null` removes the annotation, so that a Deployment ends up the same whether or not a pod was refused. */
+function annotate({ metadata: ref }: Deployment, attempt: string | null): ClusterUpkeepStep[] {
+  if ((ref.annotations?.[ANNOTATIONS.retried] ?? null) === attempt) return [];
   const patch = { metadata: { annotations: { [ANNOTATIONS.retried]: attempt } } };
-  const steps = waiting
-    .filter(({ metadata }) => metadata.annotations?.[ANNOTATIONS.retried] !== attempt)
-    .map(({ metadata: ref }): ClusterUpkeepStep => ({
-      kind: 'patch',
-      part: 'pods',
-      object: 'Deployment',
-      ref,
-      patch,
-    }));
-  return { steps, pause: waiting.length > 0 ? RETRY_MS : Infinity };
+  return [{ kind: 'patch', part: 'pods', object: 'Deployment', ref, patch }];
+}
+
+function isRefused(deployment: Deployment): boolean {
+  return conditionOf(deployment, 'ReplicaFailure')?.status === 'True';
 }
 
 /** After the deadline, each change would make a stuck release look new for a moment. */
-function awaitsRoom(deployment: Deployment): boolean {
-  return (
-    conditionOf(deployment, 'ReplicaFailure')?.status === 'True' &&
-    conditionOf(deployment, 'Progressing')?.status !== 'False'
-  );
+function isWithinDeadline(deployment: Deployment): boolean {
+  return conditionOf(deployment, 'Progressing')?.status !== 'False';
 }

@@ -30,7 +30,7 @@ export const ANNOTATIONS = {
   pod: 'holdfast.dev/pod',
   /** On a Deployment: how many pods a release starts together, if that is not a quarter. */
   surge: 'holdfast.dev/surge',
-  /** On a Deployment: when its refused pods were last retried. */
+  /** On a Deployment, while its pods are refused: when they were last retried. */
   retried: 'holdfast.dev/retried',
   /**
    * On a database pod: the version of the accounts Secret. Changing it makes the kubelet refresh the mount immediately.
