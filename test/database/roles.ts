@@ -1,5 +1,6 @@
 /** Waits for the states of three members that the tests of storage faults start from or expect. */
 import type { DatabaseLease } from '../../src/database/cluster/lease.ts';
+import { mayDiffer } from '../../src/database/verify/comparison-record.ts';
 import { until } from './command.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { redundant } from './volumes.ts';
@@ -13,6 +14,18 @@ export async function rolesOf(
   const lease = await database.healthy();
   const [primary, standby] = [lease.primary ?? '', lease.standby?.id ?? ''];
   return { primary, standby, third: ALL.find((id) => id !== primary && id !== standby) ?? '' };
+}
+
+/** After a schema change, members clone the primary until the standby has been compared with it. */
+export async function standbyIsDonor(database: ReplicatedDatabase): Promise<void> {
+  await until(
+    () => `the standby has been compared, and may be a donor: ${database.logs()}`,
+    async () => {
+      const lease = await database.lease();
+      const { comparison, standby } = lease;
+      return comparison?.comparedAt !== undefined && standby !== null && !mayDiffer(lease, standby.id);
+    },
+  );
 }
 
 export async function blocked(database: ReplicatedDatabase, why: RegExp): Promise<DatabaseLease> {

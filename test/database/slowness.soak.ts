@@ -1,10 +1,10 @@
 /** What is merely slow is not treated as dead, and `status` says what is slow. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mayDiffer } from '../../src/database/verify/comparison-record.ts';
 import { failoverReadiness } from '../../src/database/cluster/failover-readiness.ts';
 import { endAgent } from './by-topology.ts';
 import { connected, isAnybody } from './connected.ts';
+import { standbyIsDonor } from './roles.ts';
 import { keepsWrites, underWrites } from './under-writes.ts';
 import { until } from './command.ts';
 import { redundant, spoilVolume, whileDown } from './volumes.ts';
@@ -122,13 +122,7 @@ test('a clone continues through a failover', () =>
     await redundant(database);
     const { primary, standby, epoch } = await database.healthy();
     const third = database.members.find(({ id }) => id !== primary && id !== standby?.id)?.id ?? '';
-    await until(
-      () => `the standby has been compared, and may be a donor: ${database.logs()}`,
-      async () => {
-        const lease = await database.lease();
-        return lease.comparison?.comparedAt !== undefined && !mayDiffer(lease, standby?.id);
-      },
-    );
+    await standbyIsDonor(database);
     await whileDown(database, [third], () => spoilVolume(database, third, 'empty'));
     const agent = database.agents.get(third) ?? assert.fail();
     await until(

@@ -11,7 +11,7 @@ import { soak } from '../support/soak.ts';
 import { endAgent } from './by-topology.ts';
 import { connected } from './connected.ts';
 import { assertKept, contradictionsIn } from './kept-writes.ts';
-import { ALL, blocked, rolesOf } from './roles.ts';
+import { ALL, blocked, rolesOf, standbyIsDonor } from './roles.ts';
 import { underWrites } from './under-writes.ts';
 import { until } from './command.ts';
 import { redundant, spoilLease, spoilVolume, takeSnapshot, whileDown } from './volumes.ts';
@@ -43,6 +43,7 @@ soak(
     await underWrites(
       async (database, writers) => {
         const { standby, third } = await rolesOf(database);
+        await standbyIsDonor(database);
         await writeFile(join(programs, 'lags'), '');
         await whileDown(database, [third], () => spoilVolume(database, third, 'empty'));
         const log = (): string => database.agents.get(third)?.output() ?? '';
