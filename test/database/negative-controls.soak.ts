@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { setTimeout as delay } from 'node:timers/promises';
-import { createConnection } from 'mysql2/promise';
+import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { sequenceOf } from '../../src/database/replication/gtid.ts';
 import type { DatabaseLease } from '../../src/database/cluster/lease.ts';
@@ -61,6 +61,18 @@ const freezeAgent: Fault = async (database, { primary, epoch }, isBroken) => {
   await (isBroken ? database.changed(epoch) : delay(FROZEN)).finally(() => agent?.kill('SIGCONT'));
 };
 
+/** A broken agent could lose the table itself, and then no write would succeed for the check to look at. */
+async function tableReaches(database: ReplicatedDatabase, id: string): Promise<void> {
+  await using server = await createConnection(connectionOptions(database.url(id, 'holdfast-migrator')));
+  await until(
+    () => `${id} has the table: ${database.logs()}`,
+    async () => {
+      const [tables] = await server.query<RowDataPacket[]>("SHOW TABLES LIKE 'written'");
+      return tables.length > 0;
+    },
+  );
+}
+
 /** Injects a few faults and returns what is wrong with the write history. It stops at the first finding. */
 async function findings(network: SlowNetwork, fault: Fault, variant?: string): Promise<readonly string[]> {
   await using database = await ReplicatedDatabase.create(3, {
@@ -70,11 +82,12 @@ async function findings(network: SlowNetwork, fault: Fault, variant?: string): P
       : { variant: fileURLToPath(new URL(`variants/${variant}.ts`, import.meta.url)) }),
   });
   for (const { id } of database.members) database.start(id);
-  const { primary } = await database.healthy();
+  const { primary, standby } = await database.healthy();
   const url = database.url(primary ?? '', 'holdfast-migrator');
   const migrator = await createConnection(connectionOptions(url));
   await migrator.query('CREATE TABLE written (id BIGINT PRIMARY KEY)');
   migrator.destroy();
+  await tableReaches(database, standby?.id ?? '');
   await using writers = new Writers(database, 6);
   for (let n = 0; n < TIMES; n += 1) {
     const lease = await database.healthy();
