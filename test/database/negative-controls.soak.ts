@@ -10,6 +10,7 @@ import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { sequenceOf } from '../../src/database/replication/gtid.ts';
 import type { DatabaseLease } from '../../src/database/cluster/lease.ts';
+import { connected } from './connected.ts';
 import { contradictionsIn } from './kept-writes.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { ALL, rolesOf } from './roles.ts';
@@ -63,7 +64,7 @@ const freezeAgent: Fault = async (database, { primary, epoch }, isBroken) => {
 
 /** A broken agent could lose the table itself, and then no write would succeed for the check to look at. */
 async function tableReaches(database: ReplicatedDatabase, id: string): Promise<void> {
-  await using server = await createConnection(connectionOptions(database.url(id, 'holdfast-migrator')));
+  await using server = await connected(database, id);
   await until(
     () => `${id} has the table: ${database.logs()}`,
     async () => {

@@ -28,6 +28,8 @@ interface Context {
   readonly onStart?: () => Promise<void>;
   readonly rows?: typeof ROWS;
   readonly stretch?: (ms: number) => number;
+  /** The other members, none of which responds or is known to have exited. */
+  readonly others?: readonly { readonly id: string }[];
 }
 
 /** Creates the member `a`, which bootstraps the cluster. By default its server reports that it is synced. */
@@ -57,9 +59,9 @@ function memberWith(context: Context): GaleraMember {
   };
   return new GaleraMember({
     self: { id: 'a' },
-    others: [],
+    others: context.others ?? [],
     fetchState: async () => undefined,
-    hasExited: done,
+    hasExited: async () => false,
     order: ['a'],
     keeper: Object.defineProperty(keeper, 'lease', { get: lease }),
     server: {
@@ -209,4 +211,50 @@ test('a server that has lost quorum before it had a position is killed, and does
     kill: () => over.abort(),
   }).run(AbortSignal.any([over.signal, AbortSignal.timeout(30_000)]));
   assert.ok(over.signal.aborted);
+});
+
+/** Returns how many seconds a server with this cluster status is given to reconnect on an overloaded host. */
+async function secondsUntilKilled(clusterStatus: string): Promise<number> {
+  const over = new AbortController();
+  const others: { id: string }[] = [];
+  let now = 0;
+  await memberWith({
+    lease: () => {
+      now += 500;
+      return PROMOTING;
+    },
+    run: async () => undefined,
+    clock: () => now,
+    stretch: (ms) => 4 * ms,
+    others,
+    onStart: async () => void others.push({ id: 'b' }),
+    rows: [{ Variable_name: 'wsrep_cluster_status', Value: clusterStatus }],
+    kill: () => over.abort(),
+  }).run(AbortSignal.any([over.signal, AbortSignal.timeout(30_000)]));
+  assert.ok(over.signal.aborted);
+  return now / 1_000;
+}
+
+test('a partitioned server gets time to reconnect, but not one whose group connection Galera has closed', async () => {
+  assert.ok((await secondsUntilKilled('non-Primary')) >= 20);
+  assert.ok((await secondsUntilKilled('Disconnected')) < 10);
+});
+
+test('a server that refuses to bootstrap is killed', async () => {
+  const over = new AbortController();
+  let [now, attempts] = [0, 0];
+  const run = async (sql = ''): Promise<void> => {
+    if (!sql.includes('pc.bootstrap')) return;
+    if ((attempts += 1) > 3) over.abort();
+    now += 5_000;
+    throw new Error('Incorrect arguments to SET');
+  };
+  await memberWith({
+    lease: () => PROMOTING,
+    run,
+    clock: () => now,
+    rows: [...ROWS, { Variable_name: 'wsrep_cluster_status', Value: 'non-Primary' }],
+    kill: () => over.abort('killed'),
+  }).run(AbortSignal.any([over.signal, AbortSignal.timeout(30_000)]));
+  assert.deepEqual([over.signal.reason, attempts], ['killed', 1]);
 });

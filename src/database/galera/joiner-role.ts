@@ -21,6 +21,8 @@ import { parsePosition, positionText, type GaleraPosition } from './position.ts'
 const TIMING = {
   /** How long partitioned servers get to reconnect by themselves. */
   reunion: 5_000,
+  /** A server that has left the group cannot reconnect. It gets only this long, in case it is shutting down. */
+  leaving: 1_000,
   /** Servers join one at a time. This is the longest that a member waits for its turn. */
   turn: 15_000,
   /** The interval between attempts to read the position of unreadable data. */
@@ -134,18 +136,15 @@ export class JoinerRole {
    * bootstraps a new primary component. Otherwise it stops, so that the member with every write can bootstrap.
    */
   async restoreQuorum(lease: DatabaseLease, running: RunningServer, status: WsrepStatus): Promise<void> {
-    const { clock, others, fetchState, hasExited, log, server, keeper } = this.#deps;
+    const { clock, log, server, keeper } = this.#deps;
     const isolation = (this.#isolation ??= { since: clock() });
-    const mayReunite = clock() - isolation.since < keeper.stretch(TIMING.reunion);
-    // Only a server that was running at the time of the partition, and still is, can reconnect.
-    const mayReturn = others.map(async (member) => {
-      const state = await fetchState(member);
-      return state === undefined ? !(await hasExited(member)) : state.life !== undefined;
-    });
-    if (mayReunite && (await Promise.all(mayReturn)).includes(true)) return;
-    // A server that has no position yet says nothing about its volume, so it stops and the position is read from there.
+    if (await this.#mayReconnect(status, clock() - isolation.since)) return;
+    // A server that has left cannot bootstrap, and one without a position says nothing about its volume. Both stop, and the
+    // position is read from there.
     const next: NextStart =
-      status.position === undefined ? { kind: 'wait' } : await this.#next(lease, status.position);
+      status.hasLeft || status.position === undefined
+        ? { kind: 'wait' }
+        : await this.#next(lease, status.position);
     if (next.kind === 'ask') return this.#askOperator(next, lease);
     if (next.kind === 'begin' && isolation.bootstrappedAt === undefined)
       return this.#bootstrap(lease, running);
@@ -155,10 +154,23 @@ export class JoinerRole {
     server.process.kill();
   }
 
+  /** @param isolatedFor in ms */
+  async #mayReconnect({ hasLeft }: WsrepStatus, isolatedFor: number): Promise<boolean> {
+    const { others, fetchState, hasExited, keeper } = this.#deps;
+    if (isolatedFor >= (hasLeft ? TIMING.leaving : keeper.stretch(TIMING.reunion))) return false;
+    // Only a server that was running at the time of the partition, and still is, can reconnect.
+    const mayReturn = others.map(async (member) => {
+      const state = await fetchState(member);
+      return state === undefined ? !(await hasExited(member)) : state.life !== undefined;
+    });
+    return (await Promise.all(mayReturn)).includes(true);
+  }
+
   async #bootstrap(lease: DatabaseLease, { session }: RunningServer): Promise<void> {
     if (!(await this.#claim(lease, 'begin'))) return;
-    await session.run("SET GLOBAL wsrep_provider_options = 'pc.bootstrap=YES'");
+    // A refused attempt counts too, so that the server is restarted instead of being asked forever.
     if (this.#isolation !== undefined) this.#isolation.bootstrappedAt = this.#deps.clock();
+    await session.run("SET GLOBAL wsrep_provider_options = 'pc.bootstrap=YES'");
     this.#deps.log('bootstraps a primary component without the servers that have stopped', 'warn');
   }
 

@@ -5,6 +5,8 @@ import { parsePosition, positionText, type GaleraPosition } from './position.ts'
 export interface WsrepStatus {
   /** The server is in the primary component, but may still lack writes. */
   readonly isConnected: boolean;
+  /** Galera has closed its group connection, as it does when it gives up on a membership change. It never reopens it. */
+  readonly hasLeft: boolean;
   /** The server is in the primary component and accepts queries (`wsrep_ready`). */
   readonly isPart: boolean;
   /** The server is Synced. A donor is not. */
@@ -41,6 +43,7 @@ export function wsrepStatus(values: ReadonlyMap<string, string>): WsrepStatus {
   const position = parsePosition(`${text('cluster_state_uuid')}:${text('last_committed')}`);
   return {
     isConnected,
+    hasLeft: text('cluster_status') === 'Disconnected',
     isPart,
     isSynced: isPart && state === 'Synced',
     isDonor: isPart && /^(?:Donor|Joined)/.test(state),
