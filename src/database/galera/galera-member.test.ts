@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { pollUntil } from '../../base/poll.ts';
 import { NO_LEASE, type DatabaseLease, type LeaseChange } from '../cluster/lease.ts';
 import { GaleraMember } from './galera-member.ts';
 import type { GaleraDependencies } from './dependencies.ts';
@@ -27,6 +28,7 @@ interface Context {
   /** Called once the server's process runs. */
   readonly onStart?: () => Promise<void>;
   readonly rows?: typeof ROWS;
+  readonly onPoll?: () => void;
   readonly stretch?: (ms: number) => number;
   /** The other members, none of which responds or is known to have exited. */
   readonly others?: readonly { readonly id: string }[];
@@ -35,7 +37,11 @@ interface Context {
 /** Creates the member `a`, which bootstraps the cluster. By default its server reports that it is synced. */
 function memberWith(context: Context): GaleraMember {
   const { lease, run, clock, kill, change = done, onStart, rows = ROWS, stretch = Number } = context;
-  const session = { run, rows: async () => rows, close: () => undefined };
+  const poll = async (): Promise<typeof ROWS> => {
+    context.onPoll?.();
+    return rows;
+  };
+  const session = { run, rows: poll, close: () => undefined };
   const keeper = {
     follow: done,
     onChange: () => done,
@@ -138,6 +144,38 @@ test('a writer keeps its clients when a slow disk and a slow lease store togethe
   await member.run(AbortSignal.any([over.signal, AbortSignal.timeout(30_000)]));
   assert.equal(acceptsWrites, true);
 });
+
+for (const [step, isSlow] of [
+  ['that it is active', ({ state }: LeaseChange) => state === 'active'],
+  ['its progress', ({ standby, epoch }: LeaseChange) => standby !== undefined && epoch === undefined],
+] as const)
+  test(`a writer keeps its clients while it takes seconds to record ${step} in the lease`, async () => {
+    const over = new AbortController();
+    const signal = AbortSignal.any([over.signal, AbortSignal.timeout(30_000)]);
+    const observed: boolean[] = [];
+    let [now, polls] = [1_000, 0];
+    const change = async (fields: LeaseChange): Promise<boolean> => {
+      if (!isSlow(fields)) return true;
+      while (observed.length < 3) {
+        now += 800;
+        observed.push(member.acceptsWrites);
+        const before = polls;
+        await pollUntil(async () => polls > before, { interval: 10, timeout: 30_000, signal });
+      }
+      over.abort();
+      return true;
+    };
+    const onPoll = (): void => void (polls += 1);
+    const member = memberWith({
+      lease: () => PROMOTING,
+      run: async () => undefined,
+      clock: () => now,
+      change,
+      onPoll,
+    });
+    await member.run(signal);
+    assert.deepEqual(observed, [true, true, true]);
+  });
 
 test('a writer whose server hangs during a failover kills that server', async () => {
   const over = new AbortController();

@@ -6,6 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../base/errors.ts';
+import { sleep } from '../../base/sleep.ts';
 import { migratorUser } from '../accounts.ts';
 import { connectionsExcept, connectionsOf, killConnections } from '../cluster/connections.ts';
 import { timeoutsChange } from '../cluster/lease-keeper.ts';
@@ -30,6 +31,8 @@ const TIMING = {
   lastTurn: 1_500,
   /** How often the writer records its position and the standby in the lease. */
   note: 1_000,
+  /** How often the writer polls its server while it waits for the lease store or for other members. */
+  poll: 100,
   /**
    * A write is committed at most `commit` after it was sent. The cluster counts as idle after `idle` without a write.
    */
@@ -159,7 +162,7 @@ export class WriterRole {
     status: WsrepStatus,
     pollStatus: () => Promise<WsrepStatus>,
   ): Promise<void> {
-    const { self, log } = this.#deps;
+    const { self, keeper, log } = this.#deps;
     if (lease.primary !== self.id) {
       if (this.state !== 'closed') await this.#stepDown(running);
       else if (status.isSynced) await this.#watchWriter(lease);
@@ -171,7 +174,8 @@ export class WriterRole {
       if (!(await this.#recordWriter(lease, running, await pollStatus()))) return;
       // The earlier status could expire just as the first clients connect, and disconnect them.
       await pollStatus();
-      await this.#open(lease, running);
+      await this.#open(running);
+      await whilePolling(keeper.insist({ state: 'active', blocked: null }, lease), pollStatus);
       log('is the primary and accepts writes');
     }
   }
@@ -254,14 +258,13 @@ export class WriterRole {
     return keeper.insist({ position, flushed, activity: 'busy', writers }, lease);
   }
 
-  async #open(lease: DatabaseLease, { session }: RunningServer): Promise<void> {
+  async #open({ session }: RunningServer): Promise<void> {
     await session.run('SET GLOBAL read_only = 0');
     this.state = 'open';
     this.#recordedAt = 0;
     this.#openedAt = this.#deps.clock();
     this.#lastWrite = { count: -1, at: 0, position: null };
     this.#gate.reset();
-    await this.#deps.keeper.insist({ state: 'active', blocked: null }, lease);
   }
 
   /** Rejects writes before killing connections, so that every client has been told whether its write committed. */
@@ -347,7 +350,7 @@ export class WriterRole {
     const isOutdated = activity === 'busy' && lease.activity !== 'busy';
     if (!isOutdated && clock() - this.#recordedAt < TIMING.note) return;
     this.#recordedAt = clock();
-    const states = await Promise.all(others.map(fetchState));
+    const states = await whilePolling(Promise.all(others.map(fetchState)), pollStatus);
     const synced = others.flatMap(({ id }, index) => {
       const { life = '', galera } = states[index] ?? {};
       return galera?.isSynced === true ? [{ id, life }] : [];
@@ -366,7 +369,24 @@ export class WriterRole {
       ...cleared,
       ...timeoutsChange(keeper, lease, clock() - this.#openedAt),
     } as const;
-    if (!isDeepStrictEqual({ ...lease, ...next }, lease)) await keeper.change(next, lease);
+    if (!isDeepStrictEqual({ ...lease, ...next }, lease))
+      await whilePolling(keeper.change(next, lease), pollStatus);
+  }
+}
+
+/** Keeps the status fresh during a wait that says nothing about the server's health. */
+async function whilePolling<T>(work: Promise<T>, pollStatus: () => Promise<unknown>): Promise<T> {
+  const over = new AbortController();
+  const settled = work.catch(() => undefined).finally(() => over.abort());
+  try {
+    for (;;) {
+      await sleep(TIMING.poll, over.signal);
+      if (over.signal.aborted) return await work;
+      await pollStatus();
+    }
+  } finally {
+    // A failed poll must not leave a write behind that could undo the next change of the lease.
+    await settled;
   }
 }
 
