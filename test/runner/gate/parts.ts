@@ -125,7 +125,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   failover: {
     tests: [
       ...['bad-volumes', 'fault-scenarios', 'faults', 'storage-faults', 'migration-failover'].map(inDatabase),
-      ...['slowness', 'negative-controls'].map(inDatabase),
+      inDatabase('slowness'),
     ],
     sources: MACHINE_DATABASE,
     counts: { DATABASE_FAULTS: 6, MIGRATION_FAILOVERS: 2 },
@@ -135,16 +135,20 @@ export const PARTS: Readonly<Record<string, Part>> = {
     sources: MACHINE_DATABASE,
     counts: { POWER_CUTS: 5, SWITCHOVERS: 5, TOPOLOGY_CHANGES: 4 },
   },
+  'database-checks': {
+    tests: ['verify', 'server-dependent/random-changes', 'negative-controls'].map(inDatabase),
+    sources: [...MACHINE_DATABASE, 'src/migration/'],
+    counts: { RANDOM_CHANGE_ROUNDS: 2 },
+  },
   mariadb: {
     tests: [
       'test/database/newer-series.',
-      'test/database/verify.',
       'test/migration/second-series.',
       'test/database/server-dependent/',
       'test/machine/mariadb-upgrade.',
     ],
     sources: [...MACHINE_DATABASE, 'src/migration/'],
-    counts: { DATABASE_FAULTS: 3, POWER_CUTS: 5, SECOND_SERIES_KILLS: 20, RANDOM_CHANGE_ROUNDS: 2 },
+    counts: { DATABASE_FAULTS: 3, POWER_CUTS: 5, SECOND_SERIES_KILLS: 20 },
   },
   machine: {
     tests: [...['kill', 'storage-faults', 'topology', 'upgrade'].map(inMachine), 'test/machine/'],
