@@ -1,5 +1,5 @@
 /** The order of a rolling restart of the database's servers, on a machine and on Kubernetes. Pure. */
-import type { DatabaseLease } from './lease.ts';
+import { topologyOf, type DatabaseLease } from './lease.ts';
 import { mayDiffer } from '../verify/comparison-record.ts';
 
 /** The warning about an outdated server on a machine. */
@@ -31,11 +31,21 @@ export function nextToRestart(
 ): string | undefined {
   const { primary, standby, state } = lease;
   const outdated = members.filter(({ isOutdated }) => isOutdated);
-  const useless = outdated.find(({ id, isReady }) => !isReady && (id !== primary || standby === null));
+  const useless = outdated.find(
+    ({ id, isReady }) => !isReady && (id !== primary || mayRestartPrimary(lease)),
+  );
   if (useless !== undefined) return useless.id;
   const areWell = isComplete && members.every(({ isReady, isNew = false }) => isReady || isNew);
   if (primary !== null && !(areWell && state === 'active' && standby !== null)) return undefined;
   return firstInTurn(outdated, lease);
+}
+
+/**
+ * A Galera primary that has released the lease is outside the cluster, like an unready replica. Its agent may be
+ * waiting for a server that was removed, and only a restart makes it forget that one.
+ */
+function mayRestartPrimary(lease: DatabaseLease): boolean {
+  return lease.standby === null || (topologyOf(lease) === 'galera' && lease.state === 'released');
 }
 
 function firstInTurn(outdated: readonly RestartCandidate[], lease: DatabaseLease): string | undefined {
