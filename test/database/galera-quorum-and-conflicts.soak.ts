@@ -48,6 +48,30 @@ test('one of only two servers hangs: the other reports lost quorum, and both rec
     database.start(third);
   }, CLUSTER));
 
+// A rolling restart does this when a removed server has not shut down cleanly.
+for (const isMultiPrimary of [false, true])
+  test(`a server stops just after another has crashed: the third keeps quorum (writers: ${isMultiPrimary ? 'all' : 'one'})`, () =>
+    keepsWrites(
+      async (database, writers) => {
+        const [writer, standby, third] = await rolesOf(database);
+        await endAgent(database, third, 'SIGKILL');
+        await endAgent(database, standby, 'SIGTERM');
+        let isPart: boolean | undefined;
+        await until(
+          () => `${writer} is alone: ${database.logs()}`,
+          async () => {
+            const { galera } = (await database.stateOf(writer)) ?? {};
+            isPart = galera?.isPart;
+            return galera?.size === 1;
+          },
+        );
+        assert.equal(isPart, true, database.logs());
+        await writers.goOn();
+        for (const id of [standby, third]) database.start(id);
+      },
+      isMultiPrimary ? { ...CLUSTER, isMultiPrimary } : CLUSTER,
+    ));
+
 test('a transaction rolled back by a write on another server is reported, and so is flow control', () =>
   keepsWrites(async (database) => {
     const [writer, standby] = await rolesOf(database);

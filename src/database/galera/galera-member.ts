@@ -20,6 +20,7 @@ import { JoinerRole } from './joiner-role.ts';
 import { evictionTimeout, evsTimeouts } from './options.ts';
 import { positionText } from './position.ts';
 import { RecentProblems, type TimedStatus } from './recent-problems.ts';
+import { untilSafeToLeave } from './safe-leave.ts';
 import { WriterRole } from './writer-role.ts';
 import { readWsrepStatus, type WsrepStatus } from './wsrep-status.ts';
 
@@ -126,8 +127,10 @@ export class GaleraMember implements ClusterMember {
 
   async prepareStop(): Promise<void> {
     const [running, { lease }] = [this.#running, this.#deps.keeper];
-    if (running === undefined || lease === undefined || !this.acceptsWrites) return;
-    await this.#writer.stop(lease, running, () => this.#pollStatus(lease, running, true));
+    if (running === undefined || lease === undefined) return;
+    if (this.acceptsWrites)
+      await this.#writer.stop(lease, running, () => this.#pollStatus(lease, running, true));
+    else await untilSafeToLeave(this.#deps, running);
   }
 
   /** The server's status, or undefined if it is stale or the server is down. */
