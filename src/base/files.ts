@@ -30,6 +30,11 @@ export async function replaceFile(path: string, content: string): Promise<void> 
   await rename(next, path);
 }
 
+/** Returns whether this is a temporary file of `replaceFile`, which a crash can leave behind. */
+export function isTemporaryFile(name: string): boolean {
+  return /\.[0-9a-f]{12}\.next$/.test(name);
+}
+
 export async function syncFolder(path: string): Promise<void> {
   await using folder = await open(path);
   await folder.sync();

@@ -6,6 +6,7 @@ import { createHmac } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { UserError } from '../../base/errors.ts';
+import { isTemporaryFile } from '../../base/files.ts';
 import {
   adminUser,
   heartbeatUser,
@@ -89,7 +90,9 @@ export function accountFileNames(files: AccountFiles): string[] {
     [adminUser, migratorUser, heartbeatUser].includes(name) ||
     name.startsWith(serviceUser('')) ||
     name.startsWith(replicaUser(''));
-  return Object.keys(files).filter(isAccount).sort();
+  return Object.keys(files)
+    .filter((name) => isAccount(name) && !isTemporaryFile(name))
+    .sort();
 }
 
 /**

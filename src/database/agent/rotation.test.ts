@@ -35,3 +35,26 @@ test('a rotation can be interrupted anywhere and resumed, and every value in use
     for (const [name, value] of Object.entries(finished)) assert.notEqual(value, OLD[name], name);
   }
 });
+
+test("an agent that sees the administrator's change sees the whole step", () => {
+  const begun = steps(OLD, generateNextValues(OLD));
+  for (const files of begun.slice(0, -1)) assert.equal(valid(files).length, 1);
+  const ready = begun.at(-1) ?? {};
+  const used = steps(ready, activateNextValues(ready)).at(-1) ?? {};
+  for (const files of steps(used, revokeOldValues(used)).slice(0, -1)) assert.ok(valid(files).includes('a'));
+});
+
+test('an interrupted first step generates the missing values and keeps the others', () => {
+  for (const files of steps(OLD, generateNextValues(OLD))) {
+    const missing = Object.keys(OLD)
+      .map((name) => `next.${name}`)
+      .filter((name) => !(name in files));
+    assert.deepEqual(Object.keys(generateNextValues(files)).toSorted(), missing.toSorted());
+  }
+});
+
+test('the temporary file of a password that is being written is no account', () => {
+  const files = { ...OLD, 'holdfast-service-web': 'd' };
+  const writing = { ...files, 'holdfast-service-web.0123456789ab.next': '' };
+  assert.deepEqual(parseAccounts('app', writing), parseAccounts('app', files));
+});

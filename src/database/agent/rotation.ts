@@ -4,7 +4,7 @@
  * so a rotation can be interrupted anywhere and resumed. Pure, except for generating the new values.
  */
 import { randomBytes } from 'node:crypto';
-import { PASSWORD_BYTES } from '../accounts.ts';
+import { adminUser, PASSWORD_BYTES } from '../accounts.ts';
 import { GROUP_CERTIFICATE, makeGroupCertificate } from '../cluster/group-certificate.ts';
 import { accountFileNames, BEFORE, NEXT, type AccountFiles } from './account-files.ts';
 
@@ -16,11 +16,11 @@ export function keepsCertificate(topology: string | undefined): boolean {
   return topology === 'galera';
 }
 
-/** Step 1: generates the new values, unless a rotation is already in progress. */
+/** Step 1: generates the new values that are missing, unless a later step has begun. */
 export function generateNextValues(files: AccountFiles): FileChanges {
-  const isUnderWay = Object.keys(files).some((name) => name.startsWith(NEXT) || name.startsWith(BEFORE));
-  const names = isUnderWay ? [] : changing(files);
-  return Object.fromEntries(names.map((name) => [NEXT + name, newValue(name)]));
+  if (replaced(files).length > 0) return {};
+  const names = changing(files).filter((name) => files[NEXT + name] === undefined);
+  return Object.fromEntries(adminLast(names).map((name) => [NEXT + name, newValue(name)]));
 }
 
 /** Step 2: makes the new values the ones that clients are given. */
@@ -37,8 +37,22 @@ export function activateNextValues(files: AccountFiles): FileChanges {
 
 /** Step 3: revokes the old values. */
 export function revokeOldValues(files: AccountFiles): FileChanges {
-  const names = Object.keys(files).filter((name) => name.startsWith(BEFORE));
-  return Object.fromEntries(names.map((name) => [name, null]));
+  return Object.fromEntries(adminLast(replaced(files)).map((name) => [BEFORE + name, null]));
+}
+
+/**
+ * On a machine the files change one by one, and an agent may read them in between. The administrator's password tells
+ * whether a server has applied the whole step, so it changes last.
+ */
+function adminLast(names: readonly string[]): string[] {
+  return names.toSorted((one, other) => Number(one === adminUser) - Number(other === adminUser));
+}
+
+/** Returns the names whose old value is still valid. */
+function replaced(files: AccountFiles): string[] {
+  return Object.keys(files)
+    .filter((name) => name.startsWith(BEFORE))
+    .map((name) => name.slice(BEFORE.length));
 }
 
 function changing(files: AccountFiles): string[] {
