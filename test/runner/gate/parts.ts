@@ -35,6 +35,7 @@ const DEPLOYMENT = [
   'docs/kubernetes/installation.md',
   'docs/kubernetes/clouds.md',
 ];
+const CLUSTER_BACKUP = [...BACKUP, ...ROUTING, 'src/client/kubernetes/restore/', 'src/platform/kubernetes/'];
 const RELEASES = [
   ...ROUTING,
   ...OPERATOR,
@@ -208,15 +209,12 @@ export const PARTS: Readonly<Record<string, Part>> = {
     counts: { GALERA_ENDS: 2 },
   },
   'kubernetes-backup': {
-    tests: cluster(
-      'backup',
-      'disaster-recovery',
-      'wordpress',
-      'volume-backup',
-      'volume-changes',
-      'service-keys',
-    ),
-    sources: [...BACKUP, ...ROUTING, 'src/client/kubernetes/restore/', 'src/platform/kubernetes/'],
+    tests: cluster('backup', 'volume-backup', 'volume-changes'),
+    sources: CLUSTER_BACKUP,
+  },
+  'kubernetes-recovery': {
+    tests: cluster('disaster-recovery', 'wordpress', 'service-keys'),
+    sources: CLUSTER_BACKUP,
   },
   'kubernetes-rollouts': {
     tests: cluster('migrations', 'handoff', 'https', 'host-routes'),
