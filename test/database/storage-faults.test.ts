@@ -5,11 +5,12 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import type { RowDataPacket } from 'mysql2/promise';
+import type { Connection, RowDataPacket } from 'mysql2/promise';
+import { pollUntil } from '../../src/base/poll.ts';
 import { requireProgram } from '../../src/base/programs.ts';
 import { soak } from '../support/soak.ts';
 import { endAgent } from './by-topology.ts';
-import { connected } from './connected.ts';
+import { connected, isAnybody } from './connected.ts';
 import { assertKept, contradictionsIn } from './kept-writes.ts';
 import { ALL, blocked, rolesOf, standbyIsDonor } from './roles.ts';
 import { underWrites } from './under-writes.ts';
@@ -17,6 +18,16 @@ import { until } from './command.ts';
 import { redundant, spoilLease, spoilVolume, takeSnapshot, whileDown } from './volumes.ts';
 
 const BELIEVING = fileURLToPath(new URL('variants/believing-agent.ts', import.meta.url));
+
+async function applied(primary: Connection, replica: Connection): Promise<void> {
+  const [[position]] = await primary.query<RowDataPacket[]>('SELECT @@gtid_binlog_pos AS gtid');
+  await replica.query('DO MASTER_GTID_WAIT(?, 120)', [position?.['gtid']]);
+}
+
+/** Checks one attempt at a starting state that depends on the server's timing. The caller tries again if it is missed. */
+async function soon(isSo: () => Promise<boolean>): Promise<boolean> {
+  return (await pollUntil(isSo, { interval: 50, timeout: 3_000 })) === true;
+}
 
 test('no acknowledged write is lost when all members crash and the volume of the primary comes back empty', () =>
   underWrites(async (database, writers) => {
@@ -57,6 +68,56 @@ soak(
       { env: { PATH: programs + delimiter + PATH } },
     );
   },
+);
+
+soak(
+  'a clone starts although the standby had prepared a transaction that waited for its turn to commit',
+  () =>
+    underWrites(async (database, writers) => {
+      await writers[Symbol.asyncDispose]();
+      const { primary, standby, third } = await rolesOf(database);
+      await standbyIsDonor(database);
+      const [writer, second, manager, holder] = [
+        await connected(database, primary, 'holdfast'),
+        await connected(database, primary),
+        await connected(database, primary),
+        await connected(database, standby, 'holdfast'),
+      ];
+      // The application's own prepared transaction must outlive the clone.
+      for (const sql of ["XA START 'a'", 'INSERT INTO written VALUES (-9)', "XA END 'a'", "XA PREPARE 'a'"])
+        await manager.query(sql);
+      await until(
+        () => 'a transaction waits for a blocked one of its commit group',
+        async () => {
+          await holder.query('ROLLBACK');
+          await second.query('DELETE FROM written WHERE id = -2');
+          await second.query('INSERT INTO written VALUES (-1)');
+          await applied(writer, holder);
+          await holder.query('BEGIN');
+          await holder.query('SELECT id FROM app.written WHERE id = -1 FOR UPDATE');
+          await writer.query('SET GLOBAL binlog_commit_wait_count = 9');
+          await Promise.all([
+            writer.query('DELETE FROM app.written WHERE id = -1'),
+            second.query('INSERT INTO written VALUES (SLEEP(0.02) - 2)'),
+          ]);
+          await writer.query('SET GLOBAL binlog_commit_wait_count = 0');
+          return soon(() => isAnybody(holder, 'Waiting for prior transaction to commit'));
+        },
+      );
+      await whileDown(database, [third], () => spoilVolume(database, third, 'empty'));
+      const log = (): string => database.agents.get(third)?.output() ?? '';
+      await until(log, () => /MariaDB (answers|exited)/.test(log()));
+      await holder.query('ROLLBACK');
+      await manager.query("XA COMMIT 'a'");
+      for (const connection of [writer, second, manager, holder]) connection.destroy();
+      assert.match(log(), new RegExp(`clones the data of ${standby}`));
+      await redundant(database);
+      assert.doesNotMatch(log(), /MariaDB exited|needs a re-clone/);
+      const clone = await connected(database, third);
+      const [rows] = await clone.query('SELECT id FROM written WHERE id < 0 ORDER BY id');
+      clone.destroy();
+      assert.deepEqual(rows, [{ id: -9 }, { id: -2 }]);
+    }),
 );
 
 soak('with two lost volumes the members stop until the third is named', () =>
@@ -188,12 +249,6 @@ soak('the end of an applied transaction is not replayed when the oldest relay lo
       await connected(database, primary),
       await connected(database, standby, 'holdfast'),
     ];
-    await admin.query('FLUSH RELAY LOGS');
-    await admin.query('SET GLOBAL max_relay_log_size = 8192');
-    await migrator.query(`BEGIN NOT ATOMIC START TRANSACTION;
-      INSERT INTO written SELECT -1 - CAST(seq AS SIGNED) FROM seq_1_to_2000; INSERT INTO written VALUES (-1); COMMIT; END`);
-    await admin.query('SET GLOBAL max_relay_log_size = 1073741824');
-    await migrator.query('DELETE FROM written WHERE id < 0');
     const first = async (): Promise<string> => {
       const [events] = await admin.query<RowDataPacket[]>('SHOW RELAYLOG EVENTS LIMIT 12');
       return (
@@ -201,13 +256,20 @@ soak('the end of an applied transaction is not replayed when the oldest relay lo
         ''
       );
     };
-    const [[position]] = await migrator.query<RowDataPacket[]>('SELECT @@gtid_binlog_pos AS gtid');
-    await admin.query('DO MASTER_GTID_WAIT(?, 120)', [position?.['gtid']]);
-    // The server purges the applied relay logs when it moves on to the next one.
-    await admin.query('FLUSH RELAY LOGS');
     await until(
       () => 'the oldest relay log begins with rows',
-      async () => (await first()).startsWith('Write_rows'),
+      async () => {
+        await admin.query('FLUSH RELAY LOGS');
+        await admin.query('SET GLOBAL max_relay_log_size = 8192');
+        await migrator.query(`BEGIN NOT ATOMIC START TRANSACTION;
+      INSERT INTO written SELECT -1 - CAST(seq AS SIGNED) FROM seq_1_to_2000; INSERT INTO written VALUES (-1); COMMIT; END`);
+        await admin.query('SET GLOBAL max_relay_log_size = 1073741824');
+        await migrator.query('DELETE FROM written WHERE id < 0');
+        await applied(migrator, admin);
+        // The server purges the applied relay logs when it moves on to the next one.
+        await admin.query('FLUSH RELAY LOGS');
+        return soon(async () => (await first()).startsWith('Write_rows'));
+      },
     );
     await admin.query('LOCK TABLES app.written READ');
     await migrator.query('INSERT INTO written VALUES (-7)');

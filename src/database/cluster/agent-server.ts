@@ -17,6 +17,7 @@ import { isRunning } from '../server/server-process.ts';
 import type { ServerSupervisor } from '../server/server-supervisor.ts';
 import { ToolFailure } from '../server/tools.ts';
 import { GROUP_CERTIFICATE } from './group-certificate.ts';
+import { rollBackPrepared } from '../server/binlog-recovery.ts';
 import { serverPaths } from '../server/server-config.ts';
 import { clonedPosition, receiveClone, settleSwap, type CloneChoice, type CloneTarget } from './clone.ts';
 import type { MemberAddress, MemberServer } from './member.ts';
@@ -290,6 +291,7 @@ export class AgentServer implements MemberServer {
     const { target, onReplace, signal } = this.#deps;
     const inspect = async (clone: string): Promise<string> => {
       const position = await clonedPosition(clone);
+      await rollBackPrepared(clone, target, signal);
       if (![undefined, GALERA].includes(await readIfThere(this.#history))) await onReplace(member);
       if (choice.staged !== undefined) await writeFileSafely(this.#outrun, '');
       return position;

@@ -1,12 +1,12 @@
 /**
- * Runs crash recovery with the binary log enabled, before a server continues without one. Only that log shows which
- * prepared transactions committed, and without it the server would not even start.
+ * Decides prepared transactions before a server continues without the binary log. Only that log shows which of them
+ * committed, and without it the server would not even start.
  */
 import { existsSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readRange } from '../../base/files.ts';
-import { startTool, type ToolEnvironment } from './tools.ts';
+import { startTool, ToolFailure, type ToolEnvironment } from './tools.ts';
 import { offlineServer } from './offline-server.ts';
 import type { ReplicationOptions } from './server-config.ts';
 
@@ -17,6 +17,7 @@ const FLAGS_AT = 21;
 const IN_USE = 1;
 
 /**
+ * Runs crash recovery with the binary log enabled.
  * @param data the data directory of a server that is not running
  * @param member set for a replication member, whose recovery must do what its own start would
  */
@@ -38,6 +39,34 @@ export async function recoverWithBinlog(
     ...(member?.as === 'replica' ? ['--init-rpl-role=SLAVE', '--rpl-semi-sync-slave-enabled'] : []),
   ];
   await startTool(args, environment, signal).done;
+}
+
+/**
+ * A replica's worker releases the backup lock while it waits for its turn to commit, so a clone may have prepared
+ * transactions (MDEV-36025). They come after the clone's position, and replication applies them again. The application's
+ * own XA transactions stay prepared.
+ */
+export async function rollBackPrepared(
+  clone: string,
+  environment: ToolEnvironment,
+  signal: AbortSignal,
+): Promise<void> {
+  const logs = await mkdtemp(join(environment.scratch, 'rollback-'));
+  const args = [
+    ...offlineServer(clone, environment),
+    `--log-bin=${join(logs, LOG)}`,
+    '--tc-heuristic-recover=ROLLBACK',
+    '--skip-innodb-buffer-pool-load-at-startup',
+    '--skip-innodb-buffer-pool-dump-at-shutdown',
+  ];
+  try {
+    await startTool(args, environment, signal).done;
+  } catch (error) {
+    // In this mode the server exits with 1 even if it succeeds. The real start diagnoses a clone that cannot be opened.
+    if (!(error instanceof ToolFailure)) throw error;
+  } finally {
+    await rm(logs, { recursive: true, force: true });
+  }
 }
 
 export async function wasNotClosed(data: string): Promise<boolean> {
