@@ -51,6 +51,11 @@ async function running(): Promise<{ router: TestRouter; one: TestInstance; layou
   return { router, one, layout };
 }
 
+test("the router starts without loading the system's CA certificates", async () => {
+  const { router } = await running();
+  assert.doesNotMatch(await router.runtime.ask('show ssl ca-file'), /@system-ca|Unknown command/);
+});
+
 test('an older table is rejected, and the active one is left alone', async () => {
   const { router } = await running();
   const first = table(['login-1']);

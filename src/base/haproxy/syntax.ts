@@ -2,6 +2,12 @@
 import { hostAndPort } from '../host-and-port.ts';
 import { UserError } from '../errors.ts';
 
+/**
+ * A line for the `global` section. HAProxy would load the system's CA certificates for its HTTP client, which Holdfast never
+ * uses, and that takes most of the time of each start, check and reload. Backends verify their servers regardless.
+ */
+export const UNUSED_HTTP_CLIENT_LINE = '  httpclient.ssl.verify none';
+
 /** Formats a host and port, with an IPv6 address in brackets. */
 export function address(host: string, port: number): string {
   if (!/^[\w.:*-]+$/.test(host)) throw new UserError(`The router cannot use the address ${show(host)}`);

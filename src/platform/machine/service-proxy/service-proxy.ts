@@ -10,6 +10,7 @@ import { shortDigest } from '../../../base/digest.ts';
 import { OperationError, UserError } from '../../../base/errors.ts';
 import { replaceFile } from '../../../base/files.ts';
 import { RuntimeSocket } from '../../../base/haproxy/runtime-socket.ts';
+import { UNUSED_HTTP_CLIENT_LINE } from '../../../base/haproxy/syntax.ts';
 import { pollUntil } from '../../../base/poll.ts';
 import { requireProgram } from '../../../base/programs.ts';
 import type { InstanceObservation, ServiceProxyObservation } from '../../observation.ts';
@@ -88,7 +89,9 @@ export class ServiceProxy {
     const config = this.#config(active, instances);
     const template = shortDigest(config);
     await mkdir(state.routing, { recursive: true });
-    await replaceFile(join(state.routing, CONFIG_FILE), `global\n  description ${template}\n${config}`);
+    // These lines are not part of the revision hash, because they give no reason to reload.
+    const header = ['global', `  description ${template}`, UNUSED_HTTP_CLIENT_LINE];
+    await replaceFile(join(state.routing, CONFIG_FILE), [...header, config].join('\n'));
     const namedPorts = heldPorts(active.listeners);
     if (table.isRunning(SERVICE_PROXY)) {
       // Until the reload is confirmed, the proxy may hold the old ports or the new ones.

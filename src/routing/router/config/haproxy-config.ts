@@ -10,7 +10,7 @@ import { accessLogLines } from './access-log.ts';
 import { backendSection, PEERS } from './haproxy-backend.ts';
 import { clientAddressLines } from './client-address.ts';
 import { exporterSection } from './exporter.ts';
-import { address, quoted, token } from '../../../base/haproxy/syntax.ts';
+import { address, quoted, token, UNUSED_HTTP_CLIENT_LINE } from '../../../base/haproxy/syntax.ts';
 import { CROWDED_LINE, idleLines, READY_LINES } from './load-balancer.ts';
 import { rateLimitLines, rateLimitSections } from './rate-limits.ts';
 import { hostLines } from './request-conditions.ts';
@@ -84,6 +84,7 @@ function globalSection(spec: RouterSpec): string[] {
     'global',
     '  nbthread 1',
     '  fd-hard-limit 50000',
+    UNUSED_HTTP_CLIENT_LINE,
     '  hard-stop-after 1h',
     '  unix-bind mode 600',
     `  tune.bufsize ${maxHeaderSize + BUFFER_RESERVE}`,
