@@ -208,7 +208,7 @@ export const EVENTS = {
   async 'move to another site and back'(owner) {
     await owner.edit({ site: {} });
     await owner.up();
-    await owner.until('holdfast status', ({ stdout }) => !/turn to restart|the restart of/.test(stdout));
+    await owner.untilRestarted();
     await untilComparedAndArchived(owner);
     await owner.exits(0, 'holdfast backup key > ../key.txt');
     await using place = await owner.place.staging();

@@ -13,6 +13,7 @@ import { canHappen, EVENTS } from './events.ts';
 import { TESTED_ELSEWHERE } from './tested-elsewhere.ts';
 import { dealEvents, live } from './life.ts';
 import { Model, type Contents } from './model.ts';
+import { hasMetSwitchover, repeatAfter, type Reply } from './switchover.ts';
 
 test('an application with every feature survives a release, a restore and the loss of its machine', async () => {
   const [first = assert.fail()] = APPLICATIONS;
@@ -140,6 +141,22 @@ test('the model notices every kind of loss', () => {
   for (const fault of faults) assert.throws(() => model.check({ ...good, ...fault }), JSON.stringify(fault));
   model.visited('ann', 1);
   assert.throws(() => model.visited('ann', 1), /session of ann/);
+});
+
+test('a write that a switchover has refused is caught if it has committed anyway', async () => {
+  const failure = (text: string): Reply => [500, `Error: ${text}`];
+  const closed = failure('Connection lost: The server closed the connection.');
+  const refused = failure(
+    'The MariaDB server is running with the --read-only option so it cannot execute this statement',
+  );
+  const duplicate = failure("Duplicate entry 'payment-1' for key 'PRIMARY'");
+  assert.deepEqual([closed, refused, duplicate].map(hasMetSwitchover), [true, true, false]);
+  const statusAfter = async (first: Reply, second: Reply) =>
+    (await repeatAfter(first, () => Promise.resolve(second)))[0];
+  assert.equal(await statusAfter(refused, [200, '{}']), 200);
+  assert.equal(await statusAfter(closed, duplicate), 200);
+  assert.equal(await statusAfter(refused, duplicate), 500);
+  assert.equal(await statusAfter(refused, refused), 500);
 });
 
 test('advice that is missing or leads in a circle is caught', async () => {

@@ -8,8 +8,6 @@ import { canHappen, EVENTS, type EventName } from './events.ts';
 import { Owner } from './owner.ts';
 import { onCluster, onMachine } from './places.ts';
 
-const ROLLING_RESTART = /turn to restart|the restart of/;
-
 export interface Life {
   readonly application: Application;
   readonly events: readonly (EventName | CloudEventName)[];
@@ -57,15 +55,12 @@ export async function live({ application, events, seed, staysOld }: Life, progra
     const began = performance.now();
     const line = owner.history.push(name) - 1;
     await event();
-    const status = await owner.until('holdfast status');
-    owner.expectsSwitchover = !application.platform && ROLLING_RESTART.test(status.stdout);
+    await owner.untilHealthy();
     if (Object.keys(owner.model.data.rows).length > 0) await owner.check();
     await owner.use();
     await owner.check();
-    // On a machine a rolling restart outlasts `up`, and its switchover would cut the next event's connection.
-    if (!application.platform)
-      await owner.until('holdfast status', ({ stdout }) => !ROLLING_RESTART.test(stdout));
-    owner.expectsSwitchover = false;
+    // The switchover of a rolling restart would cut the next event's connection.
+    if (!application.platform) await owner.untilRestarted();
     owner.history[line] += ` (${Math.round((performance.now() - began) / 1000)} s)`;
   };
   try {

@@ -11,10 +11,12 @@ import { followAdvice } from './advice.ts';
 import { fileOf, hasDisk, hasRates, type Application, type Release } from './applications.ts';
 import { Model, type Contents } from './model.ts';
 import type { Place, Staging } from './places.ts';
+import { hasMetSwitchover, repeatAfter, type Reply } from './switchover.ts';
 
 /** How long a command or a recovery may take on a busy machine, in ms. */
 const WITHIN = 300_000;
 const USERS = ['ann', 'bob', 'cy', 'di', 'ed', 'flo'];
+const ROLLING_RESTART = /turn to restart|the restart of/;
 const FIRST_TABLE = 'CREATE TABLE payments (id VARCHAR(40) PRIMARY KEY)';
 
 export class Owner {
@@ -26,8 +28,8 @@ export class Owner {
   release: Release;
   /** How long `until` waits, in ms. */
   patience = WITHIN;
-  /** A switchover closes the database's connections, so one request may have to be repeated. */
-  expectsSwitchover = false;
+  /** A switchover refuses writes and closes the database's connections, so one request may have to be repeated. */
+  #expectsSwitchover = false;
   #payments = 0;
 
   private constructor(application: Application, place: Place, model = new Model(), history: string[] = []) {
@@ -116,6 +118,17 @@ export class Owner {
     return last;
   }
 
+  /** On a machine, the database's rolling restart outlasts `up`. */
+  async untilHealthy(): Promise<void> {
+    const { stdout } = await this.until('holdfast status');
+    this.#expectsSwitchover = !this.application.platform && ROLLING_RESTART.test(stdout);
+  }
+
+  async untilRestarted(): Promise<void> {
+    await this.until('holdfast status', ({ stdout }) => !ROLLING_RESTART.test(stdout));
+    this.#expectsSwitchover = false;
+  }
+
   /** `database status` exits with 1 for a single server, which nothing could take over from. */
   async untilRedundant(): Promise<void> {
     await this.until(this.release.topology === 'single' ? 'holdfast status' : 'holdfast database status');
@@ -136,17 +149,16 @@ export class Owner {
   async #request(): Promise<(path: string, user?: string) => Promise<unknown>> {
     const url = await this.place.url();
     return async (path, user = 'auditor') => {
-      const post = async (): Promise<[number, string]> => {
+      const post = async (): Promise<Reply> => {
         const response = await fetch(`${url}${path}`, { method: 'POST', headers: { 'x-user': user } });
         return [response.status, await response.text()];
       };
-      let [status, body] = await post();
-      if (this.expectsSwitchover && body.includes('The server closed the connection')) {
-        this.expectsSwitchover = false;
-        [status, body] = await post();
-        // The first attempt has committed, which the next check verifies.
-        if (body.includes('Duplicate entry')) return {};
+      let reply = await post();
+      if (this.#expectsSwitchover && hasMetSwitchover(reply)) {
+        await this.untilRestarted();
+        reply = await repeatAfter(reply, post);
       }
+      const [status, body] = reply;
       assert.equal(status, 200, `${path}: ${body}`);
       return JSON.parse(body) as unknown;
     };
