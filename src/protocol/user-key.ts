@@ -8,6 +8,7 @@
  */
 import type { UserKey } from '../app/model.ts';
 import { assignLines, plain } from './assigned-cookie.ts';
+import { DECODE, decoded, decodingRules } from './percent-decoding.ts';
 
 /** The HAProxy rules with which a backend finds a request's user. */
 export interface KeyLines {
@@ -51,6 +52,8 @@ interface KeyPattern {
 
 /** The HAProxy variable that holds any key other than a header. */
 const USER = 'var(txn.user)';
+/** The variable that holds that key before it is decoded. */
+const ENCODED = 'txn.encoded_user';
 
 /** Returns the rules for a backend. The key's name must have passed the schema. */
 export function keyLines(key: UserKey): KeyLines {
@@ -74,14 +77,16 @@ export function keyLines(key: UserKey): KeyLines {
     condition: `{ ${USER},length gt 0 }`,
   };
   const ambiguous = { cause: causes.not, condition: isRefused };
+  const decoding = decodingRules(ENCODED, 'txn.user', isForm);
   if (key.kind === 'cookie')
     return {
       ...named,
       rules: [
         ...(key.assign ? assignLines(key.name) : []),
-        `http-request set-var(txn.user) '${value}' if { req.fhdr_cnt(cookie) eq 1 } ${found}`,
-        // If decoding fails, the variable keeps its value.
-        `http-request set-var(txn.user) ${USER},url_dec`,
+        `http-request set-var(${ENCODED}) '${value}' if { req.fhdr_cnt(cookie) eq 1 } ${found}`,
+        // This value stays if decoding fails.
+        `http-request set-var(txn.user) var(${ENCODED})`,
+        ...decoding,
       ],
       refusals: [
         { cause: 'The request has more than one Cookie header.', condition: '{ req.fhdr_cnt(cookie) gt 1 }' },
@@ -91,7 +96,7 @@ export function keyLines(key: UserKey): KeyLines {
     };
   return {
     ...named,
-    rules: [`http-request set-var(txn.user) '${value},url_dec(${Number(isForm)})' if ${found}`],
+    rules: [`http-request set-var(${ENCODED}) '${value}' if ${found}`, ...decoding],
     refusals: [
       ambiguous,
       { cause: 'Its percent-encoding is broken.', condition: matches },
@@ -107,7 +112,7 @@ export function keyLines(key: UserKey): KeyLines {
 export function keysSetBy(cookie: string): string[] {
   const line = String.raw`([^\n]*\n)*`;
   const value = String.raw`res.hdrs,regsub("^${line}set-cookie: *${plain(cookie)} *= *([^;\r]*[^; \r])${line}$","\2"),${UNQUOTE}`;
-  return [`${value},url_dec`, value];
+  return [`${value},${DECODE}`, value];
 }
 
 /** Describes the required key, for the response to a request without one. */
@@ -242,14 +247,4 @@ function textOf(key: UserKey, request: KeyedRequest): string | undefined {
 
 function headers({ rawHeaders }: KeyedRequest, name: string): string[] {
   return rawHeaders.filter((_, at) => at % 2 === 1 && rawHeaders[at - 1]?.toLowerCase() === name);
-}
-
-/** Decodes like HAProxy's `url_dec`. Returns undefined for invalid percent-encoding. */
-function decoded(encoded: string, isForm: boolean): Buffer | undefined {
-  const spaced = isForm ? encoded.replaceAll('+', ' ') : encoded;
-  if (/%(?![0-9A-Fa-f]{2})/.test(spaced)) return undefined;
-  const bytes = spaced.replaceAll(/%(..)/g, (_, hex: string) =>
-    String.fromCodePoint(Number.parseInt(hex, 16)),
-  );
-  return Buffer.from(bytes, 'latin1');
 }

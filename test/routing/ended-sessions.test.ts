@@ -183,7 +183,7 @@ test('deleting the key cookie ends the session, and deleting another cookie does
 
 test('a cookie that a service sets is sticky however its value is written', async () => {
   const login = await Login.start(COOKIE);
-  const values = ['"abc:9"', '"a b%3A"', '{"a":1,"b":2}', '100%'];
+  const values = ['"abc:9"', '"a b%3A"', '{"a":1,"b":2}', '100%', '%61%00', 'a?b+c'];
   for (const value of values)
     await login.ask('before', { 'set-cookie': ['xmy.sid=x', `my.sid=${value}; Path=/`, 'z=1'] });
   await login.move();

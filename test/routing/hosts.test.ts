@@ -20,7 +20,14 @@ import { ownerOfSlot } from '../../src/routing/owner-table.ts';
 import { slotOf } from '../../src/protocol/slot.ts';
 import { makeCertificate, shownCertificate } from '../support/certificates.ts';
 import { freePort } from '../support/free-port.ts';
-import { eventually, HOST, TestInstance, TestRouter, type Layout } from '../support/haproxy.ts';
+import {
+  eventually,
+  HOST,
+  isHaproxyAtLeast,
+  TestInstance,
+  TestRouter,
+  type Layout,
+} from '../support/haproxy.ts';
 import { ask, type Answer, type Ask } from './load.ts';
 
 const app = parseApp(
@@ -115,7 +122,9 @@ async function statuses(clients: readonly string[], host: string, path: string):
 }
 
 test('HAProxy has no complaint about the configuration, and shows only services as backends', async () => {
-  assert.doesNotMatch(router.log, /\[(WARNING|ALERT)\].*(config|parsing)/);
+  // HAProxy 3.4 also warns that the tests run as root.
+  const log = router.log.replaceAll(/.*HAProxy was started as (the )?root.*/g, '');
+  assert.doesNotMatch(log, /\[(WARNING|ALERT)\].*(config|parsing)/);
   const { backends } = await router.router.observe();
   assert.deepEqual(Object.keys(backends).toSorted(), ['api', 'mute', 'rooms', 'web']);
 });
@@ -126,8 +135,10 @@ test('an exact host comes before a wildcard, and that before a route without a h
   assert.equal(await served('shop.blog.example', '/cart/1'), 'web-1 shop.blog.example /cart/1');
   assert.equal(await served('shop.blog.example', '/status'), 'api-1 shop.blog.example /status');
   assert.equal(await served('other.example', '/status'), 'web-1 other.example /status');
-  for (const host of ['a.b.blog.example', 'xblog.example', 'blogxexample', 'x,blog.example'])
+  for (const host of ['a.b.blog.example', 'xblog.example', 'blogxexample'])
     assert.equal(await served(host, '/'), '404 No service has this host and path.', host);
+  const refusal = (await isHaproxyAtLeast('3.0')) ? /^400 / : /^404 No service has this host and path\.$/;
+  assert.match(await served('x,blog.example', '/'), refusal);
 });
 
 test('HAProxy chooses the same route as the model, whatever the host and the path', async () => {
@@ -207,7 +218,15 @@ test('each client has its own limit, by the address that a trusted proxy reports
 test('no spelling of a path or a host escapes its limit', async () => {
   const client = ['10.0.1.1'];
   assert.deepEqual(await statuses([...client, ...client], 'blog.example', '/login'), [200, 200]);
-  for (const path of ['/login/', '//login', '/LOGIN', '/%6cogin?a', '/login%2F'])
+  for (const path of [
+    '/login/',
+    '//login',
+    '/LOGIN',
+    '/%6cogin?a',
+    '/login%2F',
+    '/%6cogin/%zz',
+    '/%6cogin/%00',
+  ])
     assert.deepEqual(await statuses(client, 'blog.example', path), [429], path);
   assert.deepEqual(await statuses(client, 'blog.example', '/a/%2e./login'), [400]);
   assert.deepEqual(await statuses(client, 'localhost', '/login'), [429]);

@@ -14,8 +14,10 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import * as fc from 'fast-check';
 import type { UserKey } from '../../src/app/model.ts';
+import { DECODING_SCRIPT_LINE } from '../../src/protocol/percent-decoding.ts';
 import { slotOf, SLOTS } from '../../src/protocol/slot.ts';
 import { keyLines, userKeyOf } from '../../src/protocol/user-key.ts';
+import { RouterFiles } from '../../src/routing/router/router-files.ts';
 import { freePort } from '../support/free-port.ts';
 import { eventually, haproxyBinary, HOST } from '../support/haproxy.ts';
 import { ask, type Answer } from './load.ts';
@@ -89,9 +91,21 @@ before(async () => {
   const lines = kinds.flatMap((kind) => backendLines(kind, port));
   await writeFile(
     file,
-    ['defaults', '  mode http', ...defaults.map((d) => `  ${d}`), ...lines, ''].join('\n'),
+    [
+      'global',
+      DECODING_SCRIPT_LINE,
+      'defaults',
+      '  mode http',
+      ...defaults.map((d) => `  ${d}`),
+      ...lines,
+      '',
+    ].join('\n'),
   );
-  const child = spawn(await haproxyBinary(), ['-db', '-f', file], { stdio: ['ignore', 'ignore', 'inherit'] });
+  await new RouterFiles(folder).writeScripts();
+  const child = spawn(await haproxyBinary(), ['-db', '-f', file], {
+    cwd: folder,
+    stdio: ['ignore', 'ignore', 'inherit'],
+  });
   resources.defer(async () => {
     const ended = once(child, 'exit');
     child.kill('SIGKILL');
@@ -149,7 +163,7 @@ const text = (beginnings: string, pieces: string): fc.Arbitrary<string> =>
 const ENCODED = '%61|%00|%zz|%|%2|%E9|%C3%A6|%25|%20|%26|+|%2B|a|ann|\\';
 
 const ofCookie = (name: string): fc.Arbitrary<Odd> => {
-  const pieces = `${ENCODED}|${name}|${name}=|; ${name}=x|${name.toUpperCase()}=|=|;| |; |"|""|"a b"|,|x=1; |\t|\xe9|$`;
+  const pieces = `${ENCODED}|${name}|${name}=|; ${name}=x|${name.toUpperCase()}=|=|;| |; |"|""|"a b"|,|x=1; |\t|\xe9|$|?`;
   return fc
     .array(text(`|${name}=|a=b; ${name} = `, pieces), { minLength: 1, maxLength: 2 })
     .map((values) => ({ target: '/', headers: values.map((value) => `Cookie: ${value}`) }));
@@ -219,6 +233,9 @@ test('a cookie is read as frameworks write it: in quotes, with spaces, commas, J
     [String.raw`"a\"b\073"`, String.raw`a\"b\073`],
     ['{"id":1,"of":"x y"}', '{"id":1,"of":"x y"}'],
     ['%41b%zz', '%41b%zz'],
+    ['/a?b+c', '/a?b+c'],
+    ['a%00+%2500', 'a\0+%00'],
+    ['%00%zz', '%00%zz'],
     ['"', '"'],
     ['""', undefined],
   ] as const)

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { HOST, TestRouter } from '../support/haproxy.ts';
+import { HOST, isHaproxyAtLeast, TestRouter } from '../support/haproxy.ts';
 
 const cookies = (bytes: number): string => `a=${'x'.repeat(bytes)}`;
 
@@ -27,7 +27,7 @@ test('32 KB of headers pass, more is rejected, and the limit for a response is n
     return [response.status, await response.text()];
   };
   assert.deepEqual(await ask(32_000, 1), [200, '32002']);
-  assert.equal((await ask(42_000, 1))[0], 400);
+  assert.equal((await ask(42_000, 1))[0], (await isHaproxyAtLeast('3.4')) ? 431 : 400);
   const [bad, answer] = await ask(1, 42_000);
   assert.deepEqual([bad, /more than 32 KB/.test(answer)], [502, true]);
 });

@@ -2,7 +2,7 @@
  * A real HAProxy for a test, run from its own folder as a platform would run it, with small in-process HTTP servers as
  * its instances. `close` stops everything.
  */
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { access, mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -19,12 +19,10 @@ import { routeMap } from '../../src/routing/router/config/route-map.ts';
 import { changesFile, mapFile, ownerMap } from '../../src/routing/router/config/router-maps.ts';
 import type { RouterSpec } from '../../src/routing/router/config/router-spec.ts';
 import { RuntimeSocket } from '../../src/base/haproxy/runtime-socket.ts';
-import { INSTANCE_SCRIPT, INSTANCE_SCRIPT_FILE } from '../../src/routing/router/config/wait-for-instance.ts';
-import { SYNC_SCRIPT, SYNC_SCRIPT_FILE } from '../../src/routing/router/config/wait-for-sync.ts';
+import { RouterFiles } from '../../src/routing/router/router-files.ts';
 import { keepLog } from './kept-logs.ts';
 import { Looks } from './looks.ts';
 import { freePort } from './free-port.ts';
-import { LATENCY_MAP, LATENCY_MAP_FILE } from '../../src/routing/router/config/latency-lines.ts';
 
 export const HOST = '127.0.0.1';
 /** Long enough for a machine that does twenty other things. */
@@ -46,6 +44,11 @@ export async function haproxyBinary(): Promise<string> {
     if (found) return binary;
   }
   throw new Error('HAProxy is missing: apt-get install haproxy');
+}
+
+/** Newer versions reject some invalid requests earlier, or with another status. */
+export async function isHaproxyAtLeast(version: string): Promise<boolean> {
+  return spawnSync(await haproxyBinary(), ['-cc', `version_atleast(${version})`]).status === 0;
 }
 
 /** Waits until the condition holds. @throws with `what` when it does not in time. */
@@ -190,9 +193,7 @@ export class TestRouter {
       await writeFile(join(this.folder, mapFile(table.service)), ownerMap(table));
       await writeFile(join(this.folder, changesFile(table.service)), '');
     }
-    await writeFile(join(this.folder, SYNC_SCRIPT_FILE), SYNC_SCRIPT);
-    await writeFile(join(this.folder, INSTANCE_SCRIPT_FILE), INSTANCE_SCRIPT);
-    await writeFile(join(this.folder, LATENCY_MAP_FILE), LATENCY_MAP);
+    await new RouterFiles(this.folder).writeScripts();
     await writeFile(this.configFile, this.change(config));
   }
 

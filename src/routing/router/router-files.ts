@@ -8,6 +8,7 @@ import { isRouteMapFile, routeMap, type RouteMap } from './config/route-map.ts';
 import type { RouterSpec } from './config/router-spec.ts';
 import { changesFile, EPOCH_ENTRY, freedFile, freedList, mapFile, ownerMap } from './config/router-maps.ts';
 import { CERTIFICATE_LIST_FILE, certificateFile, certificateList } from './config/router-tls.ts';
+import { DECODING_SCRIPT, DECODING_SCRIPT_FILE } from '../../protocol/percent-decoding.ts';
 import { INSTANCE_SCRIPT, INSTANCE_SCRIPT_FILE } from './config/wait-for-instance.ts';
 import { SYNC_SCRIPT, SYNC_SCRIPT_FILE } from './config/wait-for-sync.ts';
 import { LATENCY_MAP, LATENCY_MAP_FILE } from './config/latency-lines.ts';
@@ -50,6 +51,7 @@ export class RouterFiles {
   async writeScripts(): Promise<void> {
     await this.#write(join(this.#folder, SYNC_SCRIPT_FILE), SYNC_SCRIPT);
     await this.#write(join(this.#folder, INSTANCE_SCRIPT_FILE), INSTANCE_SCRIPT);
+    await this.#write(join(this.#folder, DECODING_SCRIPT_FILE), DECODING_SCRIPT);
     await this.#write(join(this.#folder, LATENCY_MAP_FILE), LATENCY_MAP);
   }
 

@@ -20,6 +20,7 @@ import { releasedSection } from './released-instances.ts';
 import { hasStickySessions } from './router-spec.ts';
 import { tlsBindLines, tlsGlobalLines, tlsRules } from './router-tls.ts';
 import type { RouterSpec } from './router-spec.ts';
+import { DECODING_SCRIPT_LINE } from '../../../protocol/percent-decoding.ts';
 import { INSTANCE_SCRIPT_LINE } from './wait-for-instance.ts';
 import { syncScriptLines, syncSection } from './wait-for-sync.ts';
 import { LATENCY_TABLE_LINE } from './latency-lines.ts';
@@ -96,6 +97,7 @@ function globalSection(spec: RouterSpec): string[] {
     // This is the default, but HAProxy warns unless it is set.
     ...sinceVersion('3.4', '  tune.lua.bool-sample-conversion pre-3.1-bug'),
     INSTANCE_SCRIPT_LINE,
+    DECODING_SCRIPT_LINE,
     ...(hasStickySessions(spec) ? syncScriptLines(sockets.runtime) : []),
     '',
   ];

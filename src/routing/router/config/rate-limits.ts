@@ -5,6 +5,7 @@
  * Only admitted requests count, and an entry expires one period after the last of them. A client that waits for
  * Retry-After is therefore admitted, however often it was rejected.
  */
+import { DECODE_LENIENTLY } from '../../../protocol/percent-decoding.ts';
 import type { RateLimit } from '../../../app/model.ts';
 import { byHost, byPath } from '../../../app/request-match.ts';
 import { quoted } from '../../../base/haproxy/syntax.ts';
@@ -30,7 +31,7 @@ const LIMIT = 'txn.rate_limit';
  */
 const PATH_LINES = [
   '  http-request set-var(txn.rate_path) path',
-  '  http-request set-var(txn.rate_path) path,url_dec',
+  `  http-request set-var(txn.rate_path) path,${DECODE_LENIENTLY} if { path -m sub % }`,
   `  http-request set-var(txn.rate_path) '${PATH},lower,regsub("${SLASHES}","/",g)'`,
   `  http-request return status 400 content-type text/plain string "The path has a segment . or ..\\n" if { ${PATH} -m reg '/[.][.]?(/|$)' }`,
 ];
