@@ -19,7 +19,7 @@ import { summary, withoutSkips, type Outcome } from './outcome.ts';
 import { runJob, type Job } from './process-run.ts';
 import { makeServerData } from './server-data.ts';
 import { fetchPrometheus } from '../metrics/prometheus.ts';
-import { newerMariadb, secondMariadb } from '../support/second-mariadb.ts';
+import { debian13, secondMariadb } from '../support/second-mariadb.ts';
 import { EXCLUSIVE, inStartOrder, matching, needOf, needOfAll, testFiles } from './test-files.ts';
 
 const IS_SOAK = process.env['HOLDFAST_SOAK'] !== undefined;
@@ -78,7 +78,7 @@ async function runTheOthers(): Promise<void> {
     compile(root),
     makeServerData(root, stop.signal),
     isOnTwo && secondMariadb(),
-    calls('newerMariadb') && newerMariadb(),
+    (calls('newerMariadb') || files.includes('test/routing/newer-haproxy.soak.ts')) && debian13(),
     calls('queuePackages') && queuePackages(),
     fetchPrometheus(files),
     fetchPrograms(programs),

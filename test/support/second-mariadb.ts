@@ -35,11 +35,17 @@ export async function secondMariadb(): Promise<string[]> {
 
 /** Returns Debian 13's MariaDB 11.8: a folder with the server, and one with the backup and binary log tools. */
 export async function newerMariadb(): Promise<{ readonly server: string; readonly tools: string }> {
-  const place = cached('mariadb-debian-13');
-  await promisify(execFile)(join(import.meta.dirname, 'fetch-newer-mariadb'), [place], {
+  const place = await debian13();
+  return { server: join(place, 'server'), tools: join(place, 'tools') };
+}
+
+/** Returns the folder that `fetch-debian-13` fills. */
+export async function debian13(): Promise<string> {
+  const place = cached('debian-13');
+  await promisify(execFile)(join(import.meta.dirname, 'fetch-debian-13'), [place], {
     timeout: fetchTimeoutMs,
   });
-  return { server: join(place, 'server'), tools: join(place, 'tools') };
+  return place;
 }
 
 export function cached(name: string): string {
