@@ -16,8 +16,12 @@ export const DECODE_LENIENTLY = 'lua.decode_leniently';
 
 /** The script, for HAProxy's Lua 5.3. A converter fails by returning nothing. */
 export const DECODING_SCRIPT = `-- Decodes percent-encoding.
-local function byte(hex) return string.char(tonumber(hex, 16)) end
-local function decode(text) return (text:gsub("%%(%x%x)", byte)) end
+-- The bytes are remembered, so that a long text costs no call for each escape.
+local bytes = setmetatable({}, { __index = function(known, hex)
+  known[hex] = string.char(tonumber(hex, 16))
+  return known[hex]
+end })
+local function decode(text) return (text:gsub("%%(%x%x)", bytes)) end
 
 core.register_converters("decode_leniently", decode)
 core.register_converters("decode", function(text)

@@ -226,6 +226,7 @@ test('no spelling of a path or a host escapes its limit', async () => {
     '/login%2F',
     '/%6cogin/%zz',
     '/%6cogin/%00',
+    `/%6cogin/${'%61'.repeat(10_000)}`,
   ])
     assert.deepEqual(await statuses(client, 'blog.example', path), [429], path);
   assert.deepEqual(await statuses(client, 'blog.example', '/a/%2e./login'), [400]);
