@@ -1,6 +1,6 @@
 /** `holdfast metrics` prints every component's metrics, or the configuration with which Prometheus scrapes them. */
-import { stringify } from 'yaml';
 import { UserError } from '../base/errors.ts';
+import { toYaml } from '../base/yaml-output.ts';
 import { connect } from '../client/connect.ts';
 import { requireContextForNamespace } from './cluster-flags.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
@@ -23,7 +23,7 @@ export async function metrics(options: MetricsOptions, context: CommandContext):
       static_configs: [{ targets: [address] }],
     };
     if (options.json === true) printJson(context, { scrape_configs: [job] });
-    else context.stdout.write(stringify({ scrape_configs: [job] }, { lineWidth: 0 }));
+    else context.stdout.write(toYaml({ scrape_configs: [job] }));
     return 0;
   }
   const report = await client.metrics();

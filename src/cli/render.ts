@@ -1,5 +1,5 @@
 /** `holdfast render` prints what `deploy` would send, or what the controller would create, as YAML. */
-import { stringify } from 'yaml';
+import { toYaml } from '../base/yaml-output.ts';
 import { renderApp } from '../client/deploy.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { printJson } from './display/output.ts';
@@ -12,8 +12,6 @@ export interface RenderOptions extends CommonOptions {
 export async function render(options: RenderOptions, context: CommandContext): Promise<number> {
   const objects = await renderApp(targetOf(options, context), options);
   if (options.json === true) printJson(context, objects);
-  else
-    for (const object of objects)
-      context.stdout.write(`---\n${stringify(object, { aliasDuplicateObjects: false, lineWidth: 0 })}`);
+  else for (const object of objects) context.stdout.write(`---\n${toYaml(object)}`);
   return 0;
 }

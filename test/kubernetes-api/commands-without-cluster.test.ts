@@ -12,7 +12,7 @@ const SHOP = `name: shop
 services:
   web:
     image: web:1
-    env: { KEY: { generate: 32 } }
+    env: { KEY: { generate: 32 }, CACHE: { value: 'on' } }
 database: { topology: single }
 migrations: { path: ./migrations }
 smoke: [{ path: / }, { path: /missing, status: 404 }]
@@ -23,7 +23,10 @@ const env = { KUBECONFIG: '/dev/null' };
 
 async function documents(folder: AppFolder, ...args: string[]): Promise<Record<string, unknown>[]> {
   const { stdout } = await folder.must('render', ...args);
-  return [...parseAllDocuments(stdout)].map((document) => document.toJS() as Record<string, unknown>);
+  // kubectl reads YAML 1.1.
+  return [...parseAllDocuments(stdout, { version: '1.1' })].map(
+    (document) => document.toJS() as Record<string, unknown>,
+  );
 }
 
 test('render prints what deploy would send: the files of migrations and an App that names them', async () => {
@@ -34,6 +37,7 @@ test('render prints what deploy would send: the files of migrations and an App t
   const configMap = valueAt(files, 'metadata', 'name');
   assert.deepEqual(valueAt(app, 'spec', 'migrations'), { path: './migrations', configMap });
   assert.deepEqual(valueAt(app, 'metadata'), { namespace: 'shop', name: 'shop' });
+  assert.equal(valueAt(app, 'spec', 'services', 'web', 'env', 'CACHE', 'value'), 'on');
 });
 
 test('render --objects prints all objects, and no value of a Secret', async () => {

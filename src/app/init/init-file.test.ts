@@ -172,6 +172,11 @@ test('the name comes from the package without its scope, else from the folder', 
   assert.equal(init({ folderName: 'mysql', migrationFolders: ['sql'] }).name, 'app-mysql');
 });
 
+test('a command that looks like a number or a boolean stays text', () => {
+  for (const command of ['.0', '.5e3', '.inf', 'on', '...', './run 1'])
+    assert.deepEqual(commands(init({ texts: { Procfile: `web: ${command}` } })), { web: command });
+});
+
 const odd = fc.oneof(
   fc.string({ unit: 'binary' }),
   fc.string(),

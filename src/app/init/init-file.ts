@@ -2,6 +2,7 @@
  * Generates the first `holdfast.yaml` for a folder. The result is valid as it is, and also with every example enabled.
  * A `#` directly before a key marks an example, and `# ` marks a comment. No example contains a secret.
  */
+import { toYaml } from '../../base/yaml-output.ts';
 import { recognise, toLabel, type AppGuess } from './recognise.ts';
 import type { FolderFacts, ServiceGuess } from './folder-facts.ts';
 
@@ -132,8 +133,6 @@ ${mark}  path: ${scalar(guess.migrations ?? './migrations')}`;
 
 /** Formats a YAML string: unquoted if that is unambiguous, and otherwise as JSON, which is valid YAML. */
 function scalar(text: string): string {
-  const isPlain = /^[A-Za-z./][\w ./=@-]*[\w./]$|^[A-Za-z]$/.test(text) && !WORDS_WITH_MEANING.test(text);
+  const isPlain = /^[A-Za-z./][\w ./=@-]*$/.test(text) && toYaml(text) === `${text}\n`;
   return isPlain ? text : JSON.stringify(text);
 }
-
-const WORDS_WITH_MEANING = /^(true|false|null|yes|no|on|off|y|n|\.nan|\.inf)$/i;

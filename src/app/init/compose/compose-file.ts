@@ -1,6 +1,7 @@
 /** Generates `holdfast.yaml` from a Compose project, with the list of what was not translated. Pure. */
 import { Document, isCollection, isPair, isScalar, visit } from 'yaml';
 import { entriesOf, isMap, valueAt } from '../../../base/raw-value.ts';
+import { PORTABLE_YAML } from '../../../base/yaml-output.ts';
 import { FileError, formatPath, type FileProblem } from '../../file-error.ts';
 import { parseApp } from '../../parse.ts';
 import type { FolderFacts } from '../folder-facts.ts';
@@ -95,8 +96,7 @@ function problemsOf(text: string): readonly FileProblem[] {
 
 /** A collection of scalars below a service goes on one line, as in the manual. */
 function render(file: Keys): string {
-  // Helm reads YAML 1.1, in which a word such as yes needs quotes.
-  const document = new Document(file, { aliasDuplicateObjects: false, compat: 'yaml-1.1' });
+  const document = new Document(file, PORTABLE_YAML);
   visit(document, (_, node, ancestors) => {
     if (!isCollection(node) || ancestors.filter(isPair).length < 3) return;
     node.flow = node.items

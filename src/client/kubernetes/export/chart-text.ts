@@ -1,6 +1,7 @@
 /** Turns the chart `app` and an application's bundle into the files of a chart that needs no further values. Pure. */
-import { parse, stringify } from 'yaml';
+import { parse } from 'yaml';
 import { entriesOf, valueAt } from '../../../base/raw-value.ts';
+import { toYaml } from '../../../base/yaml-output.ts';
 import type { Manifest } from '../../../platform/kubernetes/objects/manifest.ts';
 import type { Bundle } from '../deploy/bundle.ts';
 import type { ImageParts } from './pin-images.ts';
@@ -24,11 +25,9 @@ const UPLOAD_ANNOTATIONS = {
 export function exportedChart(chart: ChartFiles, { spec, files }: Bundle, holdfast: ImageParts): ChartFiles {
   const defaults = valueAt(parse(chart['values.yaml'] ?? ''), 'global', 'holdfast') as { image: object };
   const global = { holdfast: { ...defaults, image: { ...defaults.image, ...holdfast } } };
-  // Helm reads YAML 1.1, in which `on` and `1_000` are not strings.
-  const options = { compat: 'yaml-1.1', lineWidth: 0, aliasDuplicateObjects: false } as const;
   return {
     ...chart,
-    'values.yaml': `${EXPORT_HEADER}\n${stringify({ ...spec, global }, options)}`,
+    'values.yaml': `${EXPORT_HEADER}\n${toYaml({ ...spec, global })}`,
     'templates/uploads.yaml': `{{- /* ${EXPORT_HEADER.slice(2)} */}}\n${files.map(uploadTemplate).join('')}`,
   };
 }
@@ -37,7 +36,7 @@ function uploadTemplate({ metadata, data, ...object }: Manifest): string {
   const labels = { ...metadata.labels, 'app.kubernetes.io/managed-by': 'Helm' };
   const own = { name: metadata.name, labels, annotations: UPLOAD_ANNOTATIONS };
   return [
-    `---\n${stringify({ ...object, metadata: own }, { lineWidth: 0 })}`,
+    `---\n${toYaml({ ...object, metadata: own })}`,
     '  namespace: {{ .Release.Namespace | quote }}\n',
     entriesOf(data).length === 0 ? '' : 'data:\n',
     ...entriesOf(data).map(([key, text]) => `  ${quoted(key)}: ${quoted(String(text))}\n`),
