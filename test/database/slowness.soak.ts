@@ -1,5 +1,7 @@
 /** What is merely slow is not treated as dead, and `status` says what is slow. */
 import assert from 'node:assert/strict';
+import { globSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { failoverReadiness } from '../../src/database/cluster/failover-readiness.ts';
 import { endAgent } from './by-topology.ts';
@@ -125,9 +127,10 @@ test('a clone continues through a failover', () =>
     await standbyIsDonor(database);
     await whileDown(database, [third], () => spoilVolume(database, third, 'empty'));
     const agent = database.agents.get(third) ?? assert.fail();
+    // The agent logs the clone before the donor has accepted it, and a donor may refuse during a failover.
     await until(
-      () => `the clone has begun: ${database.logs()}`,
-      () => agent.output().includes('clones the data of'),
+      () => `the clone's first files have arrived: ${database.logs()}`,
+      () => globSync('data.unfinished-*/*', { cwd: join(database.folder, third) }).length > 0,
     );
     database.killServer(primary ?? '');
     await database.changed(epoch);
