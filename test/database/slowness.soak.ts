@@ -18,6 +18,8 @@ for (const [topology, differences] of [
   test(`a switchover on ${topology} waits for a long write while other writes continue`, () =>
     keepsWrites(async (database, writers) => {
       await redundant(database);
+      // A pending comparison would hold the switchover first, and the lease would name that instead.
+      await standbyIsDonor(database);
       const { primary, standby, epoch } = await database.healthy();
       const [batch, admin] = [
         await connected(database, primary ?? ''),
