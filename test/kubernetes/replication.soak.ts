@@ -84,10 +84,7 @@ describe('a database with several servers', () => {
       await sql('CREATE TABLE tokens (id INT PRIMARY KEY); INSERT INTO tokens VALUES (1), (2)');
       const tokens = await sql('ALTER TABLE tokens ADD token CHAR(36) DEFAULT UUID(); SELECT * FROM tokens');
       await holdfast.client.remove(RESOURCE_TYPES.Pod, primary.metadata);
-      // If no standby is repaired within the primary's time to stop, the primary keeps its role through the restart.
-      await app.until('its pod has been replaced', async () =>
-        (await app.pods()).every(({ metadata }) => metadata.uid !== primary.metadata.uid),
-      );
+      await anotherPrimary(primary);
       await app.until('the servers are equal', async () => {
         const { state, repaired = [] } = comparisonStatus(await app.well(SERVERS)) ?? {};
         return state === 'equal' && repaired.length > 0;
