@@ -4,8 +4,6 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { comparisonStatus } from '../../src/database/verify/comparison-record.ts';
-import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import type { Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
 import type { AddressWriters } from './support/address-writers.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
@@ -34,11 +32,6 @@ describe('a database with several servers', () => {
   });
 
   const nodeOf = ({ spec }: Pod): number => Number(spec.nodeName?.replace('node', ''));
-  const anotherPrimary = (before: Pod): Promise<void> =>
-    app.until('another server is the primary', async () => {
-      const { primary, state } = await app.lease();
-      return primary !== before.metadata.name && state === 'active';
-    });
 
   it('is created from a single server, whose data it keeps', (t) =>
     writers.outlast(t, async () => {
@@ -52,7 +45,7 @@ describe('a database with several servers', () => {
     writers.outlast(t, async () => {
       const primary = await app.primary();
       await holdfast.cluster.killNode(nodeOf(primary));
-      await anotherPrimary(primary);
+      await app.anotherPrimary(primary);
       await writers.goOn();
       await holdfast.cluster.reviveNode(nodeOf(primary));
       await app.well(SERVERS);
@@ -62,7 +55,7 @@ describe('a database with several servers', () => {
     writers.outlast(t, async () => {
       const primary = await app.primary();
       await holdfast.cluster.partitionNode(nodeOf(primary));
-      await anotherPrimary(primary);
+      await app.anotherPrimary(primary);
       await writers.goOn();
       await holdfast.cluster.healNode(nodeOf(primary));
       await app.well(SERVERS);
@@ -73,29 +66,8 @@ describe('a database with several servers', () => {
       await app.toldOf(await app.well(SERVERS));
       const primary = await app.primary();
       assert.equal(await holdfast.client.evict(primary.metadata), 'evicted');
-      await anotherPrimary(primary);
+      await app.anotherPrimary(primary);
       await app.toldOf(await app.well(SERVERS));
-    }));
-
-  it("gives every server the primary's values after a schema change, even if the primary is evicted at once", (t) =>
-    writers.outlast(t, async () => {
-      const sql = (text: string): Promise<string> => app.verb('database', 'shell', '-e', text);
-      const primary = await app.primary();
-      await sql('CREATE TABLE tokens (id INT PRIMARY KEY); INSERT INTO tokens VALUES (1), (2)');
-      const tokens = await sql('ALTER TABLE tokens ADD token CHAR(36) DEFAULT UUID(); SELECT * FROM tokens');
-      await holdfast.client.remove(RESOURCE_TYPES.Pod, primary.metadata);
-      await anotherPrimary(primary);
-      await app.until('the servers are equal', async () => {
-        const { state, repaired = [] } = comparisonStatus(await app.well(SERVERS)) ?? {};
-        return state === 'equal' && repaired.length > 0;
-      });
-      assert.equal(await sql('SELECT * FROM tokens'), tokens);
-      assert.match(await app.verb('database', 'verify'), /All servers have the same/);
-      await app.until('the condition is true', async () =>
-        (await app.conditions()).some(
-          ({ type, status }) => type === 'DatabaseConsistent' && status === 'True',
-        ),
-      );
     }));
 
   it('adds a server, which serves reads, and removes it again', (t) =>

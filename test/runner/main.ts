@@ -5,22 +5,16 @@
  */
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { environment, installPrograms, installWordpress, root, run } from '../../scripts/set-up.js';
-import { fetchPrograms } from '../cluster/programs.ts';
-import { queuePackages } from '../example/downloads.ts';
-import { compile } from './compiled.ts';
-import { downloadsOf } from './downloads.ts';
-import { record, RESULTS_VARIABLE, textOf } from './gate/records.ts';
+import { environment, root } from '../../scripts/set-up.js';
+import { record, RESULTS_VARIABLE } from './gate/records.ts';
 import { holdClusters } from './held-clusters.ts';
 import { untilIdle } from './idle-cpus.ts';
 import { alone, here, lint, together } from './jobs.ts';
 import { inLanes, type Lanes } from './lanes.ts';
 import { summary, withoutSkips, type Outcome } from './outcome.ts';
+import { prepare } from './prepare.ts';
 import { runJob, type Job } from './process-run.ts';
-import { makeServerData } from './server-data.ts';
-import { fetchPrometheus } from '../metrics/prometheus.ts';
-import { debian13, secondMariadb } from '../support/second-mariadb.ts';
-import { EXCLUSIVE, inStartOrder, matching, needOf, needOfAll, testFiles } from './test-files.ts';
+import { EXCLUSIVE, inStartOrder, matching, needOf, testFiles } from './test-files.ts';
 
 const IS_SOAK = process.env['HOLDFAST_SOAK'] !== undefined;
 /** Only root can create network and process namespaces. Without them, a file needs the machine to itself. */
@@ -67,23 +61,7 @@ async function runAll(): Promise<void> {
 }
 
 async function runTheOthers(): Promise<void> {
-  const need = needOfAll(files);
-  if (need === 'packages') return;
-  const { programs, calls } = downloadsOf(files, (file) => textOf(join(root, file)));
-  const isOnTwo = calls('secondMariadb');
-  installPrograms(true, isOnTwo);
-  if (files.includes('test/machine/import-wordpress.soak.ts')) installWordpress();
-  if (need !== 'programs') run(join(root, 'test', 'cluster', 'prepare'), []);
-  const [compiled, data] = await Promise.all([
-    compile(root),
-    makeServerData(root, stop.signal),
-    isOnTwo && secondMariadb(),
-    (calls('newerMariadb') || files.includes('test/routing/newer-haproxy.soak.ts')) && debian13(),
-    calls('queuePackages') && queuePackages(),
-    fetchPrometheus(files),
-    fetchPrograms(programs),
-  ]);
-  const env = { HOLDFAST_TEST_COMPILED: compiled, HOLDFAST_TEST_DATA: data, HOLDFAST_OFFLINE: '1' };
+  const env = await prepare(files, stop.signal);
   const onMachine = files.filter((file) => ['programs', 'helm'].includes(needOf(file)));
   const jobOf = IS_ROOT ? alone : here;
   const exclusive = onMachine.filter((file) => EXCLUSIVE.includes(file));

@@ -165,6 +165,13 @@ export class ReplicatedApp implements AsyncDisposable {
     return (await this.#holdfast.client.list<Pod>(RESOURCE_TYPES.Pod, options)).items;
   }
 
+  anotherPrimary(before: Pod): Promise<void> {
+    return this.until('another server is the primary', async () => {
+      const { primary, state } = await this.lease();
+      return primary !== before.metadata.name && state === 'active';
+    });
+  }
+
   async primary(): Promise<Pod> {
     const { primary } = await this.lease();
     const found = (await this.pods()).find(({ metadata }) => metadata.name === primary);

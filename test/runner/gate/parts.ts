@@ -1,4 +1,5 @@
 /** The parts of the release gate. Each is meant to take at most 20 minutes on two cores. */
+import { EXCLUSIVE } from '../test-files.ts';
 
 export interface Part {
   /** Path prefixes, with the slowest files first. A file belongs to the part with the longest prefix that matches. */
@@ -7,7 +8,7 @@ export interface Part {
   readonly sources: readonly string[];
   /** The repetitions of its tests, which read them from the variables HOLDFAST_NAME. Each run has another seed, so nightly runs add up. */
   readonly counts?: Readonly<Record<string, number>>;
-  /** Its tests count failed requests under load, which a second cluster on the same two cores would cause. */
+  /** Its tests count failed requests or missed deadlines, which a second cluster on the same two cores would cause. */
   readonly isSerial?: boolean;
 }
 
@@ -45,6 +46,17 @@ const RELEASES = [
 const SITES = [...BACKUP, ...DATABASE, ...ROUTING, ...OPERATOR, 'src/client/', 'src/platform/'];
 
 export const PARTS: Readonly<Record<string, Part>> = {
+  // No other part may run beside these files, so they are together and come first.
+  'heavy-load': {
+    tests: EXCLUSIVE,
+    sources: [
+      ...MACHINE,
+      ...MACHINE_DATABASE,
+      ...ROUTING,
+      ...['capacity', 'drill', 'load', 'dashboard', 'session', 'platform/handoff'].map(inSource),
+    ],
+    counts: { SESSIONS: 5_000 },
+  },
   'life-cycle': {
     tests: ['test/life-cycle/'],
     sources: ['src/', 'bin/', 'package-lock.json', 'scripts/bundle.js'],
@@ -92,7 +104,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   routing: {
     tests: ['test/handoff/', 'test/routing-cluster/', 'test/routing/', 'test/session/'],
     sources: [...ROUTING, 'src/session/', 'src/platform/handoff/'],
-    counts: { KEYS: 20_000, SIMULATIONS: 500, CUTS: 8, SESSIONS: 5_000, LIES: 1, AWAY_SECONDS: 30 },
+    counts: { KEYS: 20_000, SIMULATIONS: 500, CUTS: 8, LIES: 1, AWAY_SECONDS: 30 },
   },
   migration: {
     tests: [
@@ -158,7 +170,6 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   'machine-services': {
     tests: [
-      'test/machine-services/drills.',
       inMachine('resize'),
       'test/example/',
       'test/machine-services/',
@@ -235,8 +246,13 @@ export const PARTS: Readonly<Record<string, Part>> = {
     sources: RELEASES,
   },
   'kubernetes-drills': {
-    tests: cluster('network-policies', 'drills'),
-    sources: [...ROUTING, ...OPERATOR, ...['capacity', 'drill', 'load', 'daemon/load'].map(inSource)],
+    tests: cluster('network-policies', 'drills', 'eviction'),
+    sources: [
+      ...DATABASE,
+      ...ROUTING,
+      ...OPERATOR,
+      ...['capacity', 'drill', 'load', 'daemon/load'].map(inSource),
+    ],
     isSerial: true,
   },
   'kubernetes-controller': {
