@@ -62,7 +62,7 @@ const command = new Command('npm run soak --')
   .option('--status', 'run nothing, and exit 1 unless the parts have passed')
   .option('--list', 'run nothing, and print the names of the parts as JSON')
   .option('--again', 'also run parts that have passed')
-  .option('--jobs <count>', 'the most parts that run at once, if the CPUs have idle time', jobCount, 2)
+  .option('--jobs <count>', 'the most parts that run at once, if the CPUs have idle time', jobCount, 1)
   .option('--seed <number>', 'implies --again (default: random)', wholeNumber)
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2));
 const countOptions = COUNTS.map((name) => {

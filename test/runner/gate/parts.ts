@@ -246,15 +246,11 @@ export const PARTS: Readonly<Record<string, Part>> = {
     sources: RELEASES,
   },
   'kubernetes-drills': {
-    tests: cluster('network-policies', 'drills', 'eviction'),
-    sources: [
-      ...DATABASE,
-      ...ROUTING,
-      ...OPERATOR,
-      ...['capacity', 'drill', 'load', 'daemon/load'].map(inSource),
-    ],
+    tests: cluster('network-policies', 'drills'),
+    sources: [...ROUTING, ...OPERATOR, ...['capacity', 'drill', 'load', 'daemon/load'].map(inSource)],
     isSerial: true,
   },
+  'kubernetes-eviction': { tests: cluster('eviction'), sources: [...DATABASE, ...OPERATOR], isSerial: true },
   'kubernetes-controller': {
     tests: cluster('controller', 'commands', 'placement'),
     sources: CLUSTER_COMMANDS,
