@@ -160,6 +160,34 @@ test('a large file delays no other file, and snapshots report it as missing unti
   assert.deepEqual(await filesAt(bench, time), { large: 'x'.repeat(20), small: 'small' });
 });
 
+test('a large file whose upload fails is reported and tried again, and costs no other file a snapshot', async (t) => {
+  let broken: string | undefined = 'large';
+  const bench = new Bench((files) => {
+    const working = files.read.bind(files);
+    const read: VolumeFiles['read'] = (query) =>
+      query.path === broken ? Promise.reject(new Error('the disk has failed')) : working(query);
+    return Promise.resolve(Object.assign(files, { read }));
+  });
+  await using following = follow(bench);
+  const { follower, scan } = following;
+  const before = await scan();
+  const polling = { interval: 5, signal: t.signal };
+  bench.write('large', Buffer.alloc(LARGE_BYTES + 1, 'x'));
+  let count = 0;
+  const problem = await pollUntil(async () => {
+    bench.write('small', String((count += 1)));
+    const taken = await scan();
+    assert.deepEqual(await filesAt(bench, taken.time), { small: String(count) });
+    return taken.problem;
+  }, polling);
+  assert.equal(problem, 'files: large could not be stored: the disk has failed');
+  assert.equal(follower.checked?.until, before.startedAt);
+  broken = undefined;
+  const healedAt = bench.now();
+  await pollUntil(() => scan().then(() => (follower.checked?.until ?? 0) > healedAt), polling);
+  assert.deepEqual(await filesAt(bench, bench.now()), { large: 'x'.repeat(20), small: String(count) });
+});
+
 for (const ahead of [-86_400_000, 86_400_000])
   test(`a time restores the same files if the archive's clock is ${ahead} ms ahead of theirs`, async () => {
     const bench = new Bench();

@@ -1,5 +1,6 @@
 /** Stores large files in the background, so that no snapshot waits for one. Until a file is stored, snapshots have its former version. */
-import { isUntouched, type FileEntry } from '../files/file-entry.ts';
+import { messageOf } from '../../../base/errors.ts';
+import { isUntouched, pathText, type FileEntry } from '../files/file-entry.ts';
 import { unknownEntry } from '../files/read-folder.ts';
 import type { VolumeFiles } from '../files/volume-files.ts';
 import { CHUNK_BYTES } from './snapshot-format.ts';
@@ -36,7 +37,9 @@ export class LargeFiles implements AsyncDisposable {
   /** Files of similar size share a queue, so a video does not wait for a disk image. */
   readonly #queues = new Map<number, Promise<void>>();
   #scan = { startedAt: 0, previousAt: 0, completeUntil: 0 };
-  #failure: { readonly error: unknown } | undefined;
+  #failure: string | undefined;
+  /** Why an upload has failed between the last scan and the current one, which queues that file again. */
+  problem: string | undefined;
   /** The current scan lacks no write to a large file before this time. */
   completeUntil: number = Infinity;
   /** A file has been stored since the last scan began. */
@@ -57,10 +60,9 @@ export class LargeFiles implements AsyncDisposable {
   /**
    * The caller must have stored the result of the scan before.
    * @param completeUntil the archive has every write to the volume before this time
-   * @throws the error of an upload that has failed
    */
   beginScan(startedAt: number, completeUntil: number): void {
-    if (this.#failure !== undefined) throw this.#failure.error;
+    [this.problem, this.#failure] = [this.#failure, undefined];
     for (const [path, { foundAt, uploading, restsUntil }] of this.#known)
       if (foundAt < this.#scan.startedAt && uploading === undefined && restsUntil <= startedAt)
         this.#known.delete(path);
@@ -100,7 +102,10 @@ export class LargeFiles implements AsyncDisposable {
     file.uploading = [];
     const queue = (this.#queues.get(sizeClass) ?? Promise.resolve())
       .then(() => this.#store(file))
-      .catch((error: unknown) => void (this.#failure ??= { error }));
+      .catch((error: unknown) => {
+        this.#failure ??= `${pathText(file.found.path)} could not be stored: ${messageOf(error)}`;
+        file.uploading = undefined;
+      });
     this.#queues.set(sizeClass, queue);
   }
 

@@ -63,7 +63,7 @@ export async function storeLive(
   await requireSettled(files);
   const stored = await storeTree(files, { ...source, tree: 'live' }, request);
   await requireSettled(files);
-  return stored;
+  return { ...stored, problem: stored.problem ?? source.large?.problem };
 }
 
 async function requireSettled(files: VolumeFiles): Promise<void> {
