@@ -16,10 +16,11 @@ describe('killed drills on a cluster', () => {
   const { shop, onCluster, added, jobs, releasedImage } = drilledApp('killed-drills');
 
   it('a killed command leaves no virtual users and no Job', async () => {
-    const command = shop.folder.start(onCluster(['capacity', '--for', '1m']), VERB_TIMEOUT);
-    await until('there is load', VERB_TIMEOUT, () =>
-      Promise.resolve(command.output().includes('requests/s')),
-    );
+    // The stages of so long a run take minutes, so the command does not clean up by itself before it is killed.
+    const command = shop.folder.start(onCluster(['capacity', '--for', '3h']), VERB_TIMEOUT);
+    const payments =
+      "SELECT 1 FROM transfers JOIN members ON members.id = from_member WHERE email LIKE 'load-%' LIMIT 1";
+    await until('there is load', VERB_TIMEOUT, async () => (await query(shop.app, payments)).length > 0);
     assert.deepEqual([await added(), await jobs()], [USERS, 1]);
     command.signal('SIGKILL');
     await command.result;

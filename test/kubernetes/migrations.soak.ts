@@ -9,7 +9,7 @@ import { BETWEEN, CHANGED_CODE, codeOfBoth, RELEASE_FILES } from '../example/ver
 import { soak, soakGroup } from '../support/soak.ts';
 import { buildImages } from './support/cluster.ts';
 import { Community, exampleMigrations, isReady, READY_WITHIN, type Files } from './support/community.ts';
-import { query } from './support/database-access.ts';
+import { connect, query } from './support/database-access.ts';
 import { migrationsWithMembers, startExample, twoOfEach, type Example } from './support/example.ts';
 import type { Holdfast } from './support/holdfast.ts';
 import {
@@ -26,10 +26,10 @@ import { killIn } from './support/pod-processes.ts';
 import { PodHistory } from './support/pod-history.ts';
 import { onCluster, shopFolder } from './support/shop-folder.ts';
 
-/** Long enough for a pod to be ended in its middle. */
+/** The statement goes on for this many seconds after the test has released its lock. */
 const SLOW = 8;
-const markBy = (mark: string): string =>
-  `UPDATE members SET name = CONCAT(name, '${mark}') WHERE id = 1 AND SLEEP(${SLOW}) = 0;\n`;
+const markBy = (mark: string, lock: string): string =>
+  `UPDATE members SET name = CONCAT(name, '${mark}') WHERE id = 1 AND GET_LOCK('${lock}', 600) = 1 AND SLEEP(${SLOW}) = 0;\n`;
 
 describe('migrations on a cluster', () => {
   let example: Example;
@@ -73,6 +73,20 @@ describe('migrations on a cluster', () => {
     const pod = await running();
     assert.ok(pod);
     return pod;
+  };
+  /** Adds a migration that cannot complete before `interrupt` has returned, however slow the machine is. */
+  const interrupted = async (
+    { name, file, mark }: { name: string; file: string; mark: string },
+    interrupt: (pod: Pod) => Promise<void>,
+  ): Promise<void> => {
+    const holder = await connect(app);
+    try {
+      await holder.query('DO GET_LOCK(?, 0)', [name]);
+      await add(name, { [file]: markBy(mark, name) });
+      await interrupt(await migrator());
+    } finally {
+      await holder.end();
+    }
   };
   const outputOf = (app: Community, pod: string, container: string): Promise<string> =>
     holdfast.cluster.kubectl(['logs', '--namespace', app.namespace, pod, '--container', container]);
@@ -126,9 +140,9 @@ describe('migrations on a cluster', () => {
   it('applies each once when its pod is evicted in the middle', async () => {
     const load = await startLoad(await app.url(), crew(0, 50));
     try {
-      await add('evicted', { 'V9__slow.sql': markBy('!') });
-      const { metadata } = await migrator();
-      assert.equal(await app.client.evict({ namespace: app.namespace, name: metadata.name }), 'evicted');
+      await interrupted({ name: 'evicted', file: 'V9__slow.sql', mark: '!' }, async ({ metadata }) => {
+        assert.equal(await app.client.evict({ namespace: app.namespace, name: metadata.name }), 'evicted');
+      });
       await app.ready();
       assert.equal(await nameOfFirst(), 'Alice!');
       await assertUnharmedIn(app, load);
@@ -140,8 +154,9 @@ describe('migrations on a cluster', () => {
   soakGroup('concurrently', { concurrency: true }, () => {
     describe('of a running application', { concurrency: 1 }, () => {
       soak('applies each once when the migrator is killed in the middle', async () => {
-        await add('killed', { 'V10__slow.sql': markBy('?') });
-        await killIn(await migrator(), 'migrate');
+        await interrupted({ name: 'killed', file: 'V10__slow.sql', mark: '?' }, (pod) =>
+          killIn(pod, 'migrate'),
+        );
         await app.ready();
         assert.equal(await nameOfFirst(), 'Alice!?');
         const jobs = await app.client.list<Job>(RESOURCE_TYPES.Job, { namespace: app.namespace });
@@ -212,11 +227,12 @@ describe('migrations on a cluster', () => {
     await holdfast.cluster.kubectl(['cordon', home]);
     const { cluster } = holdfast;
     try {
-      await add('node-off', { 'V11__slow.sql': markBy('.') });
-      const pod = await migrator();
-      const node = Number((pod.spec.nodeName ?? '').replace('node', ''));
-      assert.notEqual(`node${node}`, home);
-      await cluster.killNode(node);
+      let node = 0;
+      await interrupted({ name: 'node-off', file: 'V11__slow.sql', mark: '.' }, async (pod) => {
+        node = Number((pod.spec.nodeName ?? '').replace('node', ''));
+        assert.notEqual(`node${node}`, home);
+        await cluster.killNode(node);
+      });
       await cluster.kubectl(['uncordon', home]);
       try {
         await app.ready();

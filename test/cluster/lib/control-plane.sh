@@ -32,8 +32,9 @@ forget_cluster() {
     [ "$other" = "$SHARED/cluster-$NAME" ] || { rm -f "$SHARED/cluster-$NAME"; return 0; }
   done
   [ ! -e "$SHARED/sysctls" ] || sysctl -qp "$SHARED/sysctls"
-  if [ -e "$SHARED/netns-mounted" ] && [ -d /run/netns ] && [ -z "$(ls /run/netns)" ]; then
-    ! mountpoint -q /run/netns || umount /run/netns; rmdir /run/netns
+  # The empty folder stays: rmdir would detach what the sandboxes of other tests have mounted on it.
+  if [ -e "$SHARED/netns-mounted" ] && mountpoint -q /run/netns && [ -z "$(ls /run/netns)" ]; then
+    umount /run/netns
   fi
   # Not while it is mounted in some namespace: rmdir would detach that mount.
   grep -qs " $VOLUMES " /proc/[0-9]*/mountinfo || rmdir "$VOLUMES" 2>/dev/null || true

@@ -230,6 +230,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   'kubernetes-rollouts': {
     tests: cluster('migrations', 'handoff', 'https', 'host-routes'),
     sources: RELEASES,
+    isSerial: true,
   },
   canaries: {
     tests: [...cluster('canary'), 'test/canary/'],
@@ -250,7 +251,11 @@ export const PARTS: Readonly<Record<string, Part>> = {
     sources: [...ROUTING, ...OPERATOR, ...['capacity', 'drill', 'load', 'daemon/load'].map(inSource)],
     isSerial: true,
   },
-  'kubernetes-eviction': { tests: cluster('eviction'), sources: [...DATABASE, ...OPERATOR], isSerial: true },
+  'kubernetes-eviction': {
+    tests: cluster('eviction'),
+    sources: [...DATABASE, ...OPERATOR, 'src/migration/'],
+    isSerial: true,
+  },
   'kubernetes-controller': {
     tests: cluster('controller', 'commands', 'placement'),
     sources: CLUSTER_COMMANDS,
