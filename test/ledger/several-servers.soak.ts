@@ -74,7 +74,8 @@ async function drillOwn(isGalera: boolean): Promise<number> {
       const { standby } = await database.healthy();
       database.killServer(standby?.id ?? '');
     };
-    await database.healthy();
+    // Galera rejects the drill's CREATE TABLE while the third server's clone is ending.
+    await database.complete();
     await eventually('the proxy leads to it', async () => {
       const connection = await createConnection(connectionOptions(application)).catch(() => undefined);
       connection?.destroy();
