@@ -157,6 +157,7 @@ export const EVENTS = {
     if (hasFiles) await owner.exits(0, 'holdfast volume import receipts ../receipts --replace');
     Object.assign(owner.model.data, { rows, entries }, hasFiles && { files });
     if (owner.application.ledger) await owner.advised('holdfast ledger new-origin');
+    if (hasFiles) await owner.untilScanned();
   },
   'restore to a time': (owner) =>
     goBack(

@@ -136,14 +136,23 @@ export class Owner {
 
   /** Returns a time at which the archive has every write so far, and none of the later ones. */
   async untilArchived(): Promise<string> {
-    const covers = (time: number): Promise<Result> =>
-      this.until('holdfast backup status --json', ({ code, stdout }) => {
-        return code === 0 && Number(/"until": ?(\d+)/.exec(stdout)?.[1]) > time;
-      });
-    await covers(Date.now() + 500);
+    await this.#untilCovered('until', Date.now() + 500);
     const time = Date.now();
-    await covers(time + 1_000);
+    await this.#untilCovered('until', time + 1_000);
     return new Date(time).toISOString();
+  }
+
+  /** Waits for a scan of the volumes. Until then, a restore may bring back a file that was deleted before its target. */
+  async untilScanned(): Promise<void> {
+    await this.#untilCovered('lastSnapshot', Date.now());
+  }
+
+  async #untilCovered(field: 'until' | 'lastSnapshot', time: number): Promise<void> {
+    const pattern = new RegExp(`"${field}": ?(\\d+)`);
+    await this.until(
+      'holdfast backup status --json',
+      ({ code, stdout }) => code === 0 && Number(pattern.exec(stdout)?.[1]) > time,
+    );
   }
 
   async #request(): Promise<(path: string, user?: string) => Promise<unknown>> {
