@@ -176,15 +176,19 @@ export class JoinerRole {
 
   async #next(lease: DatabaseLease, position: GaleraPosition | null): Promise<NextStart> {
     const { self, others, order, server, fetchState, clock } = this.#deps;
+    const peers = await Promise.all(
+      others.map(async (other) => galeraPeerOf(other.id, await fetchState(other))),
+    );
+    // The wait for a turn begins with the cluster. A slow bootstrap would use it up, and all members would join at once.
+    if (!peers.some(({ isPart }) => isPart)) this.#waitsSince = undefined;
     const waitedFor = clock() - (this.#waitsSince ?? clock());
-    const peers = others.map(async (other) => galeraPeerOf(other.id, await fetchState(other)));
     const data: DataReport = {
       ...(await server.process.describe()),
       position: position && positionText(position),
     };
     const situation = {
       self: { id: self.id, isPart: false, runs: server.process.isRunning, position, data },
-      others: await Promise.all(peers),
+      others: peers,
       order,
       lease,
       isInTurn: waitedFor < TIMING.turn,
