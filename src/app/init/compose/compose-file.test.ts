@@ -304,6 +304,31 @@ test('an invalid file is refused with its place, and without its text', async ()
     );
 });
 
+test('the last service in a chain of extends wins, even if it repeats the value of the first', async () => {
+  const own = (value: string): object => ({
+    environment: { MODE: value },
+    build: { context: '.', args: { MODE: value } },
+    volumes: [`./${value}:/data`],
+  });
+  const text = stringify({
+    services: {
+      first: own('one'),
+      second: { extends: 'first', ...own('two') },
+      last: { extends: 'second', ...own('one') },
+    },
+  });
+  const loaded = await loadProject({
+    folder: '/shop',
+    shell: {},
+    read: (path) => Promise.resolve(path === 'compose.yaml' ? text : undefined),
+  });
+  const { environment, build, volumes } = loaded?.compose.services?.['last'] ?? {};
+  assert.deepEqual(
+    [environment, build?.args, volumes?.map(({ source }) => source)],
+    [{ MODE: 'one' }, { MODE: 'one' }, ['./one']],
+  );
+});
+
 test("variables are interpolated by Compose's rules", () => {
   const text = '$A ${EMPTY:-x} ${EMPTY-x} ${NO:-${A}} ${A:+y} ${NO+y} $$A ${NO} ${NO:?e} ${TOKEN}';
   assert.equal(
