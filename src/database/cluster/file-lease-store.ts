@@ -2,6 +2,7 @@
  * A lease store for members that share a folder. Each version is a separate file that can be created only once, so two
  * writers of the same version cannot both succeed, even if they are killed. The highest version is the current lease.
  */
+import { randomUUID } from 'node:crypto';
 import { watch } from 'node:fs';
 import { link, mkdir, open, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -18,7 +19,6 @@ const DRAFT = 'new-';
 
 export class FileLeaseStore implements LeaseStore {
   readonly #folder: string;
-  #names = 0;
   /** Resolves when the folder has changed since the last call of `news` returned. */
   #change: Promise<void> | undefined;
 
@@ -93,7 +93,8 @@ export class FileLeaseStore implements LeaseStore {
 
   /** Returns false if the version already exists. A durable version is synced before any reader can see it. */
   async #write(lease: DatabaseLease, lasts: boolean): Promise<boolean> {
-    const own = join(this.#folder, `${DRAFT}${process.pid}-${(this.#names += 1)}`);
+    // A process can have several stores, and a killed process leaves its draft to the next one with its pid.
+    const own = join(this.#folder, `${DRAFT}${randomUUID()}`);
     const file = await open(own, 'wx', 0o600);
     try {
       await file.writeFile(JSON.stringify(lease));
