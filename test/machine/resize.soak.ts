@@ -1,5 +1,7 @@
 /** Adds servers and changes `writers` through the file alone, while clients write. */
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { FileLeaseStore } from '../../src/database/cluster/file-lease-store.ts';
 import { leaseFolder } from '../../src/platform/machine/state/state-folder.ts';
@@ -25,6 +27,15 @@ async function urlOf(app: AppFolder, ...options: readonly string[]): Promise<str
 
 async function isSafe(app: AppFolder): Promise<boolean> {
   return (await app.run(['database', 'status'])).code === 0;
+}
+
+/** Returns when a member's last clone began and when its server first responded, as ISO times. */
+function cloneAndStart(app: AppFolder, member: string): [string, string] {
+  const log = readFileSync(join(app.state.logs, `${member}.log`), 'utf8');
+  const clone = log.match(/^\S+(?= agent: clones the data)/gm)?.at(-1);
+  const start = /^\S+(?= agent: MariaDB answers)/m.exec(log)?.[0];
+  assert.ok(clone !== undefined && start !== undefined, `${member} has logged its clone and its start`);
+  return [clone, start];
 }
 
 async function start(app: AppFolder): Promise<AddressWriters> {
@@ -72,6 +83,10 @@ for (const [topology, from, to] of [
       );
     });
     assert.partialDeepStrictEqual(app.pids(), before, 'nothing has restarted');
+    if (topology === 'galera') {
+      const [fourth, fifth] = [cloneAndStart(app, 'database-4'), cloneAndStart(app, 'database-5')];
+      assert.ok(fourth[1] < fifth[0] || fifth[1] < fourth[0], `${fourth.join()} overlaps ${fifth.join()}`);
+    }
 
     // The old agents follow a primary that they were not started with, and forget the new members again.
     await app.must('database', 'switchover', '--to', `database-${to}`);

@@ -1,40 +1,110 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NO_LEASE, type DatabaseLease } from '../cluster/lease.ts';
+import type { GaleraState } from '../cluster/member.ts';
 import type { GaleraDependencies } from './dependencies.ts';
 import { JoinerRole } from './joiner-role.ts';
+import { parsePosition } from './position.ts';
 
-const UUID = '5f495ae7-fdd8-11f1-a93f-2602c6204174';
-const LEASE: DatabaseLease = { ...NO_LEASE, position: `${UUID}:17` };
+const POSITION = '5f495ae7-fdd8-11f1-a93f-2602c6204174:17';
+const LEASE: DatabaseLease = { ...NO_LEASE, position: POSITION };
+const HOUR = 3_600_000;
 
-test('a member waits for its turn to join, however long the bootstrap has taken', async () => {
-  let now = 0;
-  const parts = new Set<string>();
+const STARTING = { isPart: false, isSynced: false, runs: false };
+const EMPTY = { ...STARTING, position: null };
+const CLONING = { ...EMPTY, copies: true };
+const STOPPED = { ...STARTING, position: POSITION };
+const JOINING = { ...STOPPED, runs: true };
+const JOINED = { ...JOINING, isPart: true, keptFrom: 1 };
+const SILENT = undefined;
+
+type Report = Partial<GaleraState> | undefined;
+
+/** Returns a function that shows the last member the others' reports at a time, and returns what it then does. */
+function lastMember(position: string | null, others: readonly string[]) {
+  let [now, action] = [0, 'wait'];
+  let reports: readonly Report[] = [];
   const joiner = new JoinerRole(
     {
-      self: { id: 'c' },
-      others: [{ id: 'a' }, { id: 'b' }],
-      order: ['a', 'b', 'c'],
-      fetchState: async ({ id }: { id: string }) => ({
-        data: { hasData: true },
-        galera: { isPart: parts.has(id), runs: parts.has(id), keptFrom: 1, position: LEASE.position },
-      }),
+      self: { id: 'z' },
+      others: others.map((id) => ({ id })),
+      order: [...others, 'z'],
+      fetchState: async ({ id }: { id: string }) => {
+        const galera = reports[others.indexOf(id)];
+        return galera && { data: { hasData: galera.position !== null }, galera };
+      },
       withdrawn: async () => undefined,
       server: {
-        position: async () => ({ uuid: UUID, seqno: 17 }),
-        run: async () => undefined,
-        process: { isRunning: false, describe: async () => ({ hasData: true }) },
+        position: async () => position && parsePosition(position),
+        run: async () => (action = 'join'),
+        cloneFrom: async () => (action = 'clone'),
+        process: { isRunning: false, describe: async () => ({ hasData: position !== null }) },
       },
+      keeper: { stretch: (ms: number) => ms },
       clock: () => now,
+      log: () => undefined,
     } as unknown as GaleraDependencies,
     (problem) => assert.fail(problem),
   );
-  const startsAt = async (time: number): Promise<boolean> => {
-    now = time;
-    return (await joiner.begin(LEASE)) !== undefined;
+  return async (time: number, ...states: readonly Report[]): Promise<string> => {
+    [now, action, reports] = [time, 'wait', states];
+    await joiner.begin(LEASE);
+    return action;
   };
-  assert.deepEqual([await startsAt(0), await startsAt(60_000)], [false, false]);
-  parts.add('a');
-  assert.deepEqual([await startsAt(60_050), await startsAt(74_000)], [false, false], 'b joins first');
-  assert.equal(await startsAt(76_000), true, 'a member that never joins does not block it');
+}
+
+test('a member waits for its turn to join, however long the bootstrap has taken', async () => {
+  const at = lastMember(POSITION, ['a', 'b']);
+  for (const time of [0, 60_000]) assert.equal(await at(time, STOPPED, STOPPED), 'wait');
+  for (const time of [60_050, 74_000]) assert.equal(await at(time, JOINED, STOPPED), 'wait', 'b joins first');
+  assert.equal(await at(76_000, JOINED, STOPPED), 'join', 'a member that never joins does not block it');
+});
+
+test('a member that has not reported yet may be cloning, but does not block clones for long', async () => {
+  for (const unknown of [SILENT, STARTING]) {
+    const at = lastMember(null, ['a', 'b']);
+    for (const time of [0, 2_900]) assert.equal(await at(time, JOINED, unknown), 'wait');
+    assert.equal(await at(3_000, JOINED, unknown), 'clone');
+  }
+});
+
+test('a member that is down does not delay a join', async () => {
+  assert.equal(await lastMember(POSITION, ['a', 'b'])(0, JOINED, SILENT), 'join');
+});
+
+test('a member that misses a request keeps its place in the queue', async () => {
+  for (const [position, busy, action] of [
+    [null, CLONING, 'clone'],
+    [null, JOINING, 'clone'],
+    [POSITION, JOINING, 'join'],
+  ] as const) {
+    const at = lastMember(position, ['a', 'b']);
+    for (const time of [0, 5_000]) assert.equal(await at(time, JOINED, busy), 'wait');
+    assert.equal(await at(5_400, JOINED, SILENT), 'wait');
+    assert.equal(await at(8_000, JOINED, SILENT), action);
+  }
+});
+
+test('the queue keeps its order through long clones and several joins', async () => {
+  const at = lastMember(null, ['a', 'b', 'c']);
+  for (const time of [0, HOUR]) assert.equal(await at(time, JOINED, CLONING, EMPTY), 'wait');
+  for (const time of [1, 10_000]) assert.equal(await at(HOUR + time, JOINED, JOINING, EMPTY), 'wait');
+  for (const time of [11_000, 20_000]) assert.equal(await at(HOUR + time, JOINED, JOINED, JOINING), 'wait');
+  assert.equal(await at(HOUR + 21_000, JOINED, JOINED, JOINED), 'clone');
+});
+
+test('a member whose clones keep failing does not block the next one forever', async () => {
+  const at = lastMember(null, ['a', 'b']);
+  for (const time of [0, 10_000]) {
+    assert.equal(await at(time, JOINED, CLONING), 'wait');
+    assert.equal(await at(time + 1_000, JOINED, EMPTY), 'wait');
+  }
+  assert.equal(await at(20_000, JOINED, EMPTY), 'clone');
+});
+
+test('a member with data waits only briefly for the clone of another one', async () => {
+  const at = lastMember(POSITION, ['a', 'b']);
+  const recloning = { ...STOPPED, copies: true };
+  assert.equal(await at(0, JOINED, recloning), 'wait');
+  assert.equal(await at(15_000, JOINED, recloning), 'join');
 });

@@ -16,6 +16,7 @@ import type { GaleraDependencies } from './dependencies.ts';
 import { flushedPositions } from './last-writers.ts';
 import { nextStart, reportsOf, type NextStart, type GaleraPeer } from './next-start.ts';
 import { parsePosition, positionText, type GaleraPosition } from './position.ts';
+import { Turn } from './turn.ts';
 
 /** All values are in ms. */
 const TIMING = {
@@ -23,8 +24,8 @@ const TIMING = {
   reunion: 5_000,
   /** A server that has left the group cannot reconnect. It gets only this long, in case it is shutting down. */
   leaving: 1_000,
-  /** Servers join one at a time. This is the longest that a member waits for its turn. */
-  turn: 15_000,
+  /** A member that stops responding keeps its place in the queue for this long. */
+  silence: 3_000,
   /** The interval between attempts to read the position of unreadable data. */
   poll: 1_000,
 } as const;
@@ -52,7 +53,7 @@ export class JoinerRole {
   /** The number of clones since the server was last in the cluster. */
   #clones = 0;
   #clonedAt = 0;
-  #waitsSince: number | undefined;
+  #turn = new Turn();
   #isCloning = false;
   #failedDonor: string | undefined;
   #backoff = NO_BACKOFF;
@@ -90,6 +91,7 @@ export class JoinerRole {
     this.#position = undefined;
     this.#nextReadAt = 0;
     this.#isolation = undefined;
+    this.#turn = new Turn();
   }
 
   /** Takes the next step while this member has no running server. */
@@ -100,10 +102,10 @@ export class JoinerRole {
     if (this.#position === undefined || clock() < this.#backoff.until) return undefined;
     const next = await this.#next(lease, this.#position);
     if (next.kind !== 'ask') this.#notice.clear();
-    if (next.kind !== 'wait') this.#waitsSince = undefined;
+    if (next.kind !== 'wait') this.#turn = new Turn();
     switch (next.kind) {
       case 'wait':
-        this.#waitsSince ??= clock();
+        this.#turn.wait(next, clock());
         break;
       case 'ask':
         await this.#askOperator(next, lease);
@@ -175,13 +177,10 @@ export class JoinerRole {
   }
 
   async #next(lease: DatabaseLease, position: GaleraPosition | null): Promise<NextStart> {
-    const { self, others, order, server, fetchState, clock } = this.#deps;
+    const { self, others, order, server, fetchState, keeper, clock } = this.#deps;
     const peers = await Promise.all(
       others.map(async (other) => galeraPeerOf(other.id, await fetchState(other))),
     );
-    // The wait for a turn begins with the cluster. A slow bootstrap would use it up, and all members would join at once.
-    if (!peers.some(({ isPart }) => isPart)) this.#waitsSince = undefined;
-    const waitedFor = clock() - (this.#waitsSince ?? clock());
     const data: DataReport = {
       ...(await server.process.describe()),
       position: position && positionText(position),
@@ -191,7 +190,7 @@ export class JoinerRole {
       others: peers,
       order,
       lease,
-      isInTurn: waitedFor < TIMING.turn,
+      ...this.#turn.observe(peers, clock(), keeper.stretch(TIMING.silence)),
       failedDonor: this.#failedDonor,
     };
     this.#reports = reportsOf(situation);

@@ -27,7 +27,7 @@ function next(
   { isInTurn = true, failedDonor = '' } = {},
 ): NextStart {
   const known = { ...NO_LEASE, primary: 'a', position: `${CLUSTER}:5`, ...lease };
-  return nextStart({ self, others, order: ORDER, lease: known, isInTurn, failedDonor });
+  return nextStart({ self, others, queue: others, order: ORDER, lease: known, isInTurn, failedDonor });
 }
 
 test('a server joins by IST as long as another one has the write-sets that it lacks', () => {
@@ -59,7 +59,11 @@ test('servers clone one at a time, so that the next one has another donor', () =
   assert.deepEqual(next([fresh, writer, standing('b', null)]), { kind: 'wait', for: 'b' });
   const copying = standing('b', null, { copies: true });
   for (const isInTurn of [true, false])
-    assert.deepEqual(next([fresh, writer, copying], {}, { isInTurn }), { kind: 'wait', for: 'b' });
+    assert.deepEqual(next([fresh, writer, copying], {}, { isInTurn }), {
+      kind: 'wait',
+      for: 'b',
+      isForClone: true,
+    });
   const late = { kind: 'clone', from: 'a', isRedundant: false } as const;
   assert.deepEqual(next([fresh, writer, standing('b', null)], {}, { isInTurn: false }), late);
   assert.deepEqual(next([standing('b', null), writer, fresh]), late);

@@ -30,12 +30,14 @@ export type NextStart =
   | { readonly kind: 'begin' }
   /** The member bootstraps a new cluster from its data, whatever the others have. */
   | { readonly kind: 'new-cluster' }
-  | { readonly kind: 'wait'; readonly for?: string }
+  | { readonly kind: 'wait'; readonly for?: string; readonly isForClone?: true }
   | Undecided;
 
 export interface GaleraView {
   readonly self: GaleraPeer;
   readonly others: readonly GaleraPeer[];
+  /** The other members as they have last reported. It only decides who goes first, so it may be slightly out of date. */
+  readonly queue: readonly GaleraPeer[];
   /** The ids of all members, in a stable order. */
   readonly order: readonly string[];
   readonly lease: DatabaseLease;
@@ -91,11 +93,12 @@ function joining(view: GaleraView, parts: readonly GaleraPeer[]): NextStart {
  * server joins during the clone (see hung-donor.ts).
  */
 function chooseDonor(view: GaleraView, parts: readonly GaleraPeer[]): NextStart {
-  const { self, others, lease, isInTurn } = view;
-  const busy = others.find(
-    (other) => !other.isPart && (other.copies === true || (isInTurn && isReady(other, view))),
-  );
-  if (busy !== undefined) return { kind: 'wait', for: busy.id };
+  const { self, queue, lease, isInTurn } = view;
+  const outside = queue.filter(({ isPart }) => !isPart);
+  const cloning = outside.find(({ copies }) => copies === true);
+  if (cloning !== undefined) return { kind: 'wait', for: cloning.id, isForClone: true };
+  const ahead = outside.find((other) => isInTurn && isReady(other, view));
+  if (ahead !== undefined) return { kind: 'wait', for: ahead.id };
   const intact = parts.filter(({ data }) => data?.damage === undefined);
   const agreeing = intact.filter(({ id }) => !mayDiffer(lease, id));
   const untried = agreeing.filter(({ id }) => id !== view.failedDonor);
@@ -119,11 +122,9 @@ function isReady({ id, runs, position }: GaleraPeer, { self, order }: GaleraView
   return runs || Boolean(position) || (position === null && order.indexOf(id) < order.indexOf(self.id));
 }
 
-function joinsBefore({ self, others, order }: GaleraView): GaleraPeer | undefined {
+function joinsBefore({ self, queue, order }: GaleraView): GaleraPeer | undefined {
   const isBefore = ({ id }: GaleraPeer): boolean => order.indexOf(id) < order.indexOf(self.id);
-  return others.find(
-    (other) => !other.isPart && (other.runs || (isBefore(other) && Boolean(other.position))),
-  );
+  return queue.find((other) => !other.isPart && (other.runs || (isBefore(other) && Boolean(other.position))));
 }
 
 function hasReached({ position }: GaleraPeer, least: GaleraPosition | null | undefined): boolean {
