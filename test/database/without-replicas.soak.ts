@@ -21,7 +21,9 @@ async function withoutReplicas(
 ): Promise<void> {
   await using database = await ReplicatedDatabase.create(3, differences);
   for (const { id } of database.members) database.start(id);
-  const { primary } = await database.healthy();
+  // A replica that is killed during its first clone needs another one, for which the primary ends the waiting writes.
+  await database.complete();
+  const { primary } = await database.lease();
   const connection = await createConnection(
     connectionOptions(database.url(primary ?? '', 'holdfast-migrator')),
   );
