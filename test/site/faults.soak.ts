@@ -248,6 +248,8 @@ describe('two single servers with an encrypted archive', () => {
     await must(east, 'site', 'promote', '--before', 'DROP TABLE orders', '--yes');
     assert.deepEqual([await idsIn(east), await rangeOf(east)], [ids, range]);
     await untilBackup(east);
+    // The former primary site already follows for a moment, before it reads the entry that makes it restore.
+    await until('the dropped table is back', WITHIN, () => idsIn(west).then(Boolean, () => false));
     await untilSite(west, 'following');
     await caughtUp(east, west);
   });
