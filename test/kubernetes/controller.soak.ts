@@ -154,7 +154,12 @@ describe('the controller', () => {
       await delay(3_000);
       return isDeepStrictEqual(await versionsOf(app), before);
     });
-    const quiet = await measured(() => delay(REST));
+    const quiet = await measured(async () => {
+      const status = await app.state();
+      await delay(REST);
+      // The audit log only shows that the status was written. This comparison names the field that changed.
+      assert.deepEqual(await app.state(), status);
+    });
     assert.deepEqual(quiet.written, []);
     assert.ok(quiet.cpu < REST_CPU, `${quiet.cpu} ms of processor time in ${REST} ms without a change`);
 
