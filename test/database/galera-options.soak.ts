@@ -15,13 +15,16 @@ import { until } from './command.ts';
 
 const { PATH = '' } = process.env;
 
-/** Delays `--prepare` for as long as a file exists, to simulate a large database. */
+/**
+ * Delays the end of `--prepare` for as long as a file exists, to simulate a large database. A clone that a schema change
+ * has aborted fails there, and must not count as taken.
+ */
 const slowBackup = (marker: string): string => `#!/bin/sh
-if [ "$1" = --prepare ]; then
-  touch '${marker}'
-  while [ -e '${marker}' ]; do sleep 0.05; done
-fi
-exec '${requireProgram('mariadb-backup', PATH)}' "$@"
+real='${requireProgram('mariadb-backup', PATH)}'
+[ "$1" = --prepare ] || exec "$real" "$@"
+"$real" "$@" || exit
+touch '${marker}'
+while [ -e '${marker}' ]; do sleep 0.05; done
 `;
 
 /** Writes 100 MB between the end of a member's clone and its start, and returns what the member does next. */
