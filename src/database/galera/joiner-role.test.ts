@@ -103,8 +103,16 @@ test('a member whose clones keep failing does not block the next one forever', a
 });
 
 test('a member with data waits only briefly for the clone of another one', async () => {
-  const at = lastMember(POSITION, ['a', 'b']);
-  const recloning = { ...STOPPED, copies: true };
-  assert.equal(await at(0, JOINED, recloning), 'wait');
-  assert.equal(await at(15_000, JOINED, recloning), 'join');
+  for (const cloning of [CLONING, { ...STOPPED, copies: true }]) {
+    const at = lastMember(POSITION, ['a', 'b']);
+    assert.equal(await at(0, JOINED, cloning), 'wait');
+    assert.equal(await at(15_000, JOINED, cloning), 'join');
+  }
+});
+
+test('the members behind one that never joins still go one at a time', async () => {
+  const at = lastMember(POSITION, ['a', 'b', 'c']);
+  for (const time of [0, 15_000]) assert.equal(await at(time, JOINED, STOPPED, STOPPED), 'wait');
+  assert.equal(await at(20_000, JOINED, STOPPED, JOINING), 'wait');
+  assert.equal(await at(21_000, JOINED, STOPPED, JOINED), 'join');
 });

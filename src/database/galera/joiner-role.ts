@@ -102,10 +102,12 @@ export class JoinerRole {
     if (this.#position === undefined || clock() < this.#backoff.until) return undefined;
     const next = await this.#next(lease, this.#position);
     if (next.kind !== 'ask') this.#notice.clear();
-    if (next.kind !== 'wait') this.#turn = new Turn();
+    if (next.kind !== 'wait' && next.kind !== 'queue') this.#turn = new Turn();
     switch (next.kind) {
       case 'wait':
-        this.#turn.wait(next, clock());
+        break;
+      case 'queue':
+        this.#turn.waitFor(next.behind, clock());
         break;
       case 'ask':
         await this.#askOperator(next, lease);
@@ -190,7 +192,7 @@ export class JoinerRole {
       others: peers,
       order,
       lease,
-      ...this.#turn.observe(peers, clock(), keeper.stretch(TIMING.silence)),
+      queue: this.#turn.observe(peers, clock(), keeper.stretch(TIMING.silence)),
       failedDonor: this.#failedDonor,
     };
     this.#reports = reportsOf(situation);

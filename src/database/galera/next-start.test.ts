@@ -24,10 +24,11 @@ const part = (id: string, seqno: number, keptFrom = 1): GaleraPeer =>
 function next(
   [self = standing('a', null), ...others]: readonly GaleraPeer[],
   lease: Partial<DatabaseLease> = {},
-  { isInTurn = true, failedDonor = '' } = {},
+  { isOverdue = false, failedDonor = '', order = ORDER } = {},
 ): NextStart {
   const known = { ...NO_LEASE, primary: 'a', position: `${CLUSTER}:5`, ...lease };
-  return nextStart({ self, others, queue: others, order: ORDER, lease: known, isInTurn, failedDonor });
+  const queue = others.map((other) => ({ ...other, isOverdue }));
+  return nextStart({ self, others, queue, order, lease: known, failedDonor });
 }
 
 test('a server joins by IST as long as another one has the write-sets that it lacks', () => {
@@ -49,25 +50,48 @@ test('a server joins by IST as long as another one has the write-sets that it la
 
 test('servers join one at a time, but do not wait forever', () => {
   const waiting = [standing('c', 7), part('a', 9), standing('b', 7)];
-  assert.deepEqual(next(waiting), { kind: 'wait', for: 'b' });
-  assert.deepEqual(next(waiting, {}, { isInTurn: false }), { kind: 'join' });
+  assert.deepEqual(next(waiting), { kind: 'queue', behind: 'b' });
+  assert.deepEqual(next(waiting, {}, { isOverdue: true }), { kind: 'join' });
   assert.deepEqual(next([standing('b', 7), part('a', 9), standing('c', 7)]), { kind: 'join' });
 });
 
 test('servers clone one at a time, so that the next one has another donor', () => {
   const [fresh, writer] = [standing('c', null), part('a', 9)];
-  assert.deepEqual(next([fresh, writer, standing('b', null)]), { kind: 'wait', for: 'b' });
+  assert.deepEqual(next([fresh, writer, standing('b', null)]), { kind: 'queue', behind: 'b' });
   const copying = standing('b', null, { copies: true });
-  for (const isInTurn of [true, false])
-    assert.deepEqual(next([fresh, writer, copying], {}, { isInTurn }), {
-      kind: 'wait',
-      for: 'b',
-      isForClone: true,
-    });
+  for (const isOverdue of [true, false])
+    assert.deepEqual(next([fresh, writer, copying], {}, { isOverdue }), { kind: 'wait', for: 'b' });
   const late = { kind: 'clone', from: 'a', isRedundant: false } as const;
-  assert.deepEqual(next([fresh, writer, standing('b', null)], {}, { isInTurn: false }), late);
+  assert.deepEqual(next([fresh, writer, standing('b', null)], {}, { isOverdue: true }), late);
   assert.deepEqual(next([standing('b', null), writer, fresh]), late);
   assert.deepEqual(next([fresh, writer, part('b', 9)]), { kind: 'clone', from: 'b', isRedundant: false });
+});
+
+test('exactly one of the waiting members goes next, whatever their volumes hold, and a join goes before a clone', () => {
+  const volumes = {
+    recent: { uuid: CLUSTER, seqno: 70 },
+    old: { uuid: CLUSTER, seqno: 7 },
+    foreign: { uuid: ANOTHER, seqno: 70 },
+    empty: null,
+  };
+  const order = ['a', 'b', 'c', 'd', 'e'];
+  fc.assert(
+    fc.property(
+      fc.array(fc.constantFrom(...Object.values(volumes)), { minLength: 1, maxLength: 4 }),
+      (positions) => {
+        const waiting = positions.map((position, n) => standing(order[n] ?? '', 0, { position }));
+        const going = waiting
+          .map(
+            (self) =>
+              next([self, part('e', 99, 50), ...waiting.filter((other) => other !== self)], {}, { order })
+                .kind,
+          )
+          .filter((kind) => kind !== 'queue');
+        assert.deepEqual(going, [positions.includes(volumes.recent) ? 'join' : 'clone']);
+      },
+    ),
+    { seed: 1, numRuns: 500 },
+  );
 });
 
 test('after a clone has failed, another donor is tried if there is one', () => {

@@ -22,6 +22,14 @@ export interface GaleraPeer extends Pick<GaleraState, 'isPart' | 'runs' | 'keptF
   readonly data?: DataReport | undefined;
 }
 
+/** Another member as it has last reported. This only decides who goes first, so it may be slightly out of date. */
+export interface QueuedPeer extends GaleraPeer {
+  /** It has not reported yet, and may be cloning. */
+  readonly isUnknown?: boolean;
+  /** It has had its turn without joining. */
+  readonly isOverdue?: boolean;
+}
+
 export type NextStart =
   | { readonly kind: 'join' }
   /** The member clones a donor first. */
@@ -30,22 +38,18 @@ export type NextStart =
   | { readonly kind: 'begin' }
   /** The member bootstraps a new cluster from its data, whatever the others have. */
   | { readonly kind: 'new-cluster' }
-  | { readonly kind: 'wait'; readonly for?: string; readonly isForClone?: true }
+  | { readonly kind: 'wait'; readonly for?: string }
+  /** The member waits while another one has its turn, which lasts a limited time. */
+  | { readonly kind: 'queue'; readonly behind: string }
   | Undecided;
 
 export interface GaleraView {
   readonly self: GaleraPeer;
   readonly others: readonly GaleraPeer[];
-  /** The other members as they have last reported. It only decides who goes first, so it may be slightly out of date. */
-  readonly queue: readonly GaleraPeer[];
+  readonly queue: readonly QueuedPeer[];
   /** The ids of all members, in a stable order. */
   readonly order: readonly string[];
   readonly lease: DatabaseLease;
-  /**
-   * Whether it still waits for members that join before it. Each join stalls the cluster briefly, and concurrent joins
-   * stall it for longer.
-   */
-  readonly isInTurn: boolean;
   /** The donor whose clone has just failed. It may have damage that its own server has not noticed. */
   readonly failedDonor?: string | undefined;
 }
@@ -74,31 +78,51 @@ export function reportsOf({ self, others, order }: GaleraView): MemberReport[] {
   return order.map((id) => ({ id, data: [self, ...others].find((member) => member.id === id)?.data }));
 }
 
-/** A member joins by IST if another member still has the write-sets that it lacks. Otherwise it needs a clone. */
 function joining(view: GaleraView, parts: readonly GaleraPeer[]): NextStart {
-  const { position } = view.self;
-  if (position === undefined) return { kind: 'wait' };
+  const { self, queue } = view;
+  const need = needOf(self, parts);
+  if (need === 'wait') return { kind: 'wait' };
+  const outside = queue.filter(({ isPart }) => !isPart);
+  // A clone can take hours. Another clone waits for all of it, but a member that only has to join does not.
+  const cloning = outside.find(({ copies, isUnknown }) => copies === true || isUnknown === true);
+  if (need === 'clone' && cloning !== undefined) return { kind: 'wait', for: cloning.id };
+  const first = firstInQueue([self, ...outside.filter(({ isOverdue }) => isOverdue !== true)], parts, view);
+  if (first !== undefined && first.id !== self.id) return { kind: 'queue', behind: first.id };
+  return need === 'join' ? { kind: 'join' } : chooseDonor(view, parts);
+}
+
+/** A member joins by IST if another member still has the write-sets that it lacks. Otherwise it needs a clone. */
+function needOf({ position }: GaleraPeer, parts: readonly GaleraPeer[]): 'join' | 'clone' | 'wait' {
+  if (position === undefined) return 'wait';
   const alike = parts.filter((part) => part.position?.uuid === position?.uuid);
-  if (position === null || alike.length === 0) return chooseDonor(view, parts);
+  if (position === null || alike.length === 0) return 'clone';
   const { seqno } = position;
   // A member that is ahead of all others has only applied faster, so it waits for them.
-  if (alike.every((part) => (part.position?.seqno ?? 0) < seqno)) return { kind: 'wait' };
-  if (!alike.some(({ keptFrom = Infinity }) => keptFrom <= seqno + 1)) return chooseDonor(view, parts);
-  const first = view.isInTurn ? joinsBefore(view) : undefined;
-  return first === undefined ? { kind: 'join' } : { kind: 'wait', for: first.id };
+  if (alike.every((part) => (part.position?.seqno ?? 0) < seqno)) return 'wait';
+  return alike.some(({ keptFrom = Infinity }) => keptFrom <= seqno + 1) ? 'join' : 'clone';
 }
 
 /**
- * Chooses a donor, preferably not the writer, and one that has its values. Members clone one at a time, because a donor can hang forever if another
- * server joins during the clone (see hung-donor.ts).
+ * Members go one at a time, because each join stalls the cluster, and a donor can hang if a server joins during a clone (see
+ * hung-donor.ts). All members sort the queue alike, so no two wait for each other: first one that has begun, then joins, then clones.
  */
+function firstInQueue(
+  members: readonly GaleraPeer[],
+  parts: readonly GaleraPeer[],
+  { order }: GaleraView,
+): GaleraPeer | undefined {
+  const sorted = members.toSorted((one, other) => order.indexOf(one.id) - order.indexOf(other.id));
+  const reported = sorted.filter(({ position }) => position !== undefined);
+  return (
+    sorted.find(({ runs, copies }) => runs || copies === true) ??
+    reported.find((member) => needOf(member, parts) !== 'clone') ??
+    reported[0]
+  );
+}
+
+/** Chooses a donor, preferably not the writer, and one that has its values. */
 function chooseDonor(view: GaleraView, parts: readonly GaleraPeer[]): NextStart {
-  const { self, queue, lease, isInTurn } = view;
-  const outside = queue.filter(({ isPart }) => !isPart);
-  const cloning = outside.find(({ copies }) => copies === true);
-  if (cloning !== undefined) return { kind: 'wait', for: cloning.id, isForClone: true };
-  const ahead = outside.find((other) => isInTurn && isReady(other, view));
-  if (ahead !== undefined) return { kind: 'wait', for: ahead.id };
+  const { self, lease } = view;
   const intact = parts.filter(({ data }) => data?.damage === undefined);
   const agreeing = intact.filter(({ id }) => !mayDiffer(lease, id));
   const untried = agreeing.filter(({ id }) => id !== view.failedDonor);
@@ -115,16 +139,6 @@ function chooseDonor(view: GaleraView, parts: readonly GaleraPeer[]): NextStart 
     from: from.id,
     isRedundant: hasReached(from, self.position) && !mayDiffer(lease, self.id),
   };
-}
-
-/** Returns whether the other member is joining, is about to join, or is ahead in the queue for a clone. */
-function isReady({ id, runs, position }: GaleraPeer, { self, order }: GaleraView): boolean {
-  return runs || Boolean(position) || (position === null && order.indexOf(id) < order.indexOf(self.id));
-}
-
-function joinsBefore({ self, queue, order }: GaleraView): GaleraPeer | undefined {
-  const isBefore = ({ id }: GaleraPeer): boolean => order.indexOf(id) < order.indexOf(self.id);
-  return queue.find((other) => !other.isPart && (other.runs || (isBefore(other) && Boolean(other.position))));
 }
 
 function hasReached({ position }: GaleraPeer, least: GaleraPosition | null | undefined): boolean {
