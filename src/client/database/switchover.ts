@@ -3,7 +3,7 @@ import { hasSeveralServers } from '../../app/several-servers.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { sleepOrThrow } from '../../base/sleep.ts';
 import type { LeaseStore } from '../../database/cluster/lease-store.ts';
-import type { DatabaseLease } from '../../database/cluster/lease.ts';
+import { awaitsChoice, type DatabaseLease } from '../../database/cluster/lease.ts';
 import type { MemberStatus } from '../../platform/status.ts';
 import type { AppClient, Target } from '../app-client.ts';
 import { databaseStatusOf } from './health.ts';
@@ -42,7 +42,7 @@ export async function switchPrimary(
   const store = await (await client.database()).leaseStore();
   const before = await afterStandbyChange(store, target.interrupted);
   const to = newPrimary(server, before);
-  const wasChoice = isChoice(before);
+  const wasChoice = awaitsChoice(before);
   requireMember(to, members);
   const lost = wasChoice ? [] : unreplicatedRows(members);
   if (lost.length > 0) throw new UserError(['a switchover would lose rows:', ...lost].join('\n  '));
@@ -57,7 +57,8 @@ async function afterStandbyChange(store: LeaseStore, signal: AbortSignal): Promi
   const settled = async (): Promise<DatabaseLease | false> => {
     const lease = await store.read(signal);
     return (
-      (lease.standby !== null || isChoice(lease) || comparisonStatus(lease)?.state !== 'repairing') && lease
+      (lease.standby !== null || awaitsChoice(lease) || comparisonStatus(lease)?.state !== 'repairing') &&
+      lease
     );
   };
   const lease = await pollUntil(settled, { interval: POLL_INTERVAL, timeout: SWITCHOVER_TIMEOUT, signal });
@@ -72,17 +73,13 @@ function refuseDiffering({ comparison }: DatabaseLease, to: string, target: Targ
   throw new OperationError([...lines, repairAdvice(targetFlags(target))].join('\n'));
 }
 
-/** Whether no server accepts writes until the operator chooses the one whose data counts. */
-function isChoice({ primary, blocked }: DatabaseLease): boolean {
-  return primary === null || blocked !== null;
-}
-
 function newPrimary(to: string | undefined, lease: DatabaseLease): string {
   if (to === undefined && lease.blocked !== null) throw new UserError(lease.blocked);
   if (to === undefined && lease.primary === null) throw new UserError(NEEDS_SERVERS);
   const target = to ?? lease.standby?.id;
   if (target === undefined) throw new OperationError('there is no standby to promote right now');
-  if (target === lease.primary && !isChoice(lease)) throw new UserError(`${target} is the primary already`);
+  if (target === lease.primary && !awaitsChoice(lease))
+    throw new UserError(`${target} is the primary already`);
   return target;
 }
 
@@ -100,7 +97,7 @@ async function request(
 ): Promise<void> {
   for (;;) {
     const lease = await store.read(signal);
-    if (isChoice(lease) !== planned.isChoice)
+    if (awaitsChoice(lease) !== planned.isChoice)
       throw new OperationError('the state of the database has just changed. See: holdfast database status');
     if ((await store.change(lease, { wanted: planned.to, obstacle: null }, signal)).isDone) return;
   }
@@ -118,7 +115,7 @@ async function untilPromoted(
       const lease = await store.read(target.interrupted);
       if (isPromoted(lease, to, epoch)) return lease;
       if (isComparing(lease, to)) deadline = performance.now() + SWITCHOVER_TIMEOUT;
-      if (lease.primary !== to && !isChoice(lease)) refuseDiffering(lease, to, target);
+      if (lease.primary !== to && !awaitsChoice(lease)) refuseDiffering(lease, to, target);
       const failure = failureOf(lease, to, performance.now() > deadline);
       if (failure !== undefined) throw new OperationError(failure);
       if (![null, said].includes(lease.obstacle)) target.notify(`waiting: ${lease.obstacle ?? ''}`);

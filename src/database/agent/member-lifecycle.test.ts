@@ -93,6 +93,15 @@ test('it asks again after a refused or a withdrawn request', async () => {
   assert.equal((await stopPrimary({ at, storeFrom: 3 })).primary, 'b');
 });
 
+test("it asks for nothing while the members are blocked, because that would count as the operator's choice of the data", async () => {
+  const notice = { blocked: 'two volumes are lost', wanted: null };
+  const at: Story['at'] = (second, lease) => (second === 2 ? notice : second > 2 && takesOver(lease));
+  assert.equal((await stopPrimary({ at })).primary, 'a');
+  assert.equal((await stopPrimary({ at: (_, lease) => takesOver(lease), lease: notice })).primary, 'a');
+  const cleared: Story['at'] = (second, lease) => (second === 5 ? { blocked: null } : at(second, lease));
+  assert.equal((await stopPrimary({ at: cleared })).primary, 'b');
+});
+
 test('it waits for a standby while a replica could become one', async () => {
   const at: Story['at'] = (second, lease) => (second === 5 ? { standby: STANDBY } : takesOver(lease));
   const lease = { standby: null };

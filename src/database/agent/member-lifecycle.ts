@@ -6,7 +6,7 @@ import { pollUntil } from '../../base/poll.ts';
 import { sleep } from '../../base/sleep.ts';
 import { connectionsExcept, killConnections } from '../cluster/connections.ts';
 import type { LeaseKeeper } from '../cluster/lease-keeper.ts';
-import { claimOf, type DatabaseLease, type Generation } from '../cluster/lease.ts';
+import { awaitsChoice, claimOf, type DatabaseLease, type Generation } from '../cluster/lease.ts';
 import type { MemberDependencies } from '../cluster/member-dependencies.ts';
 import type { ClusterMember, MemberAddress, MemberServer, MemberState } from '../cluster/member.ts';
 import { longWrite } from '../cluster/switchover-gate.ts';
@@ -308,7 +308,7 @@ export class MemberLifecycle {
 
   async #requestSwitchover(): Promise<void> {
     const { lease } = this.keeper;
-    if (lease?.primary === this.#deps.self && lease.standby !== null)
+    if (lease?.primary === this.#deps.self && lease.standby !== null && !awaitsChoice(lease))
       await this.keeper.change({ wanted: lease.standby.id }, lease);
   }
 

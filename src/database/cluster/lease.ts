@@ -130,6 +130,14 @@ export function claimOf(primary: string, epoch: number): LeaseChange {
   return { primary, epoch, state: 'promoting', ...cleared };
 }
 
+/**
+ * Returns whether the members wait for the operator to choose whose data counts. They take `wanted` for that choice, even if it
+ * names an empty server, so Holdfast must not request a switchover by itself then.
+ */
+export function awaitsChoice({ primary, blocked }: DatabaseLease): boolean {
+  return primary === null || blocked !== null;
+}
+
 /** Returns whether the primary is about to begin a new history and has not accepted a write in it yet. */
 export function isOpening({ state, position, alone }: DatabaseLease): boolean {
   return state === 'promoting' && position === null && alone;

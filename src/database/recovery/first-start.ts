@@ -2,7 +2,7 @@
  * Decides whose data a database starts from when no member has accepted writes under this lease yet. Replication and
  * Galera both use it. Pure.
  */
-import type { DatabaseLease } from '../cluster/lease.ts';
+import { awaitsChoice, type DatabaseLease } from '../cluster/lease.ts';
 import { awaiting, type MemberReport, type Undecided } from './data-report.ts';
 
 /** This member's data begins a new history, and all others clone it. */
@@ -12,8 +12,8 @@ export interface NewHistory {
 }
 
 /** Returns the member that the operator chose. The choice counts only while Holdfast cannot decide by itself. */
-export function chosenByOperator({ primary, blocked, wanted: chosen }: DatabaseLease): string | undefined {
-  return primary === null || blocked !== null ? (chosen ?? undefined) : undefined;
+export function chosenByOperator(lease: DatabaseLease): string | undefined {
+  return awaitsChoice(lease) ? (lease.wanted ?? undefined) : undefined;
 }
 
 /** Returns the next primary's epoch. A lease that was lost or rolled back has a lower epoch than the members' data. */

@@ -16,7 +16,7 @@ import { startedWithoutTls } from '../../../database/agent/recorded-server.ts';
 import { needsOperator } from '../../../database/recovery/data-report.ts';
 import { membersUpdate } from '../../../database/cluster/added-members.ts';
 import { FileLeaseStore } from '../../../database/cluster/file-lease-store.ts';
-import { topologyOf, type DatabaseLease } from '../../../database/cluster/lease.ts';
+import { awaitsChoice, topologyOf, type DatabaseLease } from '../../../database/cluster/lease.ts';
 import type { MemberState } from '../../../database/cluster/member.ts';
 import { AWAITS_RESTART, nextToRestart, whyRestartWaits } from '../../../database/cluster/restart-order.ts';
 import { ServerWatch } from '../../../database/server/server-watch.ts';
@@ -227,7 +227,8 @@ export class MachineMembers {
       !isFirstPrimary(lease) && !limit.aborted;
       lease = await store.read()
     ) {
-      if (lease.state === 'active' && lease.wanted === null) await store.change(lease, { wanted: DATABASE });
+      if (lease.state === 'active' && lease.wanted === null && !awaitsChoice(lease))
+        await store.change(lease, { wanted: DATABASE });
       await sleep(POLL);
     }
     if (isFirstPrimary(await store.read())) await this.stop(hurry);
