@@ -45,6 +45,38 @@ test('a donor whose clone has blocked all writes is killed', async () => {
   await Promise.all([writing, copying]);
 });
 
+/**
+ * Makes a schema change wait for a backup's lock. Galera aborts the backup instead if its connection is not idle, so another one
+ * watches. It may still be finishing its last statement, and then the attempt is repeated.
+ */
+async function changeBehindBackup(
+  connect: () => Promise<ServerSession>,
+  writer: ServerSession,
+  table: string,
+) {
+  const watcher = await connect();
+  const has = async (condition: string): Promise<boolean> =>
+    (await watcher.rows(`SELECT 1 FROM information_schema.PROCESSLIST WHERE ${condition}`)).length > 0;
+  for (let attempt = 1; attempt <= 5; attempt += 1) {
+    const copier = await connect();
+    const id = await copier.text('CONNECTION_ID()');
+    await copier.run('BACKUP STAGE START', 'BACKUP STAGE BLOCK_DDL');
+    const changing = writer.run(`CREATE OR REPLACE TABLE ${table} (id INT PRIMARY KEY)`);
+    const isAborted = async (): Promise<boolean> => !(await has(`ID = ${id} AND COMMAND <> 'Killed'`));
+    await until(
+      () => 'the schema change waits, or has aborted the backup',
+      async () => (await has("STATE = 'Waiting for backup lock'")) || isAborted(),
+    );
+    if (!(await isAborted())) {
+      watcher.close();
+      return { copier, changing };
+    }
+    copier.close();
+    await changing;
+  }
+  return assert.fail('the schema change has aborted every backup');
+}
+
 test("on Galera, a schema change that arrives just before a backup's pause runs first", async () => {
   await using database = await ReplicatedDatabase.create(3, { isGalera: true });
   await begin(database);
@@ -54,17 +86,10 @@ test("on Galera, a schema change that arrives just before a backup's pause runs 
   const { primary, standby } = await database.healthy();
   const writer = await connect(primary ?? '');
   for (const [at, donor] of [primary ?? '', standby?.id ?? ''].entries()) {
-    const copier = await connect(donor);
     const server = { connect: () => connect(donor), kill: assert.fail } as unknown as MemberServer;
     const over = new AbortController();
     const guarding = guardDonor(server, { admin: ADMIN, log: () => undefined }, over.signal);
-    await copier.run('BACKUP STAGE START', 'BACKUP STAGE BLOCK_DDL');
-    const changing = writer.run(`CREATE TABLE app.late${at} (id INT PRIMARY KEY)`);
-    const WAITS = "SELECT 1 FROM information_schema.PROCESSLIST WHERE STATE = 'Waiting for backup lock'";
-    await until(
-      () => 'the schema change waits',
-      async () => (await copier.rows(WAITS)).length > 0,
-    );
+    const { copier, changing } = await changeBehindBackup(() => connect(donor), writer, `app.late${at}`);
     await assert.rejects(copier.run('BACKUP STAGE BLOCK_COMMIT'));
     over.abort();
     await Promise.all([changing, guarding]);
