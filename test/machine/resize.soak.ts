@@ -18,7 +18,7 @@ database: { ${database}, memory: 32Mi }
 migrations: { path: ./migrations }
 `;
 const files = { 'migrations/V1__written.sql': 'CREATE TABLE written (id BIGINT PRIMARY KEY);' };
-/** The longest pause of writes that the manual promises, in ms. */
+/** The longest pause that still counts as "barely pauses writes" in the list of guarantees, in ms. */
 const LONGEST_PAUSE = 1_000;
 
 async function urlOf(app: AppFolder, ...options: readonly string[]): Promise<string> {

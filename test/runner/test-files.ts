@@ -49,7 +49,7 @@ export function matching(files: readonly string[], parts: readonly string[]): st
 
 /**
  * These run with no other file beside them, because on two cores they then miss their time limits, or make the others miss theirs. The
- * first four apply heavy load, and the others start the whole example with two clones and a base backup.
+ * first four apply heavy load, and the next two start the whole example with two clones and a base backup.
  */
 export const EXCLUSIVE: readonly string[] = [
   'test/example/thousand-members.soak.ts',
@@ -59,6 +59,8 @@ export const EXCLUSIVE: readonly string[] = [
   'test/machine-services/drills.soak.ts',
   'test/dashboard/example.soak.ts',
   'test/metrics/scrape.soak.ts',
+  // It measures how long writes pause, which another file's load would lengthen.
+  'test/machine/resize.soak.ts',
 ];
 
 /** These run no controllers, agents or routers, which use CPU time even while they wait. */

@@ -169,13 +169,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     counts: { CONTROLLER_KILLS: 10 },
   },
   'machine-services': {
-    tests: [
-      inMachine('resize'),
-      'test/example/',
-      'test/machine-services/',
-      'test/metrics/',
-      'test/dashboard/',
-    ],
+    tests: ['test/example/', 'test/machine-services/', 'test/metrics/', 'test/dashboard/'],
     sources: [...MACHINE, ...['capacity', 'drill', 'load', 'dashboard'].map(inSource)],
   },
   'kubernetes-install': {
