@@ -74,6 +74,43 @@ function stageOf({ image = '', build }: ComposeService, dockerfiles: Dockerfiles
   return stages.get(build.target?.toLowerCase() ?? '') ?? plain;
 }
 
+/** Returns the paths in the context that COPY, ADD and bind mounts name, in the stages that the target needs. */
+export function sourcesOf(
+  dockerfile: string,
+  target: string | undefined,
+  args: Readonly<Record<string, string>>,
+): string[] {
+  const stages: { name: string; needs: string[]; sources: string[] }[] = [];
+  for (const instruction of instructionsIn(dockerfile, { args })) {
+    const { name, needs, sources } = inputsOf(instruction);
+    if (name !== undefined) stages.push({ name, needs: [], sources: [] });
+    stages.at(-1)?.needs.push(...needs);
+    stages.at(-1)?.sources.push(...sources);
+  }
+  const needed = new Set([target?.toLowerCase() ?? String(stages.length - 1)]);
+  // A stage can need only earlier ones.
+  return [...stages.entries()].toReversed().flatMap(([index, { name, needs, sources }]) => {
+    if (!needed.has(name) && !needed.has(String(index))) return [];
+    for (const other of needs) needed.add(other);
+    return sources;
+  });
+}
+
+/** Returns the stages and the paths that an instruction reads. FROM also has the name of the stage that it begins. */
+function inputsOf([keyword, text]: Instruction): { name?: string; needs: string[]; sources: string[] } {
+  const flags = /^(--\S+\s+)*/.exec(text)?.[0] ?? '';
+  const rest = text.slice(flags.length);
+  if (keyword === 'FROM') {
+    const [base = '', , name = ''] = rest.toLowerCase().split(/\s+/);
+    return { name, needs: [base], sources: [] };
+  }
+  const needs = [...flags.toLowerCase().matchAll(/\bfrom=([^\s,]+)/g)].map(([, name = '']) => name);
+  if (/^(COPY|ADD)$/.test(keyword) && needs.length === 0)
+    return { needs, sources: (jsonWords(rest) ?? splitWords(rest)).slice(0, -1) };
+  const mounts = [...flags.matchAll(/--mount=(?!\S*\bfrom=)\S*\b(?:source|src)=([^\s,]+)/g)];
+  return { needs, sources: mounts.map(([, path = '']) => path) };
+}
+
 /** The last stage is also listed under the empty name. */
 function stagesIn(instructions: readonly Instruction[]): Map<string, Stage> {
   const stages = new Map<string, Stage>();
@@ -87,7 +124,7 @@ function stagesIn(instructions: readonly Instruction[]): Map<string, Stage> {
   return stages;
 }
 
-function instructionsIn(dockerfile: string, { args = {} }: Build): Instruction[] {
+function instructionsIn(dockerfile: string, { args = {} }: Pick<Build, 'args'>): Instruction[] {
   const variables = new Map<string, string>();
   const given = new Map(Object.entries(args));
   const lines = dockerfile

@@ -53,8 +53,7 @@ test("the Dockerfile's own ignore file takes precedence", async () => {
   assert.equal(await tagOf({ ...own, 'main.js': '2' }), await tagOf(own));
 });
 
-test('a context with the state of a local application, or without its Dockerfile, is refused', async () => {
-  await assert.rejects(tagOf({ '.holdfast/secrets': '' }), /add the line \*\*\/\.holdfast/);
+test('a context without its Dockerfile is refused', async () => {
   await assert.rejects(tagOf({}, { dockerfile: 'Other' }), /there is no Other in/);
   await assert.rejects(tagOf({}, { context: 'main.js' }), /is not a folder/);
 });

@@ -1,19 +1,18 @@
-/** Computes an image's tag from everything that goes into its build, so that an unchanged image is never built twice. */
+/** Checks a build's context, and computes the image's tag from all that goes into it, so that an unchanged image is never built twice. */
 import { createHash } from 'node:crypto';
-import { createReadStream, existsSync, statSync } from 'node:fs';
-import { readdir, readFile, readlink, stat } from 'node:fs/promises';
-import { basename, join, resolve } from 'node:path';
-import dockerignore from '@balena/dockerignore';
+import { createReadStream, existsSync } from 'node:fs';
+import { readlink, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import {
+  contextEntries,
+  resolveContext,
+  type BuildContext,
+} from '../../../../app/build-context/context-entries.ts';
+import { privateFiles } from '../../../../app/build-context/private-files.ts';
 import type { Build } from '../../../../app/service-model.ts';
 import { UserError } from '../../../../base/errors.ts';
 
-/** A build with absolute paths. */
-export interface BuildInput {
-  readonly context: string;
-  readonly dockerfile: string;
-  readonly ignoreFile: string | undefined;
-  readonly target: string | undefined;
-  readonly args: Readonly<Record<string, string>>;
+export interface BuildInput extends BuildContext {
   /** Such as `linux/amd64`. */
   readonly platform: string;
 }
@@ -22,79 +21,44 @@ export const TAG_LENGTH = 20;
 
 /** @throws UserError when the context or the Dockerfile does not exist */
 export function resolveBuild(build: Build, folder: string, platform: string): BuildInput {
-  const context = resolve(folder, build.context);
-  if (statSync(context, { throwIfNoEntry: false })?.isDirectory() !== true)
-    throw new UserError(`${context} is not a folder; correct build.context`);
-  const names = build.dockerfile === undefined ? ['Dockerfile', 'Containerfile'] : [build.dockerfile];
-  const dockerfile = names.map((name) => resolve(context, name)).find(isFile);
-  if (dockerfile === undefined)
-    throw new UserError(
-      `there is no ${names.join(' or ')} in ${context}; write one, or set build.dockerfile`,
-    );
-  const ignoreFile = [`${dockerfile}.dockerignore`, join(context, '.dockerignore')].find(isFile);
-  return { context, dockerfile, ignoreFile, target: build.target, args: build.args ?? {}, platform };
+  return { ...resolveContext(build, folder), platform };
 }
 
-function isFile(path: string): boolean {
-  return existsSync(path) && statSync(path).isFile();
+/**
+ * The files are not left out silently, because an application that reads its `.env` from the image would then run without it.
+ * @param secrets the absolute paths of the project's env files and secrets
+ * @throws UserError that lists what the image would give away, and the lines that keep it out
+ */
+export async function refusePrivateFiles(input: BuildContext, secrets: ReadonlySet<string>): Promise<void> {
+  const found = await privateFiles(input, secrets);
+  if (found.length === 0) return;
+  const { context, ignoreFile } = input;
+  const lines = [...new Set(found.map(({ line }) => line))];
+  const file = ignoreFile ?? join(context, '.dockerignore');
+  const isReplacing = ignoreFile === undefined && existsSync(join(context, '.containerignore'));
+  throw new UserError(
+    [
+      `anyone who can pull the image could read these files of ${context}:`,
+      ...found.map(({ path, kind }) => `  ${path} is ${kind}`),
+      ...(isReplacing ? ['Docker does not read .containerignore, so first rename it to .dockerignore.'] : []),
+      `To keep them out, add the line${lines.length > 1 ? 's' : ''} ${lines.join(', ')} to ${file}`,
+      'If the image needs one, give it a COPY instruction of its own. For variables, use envFrom instead.',
+    ].join('\n'),
+  );
 }
 
 /** It depends on names, contents and the executable bit, and not on times or on where the folder is. */
 export async function contentTag(input: BuildInput): Promise<string> {
-  const { context, dockerfile, ignoreFile, target, args, platform } = input;
+  const { context, dockerfile, target, args, platform } = input;
   const settings = [await digestOf(dockerfile), target, Object.entries(args).toSorted(byName), platform];
   const hash = createHash('sha256').update(JSON.stringify(settings));
-  const rules = ignoreRules(ignoreFile === undefined ? '' : await readFile(ignoreFile, 'utf8'));
-  for await (const entry of entriesIn(context, '', rules)) {
-    const [path = ''] = entry;
-    if (basename(path) === '.holdfast')
-      throw new UserError(
-        `${join(context, path)} holds passwords and data, and could end up in the image; ` +
-          `add the line **/.holdfast to ${ignoreFile ?? join(context, '.dockerignore')}`,
-      );
-    hash.update(JSON.stringify(entry));
-  }
+  for await (const { path, entry } of contextEntries(input))
+    hash.update(JSON.stringify([path, await describe(join(context, path), entry.isSymbolicLink())]));
   return hash.digest('hex').slice(0, TAG_LENGTH);
 }
 
 function byName([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number {
   return a < b ? -1 : 1;
-}
-
-interface IgnoreRules {
-  ignores(path: string): boolean;
-  /** Whether an exception could match something inside this ignored folder. */
-  mayInclude(folder: string): boolean;
-}
-
-function ignoreRules(text: string): IgnoreRules {
-  // Trimming also removes a byte order mark and carriage returns.
-  const lines = text.split('\n').map((line) => line.trim());
-  const matcher = (dockerignore as unknown as typeof dockerignore.default)({ ignorecase: false }).add(lines);
-  const exceptions = lines
-    .filter((line) => line.startsWith('!'))
-    .map((line) => line.replace(/^!\s*(\.?\/)*/, ''));
-  return {
-    ignores: (path) => matcher.ignores(path),
-    mayInclude: (folder) =>
-      exceptions.some((pattern) => {
-        const [literal = ''] = pattern.split(/[*?[\\]/);
-        return literal.startsWith(`${folder}/`) || (literal !== pattern && folder.startsWith(literal));
-      }),
-  };
-}
-
-/** Git rewrites its own files even when nothing has changed, so `.git` is left out. */
-async function* entriesIn(context: string, folder: string, rules: IgnoreRules): AsyncGenerator<string[]> {
-  const entries = await readdir(join(context, folder), { withFileTypes: true });
-  for (const entry of entries
-    .filter(({ name }) => name !== '.git')
-    .toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
-    const path = folder === '' ? entry.name : `${folder}/${entry.name}`;
-    const isIncluded = !rules.ignores(path);
-    if (isIncluded) yield [path, await describe(join(context, path), entry.isSymbolicLink())];
-    if (entry.isDirectory() && (isIncluded || rules.mayInclude(path))) yield* entriesIn(context, path, rules);
-  }
 }
 
 async function describe(path: string, isLink: boolean): Promise<string> {

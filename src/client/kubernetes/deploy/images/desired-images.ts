@@ -1,13 +1,14 @@
 /** Lists the images that a deploy needs, and says for which platform they are built. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { namedSecrets } from '../../../../app/build-context/named-secrets.ts';
 import { PACKAGE_FOLDER } from '../../../../base/own-program.ts';
 import { defined } from '../../../../base/defined.ts';
 import type { Environment } from '../../../../base/environment.ts';
 import { errorCode, messageOf, UserError } from '../../../../base/errors.ts';
 import { version } from '../../../../base/own-build.ts';
 import type { ClusterFile } from '../cluster-file.ts';
-import { contentTag, resolveBuild, type BuildInput } from './build-context.ts';
+import { contentTag, refusePrivateFiles, resolveBuild, type BuildInput } from './build-context.ts';
 import type { ImageName } from './image-store.ts';
 
 export interface DesiredImage extends ImageName {
@@ -17,14 +18,18 @@ export interface DesiredImage extends ImageName {
   readonly services: readonly string[];
 }
 
-/** Services with the same `build` share the image of the first. */
-export async function serviceImages({ app, folder }: ClusterFile, platform: string): Promise<DesiredImage[]> {
+/** Services with the same `build` share the image of the first. @throws UserError */
+export async function serviceImages(
+  { app, spec, folder }: ClusterFile,
+  platform: string,
+): Promise<DesiredImage[]> {
   const images = new Map<string, DesiredImage>();
   for (const { name, build } of app.services) {
     if (build === undefined) continue;
     try {
       const input = resolveBuild(build, folder, platform);
       const key = JSON.stringify(input);
+      if (!images.has(key)) await refusePrivateFiles(input, await namedSecrets(folder, spec));
       const image = images.get(key) ?? {
         name: `${app.name}-${name}`,
         tag: await contentTag(input),

@@ -1,0 +1,94 @@
+/** Finds a build's Dockerfile and ignore file, and lists what the builder is given. */
+import { existsSync, statSync, type Dirent } from 'node:fs';
+import { readdir, readFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import dockerignore from '@balena/dockerignore';
+import { UserError } from '../../base/errors.ts';
+import type { Build } from '../service-model.ts';
+
+/** A build with absolute paths. */
+export interface BuildContext {
+  readonly context: string;
+  readonly dockerfile: string;
+  readonly ignoreFile: string | undefined;
+  readonly target: string | undefined;
+  readonly args: Readonly<Record<string, string>>;
+}
+
+/** @throws UserError when the context or the Dockerfile does not exist */
+export function resolveContext(build: Build, folder: string): BuildContext {
+  const context = resolve(folder, build.context);
+  if (statSync(context, { throwIfNoEntry: false })?.isDirectory() !== true)
+    throw new UserError(`${context} is not a folder; correct build.context`);
+  const names = build.dockerfile === undefined ? ['Dockerfile', 'Containerfile'] : [build.dockerfile];
+  const dockerfile = names.map((name) => resolve(context, name)).find(isFile);
+  if (dockerfile === undefined)
+    throw new UserError(
+      `there is no ${names.join(' or ')} in ${context}; write one, or set build.dockerfile`,
+    );
+  const ignoreFile = [`${dockerfile}.dockerignore`, join(context, '.dockerignore')].find(isFile);
+  return { context, dockerfile, ignoreFile, target: build.target, args: build.args ?? {} };
+}
+
+function isFile(path: string): boolean {
+  return existsSync(path) && statSync(path).isFile();
+}
+
+export interface ContextEntry {
+  /** It is relative to the context. */
+  readonly path: string;
+  readonly entry: Dirent;
+}
+
+/**
+ * Lists what the ignore file lets through, in a fixed order. Git rewrites its own files even when nothing has changed, so `.git` is
+ * left out.
+ * @param enters whether a folder's content is listed
+ */
+export async function* contextEntries(
+  { context, ignoreFile }: BuildContext,
+  enters: (folder: string) => boolean = () => true,
+): AsyncGenerator<ContextEntry> {
+  const rules = ignoreRules(ignoreFile === undefined ? '' : await readFile(ignoreFile, 'utf8'));
+  async function* entriesIn(folder: string): AsyncGenerator<ContextEntry> {
+    const entries = await readdir(join(context, folder), { withFileTypes: true });
+    for (const entry of entries
+      .filter(({ name }) => name !== '.git')
+      .toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+      const path = folder === '' ? entry.name : `${folder}/${entry.name}`;
+      const isIncluded = !rules.ignores(path);
+      if (isIncluded) yield { path, entry };
+      if (entry.isDirectory() && (isIncluded || rules.mayInclude(path)) && enters(path))
+        yield* entriesIn(path);
+    }
+  }
+  yield* entriesIn('');
+}
+
+interface IgnoreRules {
+  ignores(path: string): boolean;
+  /** Whether an exception could match something inside this ignored folder. */
+  mayInclude(folder: string): boolean;
+}
+
+function ignoreRules(text: string): IgnoreRules {
+  // Trimming also removes a byte order mark and carriage returns.
+  const lines = text.split('\n').map((line) => line.trim());
+  const matcher = (dockerignore as unknown as typeof dockerignore.default)({ ignorecase: false }).add(lines);
+  const exceptions = lines
+    .filter((line) => line.startsWith('!'))
+    .map((line) => line.replace(/^!\s*(\.?\/)*/, ''));
+  return {
+    ignores: (path) => matcher.ignores(path),
+    mayInclude: (folder) =>
+      exceptions.some((pattern) => {
+        const [literal = ''] = pattern.split(/[*?[\\]/);
+        return literal.startsWith(`${folder}/`) || (literal !== pattern && folder.startsWith(literal));
+      }),
+  };
+}
+
+/** Returns a line of an ignore file that matches the path. Builders disagree about escapes, so `?` stands for a special character. */
+export function ignoreLine(path: string): string {
+  return path.replaceAll(/^[#!]|[^\w./@=~\-\u0080-\uFFFF]/g, '?');
+}

@@ -1,0 +1,56 @@
+/** Lists the files that a project itself says are secrets, whatever they are called. */
+import { readdir, readFile } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import { parseDocument } from 'yaml';
+import { UserError } from '../../base/errors.ts';
+import { orUndefined } from '../../base/or-undefined.ts';
+import { entriesOf, valueAt } from '../../base/raw-value.ts';
+import { loadProject } from '../init/compose/project/load-project.ts';
+
+const PROJECT_FILE = /^((docker-)?compose\b.*|holdfast\b.*)\.ya?ml$/;
+
+/**
+ * Returns absolute paths. All environments and Compose files count, because an image for staging must not have production's file.
+ * @param specs the application's files that are already loaded, which may have any name
+ */
+export async function namedSecrets(folder: string, ...specs: readonly unknown[]): Promise<Set<string>> {
+  const read = (path: string): Promise<string | undefined> =>
+    readFile(resolve(folder, path), 'utf8').catch(() => undefined);
+  // A file that is broken, or that is not in use here, must not stop a build.
+  const parse = async (path: string): Promise<unknown> => {
+    const document = parseDocument((await read(path)) ?? '', { merge: true, logLevel: 'silent' });
+    return orUndefined((): unknown => document.toJS(), Error);
+  };
+  const files = await Promise.all(
+    (await readdir(folder)).filter((name) => PROJECT_FILE.test(name)).map(parse),
+  );
+  const values = files.flatMap((file) => valuesOf(valueAt(file, 'environments'), 'values').flat());
+  // Only the whole project has `include`, `extends` and variables resolved.
+  const project = await loadProject({ folder, shell: {}, read }).catch((error: unknown) => {
+    if (!(error instanceof UserError)) throw error;
+  });
+  const all = [...specs, ...files, ...(await Promise.all(texts(values).map(parse))), project?.compose];
+  return new Set(all.flatMap(secretsIn).map((path) => resolve(folder, path)));
+}
+
+/** Takes a Compose file, a `holdfast.yaml` or a values file. Other mounted files are configuration. */
+function secretsIn(file: unknown): string[] {
+  const ofServices = entriesOf(valueAt(file, 'services')).flatMap(([, service]) => [
+    ...[valueAt(service, 'env_file')].flat().map((one) => valueAt(one, 'path') ?? one),
+    ...[valueAt(service, 'envFrom')].flat().map((one) => valueAt(one, 'file')),
+    ...valuesOf(valueAt(service, 'env'), 'file'),
+    ...entriesOf(valueAt(service, 'files')).map(([path, source]) =>
+      dirname(join('/', path)) === '/run/secrets' ? valueAt(source, 'file') : undefined,
+    ),
+  ]);
+  const others = ['secrets', 'database'].flatMap((key) => valuesOf(valueAt(file, key), 'file'));
+  return texts([...ofServices, ...others]);
+}
+
+function valuesOf(map: unknown, key: string): unknown[] {
+  return entriesOf(map).map(([, value]) => valueAt(value, key));
+}
+
+function texts(values: readonly unknown[]): string[] {
+  return values.filter((value) => typeof value === 'string');
+}
