@@ -1,5 +1,6 @@
 /** The variables that carry the components of `DATABASE_URL`, and which services get them. Pure. */
 import type { App, Service } from './model.ts';
+import { hasDatabaseAccount } from './service-access.ts';
 
 export const DATABASE_PARTS = [
   'DATABASE_HOST',
@@ -14,7 +15,8 @@ export function getsDatabaseParts({ databaseVariables }: Service): boolean {
 }
 
 /** Returns the component variables that Holdfast sets although `holdfast.yaml` does not mention them. */
-export function implicitParts({ database }: App, { databaseVariables, env }: Service): string[] {
-  if (database === undefined || databaseVariables !== undefined) return [];
+export function implicitParts({ database }: App, service: Service): string[] {
+  const { databaseVariables, env } = service;
+  if (database === undefined || databaseVariables !== undefined || !hasDatabaseAccount(service)) return [];
   return DATABASE_PARTS.filter((name) => !(name in env));
 }

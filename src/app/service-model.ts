@@ -152,6 +152,10 @@ export interface Service {
   readonly rollout?: RolloutSteps;
   /** Set for a worker, which has no address, gets no requests, and is ready while it runs. */
   readonly isWorker?: true;
+  /** Set if the service has no access to the database. */
+  readonly databaseAccount?: false;
+  /** `ledgerAccessOf` knows the default. */
+  readonly ledgerAccess?: 'none' | 'append' | 'erase';
   /** Set if the service uses the migrator's account instead of its own. */
   readonly changesSchema?: true;
   /**

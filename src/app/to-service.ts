@@ -37,13 +37,21 @@ export function toService(name: string, service: ServiceInFile, file: AppFile): 
     health: toHealth(service),
     ...defined({ resources: toResources(reserved, file.resources, service.resources) }),
     ...(service.port === 'none' ? { isWorker: true } : {}),
-    ...(service.changesSchema ? { changesSchema: true } : {}),
+    ...toAccess(service),
     ...(stateful === undefined ? {} : { stateful: { ...stateful, key: toUserKey(stateful.key) } }),
     instances: { min, max, ...defined(load) },
     stop: service.stop,
     ...toProcess(service),
     ...toInputs(service),
     ...defined({ placement: toPlacement(file, service), podPatch: unlessEmpty(service.podPatch) }),
+  };
+}
+
+function toAccess({ databaseAccount, changesSchema, ledgerAccess }: ServiceInFile): Partial<Service> {
+  return {
+    ...(databaseAccount === false ? { databaseAccount } : {}),
+    ...(changesSchema ? { changesSchema } : {}),
+    ...defined({ ledgerAccess }),
   };
 }
 

@@ -1,5 +1,6 @@
 /** Finds the database of an application on this machine, for tools that connect to it directly. */
 import type { App } from '../app/model.ts';
+import { servicesWithAccount } from '../app/service-access.ts';
 import type { Environment } from '../base/environment.ts';
 import { UserError } from '../base/errors.ts';
 import { serviceUser } from '../database/accounts.ts';
@@ -37,6 +38,6 @@ export async function localDatabase(
   const [host, port] = [endpoint.host, writePort(endpoint, database, user)];
   return {
     url: connectionUrl({ user, password, host, port, database: database.name }),
-    accounts: app.services.map(({ name }) => serviceUser(name)),
+    accounts: servicesWithAccount(app).map(({ name }) => serviceUser(name)),
   };
 }

@@ -57,6 +57,8 @@ export const ENVIRONMENT_KEYS: KeysByPlatform = {
   kubernetes: [
     'env',
     'dependsOn',
+    'databaseAccount',
+    'ledgerAccess',
     'changesSchema',
     'stateful.handoff',
     'stateful.key',
@@ -68,6 +70,8 @@ export const ENVIRONMENT_KEYS: KeysByPlatform = {
     'envFrom',
     'files',
     'dependsOn',
+    'databaseAccount',
+    'ledgerAccess',
     'changesSchema',
     'stateful.handoff',
     'stateful.key',

@@ -32,7 +32,7 @@ test('an acknowledged entry is readable through a lagging server', async () => {
     });
     await admin.query('UNLOCK TABLES');
     assert.equal((await read).length, 1);
-    await ledgers.client('ahead').erase('first', 1);
+    await ledgers.eraser('ahead').erase('first', 1);
     assert.equal((await ledgers.client('behind').read('first'))[0]?.payload, null);
   } finally {
     admin.destroy();

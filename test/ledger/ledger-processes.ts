@@ -5,6 +5,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Ledger } from '../../src/ledger/client/ledger.ts';
+import { eraseToken } from '../../src/ledger/erase-token.ts';
 import { eventually } from '../support/haproxy.ts';
 import { keepLog } from '../support/kept-logs.ts';
 import { freePort } from '../support/free-port.ts';
@@ -74,6 +75,12 @@ export class LedgerProcesses implements AsyncDisposable {
 
   client(name: string, timeout = 60_000): Ledger {
     return new Ledger({ url: this.url(name), timeout });
+  }
+
+  /** Returns the client of a service with `ledgerAccess: erase`. */
+  eraser(name: string): Ledger {
+    const token = eraseToken({ token: TOKEN, seed: SEED });
+    return new Ledger({ url: `http://127.0.0.1:${this.#ports.get(name)}/${token}` });
   }
 
   pid(name: string): number {

@@ -208,11 +208,13 @@ describe('the ledger', () => {
     assert.equal(verifyConsistency(earlier, await ledger.consistency('proved', 300), publicKey).size, 700);
   });
 
-  it('erases a payload, and every proof stays valid', async () => {
+  it('erases a payload only for a client that may, and every proof stays valid', async () => {
     const entry = { key: 'ann', payload: 'Ann, 12 Long Road' };
     const receipt = await ledger.append('persons', entry);
     const before = await ledger.prove('persons', 1);
-    const erased: Entry = await ledger.erase('persons', 1);
+    await assert.rejects(ledger.erase('persons', 1), { cause: 403, message: /ledgerAccess: erase/ });
+    assert.equal((await ledger.read('persons'))[0]?.payload, entry.payload);
+    const erased: Entry = await ledgers.eraser('one').erase('persons', 1);
     assert.deepEqual([erased.payload, erased.salt, erased.hash], [null, null, receipt.hash]);
     assert.deepEqual(await ledger.prove('persons', 1), before);
     assert.deepEqual(await ledger.append('persons', entry), receipt);

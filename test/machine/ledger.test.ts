@@ -21,6 +21,7 @@ services:
   web:
     run: ${JSON.stringify(services.counter)}
     instances: { min: 1, max: 1 }
+  other: { run: sleep 3600, port: none, instances: { min: 1 }, ledgerAccess: erase }
 database: { topology: single }
 migrations: { path: ./migrations }
 ledger: { store: database }
@@ -82,6 +83,7 @@ test('the ledger runs beside the application, and is used from the command line'
   // A server creates its accounts again when it starts. The very first connection must not get more.
   killNow(app.pids()['database'] ?? 0);
   await onlySubmits(databaseUrl, 'b');
+  await accessIsAskedFor(app, url);
   await continuesUnderNewOrigin(app, migratorUrl);
 
   await app.edit('ledger: { store: database }\n', '');
@@ -93,6 +95,26 @@ test('the ledger runs beside the application, and is used from the command line'
   await app.must('ledger', 'new-origin', 'orders', '--yes');
   assert.equal(existsSync(`${app.state.root}/ledger/orders.checkpoint`), false);
 });
+
+/** Only `other` may erase, and it loses the database and the ledger when it gives up its account. */
+async function accessIsAskedFor(app: AppFolder, ledgerUrl: string): Promise<void> {
+  const variables = async (): Promise<Record<string, string>> =>
+    JSON.parse(
+      (await app.must('run', 'other', '--', process.execPath, '-p', 'JSON.stringify(process.env)')).stdout,
+    ) as Record<string, string>;
+  const erase = async (url: string): Promise<number> =>
+    (await fetch(`${url}/logs/orders/entries/2`, { method: 'DELETE' })).status;
+  const { LEDGER_URL = '', DATABASE_URL = '' } = await variables();
+  assert.equal(await erase(ledgerUrl), 403);
+  await eventually('the other service erases', async () => (await erase(LEDGER_URL)) === 200);
+  await app.must('ledger', 'erase', 'orders', '2');
+
+  await app.edit('ledgerAccess: erase', 'databaseAccount: false');
+  await app.must('up', '--detach');
+  const left = Object.keys(await variables()).filter((name) => /^(DATABASE|LEDGER)_/.test(name));
+  assert.deepEqual(left, []);
+  await assert.rejects(createConnection(DATABASE_URL), { errno: 1045 });
+}
 
 /** The entries, a checkpoint and the public key are enough to verify a log. */
 async function offline(app: AppFolder, tail: string): Promise<void> {

@@ -54,6 +54,8 @@ function appWith(web: unknown, rest: object = { database: { topology: 'single' }
   return appFromData({ name: 'shop', services, routes: { '/': 'other', ...routeTo(web) }, ...rest });
 }
 
+const WITH_LEDGER = { database: { topology: 'single' }, ledger: { store: 'database' } };
+
 function routeTo(web: unknown): object {
   return valueAt(web, 'port') === 'none' || valueAt(web, 'protocol') === 'tcp' ? {} : { '/web': 'web' };
 }
@@ -85,9 +87,12 @@ const SAMPLES = [
 ];
 
 /** The values of optional keys that mean the same as leaving them out. */
-const DEFAULTS = new Set<unknown>(['all', 'http', 'rolling']);
-/** Only an existing folder is a valid `workingDir` on a machine. */
-const FOLDER = ['other'];
+const DEFAULTS = new Set<unknown>(['all', 'http', 'rolling', 'append']);
+/** Only an existing folder is a valid `workingDir` on a machine, and a service has an account by default. */
+const OWN_SAMPLES: Readonly<Record<string, readonly unknown[]>> = {
+  workingDir: ['other'],
+  databaseAccount: [false],
+};
 
 /** Yields the path of each key that has no fixed keys below it, with the values to try. */
 function* schemaKeys(
@@ -95,7 +100,7 @@ function* schemaKeys(
   path: readonly string[],
 ): Generator<[readonly string[], readonly unknown[]]> {
   const names = keysOf(valueAt(schema, 'properties'));
-  const samples = path[0] === 'workingDir' ? FOLDER : SAMPLES;
+  const samples = OWN_SAMPLES[path[0] ?? ''] ?? SAMPLES;
   if (names.length === 0) yield [path, (valueAt(schema, 'enum') as unknown[] | undefined) ?? samples];
   for (const name of names) yield* schemaKeys(valueAt(schema, 'properties', name), [...path, name]);
 }
@@ -114,7 +119,7 @@ function changed(base: object, path: readonly string[], values: readonly unknown
     const parsed = serviceSchema.safeParse(web);
     if (!parsed.success || digest(parsed.data) === digest(serviceSchema.parse(base))) continue;
     try {
-      return appWith(web);
+      return appWith(web, WITH_LEDGER);
     } catch (error) {
       if (!(error instanceof UserError)) throw error;
     }
@@ -141,7 +146,8 @@ for (const platform of ['kubernetes', 'machine'] as const) {
       'the walk reaches nested keys',
     );
     const bases = [];
-    for (const web of [STATELESS, STICKY, HANDOFF]) bases.push({ web, hash: await hashOf(appWith(web)) });
+    for (const web of [STATELESS, STICKY, HANDOFF])
+      bases.push({ web, hash: await hashOf(appWith(web, WITH_LEDGER)) });
     for (const [path, values] of KEYS) {
       const restarts: boolean[] = [];
       for (const { web, hash } of bases) {

@@ -481,9 +481,19 @@ spec:
                             pattern: ^[A-Za-z][A-Za-z0-9-]*$
                             maxLength: 100
                             description: The request header that identifies a user, for a stateless service whose clients keep no cookies.
+                      databaseAccount:
+                        type: boolean
+                        description: With false, the service gets no database account and no DATABASE_ variables.
+                      ledgerAccess:
+                        type: string
+                        enum:
+                          - none
+                          - append
+                          - erase
+                        description: What LEDGER_URL allows besides reading. The default is append, or none without a database account.
                       changesSchema:
                         type: boolean
-                        description: "Whether the service may change the schema of the database itself. Default: false."
+                        description: "Whether the service may change the schema itself. That gives it every table, also those of the ledger. Default: false."
                       databaseVariables:
                         type: string
                         enum:
@@ -1022,7 +1032,7 @@ spec:
                   type: object
                   required:
                     - topology
-                  description: The MariaDB database, which every service gets as DATABASE_URL.
+                  description: The MariaDB database, which services get as DATABASE_URL.
                   properties:
                     topology:
                       type: string

@@ -23,6 +23,8 @@ export interface FolderFacts extends ProgramFacts {
   readonly subfolders: readonly (ProgramFacts & { readonly path: string })[];
   /** The contents of the files that can identify a framework, by file name. */
   readonly texts?: Readonly<Record<string, string>>;
+  /** Set if a Java or Kotlin source has a `@Scheduled` method. */
+  readonly hasScheduledMethods?: boolean;
   /** The relative paths of the folders that hold `V1__name.sql` files. */
   readonly migrationFolders: readonly string[];
 }
@@ -35,4 +37,6 @@ export interface ServiceGuess {
   readonly ready?: string;
   /** Set for a service that does not listen on a port. */
   readonly isWorker?: true;
+  /** Set for a service that schedules work, or may do so. */
+  readonly runsOnce?: true;
 }

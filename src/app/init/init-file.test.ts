@@ -164,6 +164,28 @@ test('a Procfile says which processes there are', () => {
   );
 });
 
+test('a process that schedules work has one instance, also during a release', () => {
+  const alone = (facts: Partial<FolderFacts>): string[] =>
+    init(facts)
+      .services.filter(({ instances, strategy }) => instances.max === 1 && strategy === 'recreate')
+      .map(({ name }) => name);
+  const Procfile = 'web: gunicorn app\nclock: python clock.py\ncelery_worker: celery -A app worker -B\n';
+  assert.deepEqual(alone({ texts: { Procfile, 'requirements.txt': 'APScheduler' } }), [
+    'clock',
+    'celery-worker',
+  ]);
+  const withCron = packageOf({ dependencies: ['node-cron'] });
+  assert.deepEqual(alone({ files: ['server.js'], package: withCron }), ['shop']);
+  assert.deepEqual(alone({ texts: { 'pom.xml': 'spring-boot' }, hasScheduledMethods: true }), ['shop']);
+  const subfolders = [
+    { path: 'web', files: ['server.js'] },
+    { path: 'mail', files: ['server.js'], package: withCron },
+    { path: 'scheduler', files: ['index.js'] },
+  ];
+  assert.deepEqual(alone({ subfolders }), ['mail', 'scheduler']);
+  assert.deepEqual(alone({ files: ['server.js'] }), []);
+});
+
 test('the name comes from the package without its scope, else from the folder', () => {
   assert.equal(init({ package: packageOf({ name: '@acme/Web_Shop' }) }).name, 'web-shop');
   assert.equal(init({ folderName: 'Größe & Gewicht 2' }).name, 'gro-e-gewicht-2');

@@ -15,7 +15,7 @@ export function initFile(facts: FolderFacts): string {
     routes(guess),
     database(guess),
     migrations(guess),
-    BACKUP,
+    backup(guess),
     ROUTER,
   ];
   return `${blocks.join('\n\n')}\n`;
@@ -74,16 +74,27 @@ function firstService(guess: ServiceGuess, facts: FolderFacts): string {
     #  # Keep secrets out of this file: this one is generated at the first start ...
     #  TOKEN_KEY: { generate: 32 }
     #  # ... and on a machine this one comes from the shell that runs \`holdfast up\`.
-    #  MAIL_PASSWORD: { from: MAIL_PASSWORD }
-    # Sticky sessions, for a service that keeps sessions in memory.
+    #  MAIL_PASSWORD: { from: MAIL_PASSWORD }${guess.runsOnce ? '' : SEVERAL_INSTANCES}`;
+}
+
+const SEVERAL_INSTANCES = `
+    # Sticky sessions, for a service that keeps sessions in memory. The router gives each user a random cookie.
     #stateful:
-    #  key: { header: x-user }
+    #  key: { cookie: holdfast-user, assign: true }
     #  idle: 15m
     #  drain: 10m
     #instances: { min: 2, max: 10 }`;
-}
+
+const ONE_INSTANCE = `
+    # One instance, also during a release, because a second would repeat any scheduled work. If it has none, remove both lines.
+    instances: { min: 1, max: 1 }
+    strategy: recreate`;
 
 function service(guess: ServiceGuess): string {
+  return command(guess) + (guess.runsOnce ? ONE_INSTANCE : '');
+}
+
+function command(guess: ServiceGuess): string {
   if (guess.isWorker === true)
     return `  ${scalar(guess.name)}:\n    run: ${scalar(guess.run ?? '')}\n    port: none # a worker, which does not listen`;
   const comment =
@@ -112,11 +123,13 @@ ${mark}database:
 ${mark}  topology: single`;
 }
 
-const BACKUP = `# Continuous backups of the database, to a folder or to s3://BUCKET/PATH. \`holdfast restore\` goes back to any second.
+function backup({ name }: AppGuess): string {
+  return `# Continuous backups of the database, to a folder outside this one or to s3://BUCKET/PATH. \`holdfast restore\` goes back to any second.
 #backup:
-#  to: ./backups
+#  to: ../${name}-backups
 #  # Every Sunday at 05:00 UTC, a restore is compared with the live data.
 #  verify: '0 5 * * 0'`;
+}
 
 function migrations(guess: AppGuess): string {
   if (guess.migrate !== undefined) {

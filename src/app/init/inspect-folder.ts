@@ -1,6 +1,6 @@
 /** Inspects a folder for `init`: its entries, those one level below, and its `package.json` files. */
 import type { Dirent } from 'node:fs';
-import { readdir, readFile } from 'node:fs/promises';
+import { glob, readdir, readFile } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import * as z from 'zod';
 import { errorCode, OperationError, UserError } from '../../base/errors.ts';
@@ -46,6 +46,7 @@ export async function inspectFolder(folder: string): Promise<FolderFacts> {
     ...(await inspectProgram(root)),
     subfolders,
     texts: await textsIn(root),
+    ...((await hasScheduledMethods(root)) ? { hasScheduledMethods: true } : {}),
     migrationFolders: await migrationFoldersIn(root),
   };
 }
@@ -60,6 +61,17 @@ async function textsIn(root: string): Promise<Record<string, string>> {
     return [name, text.slice(0, MOST_CHARACTERS)] as const;
   });
   return Object.fromEntries(await Promise.all(read));
+}
+
+async function hasScheduledMethods(root: string): Promise<boolean> {
+  for await (const entry of glob('src/main/**/*.{java,kt}', { cwd: root, withFileTypes: true })) {
+    if (
+      entry.isFile() &&
+      /^\s*@Scheduled\b/m.test(await readFile(resolve(root, entry.parentPath, entry.name), 'utf8'))
+    )
+      return true;
+  }
+  return false;
 }
 
 async function foldersIn(root: string, path: string): Promise<string[]> {
@@ -99,8 +111,8 @@ async function readJson(file: string): Promise<object> {
 async function migrationFoldersIn(root: string): Promise<string[]> {
   const found = await Promise.all(
     MIGRATION_FOLDERS.map(async (path) => {
-      const entries = await list(join(root, path));
-      return entries.some((entry) => entry.isFile() && /^V\d+__.*\.sql$/.test(entry.name)) ? [path] : [];
+      const files = glob('**/V[0-9]*__*.sql', { cwd: join(root, path) });
+      return (await files.next()).done === true ? [] : [path];
     }),
   );
   return found.flat();

@@ -87,12 +87,13 @@ function spring({ subfolders, texts = {} }: FolderFacts): Framework | undefined 
   return { web: { run, ready: project.includes('actuator') ? '/actuator/health' : '/' } };
 }
 
-/** A Procfile has one process per line. `release` runs before each release, and only `web` listens. */
+/**
+ * A Procfile has one process per line. `release` runs before each release, and only `web` listens. Nothing shows for certain
+ * which worker schedules work, so each gets one instance, as it does from a Procfile runner.
+ */
 function fromProcfile({ texts = {} }: FolderFacts, known: Framework | undefined): FrameworkGuess | undefined {
-  const lines = [
-    ...(texts['Procfile'] ?? '').matchAll(/^([a-z][a-z0-9-]{0,20}[a-z0-9]):[ \t]*([^\s\0][^\0\r\n]*?)\s*$/gm),
-  ];
-  const commands = new Map(lines.map(([, type = '', command = '']) => [type, command]));
+  const lines = [...(texts['Procfile'] ?? '').matchAll(/^([A-Za-z][\w-]*):[ \t]*([^\s\0][^\0\r\n]*?)\s*$/gm)];
+  const commands = new Map(lines.map(([, type = '', command = '']) => [serviceName(type), command]));
   const web = commands.get('web');
   if (web === undefined) return undefined;
   const migrate = commands.get('release') ?? known?.migrate;
@@ -100,10 +101,14 @@ function fromProcfile({ texts = {} }: FolderFacts, known: Framework | undefined)
   return {
     services: [
       { name: 'web', run: web, ...(known === undefined ? {} : { ready: known.web.ready }) },
-      ...workers.map(([name, run]) => ({ name, run, isWorker: true }) as const),
+      ...workers.map(([name, run]) => ({ name, run, isWorker: true, runsOnce: true }) as const),
     ],
     ...(migrate === undefined ? {} : { migrate }),
   };
+}
+
+function serviceName(type: string): string {
+  return type.toLowerCase().replaceAll('_', '-').slice(0, 22).replace(/-+$/, '');
 }
 
 /** The Procfile entries that are not workers, and the names that Holdfast reserves. */

@@ -7,6 +7,7 @@ import { isFreeDatabaseName } from '../schema/database-schema.ts';
 import { defined } from '../../base/defined.ts';
 import type { FolderFacts, ProgramFacts, ServiceGuess } from './folder-facts.ts';
 import { namesMariadb, recogniseFramework } from './recognise-framework.ts';
+import { hasEmbeddedScheduler, isScheduler } from './schedulers.ts';
 import { COMPONENT_NAMES } from '../schema/service-schema.ts';
 
 export interface AppGuess {
@@ -59,7 +60,7 @@ export function recognise(facts: FolderFacts): AppGuess {
   const hasDatabase = migrations !== undefined || usesMariadb(facts) || namesMariadb(facts);
   const name = appName(facts);
   const framework = recogniseFramework(facts, nameAlone(name));
-  const services = framework?.services ?? frontFirst(servicesOf(facts, name), name);
+  const services = withSchedulers(framework?.services ?? frontFirst(servicesOf(facts, name), name), facts);
   const migrate = framework?.migrate ?? (hasDatabase ? prismaCommand(facts) : undefined);
   return {
     name,
@@ -67,6 +68,18 @@ export function recognise(facts: FolderFacts): AppGuess {
     hasDatabase,
     ...(migrations === undefined ? defined({ migrate }) : { migrations: `./${migrations}` }),
   };
+}
+
+/** A scheduling library of the whole project belongs to its scheduler process. Without one, any service may use it. */
+function withSchedulers([first, ...others]: AppGuess['services'], facts: FolderFacts): AppGuess['services'] {
+  const schedules = ({ name, run = '' }: ServiceGuess): boolean => {
+    const script = /^(?:npm|yarn|pnpm) (?:run )?(\S+)/.exec(run)?.[1] ?? '';
+    return isScheduler(others.length === 0 ? '' : name, run, facts.package?.scripts[script]);
+  };
+  const mayBeAnywhere = hasEmbeddedScheduler(facts) && ![first, ...others].some(schedules);
+  const marked = (service: ServiceGuess): ServiceGuess =>
+    mayBeAnywhere || schedules(service) ? { ...service, runsOnce: true } : service;
+  return [marked(first), ...others.map(marked)];
 }
 
 /** Returns the name for an application's only service. */
@@ -133,7 +146,13 @@ function subfolderService(
     return [];
   if (rootStarts && folder.package === undefined) return [];
   const run = commandIn(folder.path, folder, facts);
-  return run === undefined ? [] : [{ name, run }];
+  return run === undefined ? [] : [{ name, run, ...schedulingOf(folder) }];
+}
+
+function schedulingOf(program: ProgramFacts): Pick<ServiceGuess, 'runsOnce'> {
+  return hasEmbeddedScheduler(program) || isScheduler(program.package?.scripts['start'])
+    ? { runsOnce: true }
+    : {};
 }
 
 /** Returns the command that starts the program in `path` (empty for the root), to be run from the root. */

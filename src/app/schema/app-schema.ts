@@ -37,7 +37,7 @@ export const appFileSchema = group('name, services and more', {
       'Maps path prefixes, with or without a host name, to services, and the most specific match wins.',
     ),
   router: router.prefault({}).describe('The entry point for users.'),
-  database: database.optional().describe('The MariaDB database, which every service gets as DATABASE_URL.'),
+  database: database.optional().describe('The MariaDB database, which services get as DATABASE_URL.'),
   migrations: migrations
     .optional()
     .describe('The schema migrations, applied in order before new code starts.'),

@@ -203,10 +203,21 @@ export const service = group('run, image and more', {
     .describe(
       'Enables canary releases: a new version gets its users in steps, and is rolled back if it is worse.',
     ),
+  databaseAccount: trueOrFalse
+    .optional()
+    .describe('With false, the service gets no database account and no DATABASE_ variables.'),
+  ledgerAccess: z
+    .enum(['none', 'append', 'erase'], { error: 'none, append or erase' })
+    .optional()
+    .describe(
+      'What LEDGER_URL allows besides reading. The default is append, or none without a database account.',
+    ),
   changesSchema: z
     .boolean({ error: 'true or false' })
     .default(false)
-    .describe('Whether the service may change the schema of the database itself.'),
+    .describe(
+      'Whether the service may change the schema itself. That gives it every table, also those of the ledger.',
+    ),
   databaseVariables: z
     .enum(['all', 'url'], { error: 'all or url' })
     .optional()

@@ -17,6 +17,7 @@ export function serviceFindings(app: App, data: unknown): ValidationFinding[] {
   return [
     ...app.services.flatMap((service) => [
       ...checkProcess(service, data),
+      ...checkAccess(service, data),
       ...checkHealth(service, data),
       ...checkStateful(service, data),
       ...checkRollout(app, service, data),
@@ -55,6 +56,12 @@ function checkProcess(service: Service, data: unknown): ValidationFinding[] {
       ? refused(data, pathOf(service), ['strategy'], inPlace)
       : []),
   ];
+}
+
+function checkAccess({ name, databaseAccount, changesSchema }: Service, data: unknown): ValidationFinding[] {
+  if (databaseAccount !== false) return [];
+  const keys = ['databaseVariables', ...(changesSchema ? ['changesSchema'] : [])];
+  return refused(data, ['services', name], keys, 'the service has databaseAccount: false');
 }
 
 function checkHealth(service: Service, data: unknown): ValidationFinding[] {

@@ -2,6 +2,7 @@
 import { nearestName } from '../../base/nearest-name.ts';
 import { DATABASE_PARTS, getsDatabaseParts } from '../database-variables.ts';
 import type { App, Service } from '../model.ts';
+import { hasDatabaseAccount, ledgerAccessOf } from '../service-access.ts';
 import {
   addressedServices,
   addressVariableNames,
@@ -24,7 +25,9 @@ function layoutNames(service: Service): string[] {
   return Object.keys(layoutVariables(service, { files: '', volume: () => '', port: () => 0 }));
 }
 
-function holdfastVariables({ database, ledger, services }: App, service: Service): string[] {
+function holdfastVariables(app: App, service: Service): string[] {
+  const { ledger, services } = app;
+  const database = hasDatabaseAccount(service) ? app.database : undefined;
   return [
     ...(service.isWorker ? [] : ['HOST', 'PORT']),
     'INSTANCE',
@@ -33,7 +36,7 @@ function holdfastVariables({ database, ledger, services }: App, service: Service
       ? []
       : ['DATABASE_URL', ...(getsDatabaseParts(service) ? DATABASE_PARTS : [])]),
     ...(hasSeveralServers(database) ? ['DATABASE_READ_URL'] : []),
-    ...(ledger === undefined ? [] : ['LEDGER_URL']),
+    ...(ledger === undefined || ledgerAccessOf(service) === 'none' ? [] : ['LEDGER_URL']),
     ...layoutNames(service),
     ...services.flatMap(addressVariableNames),
   ];

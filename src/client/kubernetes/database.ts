@@ -68,7 +68,7 @@ async function urlOf(request: UrlRequest, { client, ref }: ClusterApp): Promise<
   const secret = await client.get<Secret>(RESOURCE_TYPES.Secret, { ...ref, name: accountsSecret(app) });
   const password = valueAt(secret, 'data', user);
   if (typeof password !== 'string')
-    throw new UserError(`--login is a service or migrator, not "${request.login}"`);
+    throw new UserError(`--login is a service with a database account, or migrator, not "${request.login}"`);
   return connectionUrl({ user, password: Buffer.from(password, 'base64').toString(), ...address });
 }
 

@@ -5,6 +5,7 @@ import { parseObject } from '../../kube/kube-error.ts';
 import { objectPath, RESOURCE_TYPES, type ObjectRef } from '../../kube/kube-object.ts';
 import { forwardedFetch } from '../../kube/pod-http.ts';
 import { Ledger } from '../../ledger/client/ledger.ts';
+import { eraseToken } from '../../ledger/erase-token.ts';
 import { TOKEN_HEADER } from '../../ledger/service/forward.ts';
 import { clusterCheckpoints } from '../../platform/kubernetes/ledger-checkpoints.ts';
 import { namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
@@ -37,8 +38,10 @@ function remoteLedger(found: LedgerService): Ledger {
   return new Ledger({
     url: proxy,
     fetch: async (path, options) => {
+      const token = secret('token');
+      const given = options.method === 'DELETE' ? eraseToken({ token, seed: secret('key') }) : token;
       // The token goes in a header, because API servers write paths to their audit log.
-      const request = { ...options, headers: { ...options.headers, [TOKEN_HEADER]: secret('token') } };
+      const request = { ...options, headers: { ...options.headers, [TOKEN_HEADER]: given } };
       const pod = await readyPod(found);
       const direct = { ...request, path: path.slice(proxy.length) };
       const response = pod && (await forwardedFetch(client, { pod, port: PORTS.ledger }, direct));

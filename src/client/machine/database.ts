@@ -80,7 +80,7 @@ async function accountOf(state: StateFolder, name: string): Promise<{ user: stri
   const user = name === 'migrator' ? migratorUser : serviceUser(name);
   const password = await storedPassword(state, user);
   if (password !== undefined) return { user, password };
-  throw new UserError(`--login is a service or migrator, not "${name}"`);
+  throw new UserError(`--login is a service with a database account, or migrator, not "${name}"`);
 }
 
 /** Returns the port on which an account writes. The migrator's connections never spread over several servers. */

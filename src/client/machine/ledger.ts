@@ -4,7 +4,7 @@ import { readIfThere } from '../../base/files.ts';
 import { checkpointFolder } from '../../ledger/checkpoint-folder.ts';
 import { Ledger } from '../../ledger/client/ledger.ts';
 import { checkStateFolder } from '../../platform/machine/state/open-state-folder.ts';
-import { ledgerFiles, ledgerUrl } from '../../platform/machine/ledger/resolve-ledger.ts';
+import { ledgerFiles, storedLedgerUrls } from '../../platform/machine/ledger/resolve-ledger.ts';
 import { LEDGER } from '../../platform/machine/processes/process-record.ts';
 import type { StateFolder } from '../../platform/machine/state/state-folder.ts';
 import { ownRunningProcesses } from '../../platform/machine/processes/own-processes.ts';
@@ -25,10 +25,10 @@ async function runningUrl(state: StateFolder): Promise<string> {
   const running = await ownRunningProcesses(state);
   if (running.length === 0) throw await notRunning({ state });
   const ledger = running.find(({ record }) => record.id === LEDGER)?.record;
-  const token = await readIfThere(ledgerFiles(state).token);
-  if (ledger === undefined || token === undefined)
+  const urls = ledger && (await storedLedgerUrls(state, ledger.port));
+  if (urls === undefined)
     throw new UserError(
       'no ledger runs here: holdfast.yaml needs `ledger: { store: database }`; then see holdfast status',
     );
-  return ledgerUrl(ledger.port, token);
+  return urls.erase;
 }

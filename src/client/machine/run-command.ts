@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
 import { loadApp } from '../../app/load.ts';
+import { hasDatabaseAccount } from '../../app/service-access.ts';
 import type { Environment } from '../../base/environment.ts';
 import { messageOf } from '../../base/errors.ts';
 import { migratorUser, serviceUser } from '../../database/accounts.ts';
@@ -53,7 +54,8 @@ async function commandEnvironment(
   await warnOfOtherController(state, target);
   const shell = target.env;
   const user = migrator === true || service.changesSchema === true ? migratorUser : serviceUser(name);
-  const database = app.database && (await localDatabase(app, folder, { user, shell }));
+  const logsIn = app.database !== undefined && (migrator === true || hasDatabaseAccount(service));
+  const database = logsIn ? await localDatabase(app, folder, { user, shell }) : undefined;
   const endpoints = await runningEndpoints(app, state, database?.url);
   const { all } = await serviceEnvironment(app, service, endpoints, { folder, state, shell });
   return {

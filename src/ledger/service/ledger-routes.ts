@@ -31,6 +31,7 @@ export interface RouteRequest {
   /** The path segments below LEDGER_URL. */
   readonly path: readonly string[];
   readonly query: URLSearchParams;
+  readonly mayErase: boolean;
   /** Reads and parses the JSON body. */
   readonly body: () => Promise<unknown>;
 }
@@ -91,7 +92,7 @@ export class LedgerRoutes {
       case 'GET entries/*':
         return this.#entry(log, wholeNumber(about, 'the number of an entry'));
       case 'DELETE entries/*':
-        return this.#erase(log, wholeNumber(about, 'the number of an entry'));
+        return this.#erase(log, wholeNumber(about, 'the number of an entry'), asked);
       case 'GET receipts/*':
         return this.#receipt(log, about, numberIn(query, 'wait') ?? 0);
       case 'GET checkpoint':
@@ -195,7 +196,12 @@ export class LedgerRoutes {
     return { status: 200, body: entry };
   }
 
-  async #erase(log: string, seq: number): Promise<LedgerResponse> {
+  async #erase(log: string, seq: number, { mayErase }: RouteRequest): Promise<LedgerResponse> {
+    if (!mayErase)
+      throw new HttpError(
+        403,
+        'this LEDGER_URL may not erase: give the service `ledgerAccess: erase`, or run `holdfast ledger erase` outside it',
+      );
     if (!(await this.#parts.reader.erase(log, seq)))
       throw new HttpError(404, `the log ${log} has no entry ${seq} yet`);
     return this.#entry(log, seq);

@@ -19,6 +19,8 @@ import { logNamed } from './submissions.ts';
 export interface LedgerServerOptions extends Pick<FollowRequest, 'followers'> {
   readonly routes: LedgerRoutes;
   readonly token: string;
+  /** Allows what `token` does, and erasing. */
+  readonly eraseToken: string;
   /** Returns the sequencer's state, for health checks. */
   readonly state: () => { readonly isReady: boolean; readonly [key: string]: unknown };
   /** Returns the leader's URL if that is another process. */
@@ -55,25 +57,30 @@ async function respond(
       body: await parts.metrics(),
       headers: { 'content-type': METRICS_CONTENT_TYPE },
     });
-  const path = allowedPath(request, pathname, parts.token);
+  const { path, mayErase } = authenticate(request, pathname, parts);
   const [, log, what] = path;
   if (log !== undefined && what === 'follow')
     return follow(request, response, { parts, log: logNamed(log), query });
   const leader = shouldForward(request, path) ? parts.leader() : undefined;
   if (leader !== undefined) return forward(request, response, leader);
   const { method = 'GET' } = request;
-  send(response, await parts.routes.answer({ method, path, query, body: () => jsonOf(request) }));
+  send(response, await parts.routes.answer({ method, path, query, mayErase, body: () => jsonOf(request) }));
 }
 
 /**
  * Checks the secret, and returns the path segments after it.
  * @throws HttpError
  */
-function allowedPath({ headers }: IncomingMessage, pathname: string, token: string): string[] {
+function authenticate(
+  { headers }: IncomingMessage,
+  pathname: string,
+  { token, eraseToken }: LedgerServerOptions,
+): { readonly path: string[]; readonly mayErase: boolean } {
   const words = pathname.split('/').slice(1).map(decoded);
   const { [TOKEN_HEADER]: inHeader } = headers;
   const [given = '', ...path] = inHeader === undefined ? words : [String(inHeader), ...words];
-  if (isSame(given, token)) return path;
+  const mayErase = isSame(given, eraseToken);
+  if (mayErase || isSame(given, token)) return { path, mayErase };
   throw new HttpError(401, 'the path must begin with that of LEDGER_URL, its secret part included');
 }
 

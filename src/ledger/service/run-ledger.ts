@@ -7,6 +7,7 @@ import { messageOf } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import { signingKey } from '../checkpoint.ts';
 import type { CheckpointStore } from '../checkpoint-store.ts';
+import { eraseToken } from '../erase-token.ts';
 import { LogGuard } from '../guard.ts';
 import { LogReader } from '../log-reader.ts';
 import { AppendQueue } from '../sequencer/append-queue.ts';
@@ -62,6 +63,7 @@ export async function runLedger(
     routes,
     followers,
     token: settings.token,
+    eraseToken: eraseToken(settings),
     leader: () => (state.state === 'standby' ? state.leader : undefined),
     log,
     signal,

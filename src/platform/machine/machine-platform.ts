@@ -25,6 +25,7 @@ import { MachineMigrations } from './database/machine-migrations.ts';
 import { MIGRATIONS } from './database/migration-command.ts';
 import { MachineRouter } from './routing/machine-router.ts';
 import { resolveMachineApp, type MachineResolvedApp } from './resolve-app.ts';
+import { servicesWithAccount } from '../../app/service-access.ts';
 import { removeAccount } from './database/resolve-database.ts';
 import { Rest } from './rest.ts';
 import { ProcessTable } from './processes/process-table.ts';
@@ -196,6 +197,7 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
       case 'contract':
         return this.#migrations.runContract(current);
       case 'start-instance':
+        await this.#revokeAccount(step.service, [desired.app, current.app]);
         return this.#start(step.service, step.ordinal, current);
       case 'retire-instance':
         return this.#instances.retire(step.id, step.leaveBy);
@@ -317,6 +319,12 @@ export class MachinePlatform implements Platform<MachineResolvedApp> {
       await Promise.all(ended);
       left = left.filter(isNeeded);
     }
+  }
+
+  /** A service that has given up its database account loses it when its new version starts. */
+  async #revokeAccount(service: string, apps: readonly App[]): Promise<void> {
+    const hasAccount = apps.flatMap(servicesWithAccount).some(({ name }) => name === service);
+    if (!hasAccount) await removeAccount(this.#context.state, service);
   }
 
   /** The database account of a service that is no longer in the file is removed with its last instance. */

@@ -96,7 +96,7 @@ export async function resolveMachineApp(preparation: ResolveAppInput): Promise<M
   const ledger = await resolveLedger(preparation, migratorUrl);
   const listeners = await resolveListeners(app, preparation.ports, preparation.table);
   const servicePorts = Object.fromEntries(listeners.map(({ name, port }) => [name, port]));
-  const common = { routerPort: routerPorts.routerPort, ledgerUrl: ledger?.url, servicePorts };
+  const common = { routerPort: routerPorts.routerPort, ledgerUrls: ledger?.urls, servicePorts };
   const resolved = await Promise.all(
     app.services.map(async (service) => {
       const endpoints = { ...common, databaseUrl: urls[service.name], readUrl: readUrls[service.name] };

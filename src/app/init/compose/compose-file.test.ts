@@ -117,6 +117,45 @@ test("Gitea keeps its SSH port, and a driver that has the database service's nam
   );
 });
 
+test('only the services that used the database get an account', async () => {
+  const { at, said } = await translate(
+    project({
+      web: { ...WEB, environment: { DB_HOST: 'db' } },
+      api: { ...WEB, environment: { DATABASE_URL: 'mysql://ann:hunter2@db/shop' } },
+      worker: { image: 'a/worker', depends_on: ['db'] },
+      cache: { image: 'redis:7', depends_on: ['db'] },
+      pdf: { image: 'a/pdf' },
+      db: DB,
+    }),
+  );
+  const without = ['web', 'api', 'worker', 'cache', 'pdf'].filter(
+    (name) => at(`services.${name}.databaseAccount`) === false,
+  );
+  assert.deepEqual(without, ['cache', 'pdf']);
+  assert.match(said, /services.pdf: shows no use of the database/);
+});
+
+test('a scheduler runs once, even with replicas or a port', async () => {
+  const scaled = (command: string): object => ({ image: 'a/app', command, deploy: { replicas: 3 } });
+  const { at, said } = await translate(
+    project({
+      tasks: scaled('celery -A shop worker -B'),
+      queue: scaled('celery -A shop worker --without-heartbeat'),
+      scheduler: WEB,
+    }),
+  );
+  const instancesOf = (name: string): object => ({
+    instances: at(`services.${name}.instances`),
+    strategy: at(`services.${name}.strategy`),
+  });
+  assert.deepEqual(['tasks', 'scheduler', 'queue'].map(instancesOf), [
+    ALONE,
+    ALONE,
+    { instances: { min: 3 }, strategy: undefined },
+  ]);
+  assert.match(said, /services.tasks: has 1 instance instead of 3/);
+});
+
 test("Nextcloud's env file is overridden where it names the database, and Redis runs alone", async () => {
   const { at, said } = await translate({
     'compose.yaml': sample('nextcloud'),
@@ -141,6 +180,7 @@ test("Nextcloud's env file is overridden where it names the database, and Redis 
     health: { command: 'redis-cli -a "${REDIS_PASSWORD}" ping', start: '300s', timeout: '30s' },
     volumes: { 'redis-data': { path: '/data' } },
     env: { REDIS_PASSWORD: secret('REDIS_PASSWORD') },
+    databaseAccount: false,
     ...ALONE,
   });
   assert.deepEqual([at('services.cron.command'), at('services.cron.port')], ['/cron.sh', 'none']);

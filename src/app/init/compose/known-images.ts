@@ -109,6 +109,13 @@ export function isTool({ name }: ImageFacts): boolean {
   return /phpmyadmin|adminer|mailhog|mailpit|maildev|minio|meilisearch|elasticsearch|traefik/.test(name);
 }
 
+/** These programs have no MariaDB client, so a `depends_on` that names the database only orders their start. */
+export function hasNoDatabaseClient({ name }: ImageFacts): boolean {
+  return /^(redis|valkey|keydb|memcached|postgres|mongo|rabbitmq|nginx|httpd|caddy|varnish|traefik|mailhog|mailpit|maildev|minio|meilisearch|elasticsearch):/.test(
+    shortName(name),
+  );
+}
+
 /** PHP-FPM's port is also a common one for HTTP, so the image decides. */
 export function speaksHttp(port: number, image: ImageFacts): boolean {
   return !TCP_PORTS.has(port) && !(port === 9000 && image.isFpm);

@@ -6,6 +6,7 @@ import { unlessEmpty } from '../../to-service.ts';
 import type { FolderFacts } from '../folder-facts.ts';
 import { NO_COMMAND } from '../init-file.ts';
 import { freeName, FRONT_NAMES, recognise, toLabel, type AppGuess } from '../recognise.ts';
+import { RUNS_ONCE } from '../schedulers.ts';
 import type { ComposeFacts } from './inspect-compose.ts';
 import { hasPlaceholder, revealed } from './project/placeholder.ts';
 import { ComposeSecrets } from './compose-secrets.ts';
@@ -118,7 +119,7 @@ function translateServices(
     services[peer.name] = {
       ...imageKeys(image, build, peer),
       ...defined({ run: runOf(peer, peer === front, folder) }),
-      ...translateService(context),
+      ...translateService(context, folder),
     };
   }
   return { services, builds: [...builds] };
@@ -198,11 +199,15 @@ function volumeNamer(): (source: string) => string {
 function withFolderServices(file: Keys, guess: AppGuess): Keys {
   const services: Keys = Object.fromEntries(entriesOf(file['services']));
   const routes: Keys = {};
-  for (const [index, { name, run = NO_COMMAND, ready, isWorker }] of guess.services.entries()) {
+  for (const [
+    index,
+    { name, run = NO_COMMAND, ready, isWorker, runsOnce: isAlone },
+  ] of guess.services.entries()) {
     const free = freeName(name, new Set(Object.keys(services)));
     services[free] = {
       run,
       ...(isWorker === true ? { port: 'none' } : defined({ health: ready && { ready } })),
+      ...(isAlone ? structuredClone(RUNS_ONCE) : {}),
     };
     if (isWorker !== true) routes[index === 0 ? '/' : `/${free}`] = free;
   }

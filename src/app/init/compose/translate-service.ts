@@ -1,11 +1,14 @@
 /** Translates one Compose service. Pure. */
+import { posix } from 'node:path';
 import { defined } from '../../../base/defined.ts';
 import { entriesOf, valueAt } from '../../../base/raw-value.ts';
 import { DATABASE_PARTS } from '../../database-variables.ts';
 import { unlessEmpty } from '../../to-service.ts';
+import type { FolderFacts } from '../folder-facts.ts';
+import { hasEmbeddedScheduler, isScheduler, RUNS_ONCE } from '../schedulers.ts';
 import { SERVICE_KEYS } from './project/compose-schema.ts';
 import { pointsAt } from './database-use.ts';
-import { isTool } from './known-images.ts';
+import { hasNoDatabaseClient, isTool } from './known-images.ts';
 import { isPlainTcp, textsOf } from './peers.ts';
 import { translateEnvironment } from './translate-environment.ts';
 import { clusterHost } from './translate-addresses.ts';
@@ -14,7 +17,7 @@ import { translateFiles, translateVolumes } from './translate-mounts.ts';
 import { translateProcess } from './translate-process.ts';
 import { noteOtherKeys, type Keys, type Peer, type ServiceContext } from './translation.ts';
 
-export function translateService(context: ServiceContext): Keys {
+export function translateService(context: ServiceContext, folder: FolderFacts): Keys {
   const { env } = context;
   noteDifferences(context);
   const envFrom = translateEnvironment(context);
@@ -22,14 +25,7 @@ export function translateService(context: ServiceContext): Keys {
   const health = translateHealth(context);
   const [volumes, files] = [translateVolumes(context), translateFiles(context)];
   const needed = neededPeers(context);
-  const usesDatabase =
-    [...needed, ...context.reached].some(({ isDatabase }) => isDatabase) ||
-    [...context.provided].some((name) => name.startsWith('DATABASE_')) ||
-    isLikelyClient(context);
-  if (usesDatabase) {
-    completeAccount(context);
-    noteAccount(context);
-  }
+  const account = translateAccount(context);
   for (const other of needed.filter((one) => !one.isDatabase && !context.reached.has(one)))
     context.note(
       'depends_on',
@@ -45,13 +41,37 @@ export function translateService(context: ServiceContext): Keys {
       files: unlessEmpty(files),
       volumes: unlessEmpty(volumes),
       dependsOn: unlessEmpty(needed.flatMap(({ isDatabase, name }) => (isDatabase ? [] : [name]))),
-      // Under Compose, the application's account may create its own tables.
-      changesSchema: usesDatabase ? true : undefined,
-      databaseVariables: hasOtherServer(context) ? 'url' : undefined,
+      ...account,
       resources: translateResources(context),
     }),
-    ...translateInstances(context, Object.keys(volumes).length > 0),
+    ...translateInstances(context, folder, Object.keys(volumes).length > 0),
   };
+}
+
+/** A service keeps what it had under Compose: an account that may create its own tables, or none. */
+function translateAccount(context: ServiceContext): Keys {
+  if (usesDatabase(context)) {
+    completeAccount(context);
+    noteAccount(context);
+    return { changesSchema: true, databaseVariables: hasOtherServer(context) ? 'url' : undefined };
+  }
+  if (context.database === undefined) return {};
+  if (context.peer.source.build !== undefined || !hasNoDatabaseClient(context.peer.image))
+    context.note(
+      '',
+      'shows no use of the database, so it gets no account; if it needs one, remove `databaseAccount`',
+    );
+  return { databaseAccount: false };
+}
+
+function usesDatabase(context: ServiceContext): boolean {
+  const { peer, reached, provided } = context;
+  const isStock = peer.source.build === undefined && hasNoDatabaseClient(peer.image);
+  return (
+    [...(isStock ? [] : neededPeers(context)), ...reached].some(({ isDatabase }) => isDatabase) ||
+    [...provided].some((name) => name.startsWith('DATABASE_')) ||
+    isLikelyClient(context)
+  );
 }
 
 /** If the Compose file shows no client of the database, the application has its address in its code. */
@@ -165,10 +185,28 @@ function translatePorts({ peer, note }: ServiceContext): Keys {
 }
 
 /** Compose runs one container, and stops it before it starts the next. A program with data may depend on both. */
-function translateInstances({ peer }: ServiceContext, hasVolumes: boolean): Keys {
+function translateInstances({ peer, note }: ServiceContext, folder: FolderFacts, hasVolumes: boolean): Keys {
   const min = Number(valueAt(peer.source.deploy, 'replicas') ?? peer.source.scale ?? 1);
-  const isAlone = min === 1 && (hasVolumes || !peer.isHttp);
-  return isAlone ? { instances: { min, max: 1 }, strategy: 'recreate' } : { instances: { min } };
+  const schedules = runsScheduler(peer);
+  if (schedules && min > 1)
+    note(
+      '',
+      `has 1 instance instead of ${min}, because each would repeat the scheduled work; to scale it, move the scheduler to a service of its own`,
+    );
+  const isAlone = min === 1 && (hasVolumes || !peer.isHttp || buildsScheduler(peer, folder));
+  return schedules || isAlone ? structuredClone(RUNS_ONCE) : { instances: { min } };
+}
+
+function runsScheduler({ composeName, image, source }: Peer): boolean {
+  const { entrypoint = [], command = entrypoint.length > 0 ? [] : (image.Cmd ?? []) } = source;
+  return isScheduler(composeName, image.name.split('/').at(-1), ...entrypoint, ...command);
+}
+
+function buildsScheduler({ source: { build } }: Peer, folder: FolderFacts): boolean {
+  if (build === undefined) return false;
+  const context = posix.relative('.', build.context ?? '.');
+  const program = context === '' ? folder : folder.subfolders.find(({ path }) => path === context);
+  return program !== undefined && hasEmbeddedScheduler(program);
 }
 
 function translateResources({ peer: { source }, note }: ServiceContext): Keys | undefined {

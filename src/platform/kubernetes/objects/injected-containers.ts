@@ -4,6 +4,7 @@
  */
 import type { Container, EnvVar, Volume } from 'kubernetes-types/core/v1.js';
 import type { App, Service } from '../../../app/model.ts';
+import { hasDatabaseAccount } from '../../../app/service-access.ts';
 import { effectiveDrainTime } from './drain-time.ts';
 import { namesOf, PORTS } from './names.ts';
 import {
@@ -43,7 +44,7 @@ export function injectedContainers(
   { images, files }: InjectedContainerOptions,
 ): PodAddition {
   const migrations =
-    app.database === undefined || files === undefined
+    app.database === undefined || files === undefined || !hasDatabaseAccount(service)
       ? { initContainers: [], volumes: [] }
       : waitForMigrations(app, service, images, files);
   const drain =

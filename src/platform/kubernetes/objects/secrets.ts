@@ -3,6 +3,7 @@
  * randomness. Pure.
  */
 import type { App } from '../../../app/model.ts';
+import { servicesWithAccount } from '../../../app/service-access.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
 import { KEY_SEED_BYTES } from '../../../backup/settings.ts';
 import { UserError } from '../../../base/errors.ts';
@@ -17,6 +18,7 @@ import {
 import { GROUP_CERTIFICATE } from '../../../database/cluster/group-certificate.ts';
 import { connectionUrl } from '../../../database/connection-url.ts';
 import type { OwnerReference } from '../../../kube/kube-object.ts';
+import { eraseToken } from '../../../ledger/erase-token.ts';
 import { SecretIsMissing } from '../../platform.ts';
 import type { Secret } from '../observe/kinds.ts';
 import { accountsSecret } from './database-objects.ts';
@@ -24,7 +26,7 @@ import { manifest, type DesiredObject } from './manifest.ts';
 import { databaseServers, labelsOf, namesOf, PORTS, writePort } from './names.ts';
 import {
   generatedValues,
-  LEDGER_URL_KEY,
+  LEDGER_URL_KEYS,
   MIGRATOR_KEY,
   readKey,
   REPLICAS_KEY,
@@ -83,9 +85,12 @@ function ledgerSecret(input: SecretsInput): DesiredObject[] {
   const { app, deleteData } = input;
   if (app.ledger === undefined) return [];
   const { ledger } = namesOf(app.name);
-  const [token, key] = ['token', 'key'].map((name) => kept(input, ledger, name, TOKEN_BYTES));
-  const url = `http://${ledger}/${token}`;
-  return [secretOf(input, ledger, { token: token ?? '', key: key ?? '', [LEDGER_URL_KEY]: url }, deleteData)];
+  const [token = '', key = ''] = ['token', 'key'].map((name) => kept(input, ledger, name, TOKEN_BYTES));
+  const urls = {
+    [LEDGER_URL_KEYS.append]: `http://${ledger}/${token}`,
+    [LEDGER_URL_KEYS.erase]: `http://${ledger}/${eraseToken({ token, seed: key })}`,
+  };
+  return [secretOf(input, ledger, { token, key, ...urls }, deleteData)];
 }
 
 /** The key outlives the App even with `deleteData`, as the archive does. */
@@ -124,7 +129,7 @@ function databasePasswords(input: SecretsInput): Values {
   const accounts = [
     adminUser,
     migratorUser,
-    ...app.services.map(({ name }) => serviceUser(name)),
+    ...servicesWithAccount(app).map(({ name }) => serviceUser(name)),
     ...memberAccounts(input),
   ];
   const { existingSecret } = app.database;
@@ -159,7 +164,10 @@ function runsDatabase({ database }: App): boolean {
 function databaseUrls({ app, isSingleServer }: SecretsInput, passwords: Values): Values {
   const { database } = app;
   if (database === undefined) return {};
-  const users = [[MIGRATOR_KEY, migratorUser], ...app.services.map(({ name }) => [name, serviceUser(name)])];
+  const users = [
+    [MIGRATOR_KEY, migratorUser],
+    ...servicesWithAccount(app).map(({ name }) => [name, serviceUser(name)]),
+  ];
   if (database.topology === 'external') {
     const { url } = database;
     if (url.kind === 'secret') return {};

@@ -2,6 +2,7 @@
 import type { EnvFromSource, EnvVar } from 'kubernetes-types/core/v1.js';
 import { DATABASE_PARTS, getsDatabaseParts } from '../../../app/database-variables.ts';
 import type { App, Service, ValueSource } from '../../../app/model.ts';
+import { hasDatabaseAccount, ledgerAccessOf } from '../../../app/service-access.ts';
 import {
   addressVariables,
   expandTemplate,
@@ -27,8 +28,8 @@ export function readKey(account: string): string {
   return `${account}.read`;
 }
 
-/** The key of LEDGER_URL in the ledger's Secret. */
-export const LEDGER_URL_KEY = 'url';
+/** The keys of LEDGER_URL in the ledger's Secret, by what it allows. */
+export const LEDGER_URL_KEYS = { append: 'url', erase: 'erase-url' } as const;
 
 /** A value that Holdfast generates once and keeps. */
 export interface GeneratedValue {
@@ -54,19 +55,13 @@ export function serviceEnvironment(app: App, service: Service): EnvVar[] {
     variable(name, source, { app, service: service.name, name }),
   );
   const address = { PORT: String(service.port ?? PORTS.service), HOST: wildcardAddress(false) };
-  const hasReadUrl = hasSeveralServers(app.database) && !('DATABASE_READ_URL' in service.env);
   const given: EnvVar[] = [
     ...(service.isWorker ? [] : plainVariables(address)),
     { name: 'INSTANCE', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
     ...handoffVariables(service),
     ...plainVariables(locationVariables(app, service)),
-    ...(app.database === undefined
-      ? []
-      : [databaseUrl(app, service.changesSchema ? MIGRATOR_KEY : service.name)]),
-    ...(hasReadUrl ? [readUrl(app, service)] : []),
-    ...(app.ledger === undefined
-      ? []
-      : [secretVariable('LEDGER_URL', { secret: namesOf(app.name).ledger, key: LEDGER_URL_KEY })]),
+    ...databaseUrls(app, service),
+    ...ledgerUrl(app, service),
   ];
   return [...own.filter(({ name }) => given.every((one) => one.name !== name)), ...given];
 }
@@ -153,6 +148,21 @@ function handoffVariables({ stateful, stop }: Service): EnvVar[] {
   return Object.entries(variables).map(([name, value]) => ({ name, value }));
 }
 
+function databaseUrls(app: App, service: Service): EnvVar[] {
+  if (app.database === undefined || !hasDatabaseAccount(service)) return [];
+  const hasReadUrl = hasSeveralServers(app.database) && !('DATABASE_READ_URL' in service.env);
+  return [
+    databaseUrl(app, service.changesSchema ? MIGRATOR_KEY : service.name),
+    ...(hasReadUrl ? [readUrl(app, service)] : []),
+  ];
+}
+
+function ledgerUrl({ name, ledger }: App, service: Service): EnvVar[] {
+  const access = ledgerAccessOf(service);
+  if (ledger === undefined || access === 'none') return [];
+  return [secretVariable('LEDGER_URL', { secret: namesOf(name).ledger, key: LEDGER_URL_KEYS[access] })];
+}
+
 /** Returns `DATABASE_URL` for a service's account or the migrator's. */
 export function databaseUrl(app: App, account: string): EnvVar {
   return secretVariable('DATABASE_URL', urlSource(app, account));
@@ -169,7 +179,8 @@ function readUrl({ name: app }: App, { name, changesSchema }: Service): EnvVar {
  */
 function databaseParts(app: App, service: Service): EnvVar[] {
   const { database } = app;
-  if (database === undefined || database.topology === 'external' || !getsDatabaseParts(service)) return [];
+  if (database === undefined || database.topology === 'external') return [];
+  if (!hasDatabaseAccount(service) || !getsDatabaseParts(service)) return [];
   const { name, changesSchema, env } = service;
   const host = namesOf(app.name).database;
   const user = changesSchema ? migratorUser : serviceUser(name);

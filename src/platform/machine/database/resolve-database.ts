@@ -4,6 +4,7 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { App, ExternalDatabase, ManagedDatabase } from '../../../app/model.ts';
+import { servicesWithAccount } from '../../../app/service-access.ts';
 import { isMultiPrimary } from '../../../app/several-servers.ts';
 import { defined } from '../../../base/defined.ts';
 import { UserError } from '../../../base/errors.ts';
@@ -188,7 +189,7 @@ async function accountsOf(
 ): Promise<DatabaseAccounts> {
   const [admin, migrator] = await Promise.all([account(state, adminUser), account(state, migratorUser)]);
   const services = await Promise.all(
-    app.services.map((service) => account(state, serviceUser(service.name))),
+    servicesWithAccount(app).map((service) => account(state, serviceUser(service.name))),
   );
   return { database: name, admin, migrator, services };
 }
@@ -235,7 +236,7 @@ function serviceUrls(
 ): Record<string, string> {
   const { services, migrator } = accounts;
   return Object.fromEntries(
-    app.services.map(({ name, changesSchema }, index) => [
+    servicesWithAccount(app).map(({ name, changesSchema }, index) => [
       name,
       changesSchema
         ? urlOf(accounts, migrator, migratorPort)
@@ -278,7 +279,7 @@ async function externalDatabase(
   const { host, port } = parseConnectionUrl(url);
   return {
     database: { topology: 'external', url, address: hostAndPort(host, port) },
-    urls: Object.fromEntries(app.services.map((service) => [service.name, url])),
+    urls: Object.fromEntries(servicesWithAccount(app).map((service) => [service.name, url])),
     migratorUrl: url,
     replicas: await replicaUrlsOf(external, context),
   };

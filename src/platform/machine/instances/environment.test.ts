@@ -88,7 +88,7 @@ test('instances find local programs first, and inherit nothing from the shell th
 test('the parts of the database URL give way to env, and stay unset for a service that opts out', async (t) => {
   const context = await surroundings(t);
   const databaseUrl = 'mysql://ann:secret@127.0.0.1:3306/shop';
-  const endpoints = { routerPort: 80, databaseUrl, readUrl: undefined, ledgerUrl: undefined };
+  const endpoints = { routerPort: 80, databaseUrl, readUrl: undefined, ledgerUrls: undefined };
   const variablesWith = async (keys: string): Promise<Record<string, string>> => {
     const app = appWith(`{ DATABASE_NAME: { value: archive } }${keys}`);
     const { all } = await serviceEnvironment(app, app.services[0] ?? assert.fail(), endpoints, context);

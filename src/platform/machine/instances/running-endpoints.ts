@@ -1,9 +1,8 @@
 /** Finds the addresses of an application's router, read proxy and ledger, for a process other than its controller. */
 import type { App } from '../../../app/model.ts';
 import { connectionUrl, parseConnectionUrl } from '../../../database/connection-url.ts';
-import { readIfThere } from '../../../base/files.ts';
 import { readSavedPorts } from '../ports/saved-ports.ts';
-import { ledgerFiles, ledgerUrl } from '../ledger/resolve-ledger.ts';
+import { storedLedgerUrls, type LedgerUrls } from '../ledger/resolve-ledger.ts';
 import { DATABASE_PROXY, LEDGER, ROUTER, type ProcessRecord } from '../processes/process-record.ts';
 import type { Endpoints } from './service-environment.ts';
 import type { StateFolder } from '../state/state-folder.ts';
@@ -27,13 +26,15 @@ export async function runningEndpoints(
         ? undefined
         : connectionUrl({ ...parseConnectionUrl(databaseUrl), port: readPort }),
     servicePorts: await readSavedPorts(state.ports),
-    ledgerUrl: app.ledger && (await ledgerEndpoint(state, running.get(LEDGER)?.port)),
+    ledgerUrls: app.ledger && (await ledgerEndpoint(state, running.get(LEDGER)?.port)),
   };
 }
 
 /** A restarting ledger comes back on its saved port, and its client retries until then. */
-async function ledgerEndpoint(state: StateFolder, running: number | undefined): Promise<string | undefined> {
+async function ledgerEndpoint(
+  state: StateFolder,
+  running: number | undefined,
+): Promise<LedgerUrls | undefined> {
   const port = running ?? (await readSavedPorts(state.ports))[LEDGER];
-  const token = await readIfThere(ledgerFiles(state).token);
-  return port === undefined || token === undefined ? undefined : ledgerUrl(port, token);
+  return port === undefined ? undefined : storedLedgerUrls(state, port);
 }

@@ -9,6 +9,8 @@ import {
 import { listenerName, LOOPBACK } from '../service-proxy/listeners.ts';
 import { copyFiles, createVolumes, resolveVariableSets } from './service-inputs.ts';
 import { getsDatabaseParts } from '../../../app/database-variables.ts';
+import { ledgerAccessOf } from '../../../app/service-access.ts';
+import type { LedgerUrls } from '../ledger/resolve-ledger.ts';
 import { defined } from '../../../base/defined.ts';
 import { inUrl } from '../../../base/host-and-port.ts';
 import type { App, Service } from '../../../app/model.ts';
@@ -23,7 +25,7 @@ export interface Endpoints {
   readonly routerPort: number;
   readonly databaseUrl: string | undefined;
   readonly readUrl: string | undefined;
-  readonly ledgerUrl: string | undefined;
+  readonly ledgerUrls: LedgerUrls | undefined;
   /** The ports of the service proxy, by `listenerName`. */
   readonly servicePorts?: Readonly<Record<string, number>>;
 }
@@ -39,7 +41,7 @@ export interface ServiceEnvironment {
 export async function serviceEnvironment(
   app: App,
   service: Service,
-  { routerPort, databaseUrl, readUrl, ledgerUrl, servicePorts = {} }: Endpoints,
+  { routerPort, databaseUrl, readUrl, ledgerUrls, servicePorts = {} }: Endpoints,
   context: MachineContext,
 ): Promise<ServiceEnvironment> {
   const { state } = context;
@@ -54,7 +56,7 @@ export async function serviceEnvironment(
     ...defined({ DATABASE_READ_URL: readUrl }),
     ...(await resolveEnvironment(app, service, context)),
     ROUTER_URL: internalRouterUrl(app, routerPort),
-    ...defined({ DATABASE_URL: databaseUrl, LEDGER_URL: ledgerUrl }),
+    ...defined({ DATABASE_URL: databaseUrl, LEDGER_URL: ledgerUrlOf(service, ledgerUrls) }),
     ...(await handoffVariables(service, state)),
     ...addressVariables(app, service, {
       host: () => LOOPBACK,
@@ -70,6 +72,11 @@ export async function serviceEnvironment(
   });
   const all = { ...baseEnvironment(context), ...parts, ...significant, ...layout, ...stopVariable(service) };
   return { significant, all: withTemplates(service, all) };
+}
+
+function ledgerUrlOf(service: Service, urls: LedgerUrls | undefined): string | undefined {
+  const access = ledgerAccessOf(service);
+  return access === 'none' ? undefined : urls?.[access];
 }
 
 /** Expands the service's templates. An instance does it again with its own variables, such as `PORT`, which are empty for a command. */

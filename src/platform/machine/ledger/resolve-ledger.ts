@@ -1,17 +1,21 @@
 /** Resolves an application's ledger on a machine: its port, its secrets, and the URL for the services. */
 import { join } from 'node:path';
 import type { App } from '../../../app/model.ts';
+import { readIfThere } from '../../../base/files.ts';
+import { eraseToken } from '../../../ledger/erase-token.ts';
 import type { SavedPorts } from '../ports/saved-ports.ts';
 import { LEDGER } from '../processes/process-record.ts';
 import type { ProcessView } from '../processes/process-table.ts';
 import { generatedSecret } from '../state/secret-store.ts';
 import type { StateFolder } from '../state/state-folder.ts';
 
+/** The values of LEDGER_URL, by what they allow. They contain secrets. */
+export type LedgerUrls = Readonly<Record<'append' | 'erase', string>>;
+
 export interface ResolvedLedger {
   readonly app: string;
   readonly port: number;
-  /** The LEDGER_URL of the services. It contains a secret. */
-  readonly url: string;
+  readonly urls: LedgerUrls;
   /** The URL with which the ledger creates and uses its tables. */
   readonly databaseUrl: string;
 }
@@ -53,10 +57,18 @@ export async function resolveLedger(
   const held = table.isRunning(LEDGER) ? table.get(LEDGER)?.port : undefined;
   const port = held ?? (await ports.port(LEDGER, LEDGER_HOST));
   const token = await generatedSecret(context.state, TOKEN, TOKEN_BYTES);
-  await generatedSecret(context.state, SEED, SEED_BYTES);
-  return { app: app.name, port, url: ledgerUrl(port, token), databaseUrl };
+  const seed = await generatedSecret(context.state, SEED, SEED_BYTES);
+  return { app: app.name, port, urls: ledgerUrls(port, { token, seed }), databaseUrl };
 }
 
-export function ledgerUrl(port: number, token: string): string {
-  return `http://${LEDGER_HOST}:${port}/${token}`;
+/** Returns undefined if the application has never had a ledger. */
+export async function storedLedgerUrls(state: StateFolder, port: number): Promise<LedgerUrls | undefined> {
+  const files = ledgerFiles(state);
+  const [token, seed] = [await readIfThere(files.token), await readIfThere(files.seed)];
+  return token === undefined || seed === undefined ? undefined : ledgerUrls(port, { token, seed });
+}
+
+function ledgerUrls(port: number, secrets: { readonly token: string; readonly seed: string }): LedgerUrls {
+  const base = `http://${LEDGER_HOST}:${port}`;
+  return { append: `${base}/${secrets.token}`, erase: `${base}/${eraseToken(secrets)}` };
 }

@@ -1,0 +1,18 @@
+/** What a service may do with the application's database and ledger. Pure. */
+import type { App, Service } from './model.ts';
+
+export type LedgerAccessLevel = NonNullable<Service['ledgerAccess']>;
+
+/** A migration command borrows any service's environment, with `changesSchema` added. */
+export function hasDatabaseAccount({ databaseAccount, changesSchema }: Service): boolean {
+  return databaseAccount !== false || changesSchema === true;
+}
+
+export function servicesWithAccount({ services }: Pick<App, 'services'>): Service[] {
+  return services.filter(hasDatabaseAccount);
+}
+
+/** The ledger is the database's data too, so a service without an account has to ask for it. */
+export function ledgerAccessOf({ ledgerAccess, databaseAccount }: Service): LedgerAccessLevel {
+  return ledgerAccess ?? (databaseAccount === false ? 'none' : 'append');
+}
