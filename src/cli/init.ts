@@ -1,9 +1,9 @@
 /** `holdfast init` and `schema` help to write a `holdfast.yaml`. */
 import { existsSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
+import { appendFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { missingIgnoreLines } from '../app/build-context/ignore-files.ts';
 import { composeFile, type ComposeResult } from '../app/init/compose/compose-file.ts';
-import { dockerignores } from '../app/init/compose/dockerignore.ts';
 import { inspectCompose, type InspectOptions } from '../app/init/compose/inspect-compose.ts';
 import { initFile } from '../app/init/init-file.ts';
 import { inspectFolder } from '../app/init/inspect-folder.ts';
@@ -12,6 +12,7 @@ import { APP_FILE_NAME } from '../app/locate.ts';
 import { parseApp } from '../app/parse.ts';
 import { neededSecrets } from '../backup/needed-secrets.ts';
 import { errorCode, OperationError, UserError } from '../base/errors.ts';
+import { readIfThere } from '../base/files.ts';
 import { listed } from '../base/format.ts';
 import { shellWord } from '../base/shell-command.ts';
 import { connectImages } from '../client/connect.ts';
@@ -41,25 +42,25 @@ export async function init(
         );
   if (context.interrupted.aborted) throw new OperationError('interrupted');
   if (project === undefined) {
-    await writeNew(path, initFile(facts));
-    if (json === true) printJson(context, { written: path });
-    else print(context, `${path} written. Read it through, then start it on this machine: holdfast up`);
+    const ignores = await writeFiles(folder, initFile(facts));
+    const written = `${path} written. Read it through, then start it on this machine: holdfast up`;
+    if (json === true)
+      printJson(context, {
+        written: path,
+        ...(ignores.size === 0 ? {} : { dockerignores: [...ignores.keys()] }),
+      });
+    else print(context, [...describeIgnores(ignores), written].join('\n'));
     return 0;
   }
   const result = composeFile(project, facts);
   const { text, notes, builds } = result;
-  await writeNew(path, text);
-  const ignores = [...dockerignores(project)].filter(([file]) => !existsSync(join(folder, file)));
-  for (const [file, lines] of ignores) await writeNew(join(folder, file), `${lines.join('\n')}\n`);
+  const ignores = await writeFiles(folder, text);
   const next = nextCommands(result, app);
-  const written = [
-    `${path} written from ${listed(project.names)}.`,
-    ...ignores.map(([file, lines]) => `${file} written. Images no longer contain ${listed(lines)}.`),
-  ];
+  const written = [`${path} written from ${listed(project.names)}.`, ...describeIgnores(ignores)];
   if (json === true)
     printJson(context, {
       written: path,
-      compose: { read: project.names, notes, builds, dockerignores: ignores.map(([file]) => file), next },
+      compose: { read: project.names, notes, builds, dockerignores: [...ignores.keys()], next },
     });
   else print(context, [...written, ...report(result, next)].join('\n'));
   return 0;
@@ -71,6 +72,23 @@ async function inspectOptions(
 ): Promise<InspectOptions> {
   const isOffline = offline || !['', '0'].includes(env['HOLDFAST_OFFLINE'] ?? '');
   return { shell: env, lookUpImage: isOffline ? undefined : await connectImages({ env, interrupted }) };
+}
+
+/** Writes holdfast.yaml, and completes the ignore files of its builds. Returns the added lines by file. */
+async function writeFiles(folder: string, text: string): Promise<Map<string, string[]>> {
+  await writeNew(join(folder, APP_FILE_NAME), text);
+  const builds = parseApp(text, APP_FILE_NAME).services.flatMap(({ build }) => build ?? []);
+  const missing = await missingIgnoreLines(folder, builds);
+  for (const [file, lines] of missing) {
+    const path = join(folder, file);
+    const start = /[^\n]$/.test((await readIfThere(path)) ?? '') ? '\n' : '';
+    await appendFile(path, `${start}${lines.join('\n')}\n`);
+  }
+  return missing;
+}
+
+function describeIgnores(added: ReadonlyMap<string, readonly string[]>): string[] {
+  return [...added].map(([file, lines]) => `${file} written. Images no longer contain ${listed(lines)}.`);
 }
 
 async function writeNew(path: string, text: string): Promise<void> {

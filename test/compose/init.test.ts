@@ -57,6 +57,17 @@ test('secret import sets what init has kept out of the file and the image, and o
   assert.equal(await stored(), 'new');
 });
 
+test('without Compose, init completes the .dockerignore of its build', async () => {
+  await using folder = await folderWith({
+    Dockerfile: 'FROM scratch\nCOPY . .\n',
+    '.dockerignore': '*.md',
+    'server.js': '',
+    '.env': 'TOKEN=hunter2\n',
+  });
+  await folder.run('init');
+  assert.equal(await folder.read('.dockerignore'), '*.md\n**/.holdfast\n.env\n');
+});
+
 test('init asks the builder and then the registry about images, unless it is offline', async () => {
   const auth = btoa('ann:example');
   const documents: Readonly<Record<string, object>> = {

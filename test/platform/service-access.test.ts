@@ -17,10 +17,13 @@ const APP = {
 };
 
 function secretsOf(spec: object, name: string): string[] {
-  const objects = rendered(spec).filter(({ metadata }) => metadata.name === name);
+  const objects = rendered(spec, { isActive: true }).filter(({ metadata }) => metadata.name === name);
   assert.notEqual(objects.length, 0);
-  const references = JSON.stringify(objects).matchAll(/"secretKeyRef":\{"name":"([^"]+)","key":"([^"]+)"/g);
-  return [...references].map(([, secret, key]) => `${secret}/${key}`);
+  const references = JSON.stringify(objects).matchAll(/"secretKeyRef":(\{[^}]+\})/g);
+  return [...references].map(([, text = '']) => {
+    const { name: secret, key } = JSON.parse(text) as { name: string; key: string };
+    return `${secret}/${key}`;
+  });
 }
 
 for (const database of [
