@@ -10,7 +10,7 @@ import type { DaemonContext } from './context.ts';
 /** Runs until it is signalled. */
 export async function volumeAgent({ interrupted }: DaemonContext): Promise<number> {
   const certificate = await groupCertificate(AGENT_MOUNTS.certificate);
-  if (certificate === undefined) throw new OperationError("the database's certificate is missing");
+  if (certificate === undefined) throw new OperationError("the agents' certificate is missing");
   await using files = new LocalVolume(AGENT_MOUNTS.volume);
   const server = volumeServer(files, certificate);
   await once(server.listen(AGENT_PORT), 'listening');

@@ -14,7 +14,13 @@ import { remoteServer } from '../../../database/backup/remote-server.ts';
 import { inClusterConnection } from '../../../kube/config/connection.ts';
 import { KubeClient } from '../../../kube/kube-client.ts';
 import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
-import { BACKUP_FOLDERS, FORMER_KEYS, SERVERS_VARIABLE, WRITER_VARIABLE } from '../objects/backup-objects.ts';
+import {
+  AGENT_CERTIFICATE,
+  BACKUP_FOLDERS,
+  FORMER_KEYS,
+  SERVERS_VARIABLE,
+  WRITER_VARIABLE,
+} from '../objects/backup-objects.ts';
 import { namesOf, PORTS } from '../objects/names.ts';
 import type { ConfigMap } from '../observe/kinds.ts';
 import { stateEntryText } from '../state/state-encoding.ts';
@@ -57,7 +63,7 @@ export function podInstallation(
     scratch: join(BACKUP_FOLDERS.scratch, 'restores'),
     socket: join(BACKUP_FOLDERS.scratch, 'backup.sock'),
     isLocal: false,
-    volumes: new PodVolumes(client, settings, certificate),
+    volumes: new PodVolumes(client, settings, () => groupCertificate(mounted(AGENT_CERTIFICATE))),
     writer: () => Promise.resolve(textIn(env, WRITER_VARIABLE)),
     claim: podClaim(client, settings.app),
     seed: () => readIfThere(mounted('backup/key')),

@@ -3,7 +3,10 @@ import { test } from 'node:test';
 import { surroundings } from '../../../../test/simulation/rendered.ts';
 import { appFromData } from '../../../app/parse.ts';
 import { NOT_RESTORED_YET } from '../../../backup/messages.ts';
+import { valueAt } from '../../../base/raw-value.ts';
 import type { Secret } from '../observe/kinds.ts';
+import { agentJob } from '../volumes/agent-job.ts';
+import { foundationLayer } from './application-objects.ts';
 import { backupObjects, type BackupInput } from './backup-objects.ts';
 import { SECRET_LABEL } from './names.ts';
 
@@ -29,4 +32,38 @@ test('the backup pod mounts only the Secrets that the services use and `secret s
   assert.deepEqual(mounted(), ['mail']);
   assert.deepEqual(mounted({ userSecrets: false }), []);
   assert.deepEqual(mounted({}, { restore: { hold: NOT_RESTORED_YET, copyOf: undefined } }), []);
+});
+
+test("a volume agent holds a certificate that the backup pod has too, and that is not the database's", () => {
+  const app = appFromData({
+    name: 'shop',
+    services: { web: { image: 'web:1', volumes: { files: { path: '/files' } } } },
+    database: { topology: 'replication' },
+    backup: { to: 's3://backups/shop' },
+  });
+  let made = 0;
+  const context = surroundings({ certificate: () => `certificate ${(made += 1)}` });
+  const objects = foundationLayer(app, context).map(({ manifest }) => manifest);
+  const certificatesOf = (pod: unknown): unknown[] =>
+    objects
+      .filter(({ kind, metadata }) => kind === 'Secret' && JSON.stringify(pod).includes(`"${metadata.name}"`))
+      .flatMap((secret) => valueAt(secret, 'data', 'group.pem') ?? []);
+  const ofWorkload = (kind: string): unknown[] =>
+    certificatesOf(
+      valueAt(
+        objects.find((one) => one.kind === kind),
+        'spec',
+        'template',
+        'spec',
+        'volumes',
+      ),
+    );
+  const [volume = assert.fail()] = app.volumes ?? [];
+  const request = { purpose: 'snapshot', volume: 'files', expires: 0 } as const;
+  const ofAgent = certificatesOf(
+    agentJob({ ...context, app, volume, request, name: 'agent', ordinal: undefined, node: undefined }),
+  );
+  assert.equal(ofAgent.length, 1);
+  assert.deepEqual(ofWorkload('Deployment'), [...ofWorkload('StatefulSet'), ...ofAgent]);
+  assert.notDeepEqual(ofAgent, ofWorkload('StatefulSet'));
 });

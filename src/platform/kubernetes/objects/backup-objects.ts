@@ -8,7 +8,9 @@ import { neededSecrets } from '../../../backup/needed-secrets.ts';
 import { backupSettings, SETTINGS_VARIABLE, type BackupSettings } from '../../../backup/settings.ts';
 import { credentialKeys } from '../../../backup/store/store-variables.ts';
 import { defined } from '../../../base/defined.ts';
+import { GROUP_CERTIFICATE } from '../../../database/cluster/group-certificate.ts';
 import type { Secret } from '../observe/kinds.ts';
+import { agentCertificateName } from '../volumes/agent-protocol.ts';
 import {
   binarySize,
   HOLDFAST_USER,
@@ -39,6 +41,7 @@ export interface BackupInput {
   readonly namespace: string;
   readonly owner: ManifestMeta['owner'];
   readonly secret: (name: string) => Secret | undefined;
+  readonly certificate: () => string;
   /** Where the cluster creates volumes of a class. Without a cluster, that is assumed to be near the pod. */
   readonly provisions?: (storageClass: string | undefined) => Provisioning;
   readonly restore?: { readonly hold: string | undefined; readonly copyOf: string | undefined };
@@ -52,6 +55,8 @@ export const BACKUP_FOLDERS = {
   secrets: '/var/run/holdfast-secrets',
   scratch: '/tmp',
 } as const;
+/** The mount with the volume agents' certificate. */
+export const AGENT_CERTIFICATE = 'agent-certificate';
 export const WRITER_VARIABLE = 'HOLDFAST_BACKUP_WRITER';
 /** The names of the database's pods, separated by spaces. */
 export const SERVERS_VARIABLE = 'HOLDFAST_BACKUP_SERVERS';
@@ -103,6 +108,7 @@ export function backupObjects(input: BackupInput): DesiredObject[] {
   const objects = [
     // The pod writes its report here, its claim to the archive, and its requests for volume agents.
     manifest('v1 ConfigMap', name, about, {}),
+    ...agentCertificate(input, about),
     ...serviceAccountObjects(name, { ...about, ...defined({ annotations }) }, rules),
     ...(isBucket(backup.to)
       ? []
@@ -124,6 +130,14 @@ export function backupObjects(input: BackupInput): DesiredObject[] {
     }),
   ];
   return objects.map((object) => ({ phase: 'database', part: 'backup', manifest: object }));
+}
+
+/** An agent runs as the service's user among the service's files, so it must not hold the certificate that opens the database. */
+function agentCertificate({ app, secret, certificate }: BackupInput, about: ManifestMeta): Manifest[] {
+  if (app.volumes === undefined) return [];
+  const name = agentCertificateName(app.name);
+  const value = secret(name)?.data?.[GROUP_CERTIFICATE] ?? Buffer.from(certificate()).toString('base64');
+  return [manifest('v1 Secret', name, about, { type: 'Opaque', data: { [GROUP_CERTIFICATE]: value } })];
 }
 
 /** A mounted ConfigMap lags by a minute, and a planned promotion needs the checkpoint of every log. */
@@ -161,11 +175,17 @@ function volumeClaim(name: string, about: ManifestMeta, backup: Backup, usualSiz
   });
 }
 
-/** The pod reads these once, so a change has to replace it. */
+/** The pod and its agents read these once, so a change has to replace it. */
 function revision({ app, secret }: BackupInput): string {
   const { backup, urls } = namesOf(app.name);
   const credentials = app.backup?.secret === undefined ? undefined : secret(app.backup.secret)?.data;
-  return digest([secret(backup)?.data?.['key'], secret(urls)?.data?.[MIGRATOR_KEY], credentials]);
+  const ofAgents = app.volumes === undefined ? [] : [secret(agentCertificateName(app.name))?.data];
+  return digest([
+    secret(backup)?.data?.['key'],
+    secret(urls)?.data?.[MIGRATOR_KEY],
+    credentials,
+    ...ofAgents,
+  ]);
 }
 
 /** An App that waits for its restore would otherwise archive its empty database, which could then be restored. */
@@ -221,6 +241,14 @@ function pod(input: BackupInput, backup: Backup, settings: BackupSettings): PodS
         optional: name === 'generated' || name === 'ledger',
       },
     })),
+    ...(app.volumes === undefined
+      ? []
+      : [
+          {
+            name: AGENT_CERTIFICATE,
+            secret: { secretName: agentCertificateName(app.name), defaultMode: 0o440 },
+          },
+        ]),
     { name: 'checkpoints', configMap: { name: names.ledger, optional: true } },
     { name: 'releases', configMap: { name: names.memory, optional: true } },
   ];

@@ -6,10 +6,10 @@ import { isMap } from '../../../base/raw-value.ts';
 import type { OwnerReference } from '../../../kube/kube-object.ts';
 import { HOLDFAST_USER, OWN_SECURITY, ownResources, type Images } from '../objects/container-settings.ts';
 import { digest, manifest, type Manifest } from '../objects/manifest.ts';
-import { labelsOf, namesOf } from '../objects/names.ts';
+import { labelsOf } from '../objects/names.ts';
 import { podMetadata, podSpec } from '../objects/pod.ts';
 import { sharedOptions } from '../objects/service-pod.ts';
-import { AGENT_MOUNTS, AGENT_PORT, type AgentRequest } from './agent-protocol.ts';
+import { AGENT_MOUNTS, AGENT_PORT, agentCertificateName, type AgentRequest } from './agent-protocol.ts';
 import { claimName } from './volume-claims.ts';
 
 export const AGENT_COMPONENT = 'volume-agent';
@@ -107,7 +107,7 @@ export function agentJob(input: AgentInput): Manifest {
         name: `volume-${index}`,
         persistentVolumeClaim: { claimName: claimName(app, one.volume, one.ordinal) },
       })),
-      { name: 'certificate', secret: { secretName: namesOf(app.name).certificate, defaultMode: 0o440 } },
+      { name: 'certificate', secret: { secretName: agentCertificateName(app.name), defaultMode: 0o440 } },
     ],
   });
   // The App does not control it, so the plan never sees it and the App stays ready.

@@ -15,6 +15,11 @@ export const AGENT_MOUNTS = {
   certificate: '/var/run/holdfast-backup',
 } as const;
 
+/** The Secret with the certificate that the agents and the backup pod share. The database accepts only its own. */
+export function agentCertificateName(app: string): string {
+  return `${app}-files-certificate`;
+}
+
 const requestSchema = z.intersection(
   /** A process that is killed withdraws nothing, so it has to renew its requests. */
   z.object({ expires: z.number() }),
