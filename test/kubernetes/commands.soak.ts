@@ -55,9 +55,10 @@ describe('the commands on a cluster', () => {
     return (await holdfast.client.list<ConfigMap>(RESOURCE_TYPES.ConfigMap, selector)).items;
   };
 
-  it('doctor finds all prerequisites', async () => {
+  it('doctor finds all prerequisites, and that this cluster enforces no NetworkPolicies', async () => {
     const { code, stdout } = await run('doctor');
-    assert.equal(code, 0, stdout);
+    assert.equal(code, 1, stdout);
+    assert.deepEqual(stdout.match(/✘ \S+ \S+ +\S+ \S+/g), ['✘ network policies     not enforced']);
     for (const check of [
       'api server',
       'definition',

@@ -75,6 +75,8 @@ describe('the commands of the Kubernetes page', () => {
       .join('\n')
       .replaceAll('--registry registry.example', `--registry http://${user.host}`)
       .replaceAll('registry.example', user.host)
+      // The test cluster does not enforce NetworkPolicies, which must be all that doctor objects to.
+      .replace(/^holdfast doctor .*/m, `[ "$($& | grep ✘ | grep -v 'network policies')" = '' ]`)
       .replaceAll('docker.io/library/node:24-slim', NODE);
     return succeeded(await shell(script)).output;
   }

@@ -175,20 +175,30 @@ describe('an application on a cluster that enforces NetworkPolicies', () => {
     assert.match(stdout, /connected/, stderr);
   });
 
-  it('adds none to an application of an earlier release until its file asks for them', async () => {
-    await app.kubectl(
-      'patch',
-      'configmap/community-holdfast',
-      '--type=json',
-      '-p',
-      '[{"op":"remove","path":"/data/isolated"}]',
+  it('has doctor find that they are enforced, and leave nothing behind', async () => {
+    assert.match((await app.run('doctor')).stdout, /✔ network policies +enforced/);
+    await until(
+      'the probe is gone',
+      WITHIN,
+      async () =>
+        !(await app.kubectl('get', 'jobs,pods,networkpolicies', '-o=name')).includes('policy-probe'),
     );
+  });
+
+  it('keeps a service without an account from the database and the ledger', async () => {
+    await deploy({ services: { ...file.services, cache: { ...CACHE, databaseAccount: false } } });
+    await findTargets();
+    const isOfData = (target: string): boolean => /^(database|ledger):/.test(target);
+    assert.deepEqual((await reachedBy('cache')).filter(isOfData), []);
+    assert.deepEqual((await reachedBy('login')).filter(isOfData), [...SQL, 'ledger:8082']);
+  });
+
+  it('has none only while its file declines them', async () => {
+    await deploy({ networkPolicy: { enabled: false } });
     await until('the policies are gone', WITHIN, async () => (await policies()).length === 0);
-    await deploy({ networkPolicy: {} });
-    assert.deepEqual(await policies(), []);
     await findTargets();
     assert.ok((await reachedFrom('elsewhere', 'stranger')).includes('database:3306'));
-    await deploy({ networkPolicy: { enabled: true } });
+    await deploy({ networkPolicy: {} });
     assertReaches(await reachedFrom('elsewhere', 'stranger'));
   });
 

@@ -6,7 +6,7 @@ export const networkPolicy = group('enabled, monitoringNamespaces', {
   enabled: z
     .boolean({ error: 'true or false' })
     .optional()
-    .describe('Whether the App has NetworkPolicies; by default it does, unless it predates them.'),
+    .describe('Whether the App has NetworkPolicies; by default it does.'),
   monitoringNamespaces: listOf(namespaceName.describe('One namespace.'), '[monitoring]', 10)
     .optional()
     .describe('The namespaces whose pods may scrape metrics.'),

@@ -35,7 +35,7 @@ import { NO_GATEWAY_API, routerProblem } from './observe/router-problems.ts';
 import type { AppObject, ConfigMap, Secret, Pod } from './observe/kinds.ts';
 import type { AgentReport } from './database/single-agents.ts';
 import type { DatabaseUpgradeQueue } from './database/upgrade-queue.ts';
-import { isIsolatedByDefault, replicaIn } from './state/config-map-state-store.ts';
+import { replicaIn } from './state/config-map-state-store.ts';
 import { stoppedServices } from './volumes/plan-agents.ts';
 import { provisions, requireSharing, storageIn } from './volumes/volume-problems.ts';
 import { observeApplication } from './observe/observe-application.ts';
@@ -309,7 +309,6 @@ export class ClusterPlatform {
       restore: { hold: this.#hold, copyOf: object.metadata.annotations?.[ANNOTATIONS.copyOf] },
       deleteData: object.metadata.annotations?.[ANNOTATIONS.deleteData] === 'true',
       isActive: memory?.data?.['inForce'] !== undefined && replicaIn(memory) === undefined,
-      isIsolatedByDefault: isIsolatedByDefault(memory),
       controllerNamespace: this.#input.controllerNamespace,
       count: (service) => (isStopped(service) ? 0 : instanceCount(service, scale)),
       secret: (name) => view.get<Secret>('Secret', { namespace, name }) ?? userSecrets.get(name),

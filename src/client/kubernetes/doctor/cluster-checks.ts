@@ -23,6 +23,7 @@ import { readVersions } from '../cluster-versions.ts';
 import { checkMetrics, checkPermissions, checkPods, checkStorage } from './application-checks.ts';
 import type { CheckInput } from './check.ts';
 import { balancerFinding } from './balancer-check.ts';
+import { checkPolicies } from './policy-check.ts';
 import { checkVolumes } from './volume-checks.ts';
 
 type Check = (input: CheckInput) => Promise<Finding | undefined>;
@@ -74,6 +75,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   'storage class': checkStorage,
   volumes: checkVolumes,
   'load balancer': ({ app }) => Promise.resolve(app && balancerFinding(app)),
+  'network policies': checkPolicies,
   rights: checkPermissions,
   pods: checkPods,
   placement: checkPlacement,

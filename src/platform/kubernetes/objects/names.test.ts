@@ -20,7 +20,8 @@ test('every name is a DNS label of at most 63 characters, however long those in 
   const objects = lengths.flatMap((app) =>
     named('a'.repeat(app), 's'.repeat(MAX_COMBINED_NAME_LENGTH - app)),
   );
-  for (const { kind, metadata } of objects) {
+  // A policy's name may be a DNS subdomain, and has a dot.
+  for (const { kind, metadata } of objects.filter((one) => one.kind !== 'NetworkPolicy')) {
     const name = kind === 'StatefulSet' ? `${metadata.name}${REVISION}` : metadata.name;
     assert.match(name, /^[a-z]([-a-z0-9]{0,61}[a-z0-9])?$/, `${kind} ${name}`);
   }

@@ -1,36 +1,22 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { LabelSelector } from 'kubernetes-types/meta/v1.js';
+import type { NetworkPolicySpec } from 'kubernetes-types/networking/v1.js';
 import { appFromData } from '../../../app/parse.ts';
 import { valueAt } from '../../../base/raw-value.ts';
-import { isIsolatedByDefault } from '../state/config-map-state-store.ts';
 import { networkPolicies } from './network-policies.ts';
+import { renderedObjects } from './rendered-objects.ts';
 
 const web = { image: 'web:1' };
-const policiesOf = (more: object, isNew = true) =>
-  networkPolicies(appFromData({ name: 'shop', services: { web }, ...more }), {
-    namespace: 'team',
-    isIsolatedByDefault: isNew,
-  }).map(({ manifest }) => manifest);
-const namesOf = (more: object, isNew = true) => policiesOf(more, isNew).map(({ metadata }) => metadata.name);
+const policiesOf = (more: object) =>
+  networkPolicies(appFromData({ name: 'shop', services: { web }, ...more }), { namespace: 'team' }).map(
+    ({ manifest }) => manifest,
+  );
+const namesOf = (more: object) => policiesOf(more).map(({ metadata }) => metadata.name);
 
-test('a new application gets policies unless it declines, and an older one only if it asks', () => {
-  const all = ['shop.router', 'shop.services', 'shop.deny'];
-  assert.deepEqual(namesOf({}), all);
+test('an application gets policies unless it declines', () => {
+  assert.deepEqual(namesOf({}), ['shop.router', 'shop.services', 'shop.deny']);
   assert.deepEqual(namesOf({ networkPolicy: { enabled: false } }), []);
-  assert.deepEqual(namesOf({}, false), []);
-  assert.deepEqual(namesOf({ networkPolicy: { enabled: true } }, false), all);
-});
-
-test('an application is older if its state lacks the entry that this release writes', () => {
-  const state = (data: Record<string, string>) => ({
-    apiVersion: 'v1',
-    kind: 'ConfigMap',
-    metadata: { name: 'shop-holdfast' },
-    data,
-  });
-  assert.equal(isIsolatedByDefault(undefined), true);
-  assert.equal(isIsolatedByDefault(state({ inForce: '{}', isolated: 'true' })), true);
-  assert.equal(isIsolatedByDefault(state({ inForce: '{}' })), false);
 });
 
 test('another port or another service changes no policy, so a release never cuts off the previous one', () => {
@@ -50,4 +36,45 @@ test('only the routers and published ports are open to everyone', () => {
     open.flatMap((rule) => rule.ports.map(({ port }) => port)),
     [8080, 8443, 'ssh'],
   );
+});
+
+function selects(
+  { matchLabels = {}, matchExpressions = [] }: LabelSelector,
+  labels: Record<string, string>,
+): boolean {
+  return (
+    Object.entries(matchLabels).every(([key, value]) => labels[key] === value) &&
+    matchExpressions.every(
+      ({ key, operator, values }) =>
+        (values?.includes(labels[key] ?? '') ?? key in labels) !== operator.includes('Not'),
+    )
+  );
+}
+
+test('a service without an account, and its jobs, reach neither the database nor the ledger, but its migrations do', () => {
+  const app = appFromData({
+    name: 'shop',
+    services: { web, cache: { ...web, databaseAccount: false } },
+    routes: { '/': 'web' },
+    jobs: { trim: { service: 'cache', command: 'trim', schedule: '0 0 * * *' } },
+    database: { topology: 'single' },
+    ledger: { store: 'database' },
+    migrations: { run: 'migrate', service: 'cache' },
+  });
+  const images = { holdfast: 'holdfast', database: 'database', pullPolicy: 'IfNotPresent' } as const;
+  const objects = renderedObjects(app, { namespace: 'team', images });
+  const pods = objects.flatMap((object): Record<string, string>[] => {
+    const spec = valueAt(object, 'spec', 'jobTemplate', 'spec') ?? valueAt(object, 'spec');
+    const labels = valueAt(spec, 'template', 'metadata', 'labels');
+    return labels === undefined ? [] : [labels as Record<string, string>];
+  });
+  const reaching = (part: string): unknown[] => {
+    const policy = objects.find(({ metadata }) => metadata.name === `shop.${part}`);
+    const peers = (valueAt(policy, 'spec') as NetworkPolicySpec).ingress?.[0]?.from ?? [];
+    return pods
+      .filter((labels) => peers.some(({ podSelector = {} }) => selects(podSelector, labels)))
+      .map((labels) => labels['app.kubernetes.io/name']);
+  };
+  assert.deepEqual(reaching('database'), ['database', 'ledger', 'web', 'migrations']);
+  assert.deepEqual(reaching('ledger'), ['ledger', 'web']);
 });

@@ -15,12 +15,12 @@ import { portsOf } from '../../../app/service-variables.ts';
 import { defined } from '../../../base/defined.ts';
 import { AGENT_COMPONENT } from '../volumes/agent-job.ts';
 import { AGENT_PORT } from '../volumes/agent-protocol.ts';
+import { NO_DATABASE_LABEL, NO_LEDGER_LABEL } from './access-labels.ts';
 import { PREFLIGHT_COMPONENT } from './database-preflight.ts';
 import { manifest, type DesiredObject, type ManifestMeta, type ObjectPhase } from './manifest.ts';
 import { APP_LABEL, labelsOf, PORTS, selectorOf, SERVICE_LABEL } from './names.ts';
 
 export interface PolicyContext extends Pick<ManifestMeta, 'namespace' | 'owner'> {
-  /** Whether the App gets policies if its file does not say. */
   readonly isIsolatedByDefault?: boolean;
   /** Absent if the controller does not run in a pod. */
   readonly controllerNamespace?: string | undefined;
@@ -50,7 +50,7 @@ const OWN_COMPONENTS = [
 const NO_SERVICE: LabelSelectorRequirement = { key: SERVICE_LABEL, operator: 'DoesNotExist' };
 
 export function networkPolicies(app: App, context: PolicyContext): DesiredObject[] {
-  if (!(app.networkPolicy?.enabled ?? context.isIsolatedByDefault ?? false)) return [];
+  if (app.networkPolicy?.enabled === false) return [];
   const peers = peersOf(app, context.controllerNamespace);
   const { namespace, owner } = context;
   const policies = [
@@ -112,7 +112,10 @@ function ofComponents({ name, database, ledger, backup }: App, peers: Peers): Po
     'database',
     componentPods(name, 'database'),
     allow(
-      [...workloads, ...components('database', 'ledger', 'backup', 'load', PREFLIGHT_COMPONENT)],
+      [
+        ...without(NO_DATABASE_LABEL, workloads),
+        ...components('database', 'ledger', 'backup', 'load', PREFLIGHT_COMPONENT),
+      ],
       [PORTS.database, PORTS.databaseReads, PORTS.databasePrimary],
     ),
     allow(components('database'), [PORTS.member, PORTS.group, PORTS.transfer]),
@@ -124,7 +127,10 @@ function ofComponents({ name, database, ledger, backup }: App, peers: Peers): Po
   const ofLedger = policy(
     'ledger',
     componentPods(name, 'ledger'),
-    allow([...workloads, ...components('ledger', 'load'), ...monitoring], [PORTS.ledger]),
+    allow(
+      [...without(NO_LEDGER_LABEL, workloads), ...components('ledger', 'load'), ...monitoring],
+      [PORTS.ledger],
+    ),
   );
   const ofAgents = policy(
     'volume-agents',
@@ -178,6 +184,15 @@ function ofService(app: App, service: Service, { controller, monitoring, workloa
 /** In a rule, an empty list means "all", so a rule without ports is left out. */
 function allow(from: NetworkPolicyPeer[], ports: readonly (number | string)[]): NetworkPolicyIngressRule[] {
   return ports.length === 0 ? [] : [{ from, ports: tcp(ports) }];
+}
+
+function without(key: string, peers: readonly NetworkPolicyPeer[]): NetworkPolicyPeer[] {
+  return peers.map(({ podSelector }) => ({
+    podSelector: {
+      ...podSelector,
+      matchExpressions: [...(podSelector?.matchExpressions ?? []), { key, operator: 'DoesNotExist' }],
+    },
+  }));
 }
 
 function tcp(ports: readonly (number | string)[]): NetworkPolicyPort[] {

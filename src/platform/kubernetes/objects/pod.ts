@@ -23,6 +23,8 @@ export interface PodOptions extends PodFields {
   readonly containers: PodSpec['containers'];
   /** The user's placement for this component. By default it is the App's. */
   readonly placement?: Placement;
+  /** Further labels, which `jobSpec` gives to the pod. */
+  readonly labels?: Record<string, string>;
   /** Whether the pod listens on a port below 1024, which then needs no privilege. */
   readonly hasLowPort?: boolean;
   /** The group that owns the pod's volumes, and when the kubelet applies it. */
@@ -43,11 +45,12 @@ const UNPRIVILEGED_PORTS = { name: 'net.ipv4.ip_unprivileged_port_start', value:
  * @example
  * podSpec(app, { containers: [container], nodeSelector: { disk: 'ssd' }, volumes: [{ name: 'scratch', emptyDir: {} }] });
  */
-export function podSpec(app: App, options: PodOptions): PodSpec {
+export function podSpec(app: Pick<App, 'imagePullSecrets' | 'placement'>, options: PodOptions): PodSpec {
   const {
     volumeOwner,
     deadNodeSeconds = DEAD_NODE_SECONDS,
     hasLowPort,
+    labels: _,
     placement = app.placement,
     ...fields
   } = options;
@@ -114,7 +117,13 @@ export function jobSpec(app: App, { labels, annotations, pod, ...job }: JobOptio
   const spec = podSpec(app, { restartPolicy: 'Never', ...pod });
   return {
     ...job,
-    template: { metadata: podMetadata(pod.placement ?? app.placement, { labels, annotations }), spec },
+    template: {
+      metadata: podMetadata(pod.placement ?? app.placement, {
+        labels: { ...pod.labels, ...labels },
+        annotations,
+      }),
+      spec,
+    },
   };
 }
 

@@ -12,6 +12,7 @@ import { portsOf } from '../../../app/service-variables.ts';
 import { isUsedByMany } from '../../../app/volumes.ts';
 import { nonEmpty, defined } from '../../../base/defined.ts';
 import { containerCommand } from '../../../base/shell-command.ts';
+import { accessLabels } from './access-labels.ts';
 import { CONTAINER_SECURITY, HOLDFAST_USER, resources, spread } from './container-settings.ts';
 import {
   injectedContainers,
@@ -46,7 +47,7 @@ export function instancePod(input: InstancePodInput, revisionHash: string): PodT
   const { volumes, volumeMounts } = serviceMounts(app, service, true);
   const pod = {
     metadata: podMetadata(service.placement, {
-      labels: labelsOf(app.name, service.name, service.name),
+      labels: { ...labelsOf(app.name, service.name, service.name), ...accessLabels(service) },
       annotations: { [ANNOTATIONS.template]: revisionHash },
     }),
     spec: podSpec(app, {
@@ -129,6 +130,7 @@ export function commandPod(app: App, service: Service, { name, command }: PodCom
   };
   return {
     ...sharedOptions(service),
+    labels: accessLabels(service),
     affinity: besideInstance(app, service),
     containers: [container],
     volumes,

@@ -88,7 +88,6 @@ export class ConfigMapStateStore implements ControllerStateStore {
     const entries = {
       ...this.#written('inForce', inForce),
       ...this.#written('accepted', accepted),
-      ...isolationEntry(memory),
       ...defined({
         contracting: JSON.stringify(contracting),
         replica: JSON.stringify(replica),
@@ -139,18 +138,6 @@ export class ConfigMapStateStore implements ControllerStateStore {
     const spec = app === undefined ? undefined : this.#specs.get(app);
     return spec === undefined ? {} : { [key]: JSON.stringify(spec) };
   }
-}
-
-/**
- * Returns whether an App gets NetworkPolicies without asking for them. One whose state was first written by a release
- * without them does not, because something may rely on a connection that they would block.
- */
-export function isIsolatedByDefault(memory: ConfigMap | undefined): boolean {
-  return memory === undefined || memory.data?.['isolated'] === 'true';
-}
-
-function isolationEntry(memory: ConfigMap | undefined): Record<string, string> {
-  return isIsolatedByDefault(memory) ? { isolated: 'true' } : {};
 }
 
 /** Returns the known good specs, oldest first. */
