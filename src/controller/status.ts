@@ -24,6 +24,7 @@ import type { Desired } from './desired.ts';
 import { jobStatuses } from './jobs.ts';
 import { lacksHandoffProtocol } from './phases/sessions.ts';
 import { isSettled, type NamedPhasePlan } from './plan.ts';
+import { volumesWithoutBackup } from '../backup/unprotected-volumes.ts';
 import { canaryStatus } from './canary-status.ts';
 import type { PhaseInput } from './phase.ts';
 import { hasAborted } from '../scaling/canary/canary.ts';
@@ -51,7 +52,11 @@ export function statusOf(input: StatusInput): Status {
     url: observed.router.url ?? null,
     state: isSettled(phases) && !atWork ? 'ready' : hasFailed(input) ? 'failing' : 'changing',
     services: [...names].map((name) => serviceStatus(name, input)),
-    ...defined({ jobs: jobStatuses(input), acknowledge: app.acknowledge }),
+    ...defined({
+      jobs: jobStatuses(input),
+      acknowledge: app.acknowledge,
+      volumesWithoutBackup: volumesWithoutBackup(app),
+    }),
     ...componentStatuses(input),
     waiting,
     ...redundancyWarnings(observed),

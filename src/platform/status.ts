@@ -160,6 +160,9 @@ export const STATUS_SCHEMA = z
     ...COMPONENT_SCHEMAS,
     waiting: list(wait),
     acknowledge: list(text('A part of a standing warning that the user has accepted.')).exactOptional(),
+    volumesWithoutBackup: list(
+      text('The name of a volume, if the application has no backups.'),
+    ).exactOptional(),
     redundancy: list(text('A warning about pods that are missing or share a node.')).exactOptional(),
   })
   .partial({ ledger: true, backup: true })

@@ -185,6 +185,7 @@ const STATUS: Complete<Status> = {
   name: 'community',
   url: null,
   acknowledge: ['visits'],
+  volumesWithoutBackup: ['uploads'],
   state: 'changing',
   jobs: [
     {

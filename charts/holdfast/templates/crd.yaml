@@ -1644,7 +1644,7 @@ spec:
                   properties:
                     enabled:
                       type: boolean
-                      description: Whether the App has NetworkPolicies; by default it does, unless it predates them.
+                      description: Whether the App has NetworkPolicies; by default it does.
                     monitoringNamespaces:
                       type: array
                       maxItems: 10
@@ -2420,6 +2420,12 @@ spec:
                   items:
                     type: string
                     description: A part of a standing warning that the user has accepted.
+                  x-kubernetes-list-type: atomic
+                volumesWithoutBackup:
+                  type: array
+                  items:
+                    type: string
+                    description: The name of a volume, if the application has no backups.
                   x-kubernetes-list-type: atomic
                 redundancy:
                   type: array
