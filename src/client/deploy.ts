@@ -15,6 +15,7 @@ import type { AppRef } from './kubernetes/app-access.ts';
 import { warnOfOtherVersions } from './kubernetes/cluster-versions.ts';
 import { connectCluster, type Cluster } from './kubernetes/connection.ts';
 import { applyApp, tryApply } from './kubernetes/deploy/apply-app.ts';
+import { asExistingCopy, asNewCopy } from './kubernetes/deploy/as-copy.ts';
 import { asDeployed, deployedSpec } from './kubernetes/deploy/as-deployed.ts';
 import { builtServices, withDeployedAdditions, withoutBuilds } from './kubernetes/deploy/built-images.ts';
 import { appManifest, bundleOf } from './kubernetes/deploy/bundle.ts';
@@ -24,7 +25,6 @@ import { differences, mayShowOfSpec, type Difference } from './kubernetes/deploy
 import { migrationsForImage } from './kubernetes/deploy/migration-files.ts';
 import { objectChanges, type ObjectChange } from './kubernetes/deploy/object-changes.ts';
 import type { Preparation } from './kubernetes/deploy/preparation.ts';
-import { sharedAddresses, withoutKeys } from './kubernetes/deploy/staging-copy.ts';
 import { removeOldFiles, tieToApp, uploadFiles } from './kubernetes/deploy/upload-files.ts';
 import { warnOfBalancer } from './kubernetes/doctor/balancer-check.ts';
 import { requireVolumes } from './kubernetes/doctor/volume-checks.ts';
@@ -39,6 +39,10 @@ export interface DeployRequest {
   readonly force?: boolean;
   /** Where built images are pushed. With it, the controller, the namespace and the pull secret are set up too. */
   readonly registry?: string | undefined;
+  /** Allows the user's registry login to be stored in the cluster, if pulling needs one. */
+  readonly copyLogin?: boolean | undefined;
+  /** Allows a first push to a repository that may be public. */
+  readonly allowPublic?: boolean;
   readonly restore?: RestoreDeployment;
 }
 
@@ -66,9 +70,10 @@ interface DeployPlan {
 }
 
 /** Changes nothing. */
-async function planDeploy(target: Target, { registry, wait, restore }: DeployRequest): Promise<DeployPlan> {
+async function planDeploy(target: Target, request: DeployRequest): Promise<DeployPlan> {
+  const { registry, wait, restore } = request;
   const cluster = await connectCluster(target);
-  const file = await loadWithNotes(target);
+  const file = await loadForCluster(target, cluster, restore);
   for (const clash of await clusterDotenvClashes(file)) target.notify(`warning: ${clash}`);
   if (restore === undefined) await checkSecrets(cluster, file.app, target, wait !== false);
   const migrations = await migrationsForImage(file);
@@ -78,7 +83,7 @@ async function planDeploy(target: Target, { registry, wait, restore }: DeployReq
       ? undefined
       : await (
           await import('./kubernetes/deploy/preparation.ts')
-        ).planPreparation({ target, cluster, file, migrations }, registry);
+        ).planPreparation({ target, cluster, file, migrations, ...consentIn(request) }, registry);
   if (preparation !== undefined) return { cluster, file, preparation };
   if (restore !== undefined)
     return {
@@ -88,6 +93,26 @@ async function planDeploy(target: Target, { registry, wait, restore }: DeployReq
     };
   requireImages(file, target);
   return { cluster, file, preparation };
+}
+
+/** A restore pushes to the repositories of an installation that has existed. */
+function consentIn({
+  copyLogin,
+  allowPublic,
+  restore,
+}: DeployRequest): Record<'mayCopyLogin' | 'mayPublish', boolean> {
+  return { mayCopyLogin: copyLogin === true, mayPublish: allowPublic === true || restore !== undefined };
+}
+
+async function loadForCluster(
+  target: Target,
+  cluster: Cluster,
+  restore: RestoreDeployment | undefined,
+): Promise<ClusterFile> {
+  const file = await loadWithNotes(target);
+  return restore === undefined
+    ? asExistingCopy(file, cluster, target)
+    : asNewCopy(file, cluster, restore.original, target);
 }
 
 /** A restore without a registry needs a controller that is installed, and images that were built before. */
@@ -133,20 +158,6 @@ async function preparedFile(plan: DeployPlan, target: Target): Promise<ClusterFi
   return (await import('./kubernetes/deploy/preparation.ts')).prepare(plan.preparation, target);
 }
 
-async function asCopy(
-  file: ClusterFile,
-  cluster: Cluster,
-  original: string | undefined,
-  { notify }: Target,
-): Promise<ClusterFile> {
-  if (original === undefined || original === cluster.namespace) return file;
-  const deployed = await deployedSpec({ ...cluster, namespace: original }, file);
-  // An original that is gone will want its addresses back.
-  const keys = sharedAddresses(file.app, deployed === undefined ? file.app : appFromData(deployed));
-  if (keys.length > 0) notify(`The copy is deployed without ${keys.join(', ')}, which the original uses.`);
-  return { ...file, spec: withoutKeys(file.spec, keys) };
-}
-
 /**
  * Prepares the images and the cluster, validates the App with a dry run, uploads its files, and applies it.
  * @throws UserError before the App is applied
@@ -155,7 +166,7 @@ export async function deployApp(target: Target, request: DeployRequest): Promise
   const plan = await planDeploy(target, request);
   const { cluster } = plan;
   const { client, namespace } = cluster;
-  const file = await asCopy(await preparedFile(plan, target), cluster, request.restore?.original, target);
+  const file = await preparedFile(plan, target);
   const deployed = await deployedSpec(cluster, file);
   const { ref, spec, files } = await bundleOf(withDeployedAdditions(file, deployed), namespace);
   await warnOfOtherVersions({ client, ref }, target);
@@ -190,7 +201,7 @@ export interface AppDiff {
 export async function diffApp(target: Target): Promise<AppDiff> {
   const cluster = await connectCluster(target);
   const { namespace } = cluster;
-  const file = await loadClusterFile(target);
+  const file = await asExistingCopy(await loadClusterFile(target), cluster, target);
   const live = await deployedSpec(cluster, file);
   const completed = await asDeployed(file, live);
   const { ref, spec } = await bundleOf(completed, namespace);

@@ -1,7 +1,7 @@
 /** One application's story, with a real S3 server and encryption: mistakes, restores, and the loss of its machine. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { connect } from '../../src/client/connect.ts';
@@ -163,6 +163,19 @@ describe('an application with backups in S3', () => {
       objects.filter((path) => !readFileSync(path, 'latin1').startsWith('age-encryption.org/')),
       [],
     );
+  });
+
+  it("gives a staging copy keys of its own, unless one is kept, also where the copy had the original's", async () => {
+    await using copy = await createShop({ backup: false, more: 'ledger: { store: database }' });
+    const keyOf = ({ state }: AppFolder): string => join(state.generated, 'web/GREETING');
+    await must(app, 'restore', '--into', copy.path, '--keep', 'GREETING', '--yes');
+    assert.equal(readFileSync(keyOf(copy), 'utf8'), readFileSync(keyOf(app), 'utf8'));
+    await cp(app.state.generated, copy.state.generated, { recursive: true });
+    await must(app, 'restore', '--into', copy.path, '--yes');
+    const inherited = filesBelow(copy.state.generated).filter((path) =>
+      /web\/|ledger\/|backup\/key$/.test(path),
+    );
+    assert.deepEqual(inherited, []);
   });
 
   it('is restored with one command after its machine is lost', async () => {

@@ -57,8 +57,13 @@ class Shop {
   }
 }
 
-async function smallShop(holdfast: Holdfast, namespace: string, lines: string): Promise<Shop> {
-  const folder = await shopFolder(holdfast.cluster);
+async function smallShop(
+  holdfast: Holdfast,
+  namespace: string,
+  lines: string,
+  env: Readonly<Record<string, string>> = {},
+): Promise<Shop> {
+  const folder = await shopFolder(holdfast.cluster, env);
   await folder.edit('database:\n  topology: single\n', `${lines}\n  memory: 32Mi\n`);
   await folder.write('migrations/V20__orders.sql', 'CREATE TABLE orders (id INT PRIMARY KEY);\n');
   return new Shop(holdfast, folder, namespace);
@@ -80,10 +85,13 @@ describe('backups on a cluster', () => {
       s3 = resources.use(await S3Server.start(host));
       namespace = resources.use(await holdfast.namespace('backed-up'));
       const lines = `backup: { ${inBucket(s3)}, secret: s3 }\ndatabase:\n  topology: replication`;
-      shop = await smallShop(holdfast, namespace.name, lines);
+      shop = await smallShop(holdfast, namespace.name, lines, s3.env);
       resources.use(shop.folder);
+      await shop.folder.write('vars.env', 'MAIL_PASSWORD=5eCret\n');
+      await shop.folder.edit('  login:\n', '  login:\n    envFrom: [{ file: vars.env }]\n');
+      await shop.folder.write('port.yaml', 'router: { service: NodePort, nodePort: 30481 }\n');
       await shop.giveCredentials(s3);
-      await shop.must('deploy');
+      await shop.must('deploy', '--values', 'port.yaml');
       await shop.untilExit(0, 'backup', 'status');
       await shop.sql('INSERT INTO orders VALUES (1), (2)');
       await shop.untilExit(0, 'database', 'status');
@@ -119,15 +127,27 @@ describe('backups on a cluster', () => {
     it('makes a staging copy in another namespace, which has no backup', async () => {
       await using staging = await holdfast.namespace('staging');
       const copy = new Shop(holdfast, shop.folder, staging.name);
-      await copy.giveCredentials(s3);
+      const secretIn = (one: Shop, name: string): Promise<string> =>
+        one.kubectl('get', `secret/${name}`, '-o=jsonpath={.data}');
       assertRefused(await copy.run('restore', '--into', namespace.name), 2, /is not a staging copy/);
-      await shop.must('restore', '--into', staging.name);
+      assertRefused(
+        await shop.run('restore', '--into', staging.name),
+        2,
+        /secrets in vars\.env.*--keep vars\.env/,
+      );
+      await shop.must('restore', '--into', staging.name, '--keep', 'vars.env');
+      assert.notEqual(
+        await secretIn(copy, 'community-generated'),
+        await secretIn(shop, 'community-generated'),
+      );
+      assert.equal(await secretIn(copy, 's3'), '');
       await copy.untilExit(0, 'status');
       assert.equal(await copy.ids(), '1,2,3,4');
       await copy.sql('INSERT INTO orders VALUES (100)');
       assertRefused(await copy.run('backup', 'now'), 2, /not backed up/);
-      await copy.must('deploy');
-      assertRefused(await copy.run('backup', 'now', '--take-over'), 2, /is a staging copy/);
+      await copy.must('deploy', '--values', 'port.yaml');
+      assert.equal(await copy.kubectl('get', 'app/community', '-o=jsonpath={.spec.router.nodePort}'), '');
+      assertRefused(await copy.run('backup', 'now', '--take-over'), 2, /not backed up/);
       await shop.must('backup', 'status');
     });
   });

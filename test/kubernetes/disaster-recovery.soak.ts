@@ -44,7 +44,7 @@ describe('a lost cluster', () => {
 
   it('is deployed, and reminds of its key until that is exported', async () => {
     await user.setSecrets();
-    assert.match(await user.must('holdfast deploy production'), REMINDER);
+    assert.match(await user.must('holdfast deploy production --copy-login'), REMINDER);
     assert.match(await user.must(`holdfast status ${PRODUCTION}`), REMINDER);
     assert.match((await user.run(`holdfast doctor ${PRODUCTION}`)).output, REMINDER);
     await user.untilBackedUp();
@@ -60,7 +60,7 @@ describe('a lost cluster', () => {
     await user.loseClusterAndRegistry();
     const output = await user.follow(LOST_CLUSTER);
     t.diagnostic(output.replaceAll(/^ {4}.*\n/gm, ''));
-    assert.match(output, /\] build \S+shop-web.*\] install the controller.*\] store your login .* shop\//s);
+    assert.match(output, /\] build \S+shop-web.*\] store your login .* shop\/.*\] install the controller/s);
     assert.doesNotMatch(
       output,
       new RegExp(`${MAIL_PASSWORD}|${user.s3.env.AWS_SECRET_ACCESS_KEY}|${REMINDER.source}`),

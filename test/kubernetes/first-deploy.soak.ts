@@ -100,8 +100,15 @@ describe('a first deploy from the installed package', () => {
     );
   });
 
-  it('builds, installs and deploys, and the application responds', async (t) => {
-    const { output } = await succeed(deploy());
+  it('builds, installs and deploys with the pull secrets that it asks for, and the application responds', async (t) => {
+    const refused = await run(deploy());
+    assert.equal(refused.code, 2, refused.output);
+    assert.doesNotMatch(await cluster.kubectl(['get', 'secrets', '--all-namespaces']), /registry-login/);
+    const [, advice = ''] = /kubectl (create secret .* holdfast-system .*)/.exec(refused.output) ?? [];
+    await cluster.kubectl(advice.replace('USER', USER).replace('TOKEN', PASSWORD).split(' '));
+    const second = await run(deploy());
+    assert.deepEqual(second.output.match(/docker-registry \S+/g), ['docker-registry shop-registry-login']);
+    const output = refused.output + (await succeed(deploy('--copy-login'))).output;
     t.diagnostic(output.replaceAll(/^ {4}.*\n/gm, ''));
     await answers('first');
     const [url = assert.fail(output)] = new RegExp(`^http://\\S+:${NODE_PORT}$`, 'm').exec(output) ?? [];

@@ -39,6 +39,8 @@ export interface RestoreOptions extends KeyOptions {
   readonly skipVolumes?: boolean;
   readonly secrets?: boolean;
   readonly registry?: string;
+  readonly copyLogin?: boolean;
+  readonly keep?: readonly string[];
   readonly into?: string;
   readonly from?: string;
   readonly endpoint?: string;
@@ -100,23 +102,25 @@ function restoredVolumes({ volumes }: PlannedRestore): readonly VolumeChoice[] {
 }
 
 function requireUsable(options: RestoreOptions): void {
-  const { to, before, table, as, into, from, endpoint, region, secrets, registry, context } = options;
+  const { to, before, table, as, into, keep, from, endpoint, region, secrets, registry, context } = options;
+  const lacks = (given: unknown, needed: unknown): boolean => given !== undefined && needed === undefined;
   const mistakes: readonly (readonly [isMade: boolean, message: string])[] = [
     [
       [to, before, from, into, secrets].every((given) => given === undefined),
       'to which point? Give --to TIME, --before STATEMENT or --to latest. See: holdfast backup status',
     ],
-    [as !== undefined && table === undefined, '--as needs --table'],
+    [lacks(as, table), '--as needs --table'],
+    [lacks(keep, into), '--keep needs --into'],
     [
       table !== undefined && (into ?? from) !== undefined,
       '--table recovers into the running application from its own backup, so it takes no --into or --from',
     ],
-    [(endpoint ?? region) !== undefined && from === undefined, '--endpoint and --region need --from'],
+    [lacks(endpoint ?? region, from), '--endpoint and --region need --from'],
     [
       secrets === true && [table, into, options.skipVolumes].some((given) => given !== undefined),
       '--secrets leaves the data as it is, so it takes no --table, --into or --skip-volumes',
     ],
-    [registry !== undefined && context === undefined, '--registry applies to a cluster; add --context NAME'],
+    [lacks(registry, context), '--registry applies to a cluster; add --context NAME'],
     [!LOCATION_PATTERN.test(from ?? '.'), `--from is a folder, ${BUCKET_URLS}`],
   ];
   const mistake = mistakes.find(([isMade]) => isMade);

@@ -25,7 +25,7 @@ import { followRestore } from './follow-restore.ts';
 import { describePlan } from './describe-restore.ts';
 import { parseTarget, type RestoreTarget } from '../../backup/restore/restore-target.ts';
 
-export type FollowOptions = KeyOptions & Pick<RestoreOptions, 'from' | 'registry' | 'yes'>;
+export type FollowOptions = KeyOptions & Pick<RestoreOptions, 'from' | 'registry' | 'copyLogin' | 'yes'>;
 
 export interface PromoteOptions extends KeyOptions, Pick<RestoreOptions, 'to' | 'before' | 'yes'> {
   readonly force?: boolean;

@@ -6,6 +6,7 @@ import { onCluster, ENVIRONMENT_ARGUMENT } from './define.ts';
 import type { FollowOptions, PromoteOptions } from '../backup/site.ts';
 
 const KEY = ['--key <file>', 'a file with the age private key that opens the backup'] as const;
+const COPY_LOGIN = ['--copy-login', 'on a cluster: as for deploy'] as const;
 
 export function addBackup(addCommand: AddCommand): void {
   const add: AddCommand = (...definition) => onCluster(addCommand(...definition));
@@ -86,8 +87,14 @@ export function addRestore(add: AddCommand): void {
     .option('--skip-volumes', 'restore only the database, and leave the volumes as they are')
     .option('--secrets', 'restore only the secrets and the backup key, and leave the data as it is')
     .option('--into <place>', 'make a staging copy in another folder, or on a cluster in another namespace')
+    .option(
+      '--keep <name>',
+      'with --into: share this generated value or env file with the original; can be repeated',
+      (name: string, before: readonly string[] | undefined) => [...(before ?? []), name],
+    )
     .option('--from <location>', 'restore the whole installation from this folder or bucket URL')
     .option('--registry <registry>', 'with --from or --into on a cluster: as for deploy')
+    .option(...COPY_LOGIN)
     .option('--endpoint <url>', 'with --from on a machine: overrides backup.endpoint')
     .option('--region <name>', 'with --from on a machine: overrides backup.region')
     .option(...KEY)
@@ -106,6 +113,7 @@ export function addSite(addCommand: AddCommand): void {
     .option('--from <location>', "the primary site's archive, which is backup.to here too")
     .option(...KEY)
     .option('--registry <registry>', 'on a cluster: as for deploy')
+    .option(...COPY_LOGIN)
     .option('--yes', 'do not ask');
   add('status', "show this site's role and lag, and what a promotion would lose", async (c, o) =>
     (await import('../backup/site.ts')).siteStatus(o, c),

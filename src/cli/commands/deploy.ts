@@ -19,6 +19,8 @@ export function addDeploy(add: AddCommand): void {
   )
     .argument(...ENVIRONMENT_ARGUMENT)
     .option('--registry <registry>', 'build and push the images there, and install the controller if needed')
+    .option('--copy-login', 'store your registry login in the cluster, if pulling needs one')
+    .option('--allow-public', 'allow the first push to a repository that may be public, as on Docker Hub')
     .option('--dry-run', 'print the plan, and change nothing')
     .option('--create-namespace', 'create the namespace if it does not exist')
     .option('--force', 'override fields that other tools (Helm, kubectl) have set differently');

@@ -16,6 +16,9 @@ export interface RebuildRequest {
   readonly secrets?: boolean | undefined;
   /** On a cluster: where built images are pushed, as for `deploy`. */
   readonly registry?: string | undefined;
+  readonly copyLogin?: boolean | undefined;
+  /** The original's generated values, and on a cluster its env files, that a staging copy shares. */
+  readonly keep?: readonly string[] | undefined;
   /** These override the file's settings. */
   readonly endpoint?: string | undefined;
   readonly region?: string | undefined;

@@ -15,6 +15,7 @@ import { connect, connectRebuild } from '../connect.ts';
 import { targetFlags } from '../problems.ts';
 import type { BackupAccess, ShowProgress } from './backup-access.ts';
 import type { Rebuild, RebuildRequest } from './rebuild.ts';
+import { ownKeysNote } from './copied-keys.ts';
 import { continueLedger, lostSinceCheckpoints, type LostReceipts } from './continue-ledger.ts';
 import { missingSecrets, neededValues, unsetSecretsWarning } from './saved-secrets.ts';
 import { undoesMigration } from './undone-migrations.ts';
@@ -152,11 +153,14 @@ export async function readArchive(
   const entry = keepsSecrets(request) ? undefined : plan.point.entry;
   const query = { source, named, entry, needed: neededValues(app, missing) };
   const state = newest && (await rebuild.run('state', query, progress));
-  const warning =
+  const notes =
     into === undefined
-      ? unsetSecretsWarning(missing, state?.secrets, targetFlags(target))
-      : unsetSecretsWarning(missing, undefined, flagsOfCopy(target, into));
-  if (warning !== undefined) target.notify(warning);
+      ? [unsetSecretsWarning(missing, state?.secrets, targetFlags(target))]
+      : [
+          unsetSecretsWarning(missing, undefined, flagsOfCopy(target, into)),
+          ownKeysNote(app, state?.generated, request.keep),
+        ];
+  for (const note of notes.filter((one) => one !== undefined)) target.notify(note);
   return { source, plan, state };
 }
 

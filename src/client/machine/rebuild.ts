@@ -34,6 +34,7 @@ import { generatedSecret } from '../../platform/machine/state/secret-store.ts';
 import { controlSocket, stateFolder, type StateFolder } from '../../platform/machine/state/state-folder.ts';
 import type { Target } from '../app-client.ts';
 import { noBackup, type ShowProgress } from '../backup/backup-access.ts';
+import { isKept, requireKeepable } from '../backup/copied-keys.ts';
 import type { Rebuild, RebuildRequest } from '../backup/rebuild.ts';
 import { isKeyAtHand, keepCredentials, setMissingSecrets } from '../backup/saved-secrets.ts';
 import type { AppFolder } from './app-folder.ts';
@@ -46,7 +47,7 @@ import { openStateFolder } from '../../platform/machine/state/open-state-folder.
 
 interface Destination extends AppFolder {
   readonly isRunning: boolean;
-  /** It is a staging copy, which gets neither the user's secrets nor a key with which it could sign for the original. */
+  /** It is a staging copy, which gets neither the user's secrets nor, unasked, a key with which it could sign for the original. */
   readonly isCopy: boolean;
   /** It goes on writing to the archive. */
   readonly continues: boolean;
@@ -57,6 +58,7 @@ export async function machineRebuild(target: Target, request: RebuildRequest): P
   const { from, into, secrets } = request;
   await bringFile(target, request);
   const { app, folder } = await loadApp(target.app, target.cwd);
+  requireKeepable(app, request.keep);
   const own = { folder, state: stateFolder(folder) };
   if ((from ?? into ?? secrets) === undefined && (await runsWithData(own.state))) return undefined;
   const place = into === undefined ? own : await stagingFolder(resolve(target.cwd, into), app, folder);
@@ -102,8 +104,8 @@ function changesOf(
     return { [Symbol.asyncDispose]: () => machine.release() };
   };
   const writeSecrets = async (saved: ApplicationState | null): Promise<void> => {
+    if (isCopy) return saved === null ? undefined : separateKeys(state, saved, request.keep);
     await writeGenerated(state, saved?.generated ?? {});
-    if (isCopy) return;
     await keepCredentials(secrets, app, target);
     await setMissingSecrets(secrets, saved?.secrets);
     if (saved?.ledgerKey !== undefined) await writeSecret(ledgerFiles(state).seed, saved.ledgerKey);
@@ -287,6 +289,27 @@ async function moveAside(paths: readonly string[], aside: string): Promise<void>
 async function writeGenerated(state: StateFolder, generated: ApplicationState['generated']): Promise<void> {
   for (const [key, value] of Object.entries(generated))
     if (/^[a-z0-9-]+\.\w+$/.test(key)) await writeSecret(join(state.generated, key.replace('.', '/')), value);
+}
+
+/** A folder that was copied with its state, or by an earlier release, has keys of the original. Those are generated again. */
+async function separateKeys(
+  state: StateFolder,
+  saved: ApplicationState,
+  keep: readonly string[] | undefined,
+): Promise<void> {
+  const { generated, ledgerKey, key, formerKeys = [] } = saved;
+  const originals = new Set([...Object.values(generated), ledgerKey ?? key, key, ...formerKeys]);
+  const ofLedger = dirname(ledgerFiles(state).seed);
+  if (originals.has((await readIfThere(ledgerFiles(state).seed)) ?? ''))
+    await rm(ofLedger, { recursive: true });
+  const files = Object.keys(generated).map((name) => join(state.generated, name.replace('.', '/')));
+  for (const file of [...files.filter((one) => one.startsWith(`${state.generated}/`)), keyFiles(state).seed])
+    if (originals.has((await readIfThere(file)) ?? '')) await rm(file);
+  if (!existsSync(keyFiles(state).seed)) await rm(keyFiles(state).former, { force: true });
+  await writeGenerated(
+    state,
+    Object.fromEntries(Object.entries(generated).filter(([name]) => isKept(name, keep))),
+  );
 }
 
 async function writeSettings(state: StateFolder, { settings, migrated }: ApplicationState): Promise<void> {

@@ -127,14 +127,13 @@ export class RecoveringUser {
     return succeeded(await this.run(script, input)).output;
   }
 
-  /** Returns a section's commands, with the credentials filled in. */
+  /** Returns a section's commands, with the credentials filled in. The registry is private. */
   commandsOf(section: string): string {
     const script = PAGE.get(section);
     assert.ok(script !== undefined, `the page has no commands for "${section}"`);
-    return script.replaceAll(
-      /(AWS_\w+)=\.\.\./g,
-      (_, name: keyof S3Server['env']) => `${name}=${this.s3.env[name]}`,
-    );
+    return script
+      .replace(/--from \S+ .*--environment production/, '$& --copy-login')
+      .replaceAll(/(AWS_\w+)=\.\.\./g, (_, name: keyof S3Server['env']) => `${name}=${this.s3.env[name]}`);
   }
 
   follow(section: string): Promise<string> {

@@ -9,13 +9,16 @@ const example = new URL('../../../examples/community/', import.meta.url);
 const VERB_TIMEOUT_MS = 180_000;
 
 /** Returns a folder in which commands act on the cluster. */
-export async function shopFolder({ kubeconfig }: TestCluster): Promise<AppFolder> {
+export async function shopFolder(
+  { kubeconfig }: TestCluster,
+  env: Readonly<Record<string, string>> = {},
+): Promise<AppFolder> {
   const text = await readFile(new URL('holdfast.yaml', example), 'utf8');
   const yaml = text
     .replace(/\n +image: localhost\/community\/migrations.*/, '')
     .replaceAll('start: 30s', 'start: 15s')
     .replace('drain: 30s', 'drain: 5s');
-  return AppFolder.create(yaml, { files: await migrations(), env: { KUBECONFIG: kubeconfig } });
+  return AppFolder.create(yaml, { files: await migrations(), env: { ...env, KUBECONFIG: kubeconfig } });
 }
 
 async function migrations(): Promise<Record<string, string>> {

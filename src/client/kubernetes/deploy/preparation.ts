@@ -4,9 +4,9 @@
  */
 import { messageOf, OperationError, UserError } from '../../../base/errors.ts';
 import { version } from '../../../base/own-build.ts';
-import type { KubeClient } from '../../../kube/kube-client.ts';
+import { valueAt } from '../../../base/raw-value.ts';
 import { unlessForbidden } from '../../../kube/kube-error.ts';
-import { RESOURCE_TYPES, type ObjectMeta } from '../../../kube/kube-object.ts';
+import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import type { Node } from '../../../platform/kubernetes/observe/kinds.ts';
 import type { Target } from '../../app-client.ts';
 import { findApp } from '../app-access.ts';
@@ -23,7 +23,7 @@ import { createNamespace } from './create-namespace.ts';
 import { buildCommand, findBuilder } from './images/builder.ts';
 import { loadCommand, nodeStore, registryStore, taggedName, type ImageStore } from './images/image-store.ts';
 import { migrationsImage } from './images/migrations-image.ts';
-import { basicAuth, findLogin, type Login } from './images/registry-login.ts';
+import { findLogin } from './images/registry-login.ts';
 import { parseRegistry, type Registry } from './images/registry.ts';
 import { runFolded } from './images/run-tool.ts';
 import { ownImages, ownTag, serviceImages, type DesiredImage } from './images/desired-images.ts';
@@ -35,8 +35,9 @@ import {
   requireControllerNode,
   usableNodes,
 } from './images/node-platform.ts';
-import { isCloudToken, publicationWarning } from './images/registry-exposure.ts';
+import { publicationRefusal } from './images/registry-exposure.ts';
 import type { MigrationContents } from './migration-files.ts';
+import { planPullSecrets, type PullSecret } from './pull-secrets.ts';
 
 export interface Preparation {
   /** What is already there. */
@@ -57,6 +58,8 @@ interface Inputs {
   readonly file: ClusterFile;
   /** The migrations, if they need an image. */
   readonly migrations: MigrationContents | undefined;
+  readonly mayCopyLogin: boolean;
+  readonly mayPublish: boolean;
 }
 
 /** The references that pods use. A step adds those that were missing. */
@@ -95,6 +98,7 @@ async function nodeChoice(
   return {
     platform: platformOf(usable, target.env),
     ofController: target.env['HOLDFAST_PLATFORM'] === undefined ? platformsOf(untainted) : [],
+    live: live?.spec,
     isMixed: platformsOf([...untainted, ...usable]).length > 1,
     // A new selector would replace the pods of an App that runs well without it.
     selectsNodes: live === undefined || architectureIn(live.spec) !== undefined,
@@ -111,6 +115,8 @@ interface Destination {
   readonly platform: string;
   /** The platforms of the nodes that would take the controller, unless the user has chosen one. */
   readonly ofController: readonly string[];
+  /** The spec of the App, if it exists. */
+  readonly live: unknown;
   /** Whether the nodes have several architectures. */
   readonly isMixed: boolean;
   /** Whether the App is kept on the nodes of that platform. */
@@ -118,7 +124,7 @@ interface Destination {
 }
 
 async function planSteps(inputs: Inputs, destination: Destination): Promise<Preparation> {
-  const { target, cluster, file, migrations } = inputs;
+  const { target, cluster, file, migrations, mayCopyLogin } = inputs;
   const { store, registry, platform, selectsNodes } = destination;
   const architecture = platform.replace('linux/', '');
   const { controller, own } = await planOwn(inputs, destination);
@@ -126,41 +132,54 @@ async function planSteps(inputs: Inputs, destination: Destination): Promise<Prep
   const services = await serviceImages(file, platform);
   const ofMigrations = migrations && migrationsImage(file.app.name, migrations, platform, target.env);
   const images = [...services, ...(ofMigrations ? [ofMigrations] : []), ...own];
-  const references: References = new Map();
-  const found = await Promise.all(images.map((image) => store.find(image)));
-  for (const [index, image] of images.entries())
-    if (found[index] !== undefined) references.set(image, found[index]);
-  const [present, missing] = [images.filter((_, i) => found[i]), images.filter((_, i) => !found[i])];
-  const warning = publicationWarning(
+  const references = await findImages(store, images);
+  const missing = images.filter((image) => !references.has(image));
+  const refusal = publicationRefusal(
     registry,
     missing.filter((image) => !own.includes(image)),
+    destination.live,
   );
-  if (warning !== undefined) target.notify(warning);
-  const secret =
-    file.spec['imagePullSecrets'] === undefined ? secretSteps(cluster, file.app.name, registry) : [];
+  if (refusal !== undefined && !inputs.mayPublish) throw new UserError(refusal);
+  const installsController = !isKept && controller.release === undefined;
+  const secrets = pullSecretsOf(inputs, destination, images, installsController);
+  const { client } = cluster;
+  const pulls = await planPullSecrets(
+    { client, registry, secrets: Object.values(secrets), mayCopyLogin },
+    target,
+  );
   const imageOf = (service: string): string | undefined =>
     [...references].find(([image]) => image.services.includes(service))?.[1];
-  const ownReferences = (): Map<string, string> =>
-    new Map(own.map((image) => [image.name, references.get(image) ?? '']));
+  const forController = (): { images: Map<string, string>; pullSecret: string | undefined } => ({
+    images: new Map(own.map((image) => [image.name, references.get(image) ?? ''])),
+    pullSecret: pulls.has(secrets.controller) ? secrets.controller?.name : undefined,
+  });
   return {
     kept: [
-      ...present.map((image) => `keep ${taggedName(store, image)}`),
+      ...[...references.keys()].map((image) => `keep ${taggedName(store, image)}`),
       ...(isKept ? [controller.description] : []),
     ],
     steps: [
       ...(await imageSteps(missing, destination, references, target)),
-      ...(isKept ? [] : await controllerSteps(inputs, controller, ownReferences, destination)),
+      ...(installsController ? await namespaceSteps({ client, namespace: CONTROLLER.namespace }) : []),
       ...(await namespaceSteps(cluster)),
-      ...secret,
+      ...pulls.steps,
+      ...(isKept ? [] : [controllerStep(inputs, controller, forController, architecture)]),
     ],
     file() {
       const built = onArchitecture(
-        withImages(file, imageOf, secret.length > 0),
+        withImages(file, imageOf, pulls.has(secrets.app)),
         selectsNodes ? architecture : undefined,
       );
       return ofMigrations ? withMigrationsImage(built, references.get(ofMigrations)) : built;
     },
   };
+}
+
+async function findImages(store: ImageStore, images: readonly DesiredImage[]): Promise<References> {
+  const found = await Promise.all(images.map(async (image) => [image, await store.find(image)] as const));
+  return new Map(
+    found.flatMap(([image, reference]) => (reference === undefined ? [] : [[image, reference]])),
+  );
 }
 
 /** Plans the controller, and lists the images of Holdfast itself that it needs. */
@@ -202,26 +221,53 @@ async function imageSteps(
   });
 }
 
-/** @param images returns the references of Holdfast's images by name, once they have been pushed */
-async function controllerSteps(
+/**
+ * Lists the pull secrets that the App and the controller may need. A file that names its own needs none, and with an empty list
+ * the nodes have their own login. An App's routers and database run Holdfast's images.
+ */
+function pullSecretsOf(
+  { cluster, file }: Inputs,
+  { store, platform, live }: Destination,
+  images: readonly DesiredImage[],
+  installsController: boolean,
+): Partial<Record<'app' | 'controller', PullSecret>> {
+  const { name, services, migrations, database, imagePullSecrets } = file.app;
+  const own = ['holdfast', 'holdfast-database'].flatMap((one) =>
+    [ownTag(platform), version()].map((tag) => taggedName(store, { name: one, tag })),
+  );
+  const named = [...services, migrations, database].map((part) => valueAt(part, 'image'));
+  const isNamed = file.spec['imagePullSecrets'] !== undefined;
+  const app = {
+    namespace: cluster.namespace,
+    name: pullSecretName(name),
+    images: [
+      ...images.map((image) => taggedName(store, image)),
+      ...named.filter((one) => typeof one === 'string'),
+      ...own,
+    ],
+    isInUse: valueAt(live, 'imagePullSecrets', '0', 'name') === pullSecretName(name),
+  };
+  const controller = {
+    namespace: CONTROLLER.namespace,
+    name: pullSecretName(CONTROLLER.name),
+    images: isNamed && imagePullSecrets.length === 0 ? [] : own,
+    isInUse: false,
+  };
+  return { ...(!isNamed && { app }), ...(installsController && { controller }) };
+}
+
+/** @param ready returns the references of Holdfast's images by name, and their pull secret, once the earlier steps have run */
+function controllerStep(
   { cluster: { client }, target }: Inputs,
   { description, release }: ControllerPlan,
-  images: () => ReadonlyMap<string, string>,
-  { registry, platform }: Destination,
-): Promise<Step[]> {
-  if (release !== undefined) return [{ description, run: () => helmUpgrade(release, images(), target) }];
-  const cluster = { client, namespace: CONTROLLER.namespace };
-  const secret = secretSteps(cluster, CONTROLLER.name, registry);
-  const pullSecret = secret.length === 0 ? undefined : pullSecretName(CONTROLLER.name);
-  const architecture = platform.replace('linux/', '');
-  return [
-    ...(await namespaceSteps(cluster)),
-    ...secret,
-    {
-      description,
-      run: () => installController(client, { images: images(), pullSecret, architecture }, target),
-    },
-  ];
+  ready: () => { images: ReadonlyMap<string, string>; pullSecret: string | undefined },
+  architecture: string,
+): Step {
+  const run = (): Promise<unknown> =>
+    release === undefined
+      ? installController(client, { ...ready(), architecture }, target)
+      : helmUpgrade(release, ready().images, target);
+  return { description, run };
 }
 
 /** A user who may not read the namespace could not create it either. */
@@ -233,14 +279,6 @@ async function namespaceSteps(cluster: Cluster): Promise<Step[]> {
   return isMissing === true
     ? [{ description: `create the namespace ${name}`, run: () => createNamespace(cluster) }]
     : [];
-}
-
-function secretSteps({ client, namespace }: Cluster, owner: string, registry: Registry | undefined): Step[] {
-  if (registry?.login === undefined || isCloudToken(registry.host, registry.login)) return [];
-  const { host, login } = registry;
-  const name = pullSecretName(owner);
-  const description = `store your login for ${host} in the pull secret ${namespace}/${name}`;
-  return [{ description, run: () => applyPullSecret(client, { namespace, name }, host, login) }];
 }
 
 /** Runs the steps in order, and returns the file with its images. A failure names its step. */
@@ -260,24 +298,4 @@ export async function prepare(
     }
   }
   return preparation.file();
-}
-
-/**
- * Stores a registry login in a cluster, so that its nodes can pull. Only the login of this one registry leaves the
- * user's machine.
- */
-async function applyPullSecret(
-  client: KubeClient,
-  metadata: ObjectMeta,
-  host: string,
-  login: Login,
-): Promise<void> {
-  const config = JSON.stringify({ auths: { [host]: { auth: basicAuth(login) } } });
-  await client.apply({
-    apiVersion: 'v1',
-    kind: 'Secret',
-    metadata,
-    type: 'kubernetes.io/dockerconfigjson',
-    data: { '.dockerconfigjson': Buffer.from(config).toString('base64') },
-  });
 }

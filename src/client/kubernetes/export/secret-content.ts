@@ -1,5 +1,6 @@
 /** Keeps secrets out of an exported chart, which is meant to be committed. Messages name the key, and never its value. */
 import { resolve } from 'node:path';
+import { kindByContent } from '../../../app/build-context/file-kinds.ts';
 import { readNamedFile } from '../../../app/env-file.ts';
 import { UserError } from '../../../base/errors.ts';
 import { fileText } from '../../../base/file-text.ts';
@@ -95,7 +96,7 @@ function inLiteral(where: string, source: unknown, secret: string, key: string):
 
 function inMountedFile(app: string, { service, path, file, text }: MountedFile): string[] {
   const isNamedSo = SECRET_PATH.test(file) || SECRET_PATH.test(path);
-  const sign = isNamedSo ? 'secrets, by its name' : signIn(text);
+  const sign = isNamedSo ? 'secrets, by its name' : (signIn(text) ?? kindByContent(file, text));
   if (sign === undefined) return [];
   const what = `services.${service}.files.${path}: ${file} seems to have ${sign}`;
   return [keyProblem(what, fileSecret(`${app}-${service}`, path), 'content', shellWord(file))];
@@ -110,7 +111,8 @@ function inPlaceholders(upload: Manifest): string[] {
   ];
 }
 
-function signIn(text: string): string | undefined {
+/** Returns what kind of secret the text seems to have. Pure. */
+export function signIn(text: string): string | undefined {
   return SIGNS.find(([pattern]) => pattern.test(text))?.[1];
 }
 

@@ -16,6 +16,7 @@ import { targetFlags } from '../../problems.ts';
 import { changeApp } from '../app-access.ts';
 import { appSelector } from '../app-pods.ts';
 import type { ClusterApp } from '../connection.ts';
+import { ORIGINAL_ANNOTATION } from '../deploy/as-copy.ts';
 import { loadClusterFile } from '../deploy/cluster-file.ts';
 import { uploadFiles } from '../deploy/upload-files.ts';
 import { otherOwner } from '../down-blocker.ts';
@@ -47,11 +48,11 @@ export interface Destination {
  */
 export async function deployForRestore(
   destination: Destination,
-  { registry }: RebuildRequest,
+  { registry, copyLogin }: RebuildRequest,
   given: Target,
 ): Promise<() => Promise<void>> {
   const { cluster, live, original, copyOf } = destination;
-  const { client, ref } = cluster;
+  const { ref } = cluster;
   const target = { ...given, namespace: ref.namespace };
   const hold = holdToDeployWith(live, await hasDatabaseVolumes(cluster));
   if (copyOf !== undefined) requireCopy(destination, hold);
@@ -59,15 +60,23 @@ export async function deployForRestore(
   const deploy = async (): Promise<void> => {
     if (isManagedElsewhere(live))
       return target.notify(`Another tool manages ${ref.name}, so its spec stays as it is.`);
-    await deployApp(target, { registry, createNamespace: live === undefined, restore: { hold, original } });
+    await deployApp(target, {
+      registry,
+      copyLogin,
+      createNamespace: live === undefined,
+      restore: { hold, original },
+    });
   };
   if (hold === undefined && copyOf === undefined && valueAt(live?.spec, 'backup') !== undefined)
     return deploy;
   if (live !== undefined && hold !== undefined) await annotate(cluster, ANNOTATIONS.hold, hold);
   await deploy();
-  // This is a patch, because the next deploy would remove what has been applied.
-  if (copyOf !== undefined) await annotate({ client, ref }, ANNOTATIONS.copyOf, copyOf);
-  if (copyOf !== undefined) await copyMigrations(destination);
+  if (copyOf !== undefined) {
+    // These are patches, because the next deploy would remove what has been applied.
+    await annotate(cluster, ANNOTATIONS.copyOf, copyOf);
+    await annotate(cluster, ORIGINAL_ANNOTATION, original);
+    await copyMigrations(destination);
+  }
   return () => Promise.resolve();
 }
 

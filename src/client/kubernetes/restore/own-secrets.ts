@@ -1,9 +1,11 @@
 /** Writes an archive's values into the Secrets that the controller has generated. */
 import type { ApplicationState } from '../../../backup/archive/application-state.ts';
+import { isNotFound } from '../../../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import { clusterCheckpoints } from '../../../platform/kubernetes/ledger-checkpoints.ts';
 import { FORMER_KEYS, SECRETS_LOST_KEY } from '../../../platform/kubernetes/objects/backup-objects.ts';
-import { namesOf } from '../../../platform/kubernetes/objects/names.ts';
+import { manifest } from '../../../platform/kubernetes/objects/manifest.ts';
+import { labelsOf, namesOf } from '../../../platform/kubernetes/objects/names.ts';
 import type { Secret } from '../../../platform/kubernetes/observe/kinds.ts';
 import { listPods } from '../app-pods.ts';
 import type { ClusterApp } from '../connection.ts';
@@ -33,6 +35,22 @@ export async function writeValues(
   if (changed.length > 0)
     await client.mergePatch(RESOURCE_TYPES.Secret, { ...ref, name }, { data: Object.fromEntries(changed) });
   return changed.length > 0;
+}
+
+/** It also writes those that the file does not name, because a later release at this site may. */
+export async function writeGenerated(
+  { client, ref }: ClusterApp,
+  stringData: Readonly<Record<string, string>>,
+): Promise<void> {
+  if (Object.keys(stringData).length === 0) return;
+  const [{ namespace }, name] = [ref, namesOf(ref.name).generated];
+  await client
+    .mergePatch(RESOURCE_TYPES.Secret, { namespace, name }, { stringData })
+    .catch((error: unknown) => {
+      if (!isNotFound(error)) throw error;
+      const about = { namespace, labels: labelsOf(ref.name, 'secrets') };
+      return client.create(manifest('v1 Secret', name, about, { type: 'Opaque', stringData }));
+    });
 }
 
 export async function endLossWarning({ client, ref }: ClusterApp): Promise<void> {

@@ -29,8 +29,9 @@ import { findClusterApp, type ClusterApp } from '../connection.ts';
 import { clusterDatabase } from '../database.ts';
 import { connectKubernetes } from '../kubernetes-client.ts';
 import { clusterSecrets } from '../secrets.ts';
+import { refuseOriginalsFiles, removeCredentials, valuesOfCopy } from './copy-secrets.ts';
 import { annotate, deployForRestore, desiredApp, requireCredentials } from './deploy-for-restore.ts';
-import { endLossWarning, restartLedger, writeKey, writeValues } from './own-secrets.ts';
+import { endLossWarning, restartLedger, writeGenerated, writeKey, writeValues } from './own-secrets.ts';
 import { untilBackupPod, untilDatabase, untilReleased, type Waiter, untilMounted } from './restore-waits.ts';
 import { lacksDatabase, restoreHold } from './starting-point.ts';
 import { uploadArchive } from './upload-archive.ts';
@@ -99,6 +100,7 @@ async function deployed(own: ClusterApp, request: RebuildRequest, target: Target
   const app = await desiredApp(live, target);
   const given = sourceOf(app, request);
   const source = into === undefined ? given : await sourceOfCopy(given, into, own, target);
+  if (into !== undefined) await refuseOriginalsFiles(own, target, request.keep);
   const destination = { cluster, app, live, original, copyOf: into && source.from };
   return { cluster, app, source, finishDeploy: await deployForRestore(destination, request, target) };
 }
@@ -152,7 +154,10 @@ class Restorer {
     // A Job that was deleted while no hold stands would run again at once.
     if (isHeld) await database.holdMigrationCommand(hold);
     await database.rerunMigrations();
-    if (this.#request.into !== undefined) await changeApp(cluster.client, cluster.ref, withoutBackup);
+    if (this.#request.into !== undefined) {
+      await changeApp(cluster.client, cluster.ref, withoutBackup);
+      await removeCredentials(cluster, app, this.#target);
+    }
     await database.holdMigrationCommand(hold);
     await finishDeploy();
     await untilReleased(waiter);
@@ -189,13 +194,14 @@ class Restorer {
 
   /** @returns whether the ledger has another key now */
   async #writeSecrets({ generated, secrets, ledgerKey }: ApplicationState): Promise<boolean> {
-    const { cluster } = this.#prepared;
+    const { cluster, app, source } = this.#prepared;
     const { client, ref } = cluster;
     const names = namesOf(ref.name);
-    await writeValues(cluster, names.generated, generated);
+    const isCopy = (await readApp(client, ref)).metadata.annotations?.[ANNOTATIONS.copyOf] === source.from;
+    await writeGenerated(cluster, isCopy ? valuesOfCopy(app, generated, this.#request.keep) : generated);
     await endLossWarning(cluster);
     // A staging copy gets neither the user's secrets nor a key with which it could sign for the original.
-    if (this.#request.into !== undefined) return false;
+    if (isCopy) return false;
     await setMissingSecrets(clusterSecrets({ client, namespace: ref.namespace }), secrets);
     return writeValues(cluster, names.ledger, defined({ key: ledgerKey }));
   }

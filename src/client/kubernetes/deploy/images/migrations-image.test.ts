@@ -79,3 +79,8 @@ test('the tag follows the names, the contents and the platform, and not the orde
   assert.equal(tag({ a, b }), tag({ b, a }));
   assert.equal(new Set([tag({ a }), tag({ a: b }), tag({ b: a }), tag({ a }, 'linux/arm64')]).size, 4);
 });
+
+test('a placeholder that looks like a password gets into no image', () => {
+  const files = { 'flyway.conf': Buffer.from('flyway.placeholders.admin_password=5eCret\n') };
+  assert.throws(() => migrationsImage('shop', files, 'linux/amd64', {}), /seems to have a password/);
+});

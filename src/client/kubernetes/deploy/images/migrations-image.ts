@@ -3,6 +3,9 @@ import { chmod, mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sha256 } from '../../../../base/digest.ts';
 import type { Environment } from '../../../../base/environment.ts';
+import { UserError } from '../../../../base/errors.ts';
+import { placeholderFile } from '../../../../migration/files/placeholders.ts';
+import { signIn } from '../../export/secret-content.ts';
 import type { MigrationContents } from '../migration-files.ts';
 import { TAG_LENGTH, type BuildInput } from './build-context.ts';
 import { builderFolder } from './builder.ts';
@@ -13,12 +16,19 @@ const BASE = 'docker.io/library/debian:bookworm-slim';
 /** Without a RUN instruction, a build for another platform needs no emulation. */
 const DOCKERFILE = `ARG BASE=${BASE}\nFROM \${BASE}\nCOPY migrations /migrations\nUSER 10001:10001\n`;
 
+/** @throws UserError if a placeholder looks like a secret, which everyone who can pull the image could read */
 export function migrationsImage(
   app: string,
   files: MigrationContents,
   platform: string,
   env: Environment,
 ): DesiredImage {
+  const sign = signIn(files[placeholderFile]?.toString() ?? '');
+  if (sign !== undefined)
+    throw new UserError(
+      `the migrations need an image, and a placeholder in ${placeholderFile} seems to have ${sign}. If it is no secret, ` +
+        'or the image may have it, put the files into the folder /migrations of your own, and write migrations: { image: NAME }',
+    );
   const args = { BASE: env['HOLDFAST_BASE_IMAGE'] ?? BASE };
   const digests = Object.entries(files).map(([name, content]) => `${sha256(content)} ${name}`);
   return {

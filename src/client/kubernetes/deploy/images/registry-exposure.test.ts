@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isCloudToken, publicationWarning } from './registry-exposure.ts';
+import { isCloudToken, publicationRefusal } from './registry-exposure.ts';
 import { parseRegistry } from './registry.ts';
 
 test("a user's cloud token is told from a login that was made for the registry", () => {
@@ -17,11 +17,18 @@ test("a user's cloud token is told from a login that was made for the registry",
     assert.equal(isCloudToken(host, { username, password: 'x' }), expected, `${username} at ${host}`);
 });
 
-test("a push that may publish the application's code gets a warning", () => {
-  const warning = (address: string, images = [{ name: 'shop-web', tag: '1' }]): string | undefined =>
-    publicationWarning(parseRegistry(address), images);
-  assert.match(warning('docker.io/ann') ?? '', /created docker\.io\/ann\/shop-web as private/);
-  assert.match(warning('public.ecr.aws/ann') ?? '', /is public/);
-  assert.equal(warning('docker.io/ann', []), undefined);
-  assert.equal(warning('ghcr.io/ann'), undefined);
+test("the first push that may publish the application's code is refused", () => {
+  const refusal = (
+    address: string,
+    live?: object,
+    images = [{ name: 'shop-web', tag: '1' }],
+  ): string | undefined => publicationRefusal(parseRegistry(address), images, live);
+  assert.match(refusal('docker.io/ann') ?? '', /Create docker\.io\/ann\/shop-web as private/);
+  assert.match(refusal('public.ecr.aws/ann') ?? '', /is public/);
+  assert.equal(
+    refusal('docker.io/ann', { services: { web: { image: 'docker.io/ann/shop-web@sha256:1' } } }),
+    undefined,
+  );
+  assert.equal(refusal('docker.io/ann', undefined, []), undefined);
+  assert.equal(refusal('ghcr.io/ann'), undefined);
 });

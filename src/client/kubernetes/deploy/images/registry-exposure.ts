@@ -14,16 +14,26 @@ export function isCloudToken(host: string, { username }: Login): boolean {
   return /\.(amazonaws\.com(\.cn)?|on\.aws|ecr\.aws)$/.test(host) && username === 'AWS';
 }
 
-/** A registry's API does not tell a private repository from a missing one, so each push gets the warning. */
-export function publicationWarning(
+/**
+ * Returns why a push needs the user's consent, if it does. A registry's API does not tell a private repository from a missing one,
+ * so consent is asked for each that the App does not use yet.
+ * @param live the App's spec, if it exists
+ */
+export function publicationRefusal(
   registry: Registry | undefined,
   images: readonly ImageName[],
+  live: unknown,
 ): string | undefined {
-  if (registry === undefined || images.length === 0) return undefined;
-  const names = listed(images.map(({ name }) => `${registry.prefix}/${name}`));
+  if (registry === undefined) return undefined;
+  const used = JSON.stringify(live ?? {});
+  const repositories = images
+    .map(({ name }) => `${registry.prefix}/${name}`)
+    .filter((one) => !used.includes(`"${one}@`));
+  if (repositories.length === 0) return undefined;
+  const names = listed(repositories);
   if (/^(public\.ecr\.aws|ttl\.sh)$/.test(registry.host))
-    return `warning: everything in ${registry.host} is public, so anyone can read the code in ${names}. To stop before the push, press Ctrl-C`;
+    return `everything in ${registry.host} is public, so anyone could read the code in ${names}. To push it all the same, add --allow-public`;
   return /(^|\.)docker\.io$/.test(registry.host)
-    ? `warning: Docker Hub creates a missing repository as public. Unless you have created ${names} as private, anyone can read the code. To stop before the push, press Ctrl-C`
+    ? `Docker Hub creates a missing repository as public, so anyone could read the code. Create ${names} as private, unless you want that, and then add --allow-public once`
     : undefined;
 }

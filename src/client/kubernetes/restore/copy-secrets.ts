@@ -1,0 +1,89 @@
+/** Keeps the original's secrets out of a staging copy's namespace, where more people may read them. */
+import { randomBytes } from 'node:crypto';
+import type { App } from '../../../app/model.ts';
+import { neededSecrets } from '../../../backup/needed-secrets.ts';
+import { UserError } from '../../../base/errors.ts';
+import { entriesOf, valueAt } from '../../../base/raw-value.ts';
+import { shellWord } from '../../../base/shell-command.ts';
+import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
+import { generatedValues } from '../../../platform/kubernetes/objects/service-environment.ts';
+import type { Secret } from '../../../platform/kubernetes/observe/kinds.ts';
+import type { Target } from '../../app-client.ts';
+import { isKept, requireKeepable } from '../../backup/copied-keys.ts';
+import { shellCredentials } from '../../backup/saved-secrets.ts';
+import { findApp } from '../app-access.ts';
+import type { ClusterApp } from '../connection.ts';
+import { loadClusterFile } from '../deploy/cluster-file.ts';
+import { packServiceFiles } from '../deploy/service-files.ts';
+import { clusterSecrets } from '../secrets.ts';
+
+/** The other values are replaced and not left alone, because an earlier copy may have been given the original's. */
+export function valuesOfCopy(
+  app: App,
+  saved: Readonly<Record<string, string>>,
+  keep: readonly string[] | undefined,
+): Record<string, string> {
+  return Object.fromEntries(
+    generatedValues(app).map(({ key, bytes }) => [
+      key,
+      (isKept(key, keep) ? saved[key] : undefined) ?? randomBytes(bytes).toString('base64url'),
+    ]),
+  );
+}
+
+/**
+ * The copy is deployed from the original's folder, so it would be sent the same env files. An upload is named by its content.
+ * @throws UserError unless each such file is to be kept, and for anything else in `keep` that is no generated value
+ */
+export async function refuseOriginalsFiles(
+  { client, ref }: ClusterApp,
+  target: Target,
+  keep: readonly string[] = [],
+): Promise<void> {
+  const { app, spec, folder } = await loadClusterFile(target);
+  const { services: packed } = await packServiceFiles(ref, spec['services'], folder);
+  const uploads = entriesOf(spec['services']).flatMap(([name, service]) =>
+    [
+      ...[valueAt(service, 'envFrom')].flat().map((_, index) => ['envFrom', String(index)]),
+      ...entriesOf(valueAt(service, 'files')).flatMap(([path]) =>
+        path.startsWith('/run/secrets/') ? [['files', path]] : [],
+      ),
+    ].flatMap((path) => {
+      const file = valueAt(service, ...path, 'file');
+      return typeof file === 'string' ? [{ file, secret: valueAt(packed, name, ...path, 'secret') }] : [];
+    }),
+  );
+  requireKeepable(
+    app,
+    keep,
+    uploads.map(({ file }) => file),
+  );
+  const deployed = JSON.stringify((await findApp(client, ref))?.spec ?? {});
+  const shared = uploads.filter(
+    ({ file, secret }) => !keep.includes(file) && deployed.includes(JSON.stringify(secret)),
+  );
+  const files = [...new Set(shared.map(({ file }) => file))];
+  if (files.length > 0)
+    throw new UserError(
+      `the copy would get the original's secrets in ${files.join(', ')}, so nothing was changed. ` +
+        `Give it other files with --values FILE, or add ${files.map((file) => `--keep ${shellWord(file)}`).join(' ')}`,
+    );
+}
+
+/** Takes back what `keepCredentials` has stored, with which the original's archive could be read and deleted. */
+export async function removeCredentials(
+  { client, ref }: ClusterApp,
+  app: App,
+  { env }: Target,
+): Promise<void> {
+  const { to = '', secret: name } = app.backup ?? {};
+  if (name === undefined) return;
+  const { namespace } = ref;
+  const present = (await client.get<Secret>(RESOURCE_TYPES.Secret, { namespace, name }))?.data ?? {};
+  const ofServices = neededSecrets(app).filter(
+    ({ secret, usedBy }) => secret === name && usedBy !== 'backup.secret',
+  );
+  for (const [key, value] of Object.entries(shellCredentials(to, env) ?? {}))
+    if (present[key] === value && !ofServices.some((one) => (one.key ?? key) === key))
+      await clusterSecrets({ client, namespace }).remove(name, key);
+}
