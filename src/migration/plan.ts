@@ -217,9 +217,10 @@ function notApplied(
   const isLate = file.kind === 'versioned' && latestApplied !== undefined;
   if (!isLate || compareVersions(file.version, latestApplied) > 0)
     return status('pending', file.obstacles?.[0]);
+  const orOut = file.file.includes('/') ? ', or move it out of the folder if it must not run' : '';
   return status(
     'missing',
-    `${file.file} has not been applied, but the later version ${latestApplied} has: give it a higher version`,
+    `${file.file} has not been applied, but the later version ${latestApplied} has: give it a higher version${orOut}`,
   );
 }
 

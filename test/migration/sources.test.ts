@@ -6,14 +6,13 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import * as fc from 'fast-check';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
-import { readMigrations } from '../../src/migration/files/source.ts';
 import { splitStatements } from '../../src/migration/sql/statements.ts';
 import { decodeText } from '../../src/migration/files/text.ts';
 import { startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
@@ -198,32 +197,6 @@ test('a file of 50 MB is read without many copies of it in memory', async () => 
     let output = '';
     for await (const chunk of child.stdout.setEncoding('utf8')) output += String(chunk);
     assert.deepEqual(JSON.parse(output), [[count, (count - 1) * 10_000 + 1]]);
-  } finally {
-    await rm(migrations, { recursive: true });
-  }
-});
-
-test('subfolders, hidden files and non-SQL files are ignored, and subfolders are reported', async () => {
-  const migrations = await mkdtemp(join(tmpdir(), 'holdfast-migrations-'));
-  try {
-    for (const below of ['later', '.hidden', 'pictures']) await mkdir(join(migrations, below));
-    const files = [
-      'V1__a.sql',
-      '.V2__b.sql',
-      'README.md',
-      'later/V3__c.sql',
-      '.hidden/V4__d.sql',
-      'pictures/x.png',
-    ];
-    for (const file of files) await writeFile(join(migrations, file), 'SELECT 1;');
-    const set = await readMigrations(migrations);
-    assert.deepEqual(
-      set.files.map(({ file }) => file),
-      ['V1__a.sql'],
-    );
-    assert.deepEqual(set.notes, [
-      `${join(migrations, 'later')}: subfolders are not read: move any migrations in them up`,
-    ]);
   } finally {
     await rm(migrations, { recursive: true });
   }

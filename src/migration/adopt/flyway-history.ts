@@ -114,7 +114,7 @@ function unchangedRepeatables(
   { set, checksums }: AdoptionSource,
 ): AdoptedFile[] {
   return set.files.flatMap((file) => {
-    const row = file.kind === 'repeatable' ? repeatables.get(file.file) : undefined;
+    const row = file.kind === 'repeatable' ? repeatables.get(basename(file.file)) : undefined;
     return row?.checksum !== undefined && row.checksum === checksums.get(file.file) ? [taken(file, row)] : [];
   });
 }

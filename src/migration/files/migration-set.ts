@@ -57,7 +57,7 @@ export interface MigrationFile {
   readonly version: string;
   /** The description between the version and `.sql`. */
   readonly name: string;
-  /** The file name. */
+  /** The file's path in the folder. */
   readonly file: string;
   readonly phase: MigrationPhase;
   /** Set only in the `backfill` phase. */

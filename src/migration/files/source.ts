@@ -1,12 +1,12 @@
 /**
- * Reads a folder of Flyway, golang-migrate or dbmate migrations as a MigrationSet. It ignores subfolders, down
- * migrations and files that do not end in .sql. Any other .sql file that cannot be applied is an error, and so is
- * invalid content. All problems are reported at once.
+ * Reads a folder of Flyway, golang-migrate or dbmate migrations as a MigrationSet. It ignores hidden files, down
+ * migrations, and what clearly is no migration. Any other file that cannot be applied is an error, and so is invalid
+ * content. All problems are reported at once.
  */
 
-import { readFileSync, type Dirent } from 'node:fs';
+import { readFileSync, realpathSync, statSync, type Dirent } from 'node:fs';
 import { readdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { sha256 } from '../../base/digest.ts';
 import { errorCode, UserError } from '../../base/errors.ts';
 import { listed } from '../../base/format.ts';
@@ -22,10 +22,12 @@ import {
 import { blockersOf } from './blockers.ts';
 import { parseFile } from './parse-file.ts';
 import { placeholderFile, readPlaceholders, type Placeholders } from './placeholders.ts';
+import { unreadProblem } from './unread-files.ts';
 import { decodeText, guessText } from './text.ts';
 
 /** One file of the folder, with its raw content. */
 export interface SourceFile {
+  /** Its path in the folder. */
   readonly file: string;
   readonly content: Uint8Array;
 }
@@ -35,24 +37,32 @@ export interface SourceFile {
  * @throws UserError if it does not exist or has an invalid file
  */
 export async function readMigrations(folder: string): Promise<MigrationSet> {
-  const entries = await visibleEntries(folder);
-  const files = entries.filter(
-    (entry) => !entry.isDirectory() && (isSql(entry.name) || isSettings(entry.name)),
+  const paths = await filesBelow(folder, '', []);
+  const { read = [], others = [] } = Object.groupBy(paths, (path) =>
+    isSql(path) || isSettings(path) ? 'read' : 'others',
   );
+  const problem = unreadProblem(read, others);
+  if (problem !== undefined) throw invalidFolder(folder, [problem]);
   // The files are small, so a synchronous read is faster than four trips through Node's thread pool.
-  const sources = files.map(({ name }) => ({ file: name, content: readFileSync(join(folder, name)) }));
-  const set = parseMigrations(folder, sources);
-  return { ...set, notes: [...set.notes, ...(await notesOnFolders(folder, entries))] };
+  const sources = read.map((file) => ({ file, content: readFileSync(join(folder, file)) }));
+  return parseMigrations(folder, sources);
 }
 
-async function notesOnFolders(folder: string, entries: readonly Dirent[]): Promise<string[]> {
-  const notes: string[] = [];
-  for (const { name } of entries.filter((entry) => entry.isDirectory())) {
-    const path = join(folder, name);
-    if ((await readdir(path)).some(isSql))
-      notes.push(`${path}: subfolders are not read: move any migrations in them up`);
-  }
-  return notes;
+/**
+ * Lists the visible files of a subfolder and of those below it, by their paths in `root`. Links are followed, because a
+ * mounted ConfigMap consists of them.
+ * @param above the real paths of the enclosing folders, to which a link may lead back
+ */
+async function filesBelow(root: string, below: string, above: readonly string[]): Promise<string[]> {
+  const entries = await visibleEntries(join(root, below));
+  const real = realpathSync(join(root, below));
+  if (above.includes(real)) return [];
+  const lists = entries.map(async (entry) => {
+    const path = join(below, entry.name);
+    const target = entry.isSymbolicLink() ? statSync(join(root, path), { throwIfNoEntry: false }) : entry;
+    return target?.isDirectory() === true ? filesBelow(root, path, [...above, real]) : [path];
+  });
+  return (await Promise.all(lists)).flat().toSorted();
 }
 
 function isSql(name: string): boolean {
@@ -67,7 +77,7 @@ function isSettings(name: string): boolean {
 async function visibleEntries(folder: string): Promise<Dirent[]> {
   try {
     const entries = await readdir(folder, { withFileTypes: true });
-    return entries.filter(({ name }) => !name.startsWith('.'));
+    return entries.filter(({ name }) => !name.startsWith('.') && name !== 'node_modules');
   } catch (error) {
     const code = errorCode(error);
     if (code !== 'ENOENT' && code !== 'ENOTDIR') throw error;
@@ -103,7 +113,7 @@ export function parseMigrations(folder: string, sources: readonly SourceFile[]):
   const files = read
     .flatMap((source) => parseSource(source, { format, placeholders, findings }))
     .toSorted((a, b) => compareVersions(a.version, b.version));
-  findings.problems.push(...sameVersions(files));
+  findings.problems.push(...sameVersions(files), ...misplaced(files, format));
   if (findings.problems.length > 0)
     throw invalidFolder(folder, byFile([...blockersOf({ format }, files), ...findings.problems]));
   const notes = [...findings.notes, ...notesOnLiterals(files)];
@@ -186,7 +196,7 @@ function readSource({ file, content }: SourceFile): ReadFile {
   return {
     file,
     content,
-    name: readFileName(file, () => hasUpDirective(decodeText(content) ?? guessText(content))),
+    name: readFileName(basename(file), () => hasUpDirective(decodeText(content) ?? guessText(content))),
   };
 }
 
@@ -203,6 +213,16 @@ function folderFormat(read: readonly ReadFile[], { problems, notes }: Findings):
   const alone = read.filter(({ name }) => name.kind === 'left-alone').length;
   if (alone > 0) notes.push(`down migrations are not run; ignored *.down.sql files: ${alone}`);
   return examples.keys().next().value ?? 'flyway';
+}
+
+/** Only Flyway reads subfolders. For the other tools a subfolder may hold what must not run, such as another database's files. */
+function misplaced(files: readonly MigrationFile[], format: MigrationFormat): string[] {
+  return files
+    .filter(({ file }) => format !== 'flyway' && file.includes('/'))
+    .map(
+      ({ file }) =>
+        `${file}: ${format} does not read subfolders: move it up or out of the folder, or name the subfolder`,
+    );
 }
 
 /** Finds duplicate versions. The files must be sorted by version. */

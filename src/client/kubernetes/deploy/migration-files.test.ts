@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { UserError } from '../../../base/errors.ts';
 import { migrationFilesMap, readMigrationFiles, unreferenced } from './migration-files.ts';
@@ -11,7 +11,10 @@ const shop = { namespace: 'shop', name: 'shop' };
 async function read(files: Readonly<Record<string, string>>): Promise<Record<string, string>> {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-migration-files-'));
   try {
-    for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text);
+    for (const [name, text] of Object.entries(files)) {
+      await mkdir(dirname(join(folder, name)), { recursive: true });
+      await writeFile(join(folder, name), text);
+    }
     return await readMigrationFiles(folder);
   } finally {
     await rm(folder, { recursive: true });
@@ -22,6 +25,10 @@ const table = 'CREATE TABLE a (id INT);\n';
 
 test('the migration files are sent unchanged, and no other files', async () => {
   assert.deepEqual(await read({ 'V1__a.sql': table, 'README.md': 'x' }), { 'V1__a.sql': table });
+});
+
+test('files in subfolders are sent too', async () => {
+  assert.deepEqual(await read({ '2025/q1/V1__a.sql': table }), { 'V1__a.sql': table });
 });
 
 test('only the placeholder settings of a flyway.conf are sent', async () => {

@@ -3,7 +3,7 @@
  * is immutable and named by its content.
  */
 import { readFile } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { UserError } from '../../../base/errors.ts';
 import { placeholderFile } from '../../../migration/files/placeholders.ts';
 import { readMigrations } from '../../../migration/files/source.ts';
@@ -50,7 +50,10 @@ export async function readMigrationFiles(folder: string): Promise<Record<string,
 
 async function readContents(folder: string): Promise<MigrationContents> {
   const { files, placeholders } = await readMigrations(folder);
-  const contents = files.map(async ({ file }) => [file, await readFile(join(folder, file))] as const);
+  // A ConfigMap has no subfolders. Names are unique without them, because versions are.
+  const contents = files.map(
+    async ({ file }) => [basename(file), await readFile(join(folder, file))] as const,
+  );
   const data = Object.fromEntries(await Promise.all(contents));
   // Only the placeholders are taken from Flyway's configuration, because the rest may hold passwords.
   const settings = placeholders?.settings ?? [];
