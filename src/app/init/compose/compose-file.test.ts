@@ -135,6 +135,19 @@ test('only the services that used the database get an account', async () => {
   assert.match(said, /services.pdf: shows no use of the database/);
 });
 
+test('a key is kept out of the file under any name', async () => {
+  const environment = { SENTRY: '${SENTRY}', LICENCE: '${LICENCE}', TZ: '${TZ}' };
+  const { at } = await translate({
+    ...project({ web: { ...WEB, environment } }),
+    '.env': 'SENTRY=https://hunter2a91c04e7b55d@errors.example/1\nLICENCE=hunter2\nTZ=Europe/Berlin\n',
+  });
+  assert.deepEqual(at('services.web.env'), {
+    SENTRY: secret('SENTRY'),
+    LICENCE: secret('LICENCE'),
+    TZ: { value: 'Europe/Berlin' },
+  });
+});
+
 test('a scheduler runs once, even with replicas or a port', async () => {
   const scaled = (command: string): object => ({ image: 'a/app', command, deploy: { replicas: 3 } });
   const { at, said } = await translate(

@@ -81,12 +81,20 @@ function setVariable(name: string, value: string, context: ServiceContext): void
   const all = placeholdersIn(text);
   const [first] = all;
   for (const found of all) if (found.kind === 'provided') provided.add(found.name);
-  if (first === undefined) env[name] = { value: text };
+  if (first === undefined)
+    env[name] = looksRandom(text) ? secrets.add(peer.name, name, text) : { value: text };
   else if (all.every(({ kind }) => kind === 'secret'))
     env[name] = secrets.add(peer.name, name, revealed(text));
   else if (text !== placeholder(first)) env[name] = templateOf(name, text, context);
   else if (first.kind === 'required') env[name] = secrets.add(peer.name, first.name, undefined);
   else if (first.name !== name) env[name] = { variable: first.name };
+}
+
+/** A long run of letters and digits is a key or a token, whatever its variable is called, and it may come from `.env`. */
+function looksRandom(text: string): boolean {
+  return (text.match(/[A-Za-z\d]{16,}|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/g) ?? []).some(
+    (run) => /\d/.test(run) && /[a-z]/i.test(run),
+  );
 }
 
 /** A template cannot use the variable that it defines, as `DATABASE_HOST: db:3306` would. */

@@ -88,7 +88,7 @@ export function hidden(name: string, text: string): string {
 /** Returns whether the name of a variable or an option suggests that its value is a secret. */
 export function isSecretName(name: string): boolean {
   return (
-    /pass(?!ive|enger|bolt)|.pwd|(^|[_-])pw$|secret|token|salt|credential|keys?$|key[_-]?base|auth$/i.test(
+    /pass(?!ive|enger|bolt)|.pwd|(^|[_-])pw$|secret|token|salt|credential|keys?$|key[_-]?base|auth$|licen[cs]e$|webhook(_url)?$/i.test(
       name,
     ) &&
     !/[_-](file|path|dir|host|port|user|username|enabled?|length|ttl|expiry|timeout|version|tag|image)$|allow_empty/i.test(
