@@ -19,6 +19,8 @@ function instancesAreReplaced({ application, model }: Owner): void {
 }
 
 /** The new column's values depend on the server that computes them, and must never change afterwards. */
+const ALLOWED = '-- holdfast: allow server-dependent to exercise repairs and base backups\n';
+
 async function release(
   owner: Owner,
   change: Partial<Release> = {},
@@ -27,7 +29,10 @@ async function release(
   const { model } = owner;
   model.version = String(Number(model.version) + 1);
   const column = `token${model.version}`;
-  const schema = [...owner.release.schema, `ALTER TABLE payments ADD ${column} CHAR(36) DEFAULT UUID()`];
+  const schema = [
+    ...owner.release.schema,
+    `${ALLOWED}ALTER TABLE payments ADD ${column} CHAR(36) DEFAULT UUID()`,
+  ];
   await owner.edit({ version: model.version, schema, ...change });
   await beforeUp?.();
   await owner.up();

@@ -1,10 +1,18 @@
-/** Tests a backfill on a primary with a stalled replica. It waits for the replica only if it was given its URL. */
+/**
+ * Tests a backfill on a primary with a stalled replica. It waits for the replica only if it was given its URL.
+ * Then the replica catches up, and must have the values that the primary has computed.
+ */
 
 import assert from 'node:assert/strict';
+import { tmpdir } from 'node:os';
 import { after, before, test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import { replicaUrls } from '../../src/cli/migrate/migrate-database.ts';
+import { copyTable } from '../../src/migration/own-tables.ts';
 import type { MigrationProgress } from '../../src/migration/progress.ts';
+import { createConnection } from 'mysql2/promise';
 import { freePort } from '../support/free-port.ts';
+import { eventually } from '../support/haproxy.ts';
 import { testAccounts, type TestServer } from '../support/mariadb.ts';
 import { startReplicated, type ReplicatedServers } from '../support/replicated-mariadb.ts';
 import { setOf, withDatabase } from './support.ts';
@@ -13,7 +21,8 @@ let servers: ReplicatedServers;
 let primary: TestServer;
 let replica: TestServer;
 before(async () => {
-  servers = await startReplicated();
+  // With a reported host, the migrator treats the primary as a replication member.
+  servers = await startReplicated(['--binlog-format=ROW', '--report-host=member']);
   ({ primary, replica } = servers);
 });
 after(() => servers.close());
@@ -84,3 +93,31 @@ test('replicas are named by a variable, and an invalid URL is refused without sh
     },
   );
 });
+
+test('a new database has the same computed values on its replica, even after an interrupted run', () =>
+  withDatabase(primary, async ({ run, rows, admin }) => {
+    await servers.catchUp();
+    const set = setOf({
+      'V1__rows.sql': `CREATE TABLE orders (id INT PRIMARY KEY); INSERT INTO orders VALUES (1), (2);
+CREATE TABLE items (id INT PRIMARY KEY REFERENCES orders (id) ON DELETE CASCADE); INSERT INTO items VALUES (1);
+CREATE TABLE bare (n INT); INSERT INTO bare VALUES (1), (2);`,
+      'V2__tokens.sql': `ALTER TABLE bare ADD id CHAR(36) DEFAULT UUID() PRIMARY KEY;
+ALTER TABLE orders ADD token CHAR(36) DEFAULT UUID() UNIQUE;`,
+    });
+    const shadow = { temporary: tmpdir(), searchPath: process.env['PATH'] ?? '' };
+    // A view of that name makes the copy fail after the first ALTER TABLE has been committed.
+    await run({ ...set, files: set.files.slice(0, 1) }, { shadow });
+    await admin.query(`CREATE VIEW ${copyTable} AS SELECT 1`);
+    await assert.rejects(run(set, { shadow, isUnused: true }), /V2__tokens.sql:1/);
+    await admin.query(`DROP VIEW ${copyTable}`);
+    await run(set, { shadow, isUnused: true });
+
+    const sql =
+      'SELECT token, bare.id FROM app.orders JOIN app.bare ON n = orders.id JOIN app.items ORDER BY n';
+    const expected = await rows(sql);
+    assert.equal(expected.length, 2);
+    const copy = await createConnection({ uri: replica.url(), rowsAsArray: true });
+    await eventually('the replica has the same values', async () =>
+      isDeepStrictEqual((await copy.query(sql).catch(() => []))[0], expected),
+    ).finally(() => copy.destroy());
+  }));

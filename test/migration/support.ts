@@ -45,6 +45,7 @@ export interface RunSettings {
   readonly shadow?: ShadowSettings;
   readonly leaseLifeMs?: number;
   readonly phase?: ReleasePhase;
+  readonly isUnused?: boolean;
   readonly replicas?: readonly string[];
 }
 

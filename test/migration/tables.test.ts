@@ -87,6 +87,29 @@ ALTER TABLE orders ADD SYSTEM VERSIONING;`,
   });
 });
 
+test('a statement that depends on the server is refused while users can read its rows', async () => {
+  await withDatabase(server, async ({ run, rows }) => {
+    const first = {
+      'V1__orders.sql': `CREATE TABLE orders (id INT PRIMARY KEY); INSERT INTO orders VALUES (1);
+CREATE TABLE empty (id INT PRIMARY KEY);`,
+    };
+    await run(setOf(first), { shadow });
+    const next = (sql: string): Promise<unknown> => run(setOf({ ...first, 'V2__next.sql': sql }), { shadow });
+    const token = 'ADD token CHAR(36) DEFAULT UUID()';
+    for (const sql of [
+      `ALTER TABLE orders ${token}`,
+      `ALTER IGNORE TABLE orders MODIFY id BIGINT AUTO_INCREMENT, ${token}`,
+      `EXECUTE IMMEDIATE 'ALTER TABLE orders ${token}'`,
+    ])
+      await assert.rejects(next(sql), /V2__next.sql:1.*a failover would change/s);
+    assert.deepEqual(await rows('SELECT * FROM orders'), [[1]]);
+    await next(`ALTER TABLE empty ${token};
+ALTER TABLE orders MODIFY id BIGINT AUTO_INCREMENT;
+-- holdfast: allow server-dependent nobody reads it yet
+ALTER TABLE orders ${token};`);
+  });
+});
+
 test('a run is refused before its first statement, unless a later file fixes the table', async () => {
   await withDatabase(server, async ({ run, rows }) => {
     const first = {

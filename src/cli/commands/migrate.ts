@@ -39,6 +39,10 @@ export function addMigrate(add: AddCommand): void {
     )
     .option('--no-wait', NO_WAIT)
     .option('--phase <phase>', 'with a folder: only expand (safe for old instances) or contract (the rest)')
+    .option(
+      '--unused',
+      'with a folder: no application uses the database yet, so server-dependent statements may run',
+    )
     .option('--report <file>', 'with a folder: write a report of what is left for the contract phase');
   onCluster(
     add('resume', 'apply the migrations that a restore has put on hold', async (c, o) =>

@@ -33,6 +33,8 @@ export interface MigrateRunOptions extends CommonOptions {
   readonly wait?: string | boolean;
   /** With a folder: `expand` or `contract`. The default is both. */
   readonly phase?: string;
+  /** With a folder: no version of the application uses the database yet. */
+  readonly unused?: boolean;
   /** With a folder: the file that receives a report for the cluster's controller. */
   readonly report?: string;
 }
@@ -60,6 +62,7 @@ export async function migrateRun(options: MigrateRunOptions, context: CommandCon
   if (typeof wait === 'string') throw new UserError('--wait with a time needs --folder');
   if (options.phase !== undefined)
     throw new UserError('--phase needs --folder: a release runs its phases by itself');
+  if (options.unused === true) throw new UserError('--unused needs --folder: a release knows that by itself');
   const { change } = await import('../change.ts');
   const asked: ChangeOptions = { ...options, wait: wait !== false };
   const client = await connect(targetOf(options, context));
@@ -100,7 +103,7 @@ async function requireApplication(options: CommonOptions, { cwd, env }: CommandC
 }
 
 async function runFolder(
-  { folder, wait, json, phase: given, report: reportFile }: MigrateRunOptions & { folder: string },
+  { folder, wait, json, phase: given, unused, report: reportFile }: MigrateRunOptions & { folder: string },
   context: CommandContext,
 ): Promise<number> {
   const url = databaseUrl(context);
@@ -123,6 +126,7 @@ async function runFolder(
       set,
       signal,
       replicas,
+      isUnused: unused === true,
       shadow: shadowSettings(context),
       ...(phase === undefined ? {} : { phase }),
       progress: lines.tell,

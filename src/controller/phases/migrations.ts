@@ -1,4 +1,5 @@
 import { hasSeveralServers } from '../../app/several-servers.ts';
+import type { ComparisonStatus } from '../../database/verify/comparison-status.ts';
 import type { InstanceState } from '../../platform/observation.ts';
 import type { AdmitStep, SharedStep } from '../../platform/step.ts';
 import { hasBegunContract, waitsForContract } from '../contract.ts';
@@ -27,7 +28,29 @@ function admit(input: PhaseInput): PhasePlan<AdmitStep> {
   const isDue = (active !== latest || replica !== undefined) && !isDatabaseHeld(input);
   if (isDue && awaitsPromotion(input))
     return wait('wait until the previous release has replaced its old instances');
+  if (isDue && serversMayDiffer(input)) return wait('wait until the database servers have the same values');
   return { steps: isDue ? [{ kind: 'admit' }] : [], waiting: [] };
+}
+
+/** Values that depend on the server differ from the first row on, so a release need not wait for a whole large table. */
+const TELLING_ROWS = 10_000;
+
+/**
+ * Holdfast cannot refuse a statement of `migrations.run` that gives each server other values. So the version that will read them
+ * waits for the comparison and the repairs that follow a schema change. A server that is down does not hold it up.
+ */
+function serversMayDiffer({ desired, observed }: PhaseInput): boolean {
+  const { comparison, members = [] } = observed.database;
+  if (desired.latest.app.migrations?.run === undefined || comparison === undefined) return false;
+  const isUp = (server: string): boolean =>
+    members.some(({ id, state }) => id === server && state === 'ready');
+  return awaitsComparison(comparison, isUp);
+}
+
+function awaitsComparison(comparison: ComparisonStatus, isUp: (server: string) => boolean): boolean {
+  const { state, repairing, differences, unverified = [], progress, problem } = comparison;
+  if (state === 'repairing') return repairing !== undefined || differences.some(({ server }) => isUp(server));
+  return problem === undefined && unverified.some(isUp) && (progress?.rows ?? 0) < TELLING_ROWS;
 }
 
 /**

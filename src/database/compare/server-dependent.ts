@@ -33,6 +33,8 @@ export type Cause =
 export interface Circumstances {
   /** The other servers are Galera members, which get less of the session than the binary log has. */
   readonly isGalera?: boolean;
+  /** The table has a primary key, so all servers read its rows in the same order. */
+  readonly hasKey?: boolean;
   /** The system variables that the session has changed, in lower case. */
   readonly changedSettings?: readonly string[];
 }
@@ -81,19 +83,20 @@ const tableStatement =
 
 function dependenceOf(
   statement: readonly Term[],
-  { isGalera = false, changedSettings = [] }: Circumstances,
+  circumstances: Circumstances,
 ): ServerDependence | undefined {
+  const { isGalera = false, hasKey, changedSettings = [] } = circumstances;
   const terms = withoutPrefix(statement);
   const [start] = tableStatement.exec(keysOf(terms.slice(0, 9))) ?? [];
   if (start === undefined) return undefined;
   const { table, rest } = takeTable(terms.slice(start.split(' ').length));
-  if (start.includes('IGNORE'))
+  if (start.includes('IGNORE') && hasKey !== true)
     return {
       table,
       cause: 'ignore',
       reason: 'ALTER IGNORE keeps whichever of two duplicate rows a server reads first',
     };
-  const why = start.startsWith('ALTER') ? whyOfClauses(splitAtCommas(rest), isGalera) : undefined;
+  const why = start.startsWith('ALTER') ? whyOfClauses(splitAtCommas(rest), circumstances) : undefined;
   if (why) return { table, ...why };
   const ignored = ignoredByMembers(statement.slice(0, -terms.length), isGalera);
   const setting = unsentSetting(terms, [...changedSettings, ...ignored], isGalera);
@@ -122,17 +125,23 @@ function takeTable(terms: readonly Term[]): Pick<ServerDependence, 'table'> & { 
 const notColumn =
   /^ADD (?:INDEX|KEY|UNIQUE|PRIMARY|FULLTEXT|SPATIAL|VECTOR (?:INDEX|KEY|\()|FOREIGN|CONSTRAINT|CHECK|PARTITION|PERIOD (?:IF|FOR)|SYSTEM VERSIONING)(?!\S)/;
 
-function whyOfClauses(clauses: readonly (readonly Term[])[], isGalera: boolean): Why | undefined {
+function whyOfClauses(
+  clauses: readonly (readonly Term[])[],
+  { isGalera, hasKey }: Circumstances,
+): Why | undefined {
   // A later clause can give a new column its default, so then every default counts.
   const addsColumn = clauses.some((clause) => clause[0]?.key === 'ADD' && !notColumn.test(keysOf(clause)));
   const definitions = clauses.flatMap(definitionsOf);
   const found = definitions
     .map(
       (terms) =>
-        whyOfWords(keysOf(terms)) ?? whyGenerated(terms) ?? (addsColumn ? whyDefault(terms) : undefined),
+        whyOfWords(keysOf(terms), hasKey === true) ??
+        whyGenerated(terms) ??
+        (addsColumn ? whyDefault(terms) : undefined),
     )
     .find((why) => why !== undefined);
-  if (found || !isGalera || !definitions.some((terms) => storesFractions(terms, addsColumn))) return found;
+  if (found || isGalera !== true || !definitions.some((terms) => storesFractions(terms, addsColumn)))
+    return found;
   return {
     cause: 'fraction',
     reason: 'Galera sends the time of a statement without its fractions of a second',
@@ -158,8 +167,8 @@ function numbersRows(words: string): boolean {
   return /^SERIAL\b|\bSERIAL DEFAULT VALUE\b|\bAUTO_INCREMENT\b/.test(definition.join(' '));
 }
 
-function whyOfWords(words: string): Why | undefined {
-  if (numbersRows(words)) {
+function whyOfWords(words: string, hasKey: boolean): Why | undefined {
+  if (!hasKey && numbersRows(words)) {
     return {
       cause: 'auto-increment',
       reason: 'each server numbers an AUTO_INCREMENT column in its own order of rows',

@@ -14,10 +14,10 @@ test('the finding is a warning that names the cause, the cost and the cheaper wa
   assert.equal(found?.severity, 'warning');
   assert.match(
     found.message ?? '',
-    /^orders can differ .*UUID\(\)\. Holdfast .*900 rows.*3 MB.*switchovers wait.*base backup/,
+    /^orders can differ .*UUID\(\)\. .*refuses.*900 rows.*3 MB.*switchovers wait.*base backup/,
   );
   assert.match(found.rewrite ?? '', /without that default, .*with UPDATE/);
-  assert.match(serverDependentFinding(token, unknown)[0]?.message ?? '', /Where it runs several servers/);
+  assert.match(serverDependentFinding(token, unknown)[0]?.message ?? '', /With several servers/);
   assert.deepEqual(serverDependentFinding('ALTER TABLE orders ALTER token SET DEFAULT UUID()', unknown), []);
 });
 

@@ -8,11 +8,13 @@ import type { Predictions } from './predictions.ts';
 import { MigrationFailure } from '../migration-failure.ts';
 import type { MigrationFile, Statement } from '../files/migration-set.ts';
 import type { PlannedFile } from '../plan.ts';
-import { runStatement, type MigrationContext } from './run-statement.ts';
+import { runStatement, type MigrationContext, type StatementTask } from './run-statement.ts';
+import type { SchemaChange } from '../schema/schema-difference.ts';
 import { mayLeaveTraces } from '../session-state/session-traces.ts';
 import type { DryRunStep } from '../shadow/dry-run.ts';
 import { connectionLost } from './statement-error.ts';
 import { keepingRows } from '../tables/converted-rows.ts';
+import { finishServerDependent, guardServerDependence } from '../tables/server-dependent-guard.ts';
 
 /** A file whose last statement was applied. */
 export interface AppliedFile {
@@ -42,12 +44,16 @@ export async function runFile(
     };
     const { backfill } = file;
     if (backfill) await runBackfill(work, { ...task, backfill });
-    else
-      await keepingRows(work, { ...task, changes: expected?.changes ?? [] }, () => runStatement(work, task));
+    else await runGuarded(work, task, expected?.changes ?? []);
   }
   const done = { version: file.version, file: file.file, durationMs: performance.now() - startedAt };
   work.progress({ kind: 'applied', ...done });
   return done;
+}
+
+async function runGuarded(work: MigrationContext, task: StatementTask, changes: SchemaChange): Promise<void> {
+  const afterwards = await guardServerDependence(work, { ...task, changes });
+  await keepingRows(work, { ...task, changes }, () => runStatement(work, { ...task, afterwards }));
 }
 
 /**
@@ -61,7 +67,10 @@ async function beginFile(
   const { journal, lease } = work;
   if (recovery) report(work, file, from, { kind: 'recovered', outcome: recovery.kind });
   const interrupted = recovery?.kind === 'applied' ? file.statements[from - 1] : undefined;
-  if (interrupted) await journal.applied({ file, statement: interrupted }, lease);
+  if (interrupted) {
+    await finishServerDependent(work, { file, statement: interrupted, changes: [] });
+    await journal.applied({ file, statement: interrupted }, lease);
+  }
   if (again === true) await journal.forget(file.version, lease);
   else if (journaled === true) await journal.adopt(file, lease);
   for (const statement of session) await repeat(work.connection, file, statement);

@@ -50,6 +50,8 @@ export interface MigrationContext {
   readonly replicas: readonly string[];
   /** The topology, if Holdfast runs the database with several servers. */
   readonly topology?: SeveralServers | undefined;
+  /** No version of the application uses the database yet. */
+  readonly isUnused?: boolean;
 }
 
 export interface StatementTask {
@@ -59,6 +61,8 @@ export interface StatementTask {
   readonly expected?: SchemaExpectation;
   /** The file's next statement, if it has a prediction. */
   readonly next?: { readonly statement: Statement; readonly expected: SchemaExpectation };
+  /** Runs once the statement is committed, and before the journal counts it as applied. */
+  readonly afterwards?: (() => Promise<void>) | undefined;
 }
 
 /**
@@ -116,8 +120,10 @@ async function tryStatement(
     expected ??= { before: await fingerprintNow(work) };
     await open(work, { ...task, expected });
     work.signal.throwIfAborted();
-    const transaction = transactionAfter(await send(work, task));
+    const sent = transactionAfter(await send(work, task));
+    const transaction = task.afterwards ? 'committed' : sent;
     mayBeCommitted = transaction !== 'open';
+    if (task.afterwards) await work.connection.query('COMMIT').then(task.afterwards);
     await finish(work, { ...task, expected }, transaction);
     return undefined;
   } catch (error) {

@@ -44,6 +44,8 @@ export interface RunOptions {
    * The part of the set to apply. By default everything is applied in order, with a warning about contract migrations.
    */
   readonly phase?: ReleasePhase;
+  /** No version of the application uses the database yet. One without tables always counts as unused. */
+  readonly isUnused?: boolean;
   /** Where a shadow may be created. Without one, an interrupted statement is judged by its keywords. */
   readonly shadow?: ShadowSettings;
   /** How long to wait for another migrator, in ms. */
@@ -193,7 +195,21 @@ async function runContext(
     database: site.database,
     objects,
   });
-  return { ...site, beside, lease, progress, signal, blockedMs, large, ownCommits, replicas, topology };
+  const isUnused =
+    options.isUnused === true || ![...objects.keys()].some((name) => name.startsWith('table '));
+  return {
+    ...site,
+    beside,
+    lease,
+    progress,
+    signal,
+    blockedMs,
+    large,
+    ownCommits,
+    replicas,
+    topology,
+    isUnused,
+  };
 }
 
 async function runFiles(

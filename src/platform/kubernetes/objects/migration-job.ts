@@ -52,7 +52,7 @@ const TERMINATION_LOG = '/dev/termination-log';
 const DATABASE_WAIT = '60s';
 
 function argumentsOf(extent: JobExtent): string[] {
-  const phase = extent === 'everything' ? [] : ['--phase', extent];
+  const phase = extent === 'everything' ? ['--unused'] : ['--phase', extent];
   return ['migrate', 'run', ...phase, '--wait', DATABASE_WAIT, '--report', TERMINATION_LOG];
 }
 

@@ -3,13 +3,8 @@ import { UserError } from '../../../base/errors.ts';
 import { isPermanentFailure } from '../../../migration/migration-failure.ts';
 import { migrationStatus } from '../../../migration/migration-status.ts';
 import { describeProgress, type MigrationProgress } from '../../../migration/progress.ts';
-import {
-  appliedContract,
-  missingContractText,
-  hasContract,
-  type ReleasePhase,
-} from '../../../migration/release-phase.ts';
-import { runMigrations, type MigrationReport } from '../../../migration/run/run.ts';
+import { appliedContract, missingContractText, hasContract } from '../../../migration/release-phase.ts';
+import { runMigrations, type MigrationReport, type RunOptions } from '../../../migration/run/run.ts';
 import type { ShadowSettings } from '../../../migration/shadow/perform-dry-run.ts';
 import type { ContractObservation, MigrationsObservation } from '../../observation.ts';
 import {
@@ -118,7 +113,7 @@ export class MachineMigrations {
       this.#last = { ...this.#last, progress: describeProgress(event) };
       this.#onChange();
     };
-    const phase = extent === 'expand' ? { phase: extent } : {};
+    const phase = extent === 'expand' ? { phase: extent } : { isUnused: true };
     const done = await this.#attempt(async (signal) => {
       await requireAppliedContract(source, standing, signal);
       return this.#migrate({ ...source, ...phase, progress });
@@ -168,9 +163,7 @@ export class MachineMigrations {
     if (this.#last.set === set.id) this.#last = { ...this.#last, applied: set.files.length, pending: 0 };
   }
 
-  #migrate(
-    run: Source & { readonly phase?: ReleasePhase; readonly progress: (event: MigrationProgress) => void },
-  ): Promise<MigrationReport> {
+  #migrate(run: Source & Pick<RunOptions, 'phase' | 'isUnused' | 'progress'>): Promise<MigrationReport> {
     return runMigrations({ ...run, signal: this.#end.signal, shadow: this.#shadow });
   }
 

@@ -4,6 +4,7 @@ import type { RowDataPacket } from 'mysql2/promise';
 import { shortDigest } from '../../../base/digest.ts';
 import { UserError } from '../../../base/errors.ts';
 import type { App } from '../../../app/model.ts';
+import { hasSeveralServers } from '../../../app/several-servers.ts';
 import { duration } from '../../../base/format.ts';
 import { sleep } from '../../../base/sleep.ts';
 import { takeDonorLock } from '../../../database/galera/donor-lock.ts';
@@ -24,6 +25,9 @@ import { notingCommandEnd } from './command-end.ts';
 /** The id of its process and the name of its log. */
 export const MIGRATIONS = 'migrations';
 
+/** The primary looks for schema changes twice a second. The release can wait for their comparison only once that is announced. */
+const NOTICE_MS = 1_200;
+
 export interface MigrationCommand {
   /**
    * The hash that stands in for a migration set. Holdfast cannot know what the command will do, so it covers the
@@ -38,6 +42,7 @@ export interface MigrationCommand {
   /** The migrator's database URL. */
   readonly url: string;
   readonly isOnGalera: boolean;
+  readonly isCompared: boolean;
   /** Where the end of each run is noted. It is unset without backups. */
   readonly notedIn?: StateFolder;
 }
@@ -59,7 +64,17 @@ export async function migrationCommand(
   );
   const noted = app.backup && { notedIn: context.state };
   const isOnGalera = app.database?.topology === 'galera';
-  return { id, run, folder: workingFolder(service, context.folder), env, url, isOnGalera, ...noted };
+  const isCompared = hasSeveralServers(app.database);
+  return {
+    id,
+    run,
+    folder: workingFolder(service, context.folder),
+    env,
+    url,
+    isOnGalera,
+    isCompared,
+    ...noted,
+  };
 }
 
 export interface MigrationCommandContext {
@@ -120,7 +135,7 @@ export async function runMigrationCommand(
   });
   signal.throwIfAborted();
   await table.forget(MIGRATIONS);
-  if (text === 'exit code 0') return;
+  if (text === 'exit code 0') return command.isCompared ? sleep(NOTICE_MS, signal) : undefined;
   const said = await outputSince(output, before);
   const hint = said.includes('Galera replication not supported') ? `\n${GALERA_REFUSAL}` : '';
   throw new UserError(`${command.run}: ${text ?? 'ended'}; see: holdfast logs ${MIGRATIONS}\n${said}${hint}`);
