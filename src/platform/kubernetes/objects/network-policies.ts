@@ -21,7 +21,6 @@ import { manifest, type DesiredObject, type ManifestMeta, type ObjectPhase } fro
 import { APP_LABEL, labelsOf, PORTS, selectorOf, SERVICE_LABEL } from './names.ts';
 
 export interface PolicyContext extends Pick<ManifestMeta, 'namespace' | 'owner'> {
-  readonly isIsolatedByDefault?: boolean;
   /** Absent if the controller does not run in a pod. */
   readonly controllerNamespace?: string | undefined;
 }

@@ -57,7 +57,6 @@ function offlineContext(app: App, { namespace, images }: OfflineRenderOptions): 
     namespace,
     images,
     owner: ownerOf({ ...RESOURCE_TYPES.App, metadata: { name: app.name, uid: UID } }),
-    isIsolatedByDefault: true,
     controllerNamespace: CONTROLLER_NAMESPACE,
     deleteData: false,
     restarts: {},
