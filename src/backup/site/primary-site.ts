@@ -1,4 +1,5 @@
 /** A site while it writes the archive, or tries to. It takes writes only after it has stored an entry, which no other site can have done. */
+import { RUN_ID } from '../../app/jobs/job-id.ts';
 import { requirePrimary } from '../restore/swap.ts';
 import { OperationError, messageOf } from '../../base/errors.ts';
 import type { Entry, Archive } from '../archive/archive.ts';
@@ -145,7 +146,8 @@ export class PrimarySite implements WriterSite {
         throw new OperationError('migrations are running, so try again later');
       await this.#requireRequest(request);
       this.leavingFor = request;
-      await using _ = fileWriters.length === 0 ? undefined : await volumes.stopServices(fileWriters, signal);
+      await using _ =
+        fileWriters.length === 0 ? undefined : await volumes.stopServices([...fileWriters, RUN_ID], signal);
       await fence.close();
       // On Galera, this waits for the last writes of the other servers.
       await positionOn(await siteServer(work), work);

@@ -2,6 +2,7 @@
  * The Job for `holdfast run` and `holdfast volume`. Its container only waits, and the command is started in it by exec, which misses no early output
  * and keeps stdout and stderr apart. The Job removes itself if the client disappears. Pure.
  */
+import { RUN_ID } from '../../app/jobs/job-id.ts';
 import type { App, Service } from '../../app/model.ts';
 import { manifest, ownerOf, type Manifest } from '../../platform/kubernetes/objects/manifest.ts';
 import { labelsOf, selectorOf } from '../../platform/kubernetes/objects/names.ts';
@@ -57,8 +58,8 @@ export function volumePod(
 
 /** @param suffix makes the name unique */
 export function oneOffJob(object: AppObject, app: App, pod: PodOptions, suffix: string): Manifest {
-  // No service has a dot in its name, so no selector takes this pod for an instance.
-  const labels = labelsOf(app.name, 'holdfast.run');
+  // No selector takes this pod for an instance.
+  const labels = labelsOf(app.name, RUN_ID);
   const about = {
     namespace: object.metadata.namespace ?? '',
     labels,

@@ -5,6 +5,7 @@ import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path';
 import { isBucket } from '../../../app/backup-location.ts';
 import type { Installation } from '../../../backup/installation.ts';
+import { RUN_ID } from '../../../app/jobs/job-id.ts';
 import type { BackupSettings } from '../../../backup/settings.ts';
 import { disappeared } from '../../../backup/store/folder-store.ts';
 import { LocalVolume } from '../../../backup/volumes/files/local-volume.ts';
@@ -32,6 +33,7 @@ import {
 } from '../processes/process-record.ts';
 import { volumeFolder, type StateFolder } from '../state/state-folder.ts';
 import { backupFiles, KEY_SEED } from './backup-files.ts';
+import { isCommandRunning } from './one-off-commands.ts';
 import { formerSeeds, readState } from './machine-state.ts';
 import { requestStop } from './stopped-services.ts';
 
@@ -140,6 +142,7 @@ function machineVolumes(state: StateFolder, volumes: readonly BackedUpVolume[] |
       const release = (): Promise<void> => rm(backupFiles(state).stopped, { force: true });
       await requestStop(state, services);
       const isStopped = async (): Promise<boolean> =>
+        !(services.includes(RUN_ID) && (await isCommandRunning(state))) &&
         (await ownRunningProcesses(state)).every(
           ({ record }) => !services.includes(record.service ?? record.id),
         );
