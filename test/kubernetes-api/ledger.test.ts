@@ -4,6 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
+import { eraseToken } from '../../src/ledger/erase-token.ts';
 import { connectLedger } from '../../src/client/connect.ts';
 import type { Ledger } from '../../src/ledger/client/ledger.ts';
 import { LedgerRefusedError } from '../../src/ledger/client/ledger-error.ts';
@@ -17,7 +18,10 @@ async function ledgerOn(t: TestContext, answer: Answer): Promise<{ ledger: Ledge
   const api = await fakeApi(t, (asked, response) => {
     if (asked.path.startsWith(PROXY)) return answer(asked, response);
     if (asked.path.endsWith('/secrets/shop-ledger'))
-      return json(response, { metadata: {}, data: { token: Buffer.from(TOKEN).toString('base64') } });
+      return json(response, {
+        metadata: {},
+        data: { token: Buffer.from(TOKEN).toString('base64'), key: btoa('seed') },
+      });
     const app = { metadata: { name: 'shop', namespace: 'default' } };
     return json(response, asked.path.endsWith('/apps') ? { metadata: {}, items: [app] } : app);
   });
@@ -46,6 +50,15 @@ test('its secret is not in any path, because API servers log paths', async (t) =
   assert.equal(path, `${PROXY}/logs/orders/entries`);
   assert.equal(headers['x-holdfast-ledger-token'], TOKEN);
   assert.ok(!JSON.stringify(api.asked.map((asked) => [asked.path, ...asked.query])).includes(TOKEN));
+});
+
+test('the command line erases with the secret that allows it', async (t) => {
+  const { ledger, api } = await ledgerOn(t, (_, response) => json(response, {}));
+  await ledger.erase('orders', 1);
+  assert.equal(
+    api.asked.at(-1)?.headers['x-holdfast-ledger-token'],
+    eraseToken({ token: TOKEN, seed: 'seed' }),
+  );
 });
 
 test('it is followed as it grows', async (t) => {

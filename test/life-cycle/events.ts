@@ -196,7 +196,8 @@ export const EVENTS = {
     await using staging = await place.staging();
     const copy = owner.at(staging);
     if (application.secrets) await copy.exits(0, 'holdfast secret set mail password', model.mail);
-    await owner.advised(`holdfast restore --into ${staging.name} --to ${await owner.untilArchived()}`);
+    const keep = application.secrets ? ' --keep TOKEN' : '';
+    await owner.advised(`holdfast restore --into ${staging.name}${keep} --to ${await owner.untilArchived()}`);
     if (!application.platform) await copy.up();
     await copy.until('holdfast status');
     await copy.check();

@@ -1,4 +1,5 @@
 /** Rotates the database's passwords and its servers' certificate without downtime. */
+import { hasDatabaseAccount } from '../../app/service-access.ts';
 import { UserError } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll.ts';
 import type { AppStatus } from '../../controller/control.ts';
@@ -22,19 +23,20 @@ export async function rotatePasswords(
       'this application has no database that Holdfast runs, so Holdfast does not know its passwords',
     );
   const passwords = await (await client.database()).passwords(status.database.topology);
+  const { services } = await client.definition();
+  const spared = services.filter((service) => !hasDatabaseAccount(service)).map(({ name }) => name);
+  const logsIn = ({ name }: { readonly name: string }): boolean => !spared.includes(name);
   await passwords.begin();
   await passwords.use();
-  const old = instancesIn(await client.status());
-  if (!(await restart(status.services.map(({ name }) => name)))) return false;
+  const old = instancesIn((await client.status())?.services.filter(logsIn));
+  if (!(await restart(status.services.filter(logsIn).map(({ name }) => name)))) return false;
   if (!(await untilDrained(old, client, target))) return false;
   await passwords.end();
   return true;
 }
 
-function instancesIn(status: AppStatus | undefined): InstanceStatus[] {
-  return (status?.services ?? [])
-    .flatMap(({ instances }) => instances)
-    .filter(({ state }) => state !== 'dead');
+function instancesIn(services: AppStatus['services'] = []): InstanceStatus[] {
+  return services.flatMap(({ instances }) => instances).filter(({ state }) => state !== 'dead');
 }
 
 /** Waits for the old instances, which keep serving their users while they drain. @returns false when interrupted */
@@ -45,7 +47,7 @@ async function untilDrained(
 ): Promise<boolean> {
   let reported = '';
   const areGone = async (): Promise<boolean> => {
-    const present = instancesIn(await client.status());
+    const present = instancesIn((await client.status())?.services);
     // An instance that is replaced in place passes its id on.
     const left = present
       .filter(({ id, incarnation }) => old.some((one) => one.id === id && one.incarnation === incarnation))

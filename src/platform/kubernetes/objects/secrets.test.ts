@@ -35,6 +35,14 @@ function secretValues(objects: readonly Manifest[]): string[] {
   return [...secretsIn(objects).values()].flatMap((data) => Object.values(data));
 }
 
+test('a generated value outlives its variable, so that a rollback gets it back', () => {
+  const first = rendered(FULL);
+  const without = { ...FULL, services: { login: { image: 'login:2' }, pages: { image: 'pages:2' } } };
+  const next = secretsIn(rendered(without, { secret: stored(first) })).get('shop-generated');
+  assert.deepEqual(Object.keys(next ?? {}), ['login.TOKEN']);
+  assert.deepEqual(next, secretsIn(first).get('shop-generated'));
+});
+
 test('the servers of a database share a stable certificate, even with the user’s own accounts Secret', () => {
   const database = { topology: 'replication', existingSecret: 'mine' };
   const users = ['holdfast', 'holdfast-migrator', 'holdfast-service-login', 'holdfast-heartbeat'];

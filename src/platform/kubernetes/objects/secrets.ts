@@ -61,9 +61,7 @@ export function secretObjects(input: SecretsInput): DesiredObject[] {
   const names = namesOf(app.name);
   const passwords = databasePasswords(input);
   const own = runsDatabase(app) && accountsSecret(app) === names.database;
-  const generated = Object.fromEntries(
-    generatedValues(app).map(({ key, bytes }) => [key, kept(input, names.generated, key, bytes)]),
-  );
+  const generated = generatedSecrets(input);
   return [
     ...(own ? [secretOf(input, names.database, passwords, input.deleteData)] : []),
     ...(app.database === undefined
@@ -78,6 +76,18 @@ export function secretObjects(input: SecretsInput): DesiredObject[] {
     ...backupSecret(input),
     ...groupCertificate(input),
   ];
+}
+
+/** A value stays after its variable is gone, because a rollback needs it again. The order is that of the API server. */
+function generatedSecrets(input: SecretsInput): Values {
+  const name = namesOf(input.app.name).generated;
+  const present = Object.entries(input.secret(name)?.data ?? {}).map(
+    ([key, value]) => [key, decode(value)] as const,
+  );
+  const needed = generatedValues(input.app).map(
+    ({ key, bytes }) => [key, kept(input, name, key, bytes)] as const,
+  );
+  return Object.fromEntries([...present, ...needed].toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }
 
 /** The signing key must stay the same for as long as the data exists. */
