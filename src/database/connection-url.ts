@@ -7,6 +7,7 @@
 import type { ConnectionOptions, SslOptions } from 'mysql2';
 import { hostAndPort, socketHost } from '../base/host-and-port.ts';
 import { UserError } from '../base/errors.ts';
+import { tlsModeOf, type TlsMode } from './tls-parameters.ts';
 
 export interface ConnectionTarget {
   readonly user: string;
@@ -16,8 +17,8 @@ export interface ConnectionTarget {
   readonly port: number;
   /** Without it the URL names the server only. */
   readonly database?: string;
-  /** `required` encrypts the connection, and `verified` also verifies the server's identity. The default is no TLS. */
-  readonly tls?: 'required' | 'verified';
+  /** The default is no TLS. */
+  readonly tls?: TlsMode;
 }
 
 const protocols = new Set(['mysql:', 'mariadb:']);
@@ -44,14 +45,13 @@ export function connectionUrl(target: ConnectionTarget): string {
 }
 
 /**
- * Parses a `mysql://` or `mariadb://` URL. It reads only the parameters `ssl-mode` (REQUIRED, VERIFY_CA,
- * VERIFY_IDENTITY, DISABLED) and `ssl` (true, false), and leaves the others to the services.
+ * Parses a `mysql://` or `mariadb://` URL. It reads only the parameters about TLS, and leaves the others to the services.
  * @throws UserError, without the password, if the URL is invalid
  */
 export function parseConnectionUrl(text: string): ConnectionTarget {
   const url = readable(text);
   const database = decoded(url.pathname.slice(1));
-  const tls = tlsOf(url.searchParams);
+  const tls = tlsModeOf(url.search);
   return {
     user: decoded(url.username),
     password: decoded(url.password),
@@ -108,26 +108,8 @@ function readable(text: string): URL {
   if (url.hostname === '') throw unreadable('; the host is missing');
   if (url.hash !== '') throw unreadable('; write # as %23');
   if (url.pathname.slice(1).includes('/')) throw unreadable('; write / as %2F');
+  if (/[;&].*=/.test(url.pathname)) throw unreadable('; parameters follow a question mark');
   return url;
-}
-
-function tlsOf(parameters: URLSearchParams): ConnectionTarget['tls'] {
-  const mode = parameters.get('ssl-mode') ?? parameters.get('ssl') ?? 'DISABLED';
-  switch (mode.toUpperCase()) {
-    case 'DISABLED':
-    case 'FALSE':
-      return undefined;
-    case 'REQUIRED':
-      return 'required';
-    case 'TRUE':
-    case 'VERIFY_CA':
-    case 'VERIFY_IDENTITY':
-      return 'verified';
-    default:
-      throw new UserError(
-        'the ssl-mode of a database URL must be one of DISABLED, REQUIRED, VERIFY_CA, VERIFY_IDENTITY',
-      );
-  }
 }
 
 function encoded(text: string): string {

@@ -1,9 +1,11 @@
 /** Reaches a database whose address works from this machine, with the programs that are installed here. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { createConnection } from 'mysql2/promise';
 import type { App } from '../../app/model.ts';
+import { messageOf, OperationError } from '../../base/errors.ts';
 import { requireProgram } from '../../base/programs.ts';
-import { parseConnectionUrl } from '../../database/connection-url.ts';
+import { connectionOptions, parseConnectionUrl, redacted } from '../../database/connection-url.ts';
 import type { Target } from '../app-client.ts';
 import type { SqlAccess } from './sql-access.ts';
 
@@ -12,6 +14,18 @@ const TLS_OPTIONS = {
   required: ['--ssl', '--skip-ssl-verify-server-cert'],
   verified: ['--ssl', '--ssl-verify-server-cert'],
 };
+
+/** The programs trust the same private authority as Holdfast's own connections, besides the system's. */
+function authorities({ NODE_EXTRA_CA_CERTS: file = '' }: Target['env']): string[] {
+  return file === '' ? [] : [`--ssl-ca=${file}`, '--ssl-capath=/etc/ssl/certs'];
+}
+
+async function requireEncryption(url: string): Promise<void> {
+  const connection = await createConnection(connectionOptions(url)).catch((error: unknown) => {
+    throw new OperationError(`cannot connect to ${redacted(url)} with TLS: ${messageOf(error)}`);
+  });
+  await connection.end();
+}
 
 export function directAccess(app: App, url: string, { env, interrupted }: Target): SqlAccess {
   const { host, port, user, password, tls = 'none' } = parseConnectionUrl(url);
@@ -22,9 +36,11 @@ export function directAccess(app: App, url: string, { env, interrupted }: Target
     url,
     async run(program, args, { stdin, stdout, stderr, terminal }) {
       interrupted.throwIfAborted();
+      // MariaDB's programs go on unencrypted if the server has no TLS, unless they verify it.
+      if (tls === 'required') await requireEncryption(url);
       const child = spawn(
         requireProgram(program, env['PATH'] ?? ''),
-        [...login, ...TLS_OPTIONS[tls], ...args],
+        [...login, ...TLS_OPTIONS[tls], ...(tls === 'verified' ? authorities(env) : []), ...args],
         {
           // Unlike its arguments, a process's environment is hidden from other users.
           env: { ...env, MYSQL_PWD: password },
