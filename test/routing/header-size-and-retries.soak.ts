@@ -63,8 +63,8 @@ async function statuses({ port }: TestRouter, paths: readonly string[]): Promise
 
 const DROPS = SERVICES.map((service) => `/${service}/drop`);
 
-test('by default, a GET that got no response is sent again', async (t) => {
-  assert.deepEqual(await statuses(await running(t, ''), DROPS), [200, 200, 200]);
+test('by default, a GET that got no response is sent again, except with handoff', async (t) => {
+  assert.deepEqual(await statuses(await running(t, ''), DROPS), [200, 200, 502]);
 });
 
 test('it is sent again whether or not it fits the small buffer of HAProxy 3.4', async (t) => {

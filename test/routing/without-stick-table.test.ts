@@ -103,6 +103,17 @@ test('without sticky sessions another instance takes requests that the owner ref
   );
 });
 
+test('a read that may have crashed the owner is not sent to another instance', async () => {
+  const { router, servers } = await running(['login-1', 'login-2'], table(['login-1', 'login-2']));
+  let crashes = 0;
+  for (const server of servers)
+    server.answer = () => {
+      crashes += 1;
+      void server.crash();
+    };
+  assert.deepEqual([(await askAs(router.port, 'ann')).status, crashes], [502, 1]);
+});
+
 test('the headers that instances use for forwarding are stripped from users’ requests', async () => {
   const { router, servers } = await running(['login-1'], table(['login-1']));
   const seen: string[] = [];

@@ -44,6 +44,20 @@ test('a process exits by itself after handing off its sessions, also while the c
   assert.deepEqual(await once(child, 'exit'), [0, null]);
 });
 
+test('a request that crashes its instance gets a response, so that no browser or proxy repeats it', async (t) => {
+  const crashing = `import { createServer } from 'node:http';
+    import { createSessions } from ${JSON.stringify(new URL('../../src/session/index.ts', import.meta.url).href)};
+    const sessions = createSessions({}, { key: { kind: 'header', name: 'x-user' }, idleMs: 60_000, drainMs: 0 });
+    const server = createServer(sessions.serve(() => void setImmediate(() => { throw new Error('bug'); })));
+    server.listen(0, '127.0.0.1', () => console.log(String(server.address().port)));`;
+  const child = spawn(process.execPath, ['--input-type=module', '-e', crashing]);
+  t.after(() => child.kill('SIGKILL'));
+  const exited = once(child, 'exit');
+  const [port] = (await once(createInterface(child.stdout), 'line')) as [string];
+  assert.equal((await fetch(`http://127.0.0.1:${port}`, { headers: { 'x-user': 'ann' } })).status, 502);
+  assert.deepEqual(await exited, [1, null]);
+});
+
 test("a canary's shutdown finishes a preview request, and closes a preview's WebSocket with 1012", async (t) => {
   const participation = { instance: 'a-2', host: '127.0.0.1', port: 0, token: 'secret' };
   const key = { kind: 'header', name: 'x-user' } as const;

@@ -1,4 +1,3 @@
-/** Checks that forwarding works for every address family. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { Agent, createServer, type RequestListener, type Server } from 'node:http';
@@ -31,3 +30,17 @@ for (const host of ['127.0.0.1', '::1'])
     assert.equal(await answer.text(), 'owner of /mine');
     peers.close();
   });
+
+test('a read is held for the next owner only if it has not reached this one', async () => {
+  const crashing = await listening('127.0.0.1', ({ socket }) => socket.destroy());
+  const [agent, peers] = [new Agent(), new DeadPeerDetector()];
+  const to = { http: urlOf(crashing), epoch: 1, token: 'secret', agent, peers };
+  await using other = await listening('127.0.0.1', (request, response) =>
+    forward(request, response, to, () => response.end('held')),
+  );
+  const read = (): Promise<Response> => fetch(urlOf(other), { headers: { connection: 'close' } });
+  assert.equal((await read()).status, 502);
+  await new Promise((resolve) => crashing.close(resolve));
+  assert.equal(await (await read()).text(), 'held');
+  peers.close();
+});

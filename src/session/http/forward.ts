@@ -16,9 +16,6 @@ const CONNECT_MS = 1000;
 /** The errors after which nothing has reached the owner, so that a retry is safe. */
 const UNSENT = new Set(['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'ENOTFOUND']);
 
-/** The methods that are safe to run twice. */
-const READS = new Set(['GET', 'HEAD']);
-
 export interface Forwarding {
   /** The URL at which the owner serves users. */
   readonly http: string;
@@ -29,8 +26,8 @@ export interface Forwarding {
 }
 
 /**
- * @param unreached called instead of responding if the owner is unreachable, or did not respond to a bodiless read; the
- * request can then be sent again
+ * @param unreached called instead of responding if nothing has reached the owner, so that the request can be sent again.
+ * Not even a read is repeated otherwise, because it may have crashed the owner, and would crash the backup owner next.
  */
 export function forward(
   request: IncomingMessage,
@@ -65,9 +62,8 @@ export function forward(
     answer.once('error', () => response.destroy());
   });
   sent.once('error', () => {
-    const mayRepeat = !isReached || (READS.has(request.method ?? '') && !hasBody && !response.headersSent);
-    if (mayRepeat) unreached();
-    else respondWithText(response, 502, 'The owner of the session cannot be reached.');
+    if (isReached) respondWithText(response, 502, 'The owner of the session cannot be reached.');
+    else unreached();
   });
   response.once('close', () => sent.destroy());
 }

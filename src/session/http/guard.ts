@@ -7,6 +7,7 @@ import type { Duplex } from 'node:stream';
 import type { UserKey } from '../../app/model.ts';
 import { forward, forwardUpgrade, AUTHORIZATION, FORWARDED, type Forwarding } from './forward.ts';
 import { holdResponse } from './held-response.ts';
+import { respondAtExit } from './last-responses.ts';
 import { now, type SessionInstance } from '../instance.ts';
 import type { Admission, RunningRequest } from '../state/admission.ts';
 import { DeadPeerDetector } from './dead-peers.ts';
@@ -151,6 +152,7 @@ export class RequestGuard {
     if ((keeper.formatOf(slot, key) ?? 0) > formatVersion) {
       return respondUnavailable(response, 'The session was written by a newer version.');
     }
+    respondAtExit(response);
     const begun = keeper.begin(slot);
     const end = this.#counted(begun);
     holdResponse(response, {

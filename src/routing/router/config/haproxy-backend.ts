@@ -137,18 +137,22 @@ function protocolOf(isHttp2 = false): string {
  * response may have carried it, so only read-only requests are retried. For that HAProxy copies its whole buffer twice
  * for each of them, which `retryReads: false` avoids.
  *
+ * With handoff, not even those are. The request may have crashed the owner, and would crash the backup owner next, which
+ * then has the only copy of the sessions.
+ *
  * A sticky session's request is retried only on its own instance, which may close an idle connection just as the router
  * reuses it. Its failed connection is not retried: HAProxy 2.6 loses count of a request that waits for the retry, and
  * crashes when its server is deleted.
  */
 function retryLines(backend: BackendSpec, { retryReads = true }: RouterSpec): string[] {
   const mayMove = !isSticky(backend);
-  const causes = [...(mayMove ? ['conn-failure'] : []), ...(retryReads ? ['empty-response'] : [])];
+  const mayRepeat = retryReads && backend.stateful?.pins !== false;
+  const causes = [...(mayMove ? ['conn-failure'] : []), ...(mayRepeat ? ['empty-response'] : [])];
   return [
     '  retries 3',
     `  retry-on ${causes.join(' ') || 'none'}`,
     ...(mayMove ? ['  option redispatch 1'] : []),
-    ...(retryReads ? ['  http-request disable-l7-retry unless METH_GET'] : []),
+    ...(mayRepeat ? ['  http-request disable-l7-retry unless METH_GET'] : []),
   ];
 }
 
@@ -193,8 +197,8 @@ function statefulLines(service: string, stateful: StatefulSpec, spec: RouterSpec
 
 /**
  * Instances with handoff forward requests to each other and trust only each other, so clients must not set those
- * headers. If the owner does not accept a request, or a read-only one gets no response, another instance takes it and
- * holds it for the next owner.
+ * headers. If the owner does not accept a connection, another instance takes the request and holds it for the next
+ * owner.
  */
 const HANDOFF_LINES = [
   '  http-request del-header Holdfast-Forwarded',

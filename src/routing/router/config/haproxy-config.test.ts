@@ -46,16 +46,11 @@ test('every server of a stateful service has weight 0, so that balancing has no 
   assert.match(servers[1] ?? '', /^server login-2 \[::1\]:9002 id 8 /);
 });
 
-test('with handoff there are no sticky sessions, and another instance takes requests that the owner fails', () => {
+test('with handoff there are no sticky sessions, and another instance takes requests that the owner refuses', () => {
   const stateful = { key: { kind: 'header', name: 'x-user' }, idleMs: 900_000, pins: false } as const;
   const lines = section(haproxyConfig({ ...spec, backends: [{ ...login, stateful }, web] }), 'backend login');
   assert.doesNotMatch(lines.join('\n'), /stick/);
-  for (const line of [
-    'retries 3',
-    'retry-on conn-failure empty-response',
-    'option redispatch 1',
-    'http-request disable-l7-retry unless METH_GET',
-  ])
+  for (const line of ['retries 3', 'retry-on conn-failure', 'option redispatch 1'])
     assert.ok(lines.includes(line), line);
   const instances = lines.filter((line) => line.startsWith('server login-'));
   assert.equal(instances.length, 2);
