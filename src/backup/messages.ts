@@ -54,8 +54,9 @@ export function isOmittedTable(warning: string): boolean {
   return /^(the table |\d+ more of the tables )/.test(warning);
 }
 
-export const NO_BACKUP =
-  'the database is not backed up. To turn that on, add to holdfast.yaml: backup: { to: ./backups }';
+export function notBackedUp(app = 'NAME'): string {
+  return `the database is not backed up. To turn that on, add to holdfast.yaml: backup: { to: ../${app}-backups }`;
+}
 
 export function stagingCopyOf(location: string): string {
   return `this is a staging copy, and ${location} is the original's archive. To back the copy up, give it its own path in backup.to`;

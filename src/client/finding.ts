@@ -1,5 +1,5 @@
 import type { App } from '../app/model.ts';
-import { NO_BACKUP, saveKeyAdvice, UNSAVED_KEY } from '../backup/messages.ts';
+import { notBackedUp, saveKeyAdvice, UNSAVED_KEY } from '../backup/messages.ts';
 
 /** The result of one `doctor` check. */
 export interface Finding {
@@ -18,13 +18,13 @@ export function dotenvFinding(clash: string): Finding {
 }
 
 /** It does not fail `doctor`, because a development copy needs no backups. */
-export function backupFindings({ database, backup }: App): Finding[] {
+export function backupFindings({ name, database, backup }: App): Finding[] {
   if (database === undefined || database.topology === 'external') return [];
   return [
     {
       check: 'backup',
       ok: true,
-      ...(backup === undefined ? { warning: true, found: NO_BACKUP } : { found: backup.to }),
+      ...(backup === undefined ? { warning: true, found: notBackedUp(name) } : { found: backup.to }),
     },
   ];
 }

@@ -29,7 +29,7 @@ const period = text('a period such as 30d or 12h', {
 }).transform((given) => (given.endsWith('d') ? Number.parseInt(given, 10) * DAY_MS : parseDuration(given)));
 
 export const backup = group('to and more', {
-  to: text(`a folder such as ./backups, or ${BUCKET_URLS}`, {
+  to: text(`a folder such as ../shop-backups, or ${BUCKET_URLS}`, {
     pattern: LOCATION_PATTERN,
     longest: 800,
   }).describe('A folder, which is a volume on Kubernetes, or a URL with s3://, gs:// or azure://.'),

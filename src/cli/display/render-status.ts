@@ -1,6 +1,7 @@
 /** Formats a status, with one aligned line for each component and instance. Pure. */
 import { styleText } from 'node:util';
-import { NO_BACKUP } from '../../backup/messages.ts';
+import { notBackedUp } from '../../backup/messages.ts';
+import { describeUnprotected } from '../../backup/unprotected-volumes.ts';
 import { defined } from '../../base/defined.ts';
 import { counted, duration } from '../../base/format.ts';
 import { replicationState, withAlignedPositions } from '../../client/database/members.ts';
@@ -69,9 +70,15 @@ function renderAcknowledged(status: AppStatus, paint: Paint): string[] {
     : ['', paint('dim', `${counted(length, 'acknowledged warning')}, which --json shows`)];
 }
 
-function renderNoBackup({ database: { topology }, backup }: AppStatus, paint: Paint): string[] {
-  if (backup !== undefined || topology === 'none' || topology === 'external') return [];
-  return [`${'backup'.padEnd(12)} ${paint('yellow', 'none')}  ${paint('dim', NO_BACKUP)}`];
+function renderNoBackup(
+  { name, database: { topology }, backup, volumesWithoutBackup }: AppStatus,
+  paint: Paint,
+): string[] {
+  const isManaged = topology !== 'none' && topology !== 'external';
+  return [
+    ...(backup === undefined && isManaged ? [notBackedUp(name)] : []),
+    ...(volumesWithoutBackup === undefined ? [] : [describeUnprotected(volumesWithoutBackup, isManaged)]),
+  ].map((text) => `${'backup'.padEnd(12)} ${paint('yellow', 'none')}  ${paint('dim', text)}`);
 }
 
 function renderRedundancy({ redundancy = [] }: AppStatus, paint: Paint): string[] {

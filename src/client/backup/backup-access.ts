@@ -1,7 +1,7 @@
 /** How commands reach an application's backups, wherever it runs. */
 import type { App } from '../../app/model.ts';
 import type { OperationName, RequestOf, ResultOf } from '../../backup/operations.ts';
-import { NO_BACKUP, stagingCopyOf } from '../../backup/messages.ts';
+import { notBackedUp, stagingCopyOf } from '../../backup/messages.ts';
 import { UserError } from '../../base/errors.ts';
 
 export type ShowProgress = (text: string) => void;
@@ -22,7 +22,7 @@ export interface InstalledBackup extends BackupAccess {
 }
 
 export function noBackup(): UserError {
-  return new UserError(NO_BACKUP);
+  return new UserError(notBackedUp());
 }
 
 export function stagingCopy(location: string): UserError {

@@ -124,7 +124,7 @@ function Restorable({ backup, now }: { backup: BackupStatus | undefined; now: nu
   if (backup === undefined)
     return (
       <Empty title="The database is not backed up">
-        To turn that on, add <code>backup: {'{ to: ./backups }'}</code> to holdfast.yaml.
+        To turn that on, add <code>backup: {'{ to: ../NAME-backups }'}</code> to holdfast.yaml.
       </Empty>
     );
   const { from, until, lastBase, verified, gap } = backup;
