@@ -50,6 +50,7 @@ export function holdfastSpec(
   return {
     ...keys,
     generation: 'bench',
+    hidesFiles: true,
     host: HOST,
     port,
     sockets,

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { haproxyConfig } from '../src/routing/router/config/haproxy-config.ts';
+import { PRIVATE_PATHS_FILE, privatePatterns } from '../src/routing/router/config/private-paths.ts';
 import { RouterFiles } from '../src/routing/router/router-files.ts';
 import { equallyWeighted } from '../src/routing/tables/member.ts';
 import { steadyTable } from '../src/routing/tables/steady.ts';
@@ -38,6 +39,8 @@ export function holdfast(
     const spec = holdfastSpec(plane, routerSockets(folder), options);
     const files = new RouterFiles(folder);
     await files.writeScripts();
+    const patterns = privatePatterns({ archives: ['backups'], dumps: [] });
+    await writeFile(join(folder, PRIVATE_PATHS_FILE), `${patterns.join('\n')}\n`);
     for (const { service, servers } of spec.backends) {
       const members = equallyWeighted(servers.map(({ name }) => name));
       await files.writeMap(service, steadyTable(undefined, service, members));

@@ -92,8 +92,10 @@ export interface Router {
   /** How long a load balancer takes to drop a router, and to add one, in ms. */
   readonly grace?: number;
   readonly minReady?: number;
-  /** The addresses and networks whose `X-Forwarded-*` headers are trusted. Unset trusts every caller. */
+  /** The addresses and networks of the proxies in front. Unset trusts only the file's Ingress or Gateway. */
   readonly trustedProxies?: readonly string[];
+  /** The forwarding headers that they set besides X-Forwarded-For and -Proto. */
+  readonly trustedHeaders?: readonly string[];
   /** Whether each request gets an id and a line in the router's log. */
   readonly accessLog?: true;
   /** The size of the URL and headers that always passes, in bytes. Unset is 32 KiB. */

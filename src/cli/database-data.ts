@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import { EXIT_FAILED, UserError } from '../base/errors.ts';
 import { megabytes } from '../base/format.ts';
-import { connect } from '../client/connect.ts';
+import { connect, keepPrivate } from '../client/connect.ts';
 import { dumpDatabase, dumpToFile } from '../client/database/dump.ts';
 import { runShell, runStatement } from '../client/database/shell.ts';
 import type { SqlAccess } from '../client/database/sql-access.ts';
@@ -58,9 +58,11 @@ export async function databaseDump(
     await dumpDatabase(access, stdout, request);
     return 0;
   }
-  await dumpToFile(access, resolve(cwd, file), request);
+  const path = resolve(cwd, file);
+  await keepPrivate(targetOf(options, context), { kind: 'dump', path });
+  await dumpToFile(access, path, request);
   progress.end();
-  if (options.json === true) printJson(context, { file: resolve(cwd, file), bytes: progress.bytes });
+  if (options.json === true) printJson(context, { file: path, bytes: progress.bytes });
   else print(context, `Dumped ${megabytes(progress.bytes)} of SQL to ${file}.`);
   return 0;
 }

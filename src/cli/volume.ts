@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { UserError } from '../base/errors.ts';
 import { megabytes } from '../base/format.ts';
+import { keepPrivate } from '../client/connect.ts';
 import { exportVolume, importVolume } from '../client/volumes/transfer.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
 import { print, printJson } from './display/output.ts';
@@ -26,6 +27,8 @@ export async function transferVolume(
   using progress = new TransferProgress(context.stderr, `${direction}ing`);
   const onBytes = (bytes: number): void => void (progress.bytes += bytes);
   const target = { ...targetOf(options, context), notify: progress.say };
+  if (direction === 'export')
+    await keepPrivate(target, { kind: 'folder', path: resolve(context.cwd, folder) });
   await (direction === 'import' ? importVolume : exportVolume)(target, {
     volume,
     instance,

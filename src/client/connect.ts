@@ -7,6 +7,7 @@ import type { AppClient, LedgerAccess, Target } from './app-client.ts';
 import type { ShowProgress } from './backup/backup-access.ts';
 import type { Rebuild, RebuildRequest } from './backup/rebuild.ts';
 import type { Finding } from './finding.ts';
+import type { Output } from './machine/private-output.ts';
 import type { OneOffCommand } from './one-off-command.ts';
 import type { VolumeCommand } from './volumes/volume-command.ts';
 import type { SecretStore } from './secrets/secrets.ts';
@@ -103,6 +104,11 @@ export function connectSecrets(target: Target): Promise<SecretStore> {
       return (await import('./kubernetes/secrets.ts')).clusterSecrets(await connectCluster(target));
     },
   });
+}
+
+/** Keeps a file or folder that a command is about to write from being served on this machine, whichever platform it comes from. */
+export async function keepPrivate(target: Target, output: Output): Promise<void> {
+  await (await import('./machine/private-output.ts')).keepPrivate(target, output);
 }
 
 /** Returns a function that asks the local builder, and then the registry, what an image declares. */

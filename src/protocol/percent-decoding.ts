@@ -13,6 +13,8 @@ export const DECODING_SCRIPT_LINE = `  lua-load ${DECODING_SCRIPT_FILE}`;
 export const DECODE = 'lua.decode';
 /** A converter that keeps invalid percent-encoding, and decodes the rest. */
 export const DECODE_LENIENTLY = 'lua.decode_leniently';
+/** Like that, but three times, because a service may decode again what its server has decoded. */
+export const DECODE_REPEATEDLY = 'lua.decode_repeatedly';
 
 /** The script, for HAProxy's Lua 5.3. A converter fails by returning nothing. */
 export const DECODING_SCRIPT = `-- Decodes percent-encoding.
@@ -24,6 +26,7 @@ end })
 local function decode(text) return (text:gsub("%%(%x%x)", bytes)) end
 
 core.register_converters("decode_leniently", decode)
+core.register_converters("decode_repeatedly", function(text) return decode(decode(decode(text))) end)
 core.register_converters("decode", function(text)
   if not text:gsub("%%%x%x", ""):find("%", 1, true) then return decode(text) end
 end)

@@ -93,7 +93,6 @@ describe('behind Traefik', { concurrency: true }, () => {
         services: { login: { ...NOTES, instances: { min: 1 }, command: 'node', args: ['-e', SERVER] } },
         router: {
           instances: 1,
-          trustedProxies: [address],
           ingress: { host: HOSTS.ingress, clusterIssuer: 'pebble' },
           gateway: { host: HOSTS.gateway, name: 'public', namespace: 'default', timeout: '0s' },
         },

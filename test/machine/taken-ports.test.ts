@@ -11,6 +11,7 @@ import { freePort } from '../support/free-port.ts';
 import { eventually, HOST } from '../support/haproxy.ts';
 import { services } from '../support/services.ts';
 import { statusWhen } from '../machine-services/support.ts';
+import { ask } from '../routing/load.ts';
 import { callAll } from './support.ts';
 
 const file = (port: number): string => `name: app
@@ -51,6 +52,25 @@ test('a router port that the file sets is waited for, and the process that uses 
   }
   await statusWhen(app, 'it listens again', ({ state }) => state === 'ready');
   assert.equal((await callAll(port, ['ann'])).size, 1);
+});
+
+test('of two applications that start together one gets the port, and no HAProxy can join it there', async () => {
+  const port = await freePort();
+  const small = file(port).replace(/^database.*/m, '');
+  await using one = await AppFolder.create(small);
+  await using other = await AppFolder.create(small);
+  const results = await Promise.all([one, other].map((app) => app.run(['up', '--detach'])));
+  const [refused, ...more] = results.filter(({ code }) => code !== 0);
+  assert.deepEqual([refused?.code, more], [2, []]);
+  assert.match(refused?.stderr ?? '', new RegExp(`port ${port} on ${HOST} is in use by `));
+  const joining = createServer().listen({ host: HOST, port, reusePort: true }).unref();
+  await assert.rejects(once(joining, 'listening'), { code: 'EADDRINUSE' });
+
+  // A reload still moves the router to an address that overlaps with its own.
+  const winner = results[0] === refused ? other : one;
+  await winner.edit('router: {', 'router: { host: 0.0.0.0,');
+  await winner.must('up', '--detach');
+  assert.equal((await ask(port, { host: '127.0.0.2' })).status, 200);
 });
 
 test('the database moves to another port when its own is taken, and services get the new one', async () => {

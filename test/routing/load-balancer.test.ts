@@ -2,8 +2,10 @@
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 import { SHUTDOWN_COMMAND } from '../../src/routing/router/config/router-shutdown.ts';
+import { freePort } from '../support/free-port.ts';
 import type { ConfigChange, Layout } from '../support/haproxy.ts';
 import { HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
+import { ask } from './load.ts';
 
 let resources = new AsyncDisposableStack();
 afterEach(async () => {
@@ -35,7 +37,7 @@ test('the router serves its own readiness path, even without a service at /, and
   assert.deepEqual([await status('/app'), await status('/.holdfast/ready')], [200, 503]);
 });
 
-async function told(router: TestRouter, headers: Record<string, string>): Promise<unknown[]> {
+async function told(router: Pick<TestRouter, 'port'>, headers: Record<string, string>): Promise<unknown[]> {
   const response = await fetch(`http://${HOST}:${router.port}/app`, { headers });
   const got = (await response.json()) as Record<string, string>;
   return [got['x-forwarded-for'], got['x-forwarded-proto']];
@@ -50,16 +52,55 @@ test('behind trusted proxies the client is the last untrusted address', async ()
   assert.deepEqual(await told(router, {}), [HOST, 'http']);
 });
 
-test('the headers of an untrusted client are not trusted', async () => {
-  for (const trustedProxies of [['10.0.0.0/8'], []]) {
-    const router = await running({ trustedProxies });
+const FORGED = Object.fromEntries(
+  `x-forwarded-host x-forwarded-prefix x-forwarded-port x-forwarded-ssl x-forwarded-user forwarded forwarded-for x-forwarded
+  x-real-ip client-ip true-client-ip cf-connecting-ip x-cluster-client-ip fastly-client-ip x-original-url x-rewrite-url
+  x-original-forwarded-for x-url-scheme x-script-name x_forwarded_for x-forwarded_proto x.real.ip x_forwarded_user`
+    .split(/\s+/)
+    .map((name) => [name, 'forged']),
+);
+
+/** Returns the headers that reach the service as the client has sent them. */
+async function passed(port: number): Promise<string[]> {
+  const headers = { ...FORGED, 'x-user': 'forged', 'x-tooltip': 'forged' };
+  const got = JSON.parse((await ask(port, { path: '/app', headers })).body) as Record<string, string>;
+  return Object.keys(got).filter((name) => got[name] === 'forged');
+}
+
+const OTHERS = ['x-user', 'x-tooltip'];
+
+test('a client that is no trusted proxy sets no forwarding header, and escapes no rate limit', async () => {
+  const rateLimits = [{ path: '/', requests: 2, per: 3_600_000 }];
+  for (const trust of [{}, { trustedProxies: ['10.0.0.0/8'] }, { trustedProxies: [] }]) {
+    const router = await running({ ...trust, trustedHeaders: ['X-Forwarded-*'], rateLimits });
     assert.deepEqual(await told(router, SAID), [HOST, 'http']);
+    assert.deepEqual(await passed(router.port), OTHERS);
+    const headers = { 'x-forwarded-for': '192.0.2.1' };
+    assert.equal((await ask(router.port, { path: '/app', headers })).status, 429);
   }
 });
 
-test('without trusted proxies the peer’s address is appended to the header', async () => {
-  const router = await running({});
-  assert.deepEqual(await told(router, SAID), [`${SAID['x-forwarded-for']}, ${HOST}`, 'https']);
+test('a trusted proxy sets only the headers that it is trusted for', async () => {
+  const trustedHeaders = ['Forwarded', 'X-Forwarded-U*', 'X-Real-IP'];
+  const { port } = await running({ trustedProxies: [HOST], trustedHeaders });
+  assert.deepEqual(await passed(port), ['x-forwarded-user', 'forwarded', 'x-real-ip', ...OTHERS]);
+});
+
+test('an ingress tells the address and the protocol, and a client forges nothing through it or past it', async () => {
+  const ingressPort = await freePort();
+  const router = await running({ ingressPort });
+  const appended = { 'x-forwarded-for': '6.6.6.6, 10.1.2.3', 'x-forwarded-proto': 'http, https' };
+  assert.deepEqual(await told({ port: ingressPort }, appended), ['10.1.2.3', 'https']);
+  assert.deepEqual(await told(router, appended), [HOST, 'http']);
+  for (const port of [ingressPort, router.port]) assert.deepEqual(await passed(port), OTHERS);
+  const { body } = await ask(ingressPort, { path: '/app', headers: { ...appended, 'x-real-ip': '6.6.6.6' } });
+  assert.match(body, /"x-real-ip":"10\.1\.2\.3"/);
+});
+
+test("behind Google's load balancer, the client is the entry before its own", async () => {
+  const ingressPort = await freePort();
+  await running({ ingressPort }, (config) => config.replace('35.191.0.0/16', HOST));
+  assert.deepEqual(await told({ port: ingressPort }, SAID), ['203.0.113.7', 'https']);
 });
 
 test('an IPv4 client of a dual-stack router is reported with its IPv4 address', async () => {
@@ -69,7 +110,7 @@ test('an IPv4 client of a dual-stack router is reported with its IPv4 address', 
     assert.deepEqual(await told(router, {}), [HOST, 'http']);
     const trusted = trustedProxies?.includes(HOST) === true;
     const [from] = await told(router, { 'x-forwarded-for': '203.0.113.7' });
-    if (trustedProxies !== undefined) assert.equal(from, trusted ? '203.0.113.7' : HOST);
+    assert.equal(from, trusted ? '203.0.113.7' : HOST);
   }
 });
 

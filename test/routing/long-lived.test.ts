@@ -233,12 +233,6 @@ test('an instance is told the client’s address and protocol', async () => {
   await askAs(router.port, 'ann', {
     headers: { 'x-forwarded-for': '192.0.2.7', 'x-forwarded-proto': 'https' },
   });
-  assert.equal(seen[0]?.['x-forwarded-for'], HOST);
-  assert.equal(seen[0]['x-forwarded-proto'], 'http');
-  assert.equal(
-    seen[1]?.['x-forwarded-for'],
-    `192.0.2.7, ${HOST}`,
-    'its last address is the one that the router saw',
-  );
-  assert.equal(seen[1]['x-forwarded-proto'], 'https', 'a proxy with TLS before the router is believed');
+  for (const headers of [seen[0], seen[1]])
+    assert.deepEqual([headers?.['x-forwarded-for'], headers?.['x-forwarded-proto']], [HOST, 'http']);
 });

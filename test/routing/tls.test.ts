@@ -22,6 +22,8 @@ afterEach(async () => {
   resources = new AsyncDisposableStack();
 });
 
+const PROXY = '127.0.0.2';
+
 interface Place {
   readonly router: TestRouter;
   readonly instance: TestInstance;
@@ -45,6 +47,7 @@ async function running(redirect?: TlsSpec['redirect']): Promise<Place> {
   const servers = [{ name: 'web-1', id: 1, host: HOST, port: instance.port, state: 'ready' as const }];
   const layout = {
     tls: { port, ...(redirect === undefined ? {} : { redirect }) },
+    trustedProxies: [PROXY],
     routes: [{ path: '/', service: 'web' }],
     backends: [{ service: 'web', readyPath: '/ready', servers }],
   };
@@ -95,8 +98,17 @@ test('HTTP/1.1 and HTTP/2 clients are served over HTTPS, and the instance is tol
 
 test('HTTP is redirected to the HTTPS port, except for exempt hosts and requests from a TLS proxy', async () => {
   const { router } = await running({ port: 8443, except: ['shop-router', '[::1]'] });
-  const ask = async (headers: Record<string, string>): Promise<readonly [number, string]> => {
-    const outgoing = httpRequest({ host: HOST, port: router.port, path: '/a/b?c=d%20e', headers }).end();
+  const ask = async (
+    headers: Record<string, string>,
+    localAddress = HOST,
+  ): Promise<readonly [number, string]> => {
+    const outgoing = httpRequest({
+      host: HOST,
+      port: router.port,
+      path: '/a/b?c=d%20e',
+      headers,
+      localAddress,
+    }).end();
     const [response] = (await once(outgoing, 'response')) as [IncomingMessage];
     response.resume();
     return [response.statusCode ?? 0, response.headers.location ?? ''];
@@ -105,7 +117,14 @@ test('HTTP is redirected to the HTTPS port, except for exempt hosts and requests
   assert.deepEqual(await ask({ host: HOST_NAME }), [308, there]);
   assert.deepEqual(await ask({ host: `${HOST_NAME}:8080` }), [308, there]);
   assert.deepEqual(await ask({ host: '[::2]:80' }), [308, 'https://[::2]:8443/a/b?c=d%20e']);
-  assert.deepEqual(await ask({ host: HOST_NAME, 'x-forwarded-proto': 'https' }), [200, '']);
+  const asSecure = { host: HOST_NAME, 'x-forwarded-proto': 'https' };
+  assert.deepEqual(
+    [await ask(asSecure), await ask(asSecure, PROXY)],
+    [
+      [308, there],
+      [200, ''],
+    ],
+  );
   assert.deepEqual(await ask({ host: 'shop-router' }), [200, '']);
   assert.deepEqual(await ask({ host: 'SHOP-ROUTER:80' }), [200, '']);
   assert.deepEqual(await ask({ host: '[::1]:80' }), [200, '']);

@@ -125,6 +125,8 @@ export type Layout = Pick<
   | 'backends'
   | 'tls'
   | 'trustedProxies'
+  | 'trustedHeaders'
+  | 'ingressPort'
   | 'redirects'
   | 'rateLimits'
   | 'ownNames'

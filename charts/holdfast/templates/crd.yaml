@@ -785,12 +785,21 @@ spec:
                     trustedProxies:
                       type: array
                       maxItems: 50
-                      description: The only proxies whose X-Forwarded-For and X-Forwarded-Proto headers are trusted.
+                      description: The only proxies whose forwarding headers are trusted, by default the file's Ingress or Gateway.
                       items:
                         type: string
                         pattern: ^[0-9A-Fa-f.:]+(\/[0-9]{1,3})?$
                         maxLength: 50
                         description: An IP address or a CIDR network.
+                    trustedHeaders:
+                      type: array
+                      maxItems: 50
+                      description: The further forwarding headers that the proxies set, by default none with an Ingress or Gateway, and otherwise Forwarded and X-Forwarded-*.
+                      items:
+                        type: string
+                        pattern: ^[A-Za-z0-9][-A-Za-z0-9]*\*?$
+                        maxLength: 100
+                        description: The name of a header, in which a final * stands for the rest.
                     accessLog:
                       type: boolean
                       description: Logs each request as JSON, with an id that the service gets in X-Request-Id.
@@ -800,7 +809,7 @@ spec:
                       description: The size of the URL and headers that a request or a response may have, by default 32Ki.
                     retryReads:
                       type: boolean
-                      description: Whether a GET or HEAD that got no response is sent again, which it is by default.
+                      description: Whether a GET or HEAD that got no response is sent again, which it is by default, but never with handoff.
                     stripPrefix:
                       type: array
                       maxItems: 200

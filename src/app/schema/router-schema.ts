@@ -184,7 +184,21 @@ export const router = group('host, port and more', {
     .describe('How long a new router pod is ready before an old one stops, so that load balancers add it.'),
   trustedProxies: networks
     .optional()
-    .describe('The only proxies whose X-Forwarded-For and X-Forwarded-Proto headers are trusted.'),
+    .describe(
+      "The only proxies whose forwarding headers are trusted, by default the file's Ingress or Gateway.",
+    ),
+  trustedHeaders: listOf(
+    text('the name of a header such as X-Forwarded-User, which may end in *', {
+      pattern: /^[A-Za-z0-9][-A-Za-z0-9]*\*?$/,
+      longest: 100,
+    }).describe('The name of a header, in which a final * stands for the rest.'),
+    '[X-Forwarded-User]',
+    50,
+  )
+    .optional()
+    .describe(
+      'The further forwarding headers that the proxies set, by default none with an Ingress or Gateway, and otherwise Forwarded and X-Forwarded-*.',
+    ),
   accessLog: z
     .boolean({ error: 'true or false' })
     .optional()
@@ -194,7 +208,9 @@ export const router = group('host, port and more', {
     .describe('The size of the URL and headers that a request or a response may have, by default 32Ki.'),
   retryReads: trueOrFalse
     .optional()
-    .describe('Whether a GET or HEAD that got no response is sent again, which it is by default.'),
+    .describe(
+      'Whether a GET or HEAD that got no response is sent again, which it is by default, but never with handoff.',
+    ),
   stripPrefix: listOf(routeKey.describe('A key of `routes`.'), '[/api]', MAX_MAP_ENTRIES)
     .optional()
     .describe('The routes whose service gets the path without their prefix.'),

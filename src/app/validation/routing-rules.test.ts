@@ -100,7 +100,7 @@ test('each mistake in the router is named', () => {
       { rateLimits: { 'b.example/': { requests: 1 } } },
       { 'a.example/': 'web' },
     ],
-    [/trustedProxies: missing, so/, { rateLimits: { '/': { requests: 1 } }, gateway: { name: 'a' } }],
+    [/expected the name of a header/, { trustedHeaders: ['X_Forwarded_User'] }],
     [/tls\.secret: missing; expected the name of a secret, or acme/, { tls: {} }],
     [/default certificate/, { tls: { extraSecrets: ['a'], acme: { ...acme, hosts: ['a.example'] } } }],
     [/no route names a host/, { tls: { acme } }],

@@ -114,13 +114,9 @@ function checkRateLimits(data: unknown): ValidationFinding[] {
         coversHost(other.host, host) ||
         coversHost(host, other.host),
     );
-  const findings = keys
+  return keys
     .filter((key) => !isReachable(parseMatch(key)))
     .map((key) => wrongKey(['rateLimits', key], 'no route or redirect has this host'));
-  const proxy = ['ingress', 'gateway'].find((key) => has(data, key));
-  if (keys.length === 0 || proxy === undefined || has(data, 'trustedProxies')) return findings;
-  const problem = `missing, so rateLimits would count all users behind the ${proxy} as one client`;
-  return [...findings, wrongValue(['trustedProxies'], problem, "the proxies' network, such as [10.0.0.0/8]")];
 }
 
 function checkTls(data: unknown): ValidationFinding[] {

@@ -8,6 +8,12 @@ import { UserError } from '../errors.ts';
  */
 export const UNUSED_HTTP_CLIENT_LINE = '  httpclient.ssl.verify none';
 
+/**
+ * A line for the `global` section. With SO_REUSEPORT, a second HAProxy could bind the same port and get half of its
+ * connections. A reload does not need that option, because the new worker inherits the sockets.
+ */
+export const EXCLUSIVE_PORTS_LINE = '  noreuseport';
+
 /** Formats a host and port, with an IPv6 address in brackets. */
 export function address(host: string, port: number): string {
   if (!/^[\w.:*-]+$/.test(host)) throw new UserError(`The router cannot use the address ${show(host)}`);

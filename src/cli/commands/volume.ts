@@ -23,6 +23,6 @@ export function addVolume(addCommand: AddCommand): void {
     'export <volume> <folder>',
     "copy a volume's files into a new folder",
     async (c, o, args) => (await import('../volume.ts')).transferVolume('export', args, o, c),
-    { examples: ['volume export uploads ./uploads-copy'] },
+    { examples: ['volume export uploads ../uploads-copy'] },
   );
 }

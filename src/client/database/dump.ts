@@ -118,7 +118,7 @@ export async function dumpToFile(access: SqlAccess, path: string, request: DumpR
   if (existsSync(path))
     throw new UserError(`${path} exists, and a dump never overwrites a file. Choose another name`);
   const input = compressorFor(path);
-  const partial = `${path}.${process.pid}.partial`;
+  const partial = partialPath(path);
   const file = await open(partial, 'wx', 0o600).catch((error: unknown) => {
     throw new UserError(`cannot create ${path}: ${messageOf(error)}`);
   });
@@ -132,6 +132,11 @@ export async function dumpToFile(access: SqlAccess, path: string, request: DumpR
     input.destroy();
     await rm(partial, { force: true });
   }
+}
+
+/** Returns the path that a dump has until it is complete. */
+export function partialPath(path: string): string {
+  return `${path}.${process.pid}.partial`;
 }
 
 function compressorFor(path: string): Transform {

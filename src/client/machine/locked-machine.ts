@@ -6,6 +6,7 @@ import { claimStateFolder } from '../../platform/machine/state/claim.ts';
 import { tryLock, type ControllerLock } from '../../platform/machine/state/lock.ts';
 import { MachinePlatform } from '../../platform/machine/machine-platform.ts';
 import { openStateFolder } from '../../platform/machine/state/open-state-folder.ts';
+import { releasePorts } from '../../platform/machine/ports/reservations.ts';
 import { refuseOrphans } from '../../platform/machine/processes/orphans.ts';
 import { fileStateStore } from '../../platform/machine/state/file-state-store.ts';
 import type { LocalSetup } from './local-setup.ts';
@@ -36,6 +37,7 @@ export async function lockMachine(
   const platform = new MachinePlatform(setup);
   const release = async (): Promise<void> => {
     await platform.close();
+    releasePorts();
     await lock.release();
   };
   try {

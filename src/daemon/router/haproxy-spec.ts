@@ -45,6 +45,7 @@ function routerSpec(
     port: PORTS.service,
     ...tlsSpec(structure.tls),
     ...defined({ trustedProxies: structure.trustedProxies, isProxied: structure.isProxied }),
+    ...defined({ ingressPort: structure.ingressPort, trustedHeaders: structure.trustedHeaders }),
     ...defined({ redirects: structure.redirects, rateLimits: structure.rateLimits }),
     ...defined({ accessLog: structure.accessLog, replica: structure.replica }),
     ...defined({ maxHeaderSize: structure.maxHeaderSize, retryReads: structure.retryReads }),

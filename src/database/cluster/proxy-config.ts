@@ -3,7 +3,13 @@
  * reaches the primary, and one for reads. With `writers: all` the first spreads over all members, and a third leads to the primary.
  * HAProxy health-checks the agents, and a server that loses its role loses its connections.
  */
-import { address, quoted, token, UNUSED_HTTP_CLIENT_LINE } from '../../base/haproxy/syntax.ts';
+import {
+  address,
+  EXCLUSIVE_PORTS_LINE,
+  quoted,
+  token,
+  UNUSED_HTTP_CLIENT_LINE,
+} from '../../base/haproxy/syntax.ts';
 import type { MemberAddress } from './member.ts';
 import { DEFAULT_TIMEOUT } from './timeouts.ts';
 
@@ -89,6 +95,7 @@ export function proxyConfig(spec: ProxySpec, statesFile: string): string {
     'global',
     '  fd-hard-limit 50000',
     UNUSED_HTTP_CLIENT_LINE,
+    EXCLUSIVE_PORTS_LINE,
     '  max-spread-checks 1',
     `  server-state-file ${quoted(statesFile)}`,
     ...[socket, spec.addSocket].flatMap((path) =>

@@ -2,6 +2,7 @@
 import { delimiter } from 'node:path';
 import type { App } from '../../app/model.ts';
 import type { MachineContext } from './instances/environment.ts';
+import { isFree } from './ports/ports.ts';
 import { SavedPorts } from './ports/saved-ports.ts';
 import { environmentOf, type StartedProcess } from './state/lock-holder.ts';
 import { resolveMachineApp } from './resolve-app.ts';
@@ -57,7 +58,8 @@ export async function requireStartable(app: App, context: MachineContext): Promi
     app,
     restarts: {},
     context,
-    ports: new SavedPorts(state.ports, scopeOf(state)),
+    // The reservations belong to the old controller, and then to the new one.
+    ports: new SavedPorts(state.ports, scopeOf(state), isFree),
     table,
   });
 }

@@ -37,8 +37,11 @@ const publishedStructure = z.object({
       redirect: z.object({ port: z.int().min(1), except: z.array(name) }).optional(),
     })
     .optional(),
-  /** The proxies whose forwarding headers are trusted. By default all are trusted. */
+  /** The proxies whose forwarding headers are trusted. By default there are none. */
   trustedProxies: z.array(name).readonly().optional(),
+  /** See `RouterSpec`. */
+  ingressPort: z.int().min(1).optional(),
+  trustedHeaders: z.array(name).readonly().optional(),
   /** Whether there are proxies in front, which keep idle connections for a long time. The default is false. */
   isProxied: z.boolean().optional(),
   /** Whether each request gets an id and a line in the log. The default is false. */

@@ -74,6 +74,8 @@ export const PORTS = {
   service: DEFAULT_PORT,
   state: 8081,
   tls: 8443,
+  /** Where the routers take requests from an Ingress or Gateway, if clients can reach `service` too. */
+  ingress: 8090,
   drain: 9000,
   pins: 1024,
   sessions: 7071,
@@ -111,6 +113,8 @@ export interface ObjectNames {
   readonly backup: string;
   readonly router: string;
   readonly routers: string;
+  /** The Service that leads to `PORTS.ingress`. */
+  readonly routerIngress: string;
   readonly routing: string;
   /** The ConfigMap with the controller's state. */
   readonly memory: string;
@@ -141,6 +145,8 @@ export function namesOf(app: string): ObjectNames {
     backup: `${app}-backup`,
     router: `${app}-router`,
     routers: `${app}-routers`,
+    // No service is called `router`, so none publishes its ports under this name.
+    routerIngress: `${app}-router-published`,
     routing: `${app}-routing`,
     memory: `${app}-holdfast`,
     service: (service) => `${app}-${service}`,

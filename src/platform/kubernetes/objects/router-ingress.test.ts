@@ -50,6 +50,31 @@ test("an HTTPRoute has the application's hosts, or else none, which means its Ga
   assert.deepEqual(specOf(appWith({ gateway }, { '/': 'web' })), { parentRefs: [gateway], rules });
 });
 
+test("the file's ingress is trusted without an edit, on a port that clients outside the cluster cannot reach", () => {
+  const trustOf = (router: object): unknown[] => {
+    const app = appWith(router);
+    const { ingressPort, trustedHeaders } = routingStructure(app, 'team');
+    return [
+      /blog-router[-a-z]*/g.exec(JSON.stringify(valueAt(objectOf(app), 'spec') ?? ''))?.[0],
+      ingressPort,
+      trustedHeaders,
+    ];
+  };
+  for (const proxy of [{ ingress: {} }, { gateway: { name: 'public' } }]) {
+    assert.deepEqual(trustOf(proxy), ['blog-router', 8080, []]);
+    for (const service of ['NodePort', 'LoadBalancer']) {
+      assert.deepEqual(trustOf({ ...proxy, service }), ['blog-router-published', 8090, []]);
+      assert.deepEqual(trustOf({ ...proxy, service, trustedProxies: ['10.0.0.0/8'] }), [
+        'blog-router',
+        undefined,
+        [],
+      ]);
+    }
+  }
+  assert.deepEqual(trustOf({ ingress: { class: 'alb' }, service: 'NodePort' }), ['blog-router', 8080, []]);
+  assert.deepEqual(trustOf({ service: 'LoadBalancer' }), [undefined, undefined, undefined]);
+});
+
 test('every routing key reaches the routers and makes them reload, but ACME does not', () => {
   const routers = [
     {},
@@ -58,6 +83,7 @@ test('every routing key reaches the routers and makes them reload, but ACME does
     { rateLimits: { '/': { requests: 1, except: ['10.0.0.0/8'] } } },
     { maxHeaderSize: '8Ki' },
     { retryReads: false },
+    { gateway: { name: 'public' }, trustedHeaders: ['X-Forwarded-User'] },
     { gateway: { name: 'public' } },
     { tls: { secret: 'a' } },
     { tls: { secret: 'a', extraSecrets: ['b'] } },

@@ -7,10 +7,34 @@ import { isWildcard, publicHosts } from '../../../app/request-match.ts';
 import { defined } from '../../../base/defined.ts';
 import { seconds } from './container-settings.ts';
 import { manifest, type Manifest, type ManifestMeta } from './manifest.ts';
-import { namesOf } from './names.ts';
+import { namesOf, PORTS } from './names.ts';
 
 /** The port of the routers' Service. */
 export const HTTP_PORT = 80;
+
+/** These load balancers reach a NodePort Service through its node port, which clients cannot reach in their clouds. */
+const NODE_PORT_CLASSES: readonly unknown[] = ['alb', 'gce', 'gce-internal'];
+
+export function hasIngress({ router }: App): boolean {
+  return (router.ingress ?? router.gateway) !== undefined;
+}
+
+/**
+ * Returns the routers' port on which every peer counts as the Ingress or Gateway, whose addresses Kubernetes does not
+ * tell. If clients outside the cluster can reach the routers' Service, that is a port of its own.
+ */
+export function ingressPort(app: App): number | undefined {
+  const { trustedProxies, service, ingress } = app.router;
+  if (!hasIngress(app) || trustedProxies !== undefined) return undefined;
+  const named = ingress?.class ?? ingress?.annotations?.['kubernetes.io/ingress.class'];
+  const isOnlyWay = service === 'ClusterIP' || (service === 'NodePort' && NODE_PORT_CLASSES.includes(named));
+  return isOnlyWay ? PORTS.service : PORTS.ingress;
+}
+
+function backendService(app: App): string {
+  const { router, routerIngress } = namesOf(app.name);
+  return ingressPort(app) === PORTS.ingress ? routerIngress : router;
+}
 
 export function ingressObjects(app: App, about: ManifestMeta): Manifest[] {
   return [...ingress(app, about), ...httpRoute(app, about)];
@@ -47,7 +71,7 @@ function ingress(app: App, about: ManifestMeta): Manifest[] {
   if (settings === undefined) return [];
   const { router } = namesOf(app.name);
   const [hosts, secretName] = [hostsWith(settings.host, app), ingressSecret(app)];
-  const backend = { service: { name: router, port: { name: 'http' } } };
+  const backend = { service: { name: backendService(app), port: { name: 'http' } } };
   const meta = { ...about, ...defined({ annotations: annotationsOf(settings) }) };
   return [
     manifest('networking.k8s.io/v1 Ingress', router, meta, {
@@ -79,7 +103,7 @@ function httpRoute(app: App, about: ManifestMeta): Manifest[] {
       spec: {
         parentRefs: [{ name, ...defined({ namespace, sectionName }) }],
         ...(hostnames.length === 0 ? {} : { hostnames }),
-        rules: [{ backendRefs: [{ name: router, port: HTTP_PORT }], ...defined({ timeouts }) }],
+        rules: [{ backendRefs: [{ name: backendService(app), port: HTTP_PORT }], ...defined({ timeouts }) }],
       },
     }),
   ];

@@ -14,7 +14,7 @@ import {
 } from './manifest.ts';
 import { labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
 import { podMetadata, podSpec } from './pod.ts';
-import { HTTP_PORT, ingressObjects } from './router-ingress.ts';
+import { HTTP_PORT, ingressObjects, ingressPort } from './router-ingress.ts';
 import {
   seconds,
   httpProbe,
@@ -132,6 +132,9 @@ function routerPod({ app, images, lacksZones }: RouterObjectsInput): PodSpec {
           ...(app.router.tls?.secret === undefined
             ? []
             : [{ name: 'https', containerPort: PORTS.tls, protocol: 'TCP' }]),
+          ...(ingressPort(app) === PORTS.ingress
+            ? [{ name: 'ingress', containerPort: PORTS.ingress, protocol: 'TCP' }]
+            : []),
           { name: 'state', containerPort: PORTS.state, protocol: 'TCP' },
           { name: 'pins', containerPort: PORTS.pins, protocol: 'TCP' },
         ],
@@ -173,7 +176,7 @@ function routerPod({ app, images, lacksZones }: RouterObjectsInput): PodSpec {
   });
 }
 
-/** Returns the Service for users, and a headless Service through which routers and instances find the routers. */
+/** Returns the Services for users and for an ingress, and a headless Service through which routers and instances find the routers. */
 function services(app: App, about: ManifestMeta): Manifest[] {
   const names = namesOf(app.name);
   const selector = selectorOf(app.name, 'router');
@@ -203,6 +206,18 @@ function services(app: App, about: ManifestMeta): Manifest[] {
         },
       },
     ),
+    ...(ingressPort(app) === PORTS.ingress
+      ? [
+          manifest(
+            'v1 Service',
+            names.routerIngress,
+            { ...about, ...defined({ annotations }) },
+            {
+              spec: { ...defined({ ipFamilyPolicy }), selector, ports: [port('http', HTTP_PORT, 'ingress')] },
+            },
+          ),
+        ]
+      : []),
     manifest('v1 Service', names.routers, about, {
       spec: {
         clusterIP: 'None',

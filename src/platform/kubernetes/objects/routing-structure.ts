@@ -5,10 +5,11 @@ import { defined } from '../../../base/defined.ts';
 import { listeningServices } from '../../../app/listening-services.ts';
 import type { App } from '../../../app/model.ts';
 import { backendsOf } from '../../../routing/router/config/app-backends.ts';
-import { isProxied } from '../../../routing/router/config/load-balancer.ts';
+import { isProxied, proxyHeaders } from '../../../routing/router/config/load-balancer.ts';
 import type { PublishedStructure } from '../../../routing/router/published-structure.ts';
 import { digest } from './manifest.ts';
 import { namesOf } from './names.ts';
+import { hasIngress, ingressPort } from './router-ingress.ts';
 import type { Canaries } from '../../../scaling/canary/canary.ts';
 import { structureWith, versionSplits } from '../../canary-routing.ts';
 import { type ReplicaSiteRole, structureAs } from '../../replica-site-role.ts';
@@ -31,7 +32,10 @@ function ownStructure(app: App, namespace: string, canaries?: Canaries): Publish
   const { routes } = app;
   const services = listeningServices(app);
   const { trustedProxies, redirects, rateLimits, accessLog, maxHeaderSize, retryReads } = app.router;
-  const rules = defined({ redirects, rateLimits, accessLog, maxHeaderSize, retryReads });
+  const trust = isProxied(app.router)
+    ? { ingressPort: ingressPort(app), trustedHeaders: proxyHeaders(app.router, hasIngress(app)) }
+    : undefined;
+  const rules = defined({ redirects, rateLimits, accessLog, maxHeaderSize, retryReads, ...trust });
   const tls = publishedTls(app, namespace);
   const proxied = isProxied(app.router) ? { isProxied: true } : {};
   const content = {
@@ -56,7 +60,7 @@ function ownStructure(app: App, namespace: string, canaries?: Canaries): Publish
     structure,
     ...(tls === undefined ? [] : [tls]),
     ...(trustedProxies === undefined ? [] : [{ trustedProxies }]),
-    ...((app.router.ingress ?? app.router.gateway) === undefined ? [] : [proxied]),
+    ...(hasIngress(app) ? [proxied] : []),
     ...Object.entries(rules),
   ];
   return { generation: structureWith(digest(about), splits), ...content };

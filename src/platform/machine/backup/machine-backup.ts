@@ -11,6 +11,7 @@ import type { BackupObservation } from '../../observation.ts';
 import { logFile } from '../instances/machine-instances.ts';
 import { BACKUP, type ProcessRecord } from '../processes/process-record.ts';
 import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';
+import { archiveAt, hideFromRouter } from '../routing/private-files.ts';
 import { backupFiles } from './backup-files.ts';
 import { isKeyExported } from './key-files.ts';
 import type { ResolvedBackup } from './resolve-backup.ts';
@@ -65,6 +66,8 @@ export class MachineBackup {
     const template = this.#revisionHash(prepared);
     if (table.isRunning(BACKUP) && table.get(BACKUP)?.template === template) return;
     await this.#endProcess();
+    const archive = archiveAt(prepared.settings.to);
+    if (archive !== undefined) await hideFromRouter(state, archive);
     const env = {
       ...prepared.env,
       PATH: searchPath,

@@ -1,5 +1,4 @@
 /** Runs the instances of all services as processes on this machine. */
-import { createHash } from 'node:crypto';
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { defined } from '../../../base/defined.ts';
@@ -11,6 +10,7 @@ import { observeInstance } from './instance-state.ts';
 import { findMarked } from '../../../base/process-identity.ts';
 import { listenedOn } from '../ports/port-holder.ts';
 import { choosePort } from '../ports/ports.ts';
+import { releasePorts, reservePort } from '../ports/reservations.ts';
 import type { ProcessRecord } from '../processes/process-record.ts';
 import type { ProcessTable } from '../processes/process-table.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
@@ -52,8 +52,6 @@ export class MachineInstances {
   readonly #place: InstancePlace;
   readonly #onChange: () => void;
   readonly #watches = new Map<string, { mark: string; watch: HealthWatch | WorkerWatch }>();
-  /** Ports that have been chosen but are not in a record yet. */
-  readonly #promised = new Set<number>();
 
   /** The active services, by name. */
   #services: ReadonlyMap<string, ActiveService> = new Map();
@@ -69,6 +67,10 @@ export class MachineInstances {
     const records = this.#table.all().filter((record) => record.service !== undefined);
     this.#services = new Map(services.map((active) => [active.service.name, active]));
     this.#endWatches(records);
+    // Adopted instances have no reservations yet.
+    for (const record of records)
+      for (const port of portsIn(record))
+        if (port !== NO_PORT) void reservePort(port, this.#portOwner(record.id));
     return records.map((record) => observeInstance(record, this.#health(record)));
   }
 
@@ -79,26 +81,22 @@ export class MachineInstances {
     if (run === undefined || this.#table.isRunning(id)) return;
     const { state } = this.#place;
     await createVolumes(service, state, ordinal);
-    const ports = await this.#choosePorts(id, service);
-    try {
-      const record = {
-        id,
-        host: HOST,
-        ...ports,
-        service: name,
-        ordinal,
-        template,
-        ...defined({ isTcp, stopSignal }),
-      };
-      const setting = instanceSetting(active, record, this.#place);
-      await this.#table.start(record, {
-        ...shellCommand(run, stopSignal),
-        ...setting,
-        output: logFile(state.logs, id),
-      });
-    } finally {
-      for (const port of portsIn(ports)) this.#promised.delete(port);
-    }
+    releasePorts(this.#portOwner(id));
+    const record = {
+      id,
+      host: HOST,
+      ...(await this.#choosePorts(id, service)),
+      service: name,
+      ordinal,
+      template,
+      ...defined({ isTcp, stopSignal }),
+    };
+    const setting = instanceSetting(active, record, this.#place);
+    await this.#table.start(record, {
+      ...shellCommand(run, stopSignal),
+      ...setting,
+      output: logFile(state.logs, id),
+    });
   }
 
   async retire(id: string, leaveBy: number): Promise<void> {
@@ -138,6 +136,7 @@ export class MachineInstances {
 
   async forget(id: string): Promise<void> {
     await this.#table.forget(id);
+    releasePorts(this.#portOwner(id));
   }
 
   /**
@@ -164,10 +163,13 @@ export class MachineInstances {
   }
 
   async #choosePorts(id: string, { isWorker, stateful, ports }: Service): Promise<InstancePorts> {
-    const port = isWorker ? NO_PORT : await this.#choosePort(id);
-    const sessionPort = stateful?.handoff === true ? await this.#choosePort(`${id} sessions`) : undefined;
+    const owner = this.#portOwner(id);
+    const excluded = new Set(this.#table.all().flatMap(portsIn));
+    const choose = (seed: string): Promise<number> => choosePort({ host: HOST, owner, seed, excluded });
+    const port = isWorker ? NO_PORT : await choose(owner);
+    const sessionPort = stateful?.handoff === true ? await choose(`${owner} sessions`) : undefined;
     const named = Object.keys(ports ?? {}).map(
-      async (name) => [name, await this.#choosePort(`${id} ${name}`)] as const,
+      async (name) => [name, await choose(`${owner} ${name}`)] as const,
     );
     return {
       port,
@@ -175,17 +177,8 @@ export class MachineInstances {
     };
   }
 
-  async #choosePort(id: string): Promise<number> {
-    const reserved = new Set([...this.#table.all().flatMap(portsIn), ...this.#promised]);
-    const spread = createHash('sha256')
-      .update(`${scopeOf(this.#place.state)}/${id}`)
-      .digest()
-      .readUInt32BE();
-    const port = await choosePort(HOST, reserved, spread);
-    // A concurrent start may have chosen the same port in the meantime.
-    if (this.#promised.has(port)) return this.#choosePort(id);
-    this.#promised.add(port);
-    return port;
+  #portOwner(id: string): string {
+    return `${scopeOf(this.#place.state)}/${id}`;
   }
 
   #health(record: ProcessRecord): HealthWatch['report'] | undefined {

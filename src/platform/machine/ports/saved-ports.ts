@@ -1,7 +1,9 @@
 /** Remembers an application's ports across restarts, so that addresses that were written down stay valid. */
-import { createHash } from 'node:crypto';
 import * as z from 'zod';
-import { isFree, choosePort } from './ports.ts';
+import { choosePort, takePort, type TakePort } from './ports.ts';
+import { portHolder } from './port-holder.ts';
+import { releasePort, reservePort } from './reservations.ts';
+import { takenPort } from './taken-port.ts';
 import { readIfThere, writeJson } from '../../../base/files.ts';
 
 const kept = z.record(z.string(), z.number());
@@ -11,14 +13,38 @@ export async function readSavedPorts(file: string): Promise<Record<string, numbe
   return kept.parse(JSON.parse((await readIfThere(file)) ?? '{}'));
 }
 
+/** A port that the file names stays reserved for at most this many ms, because the file may only have been checked. */
+const FIXED_FOR = 10_000;
+
+/** Returns the owner of the reservations that the application no longer needs once its router listens. */
+export function fixedPortsOwner(scope: string): string {
+  return `${scope} fixed`;
+}
+
 export class SavedPorts {
   readonly #file: string;
   readonly #scope: string;
+  readonly #take: TakePort;
 
   /** @param scope spreads different applications over the port range */
-  constructor(file: string, scope: string) {
+  constructor(file: string, scope: string, take: TakePort = takePort) {
+    this.#take = take;
     this.#file = file;
     this.#scope = scope;
+  }
+
+  /**
+   * Checks a port that the file names, like `takenPort`. Of two applications that start together only one passes, so the
+   * other starts no service that would call the wrong router.
+   */
+  async taken(host: string, port: number): Promise<string | undefined> {
+    const address = `${host}:${port}`;
+    const isContested =
+      this.#take === takePort && !(await reservePort(address, fixedPortsOwner(this.#scope)));
+    if (isContested)
+      return `port ${port} on ${host} is in use by ${portHolder(port) ?? 'an application that is starting'}`;
+    setTimeout(() => releasePort(address), FIXED_FOR).unref();
+    return takenPort(host, [port]);
   }
 
   /**
@@ -27,9 +53,10 @@ export class SavedPorts {
   async port(name: string, host: string): Promise<number> {
     const ports = await readSavedPorts(this.#file);
     const known = ports[name];
-    if (known !== undefined && (await isFree(host, known))) return known;
-    const spread = createHash('sha256').update(`${this.#scope}/${name}`).digest().readUInt32BE();
-    const port = await choosePort(host, new Set(Object.values(ports)), spread);
+    const owner = `${this.#scope}/${name}`;
+    if (known !== undefined && (await this.#take(host, known, owner))) return known;
+    const excluded = new Set(Object.values(ports));
+    const port = await choosePort({ host, owner, seed: owner, excluded }, this.#take);
     await writeJson(this.#file, { ...ports, [name]: port });
     return port;
   }

@@ -1,6 +1,7 @@
 /** The HAProxy process on a machine. It runs in `.holdfast/routing`, next to its configuration and maps. */
 import { basename, join } from 'node:path';
 import { defined } from '../../../base/defined.ts';
+import { OperationError } from '../../../base/errors.ts';
 import { sleep } from '../../../base/sleep.ts';
 import { haproxyArguments } from '../../../routing/router/config/haproxy-config.ts';
 import { HaproxyRouter, type ObservedRouter } from '../../../routing/router/runtime/haproxy-router.ts';
@@ -23,8 +24,11 @@ import { logFile } from '../instances/machine-instances.ts';
 import type { MachineResolvedApp } from '../resolve-app.ts';
 import { ROUTER, type ProcessRecord } from '../processes/process-record.ts';
 import type { ProcessTable } from '../processes/process-table.ts';
+import { archiveAt, writePrivatePaths } from './private-files.ts';
 import { routerSpec, routerUrl } from './router-spec.ts';
-import { routerSocket, type StateFolder } from '../state/state-folder.ts';
+import { routerSocket, scopeOf, type StateFolder } from '../state/state-folder.ts';
+import { releasePorts } from '../ports/reservations.ts';
+import { fixedPortsOwner } from '../ports/saved-ports.ts';
 import { exitedBeforeReady, takenPort } from '../ports/taken-port.ts';
 import type { TableFiles } from './table-files.ts';
 import { sendOnce } from '../../smoke-request.ts';
@@ -121,7 +125,11 @@ export class MachineRouter {
   async reload(prepared: MachineResolvedApp, instances: readonly InstanceObservation[]): Promise<void> {
     const dueSince = performance.now();
     while (!(await this.#changes.mayReload(dueSince))) await sleep(POLL);
-    await this.#changes.reload(await this.#structure(prepared, instances));
+    await this.#changes.reload(await this.#structure(prepared, instances)).catch(async (error: unknown) => {
+      const taken = await takenPort(prepared.app.router.host, this.#newPorts(prepared));
+      throw taken === undefined ? error : new OperationError(taken, { cause: error });
+    });
+    this.#releaseFixedPorts();
     // Another address or port may be what a challenge needed.
     this.retry();
     const { structure, routerPort: port, tlsPort } = prepared;
@@ -221,6 +229,15 @@ export class MachineRouter {
     await this.#deps.table.untilEnded(ROUTER, STOP_TIMEOUT, hurry);
   }
 
+  #releaseFixedPorts(): void {
+    releasePorts(fixedPortsOwner(scopeOf(this.#deps.state)));
+  }
+
+  #newPorts({ routerPort, tlsPort = routerPort }: MachineResolvedApp): number[] {
+    const running = this.#deps.table.get(ROUTER);
+    return [routerPort, tlsPort].filter((port) => port !== running?.port && port !== running?.tlsPort);
+  }
+
   /** An automatically chosen port is chosen again if another program bound it before HAProxy did. */
   async #requireChosenPorts({ app, routerPort, tlsPort }: MachineResolvedApp): Promise<void> {
     if (!exitedBeforeReady(this.#deps.table.get(ROUTER))) return;
@@ -250,8 +267,10 @@ export class MachineRouter {
   ): Promise<Pick<RouterObservation, 'state'> & Partial<RouterObservation>> {
     try {
       const found = await this.#haproxy.observe();
-      if (this.#deps.table.get(ROUTER)?.readyAt === undefined)
+      if (this.#deps.table.get(ROUTER)?.readyAt === undefined) {
         await this.#deps.table.update(ROUTER, { readyAt: now });
+        this.#releaseFixedPorts();
+      }
       const backends = await this.#backends(found, instances);
       const problem = await this.#haproxy.fullPins();
       return { state: 'ready', backends, ...defined({ structure: found.generation, problem }) };
@@ -292,7 +311,8 @@ export class MachineRouter {
     prepared: MachineResolvedApp,
     instances: readonly InstanceObservation[],
   ): Promise<RouterStructure> {
-    const { tables } = this.#deps;
+    const { tables, state } = this.#deps;
+    await writePrivatePaths(state, archiveAt(prepared.backup?.settings.to));
     const certificates = await this.#certificates.all(prepared.app);
     return { spec: this.#spec(prepared, instances), tableOf: (service) => tables.get(service), certificates };
   }
@@ -303,7 +323,7 @@ export class MachineRouter {
       this.#socket('peer'),
       this.#socket('next'),
     ];
-    return routerSpec(prepared, instances, { runtime, peer, next });
+    return { ...routerSpec(prepared, instances, { runtime, peer, next }), hidesFiles: true };
   }
 
   #socket(name: string): string {

@@ -4,7 +4,7 @@ import { defined } from '../../../base/defined.ts';
 import type { App } from '../../../app/model.ts';
 import { tlsSecrets } from '../../../app/tls-secrets.ts';
 import { backendsOf } from '../../../routing/router/config/app-backends.ts';
-import { isProxied } from '../../../routing/router/config/load-balancer.ts';
+import { isProxied, proxyHeaders } from '../../../routing/router/config/load-balancer.ts';
 import type { RouterSpec, ServerSpec } from '../../../routing/router/config/router-spec.ts';
 import type { InstanceObservation } from '../../observation.ts';
 import { inUrl } from '../../../base/host-and-port.ts';
@@ -31,6 +31,7 @@ export function routerSpec(
     sockets,
     ...tlsSpec(app.router, tlsPort, acmeThumbprint),
     ...defined({ trustedProxies, redirects, rateLimits, accessLog, maxHeaderSize, retryReads, replica }),
+    trustedHeaders: proxyHeaders(app.router, false),
     ownNames: isIP(host) === 0 ? [host.toLowerCase()] : [],
     isProxied: isProxied(app.router),
     routes: app.routes,

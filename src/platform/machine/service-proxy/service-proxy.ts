@@ -10,16 +10,20 @@ import { shortDigest } from '../../../base/digest.ts';
 import { OperationError, UserError } from '../../../base/errors.ts';
 import { replaceFile } from '../../../base/files.ts';
 import { RuntimeSocket } from '../../../base/haproxy/runtime-socket.ts';
-import { UNUSED_HTTP_CLIENT_LINE } from '../../../base/haproxy/syntax.ts';
+import { EXCLUSIVE_PORTS_LINE, UNUSED_HTTP_CLIENT_LINE } from '../../../base/haproxy/syntax.ts';
 import { pollUntil } from '../../../base/poll.ts';
 import { requireProgram } from '../../../base/programs.ts';
 import type { InstanceObservation, ServiceProxyObservation } from '../../observation.ts';
+import type { ResolvedBackup } from '../backup/resolve-backup.ts';
 import { logFile } from '../instances/machine-instances.ts';
 import type { SavedPorts } from '../ports/saved-ports.ts';
 import { takenPort } from '../ports/taken-port.ts';
 import { SERVICE_PROXY } from '../processes/process-record.ts';
 import type { ProcessView } from '../processes/process-table.ts';
 import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';
+import { archiveAt, writePrivatePaths } from '../routing/private-files.ts';
+import { serviceProxySocket } from '../state/state-folder.ts';
+import { REQUEST_FILTER, REQUEST_FILTER_FILE } from './request-filter.ts';
 import { LOOPBACK, proxyConfig, desiredListeners, type Listener } from './listeners.ts';
 
 const CONFIG_FILE = 'service-proxy.cfg';
@@ -32,12 +36,12 @@ const STOP_WITHIN = 2_000;
  * @throws UserError when another program has a port that is to be published
  */
 export async function resolveListeners(app: App, ports: SavedPorts, table: ProcessView): Promise<Listener[]> {
-  const held = (table.isRunning(SERVICE_PROXY) ? table.get(SERVICE_PROXY)?.namedPorts : undefined) ?? {};
+  const held = portsOfRunning(table);
   const listeners: Listener[] = [];
   for (const desired of desiredListeners(app)) {
     const { service, name, named, publish } = desired;
     const isNew = publish !== undefined && !Object.values(held).includes(publish);
-    const taken = isNew ? await takenPort(app.router.host, [publish]) : undefined;
+    const taken = isNew ? await ports.taken(app.router.host, publish) : undefined;
     if (taken !== undefined)
       throw new UserError(
         `services.${service}.ports.${named}.publish: ${taken}. Stop that program, or choose another port.`,
@@ -51,6 +55,7 @@ export async function resolveListeners(app: App, ports: SavedPorts, table: Proce
 interface Proxied {
   readonly app: App;
   readonly listeners: readonly Listener[];
+  readonly backup?: ResolvedBackup;
 }
 
 export class ServiceProxy {
@@ -59,7 +64,7 @@ export class ServiceProxy {
 
   constructor(deps: SupervisorDependencies) {
     this.#deps = deps;
-    this.#socket = join(deps.state.sockets, 'services.sock');
+    this.#socket = serviceProxySocket(deps.state);
   }
 
   /** Returns undefined if there is no proxy and none is needed. */
@@ -89,10 +94,13 @@ export class ServiceProxy {
     const config = this.#config(active, instances);
     const template = shortDigest(config);
     await mkdir(state.routing, { recursive: true });
+    await writePrivatePaths(state, archiveAt(active.backup?.settings.to));
+    await replaceFile(join(state.routing, REQUEST_FILTER_FILE), REQUEST_FILTER);
     // These lines are not part of the revision hash, because they give no reason to reload.
-    const header = ['global', `  description ${template}`, UNUSED_HTTP_CLIENT_LINE];
+    const header = ['global', `  description ${template}`, UNUSED_HTTP_CLIENT_LINE, EXCLUSIVE_PORTS_LINE];
     await replaceFile(join(state.routing, CONFIG_FILE), [...header, config].join('\n'));
     const namedPorts = heldPorts(active.listeners);
+    await this.#requireNewPorts(active);
     if (table.isRunning(SERVICE_PROXY)) {
       // Until the reload is confirmed, the proxy may hold the old ports or the new ones.
       await table.update(SERVICE_PROXY, {
@@ -126,6 +134,17 @@ export class ServiceProxy {
     await table.forget(SERVICE_PROXY);
   }
 
+  /** Another application may have taken a port since it was checked. */
+  async #requireNewPorts({ app, listeners }: Proxied): Promise<void> {
+    const held = Object.values(portsOfRunning(this.#deps.table));
+    for (const { port, publish = port } of listeners) {
+      const taken =
+        (await takenPort(LOOPBACK, held.includes(port) ? [] : [port])) ??
+        (await takenPort(app.router.host, publish === port || held.includes(publish) ? [] : [publish]));
+      if (taken !== undefined) throw new OperationError(taken);
+    }
+  }
+
   async #untilLoaded(template: string): Promise<void> {
     const socket = new RuntimeSocket(this.#socket);
     const isLoaded = async (): Promise<boolean> =>
@@ -146,6 +165,10 @@ export class ServiceProxy {
       { socket: this.#socket, publicHost: app.router.host },
     );
   }
+}
+
+function portsOfRunning(table: ProcessView): Record<string, number> {
+  return (table.isRunning(SERVICE_PROXY) ? table.get(SERVICE_PROXY)?.namedPorts : undefined) ?? {};
 }
 
 function heldPorts(listeners: readonly Listener[]): Record<string, number> {

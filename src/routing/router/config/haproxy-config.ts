@@ -8,9 +8,15 @@
  */
 import { accessLogLines } from './access-log.ts';
 import { backendSection, PEERS } from './haproxy-backend.ts';
-import { clientAddressLines } from './client-address.ts';
+import { forwardingLines, peerLines } from './client-address.ts';
 import { exporterSection } from './exporter.ts';
-import { address, quoted, token, UNUSED_HTTP_CLIENT_LINE } from '../../../base/haproxy/syntax.ts';
+import {
+  address,
+  EXCLUSIVE_PORTS_LINE,
+  quoted,
+  token,
+  UNUSED_HTTP_CLIENT_LINE,
+} from '../../../base/haproxy/syntax.ts';
 import { CROWDED_LINE, idleLines, READY_LINES } from './load-balancer.ts';
 import { rateLimitLines, rateLimitSections } from './rate-limits.ts';
 import { hostLines } from './request-conditions.ts';
@@ -25,6 +31,7 @@ import { INSTANCE_SCRIPT_LINE } from './wait-for-instance.ts';
 import { syncScriptLines, syncSection } from './wait-for-sync.ts';
 import { LATENCY_TABLE_LINE } from './latency-lines.ts';
 import { previewProtocolLines } from './canary-lines.ts';
+import { PRIVATE_PATH_LINES } from './private-paths.ts';
 import { primarySiteSection, PRIMARY_SITE } from './primary-site.ts';
 
 /** The peer name of a router that has no other peers. */
@@ -86,6 +93,7 @@ function globalSection(spec: RouterSpec): string[] {
     '  nbthread 1',
     '  fd-hard-limit 50000',
     UNUSED_HTTP_CLIENT_LINE,
+    EXCLUSIVE_PORTS_LINE,
     '  hard-stop-after 1h',
     '  unix-bind mode 600',
     `  tune.bufsize ${maxHeaderSize + BUFFER_RESERVE}`,
@@ -161,27 +169,30 @@ const DEAD_PEER_LINES = [
  * the Unix socket come from the previous worker, which has already set the client's address.
  */
 function frontendSection(spec: RouterSpec): string[] {
-  const { host, port, sockets, fleet } = spec;
+  const { host, port, ingressPort = port, sockets, fleet } = spec;
   return [
     'frontend holdfast_in',
-    `  bind ${address(host, port)}`,
+    ...[...new Set([port, ingressPort])].map((one) => `  bind ${address(host, one)}`),
     ...tlsBindLines(host, spec.tls),
     `  bind ${quoted(`unix@${sockets.next}`)}`,
     '  option idle-close-on-response',
     LATENCY_TABLE_LINE,
-    // These come first because they include session rules, and HAProxy warns if those follow request rules.
-    ...clientAddressLines(spec),
+    // HAProxy warns if session rules follow request rules.
+    ...peerLines(spec),
+    // This reads X-Forwarded-Host before it is removed.
+    ...hostLines(spec),
+    ...forwardingLines(spec),
     ...accessLogLines(spec),
     ...READY_LINES,
+    ...(spec.hidesFiles === true ? PRIVATE_PATH_LINES : []),
     CROWDED_LINE,
     ...(fleet === undefined ? [] : [CLOSE_ON_SHUTDOWN_LINE]),
     ...previewProtocolLines(spec),
     ...tlsRules(spec.tls),
-    // The protocol that an upstream proxy reports is kept, like the address.
+    // The protocol that a trusted proxy reports is kept, like the address.
     '  http-request add-header X-Forwarded-Proto http unless { req.fhdr(x-forwarded-proto) -m found }',
     // This header describes the instance's connection to the router, not the client's (RFC 9110, 7.6.1).
     '  http-response del-header Keep-Alive',
-    ...hostLines(spec),
     ...rateLimitLines(spec),
     ...(spec.replica === undefined ? routeLines(spec) : [`  default_backend ${PRIMARY_SITE}`]),
     '',

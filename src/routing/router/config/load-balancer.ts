@@ -22,6 +22,14 @@ export function isProxied({ ingress, gateway, trustedProxies = [] }: Router): bo
 }
 
 /**
+ * Returns the further forwarding headers that the proxies set. Whoever lists a proxy vouches for the usual ones. An
+ * ingress is known to set only the address and the protocol, and passes on the client's other headers.
+ */
+export function proxyHeaders({ trustedHeaders }: Router, hasIngress: boolean): readonly string[] {
+  return trustedHeaders ?? (hasIngress ? [] : ['Forwarded', 'X-Forwarded-*']);
+}
+
+/**
  * Returns the idle timeouts. Load balancers keep a few connections idle for up to 600 s (Google's), and the client must
  * close first, or a request can hit a closed connection. Direct users have one connection each, which counts against
  * the limit and keeps a replaced worker alive. `timeout client` also closes idle HTTP/1.1 connections, so it must be

@@ -103,6 +103,7 @@ export function rewriteLines(service: string, spec: RouterSpec): string[] {
     ...(configuredHosts(spec).length === 0
       ? []
       : [
+          `  http-request set-header X-Forwarded-Host %[${host}] if { ${host} -m found } ${HAS_SUCCESSOR}`,
           `  http-request unset-var(${NAMED_HOST_VARIABLE}) if ${HAS_SUCCESSOR}`,
           `  http-request set-header Host %[${host}] if { ${host} -m found }`,
         ]),

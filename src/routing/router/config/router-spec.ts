@@ -8,15 +8,21 @@ export interface RouterSpec {
   readonly port: number;
   /** Adds an HTTPS listener. The certificates are in separate files. */
   readonly tls?: TlsSpec;
-  /** The addresses and networks of the proxies whose forwarding headers are trusted. By default all are trusted. */
+  /** The addresses and networks of the proxies whose forwarding headers are trusted. By default there are none. */
   readonly trustedProxies?: readonly string[];
+  /** Instead of those, the port on which every peer is an ingress. It may be `port`. */
+  readonly ingressPort?: number;
+  /** The forwarding headers that they set besides X-Forwarded-For and -Proto. A final `*` stands for the rest of a name. */
+  readonly trustedHeaders?: readonly string[];
+  /** Whether requests that match the patterns in `PRIVATE_PATHS_FILE` are refused. */
+  readonly hidesFiles?: boolean;
   /** Whether there are proxies in front, which keep idle connections for a long time. */
   readonly isProxied?: boolean;
   /** Whether each request gets an id and a line on standard output. */
   readonly accessLog?: boolean;
   /** The size of the URL and headers that always passes, in bytes. The default is 32 KiB. */
   readonly maxHeaderSize?: number;
-  /** Whether a GET or HEAD that got no response is sent again. The default is true. */
+  /** Whether a GET or HEAD that got no response is sent again, except with handoff. The default is true. */
   readonly retryReads?: boolean;
   /** The site is a replica, so every request goes to the primary site's URL, or gets 503. */
   readonly replica?: { readonly forwardTo?: string | undefined };

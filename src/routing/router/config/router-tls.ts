@@ -44,8 +44,8 @@ export function tlsBindLines(host: RouterSpec['host'], tls: TlsSpec | undefined)
 }
 
 /**
- * A TLS request always gets `X-Forwarded-Proto: https`, whatever it sent. A TLS-terminating proxy in front of the
- * router is trusted.
+ * A TLS request always gets `X-Forwarded-Proto: https`, whatever it sent. Otherwise the header can only come from a
+ * trusted proxy.
  */
 export function tlsRules(tls: TlsSpec | undefined): string[] {
   if (tls === undefined) return [];
