@@ -41,8 +41,7 @@ export interface ContextEntry {
 }
 
 /**
- * Lists what the ignore file lets through, in a fixed order. Git rewrites its own files even when nothing has changed, so `.git` is
- * left out.
+ * Lists what the ignore file lets through, in a fixed order. The content of `.git` is left out.
  * @param enters whether a folder's content is listed
  */
 export async function* contextEntries(
@@ -52,13 +51,16 @@ export async function* contextEntries(
   const rules = ignoreRules(ignoreFile === undefined ? '' : await readFile(ignoreFile, 'utf8'));
   async function* entriesIn(folder: string): AsyncGenerator<ContextEntry> {
     const entries = await readdir(join(context, folder), { withFileTypes: true });
-    for (const entry of entries
-      .filter(({ name }) => name !== '.git')
-      .toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+    for (const entry of entries.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
       const path = folder === '' ? entry.name : `${folder}/${entry.name}`;
       const isIncluded = !rules.ignores(path);
       if (isIncluded) yield { path, entry };
-      if (entry.isDirectory() && (isIncluded || rules.mayInclude(path)) && enters(path))
+      if (
+        entry.isDirectory() &&
+        entry.name !== '.git' &&
+        (isIncluded || rules.mayInclude(path)) &&
+        enters(path)
+      )
         yield* entriesIn(path);
     }
   }

@@ -9,7 +9,7 @@ import * as zlib from 'node:zlib';
 import { orUndefined } from '../../base/or-undefined.ts';
 import { sourcesOf } from '../init/compose/image-config.ts';
 import { contextEntries, ignoreLine, type BuildContext } from './context-entries.ts';
-import { kindByContent, kindByName } from './file-kinds.ts';
+import { kindByContent, kindByName, kindOfRepository } from './file-kinds.ts';
 
 export interface PrivateFile {
   /** A file or folder, relative to the context. */
@@ -22,7 +22,7 @@ export interface PrivateFile {
 
 export const STATE_LINE = '**/.holdfast';
 /** Published packages are nobody's secret, and many have keys and dumps for their tests. */
-const DEPENDENCIES = /(^|\/)(node_modules|vendor|site-packages)$/;
+const DEPENDENCIES = /(^|\/)(node_modules|vendor|site-packages)\/.+\//;
 /** The folders of an archive (docs/internals/backup-format.md). */
 const ARCHIVE_PARTS = /^(base|log|merged|state|snapshots|chunks|unfinished)$/;
 const START_BYTES = 256 * 1024;
@@ -45,13 +45,14 @@ export async function privateFiles(
     return folders.get(path);
   };
   const found = new Map<string, string>();
-  const enters = (folder: string): boolean => !DEPENDENCIES.test(folder) && isReadable(join(context, folder));
+  const enters = (folder: string): boolean => isReadable(join(context, folder));
   for await (const { path, entry } of contextEntries(build, enters)) {
-    if (!entry.isFile()) continue;
+    if (!entry.isFile() && entry.name !== '.git') continue;
     const paths = path.split('/').map((_, index, parts) => parts.slice(0, index + 1).join('/'));
     const folder = paths.slice(0, -1).find((one) => kindOfFolder(one) !== undefined);
     if (paths.slice(paths.indexOf(folder ?? path)).some((one) => named.has(one))) continue;
-    const kind = folder === undefined ? await fileKind(context, path, secrets) : kindOfFolder(folder);
+    const kind =
+      folder === undefined ? await fileKind(path, { context, secrets, named }) : kindOfFolder(folder);
     if (kind !== undefined) found.set(folder ?? path, kind);
   }
   return [...found].map(([path, kind]) => ({
@@ -81,14 +82,25 @@ function folderKind(context: string, path: string): string | undefined {
   return isArchive || isPart ? 'a backup archive' : undefined;
 }
 
-async function fileKind(
-  context: string,
-  path: string,
-  secrets: ReadonlySet<string>,
-): Promise<string | undefined> {
+interface Scan {
+  readonly context: string;
+  readonly secrets: ReadonlySet<string>;
+  readonly named: ReadonlySet<string>;
+}
+
+async function fileKind(path: string, { context, secrets, named }: Scan): Promise<string | undefined> {
   const file = join(context, path);
-  const kind = kindByName(path) ?? (secrets.has(file) ? 'a file of variables or secrets' : undefined);
-  return kind ?? kindByContent(path, expanded(await startOf(file)).toString('latin1'));
+  if (secrets.has(file)) return kindByName(path) ?? 'a file of variables or secrets';
+  if (DEPENDENCIES.test(path)) return undefined;
+  if (posix.basename(path) !== '.git')
+    return kindByName(path) ?? kindByContent(path, expanded(await startOf(file)).toString('latin1'));
+  // In a worktree or a submodule it is only a pointer.
+  const read = (name: string): Promise<string> => readFile(join(file, name), 'latin1').catch(() => '');
+  return kindOfRepository(
+    await read('config'),
+    await read('index'),
+    (one) => named.has(posix.join(path, '..', one)) || DEPENDENCIES.test(one),
+  );
 }
 
 /** A file that cannot be read cannot be copied into an image either. */

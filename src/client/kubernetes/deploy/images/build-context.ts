@@ -52,8 +52,10 @@ export async function contentTag(input: BuildInput): Promise<string> {
   const { context, dockerfile, target, args, platform } = input;
   const settings = [await digestOf(dockerfile), target, Object.entries(args).toSorted(byName), platform];
   const hash = createHash('sha256').update(JSON.stringify(settings));
+  // Git rewrites its own files even when nothing has changed.
   for await (const { path, entry } of contextEntries(input))
-    hash.update(JSON.stringify([path, await describe(join(context, path), entry.isSymbolicLink())]));
+    if (entry.name !== '.git')
+      hash.update(JSON.stringify([path, await describe(join(context, path), entry.isSymbolicLink())]));
   return hash.digest('hex').slice(0, TAG_LENGTH);
 }
 

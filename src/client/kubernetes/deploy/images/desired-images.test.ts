@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { appendFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -39,6 +40,7 @@ environments:
   'parse-key.js': String.raw`'-----BEGIN PRIVATE KEY-----\n' + key`,
   'node_modules/tls/test.pem': PEM,
   'blog/archive.json': '[]',
+  'package.tgz': gzipSync(`${'package/a.js'.padEnd(257, '\0')}ustar`.padEnd(512, '\0') + '.holdfast/'),
 };
 const PRIVATE: Files = {
   '.env': '',
@@ -52,6 +54,8 @@ const PRIVATE: Files = {
   'old/2024 [a], b/archive.json': '{}',
   'old/2024 [a], b/log/0/1': '',
   'db/data/ibdata1': '',
+  'vendor/old/copy/.holdfast/key': '',
+  'theme/.git/config': 'url = https://ann:5eCret@git.example/theme',
   '#monday': DUMP,
   '!tuesday': gzipSync(DUMP),
   wednesday: zstdCompressSync(DUMP),
@@ -121,4 +125,14 @@ test("the lines of `init` satisfy `deploy`, and keep Podman's own and what the D
   await writeFile(join(folder, '.dockerignore'), lines.join('\n'));
   assert.equal(await refusalIn(folder), '');
   assert.equal((await missingIgnoreLines(folder, builds)).size, 0);
+});
+
+test('an env file that Git tracks does not get into an image with the repository', async () => {
+  const folder = await folderWith({ 'api/.env': 'A=1', '.dockerignore': 'api/.env\n' });
+  const git = (...args: string[]): unknown => execFileSync('git', args, { cwd: folder, stdio: 'ignore' });
+  git('init');
+  git('add', '--force', 'Dockerfile', '.env.example');
+  assert.equal(await refusalIn(folder), '');
+  git('add', '--force', 'api/.env');
+  assert.match(await refusalIn(folder), /\.git is a repository that has api\/\.env/);
 });
