@@ -92,7 +92,7 @@ describe('a first deploy from the installed package', () => {
     const { stdout } = await succeed(deploy('--dry-run'));
     assert.match(
       stdout,
-      /build \S+\/team\/shop-shop:\w+ for linux\/.*holdfast-database:.*install the controller.*create the namespace first/s,
+      /build \S+\/team\/shop-shop:\w+ for linux\/.*holdfast-database:.*create the namespace first.*install the controller/s,
     );
     assert.doesNotMatch(
       await cluster.kubectl(['get', 'namespaces,crds,clusterroles', '-o=name']),
