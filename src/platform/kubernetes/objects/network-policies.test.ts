@@ -34,7 +34,7 @@ test('only the routers and published ports are open to everyone', () => {
     .filter(({ from = [] }) => from.length === 0);
   assert.deepEqual(
     open.flatMap((rule) => rule.ports.map(({ port }) => port)),
-    [8080, 8443, 'ssh'],
+    [8080, 8090, 8443, 'ssh'],
   );
 });
 

@@ -140,7 +140,7 @@ function ofComponents({ name, database, ledger, backup }: App, peers: Peers): Po
     policy(
       'router',
       componentPods(name, 'router'),
-      [{ ports: tcp([PORTS.service, PORTS.tls]) }],
+      [{ ports: tcp([PORTS.service, PORTS.ingress, PORTS.tls]) }],
       allow(components('router'), [PORTS.pins]),
       allow([...components('router'), ...instances, ...controller, ...monitoring], [PORTS.state]),
     ),
