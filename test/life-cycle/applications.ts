@@ -246,6 +246,8 @@ function cacheOf(application: Application, surroundings: Surroundings): object {
     ...processOf(application, surroundings, 'cache'),
     protocol: 'tcp',
     ports: { admin: { port: 9121 } },
+    databaseAccount: false,
+    ledgerAccess: 'append',
     strategy: 'recreate',
     instances: { min: 1 },
   };

@@ -152,7 +152,7 @@ async function onlySubmits(url: string, key: string): Promise<void> {
   ])
     await service.query(sql);
   for (const sql of [
-    ...ledgerTables.map((table) => `DELETE FROM ${table}`),
+    ...ledgerTables.flatMap((table) => [`DELETE FROM ${table}`, `TRUNCATE ${table}`, `DROP TABLE ${table}`]),
     "UPDATE holdfast_ledger_item SET payload = 'forged'",
     "UPDATE numbered SET payload = 'forged'",
     'UPDATE holdfast_ledger_entry SET salt = NULL',

@@ -212,7 +212,17 @@ async function routerPort(
 
 function structureOf(
   {
-    router: { host, tls, trustedProxies, redirects, rateLimits, accessLog, maxHeaderSize, retryReads },
+    router: {
+      host,
+      tls,
+      trustedProxies,
+      trustedHeaders,
+      redirects,
+      rateLimits,
+      accessLog,
+      maxHeaderSize,
+      retryReads,
+    },
     routes,
     services: all,
   }: App,
@@ -238,7 +248,15 @@ function structureOf(
     host,
     port,
     ...secure,
-    ...defined({ trustedProxies, redirects, rateLimits, accessLog, maxHeaderSize, retryReads }),
+    ...defined({
+      trustedProxies,
+      trustedHeaders,
+      redirects,
+      rateLimits,
+      accessLog,
+      maxHeaderSize,
+      retryReads,
+    }),
     routes,
     services,
     code,
