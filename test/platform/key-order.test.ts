@@ -157,11 +157,14 @@ test(`after an upgrade from ${ORDERED}, a migration command does not run again a
   }
 });
 
-/** A single server, whose image changes in an upgrade anyway, and new Jobs have gained the annotations for node autoscalers. */
+/** A single server, whose image changes in an upgrade anyway, and new Jobs have gained the annotations for node autoscalers and `--unused`. */
 function evictable(template: unknown): unknown {
-  return JSON.parse(JSON.stringify(template), (key, value: unknown) =>
-    key in NOT_CONSOLIDATED || (key === 'annotations' && JSON.stringify(value) === '{}') ? undefined : value,
-  );
+  return JSON.parse(JSON.stringify(template), (key, value: unknown) => {
+    if (Array.isArray(value)) return value.filter((item) => item !== '--unused');
+    return key in NOT_CONSOLIDATED || (key === 'annotations' && JSON.stringify(value) === '{}')
+      ? undefined
+      : value;
+  });
 }
 
 /** The backup pod has got another kind of volume for restores, and other annotations for node autoscalers. */

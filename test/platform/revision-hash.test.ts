@@ -227,7 +227,7 @@ test('pods are rendered as recorded', () => {
     'Deployment shop-login': '8305c191d07d8dca',
     'Deployment shop-pages': 'bc52dc15ed6d113c',
     'Deployment shop-router': '500ab0aad3e74893',
-    'Job shop-migrate-7b5895f74709': 'cb090352c0a1b682',
+    'Job shop-migrate-7b5895f74709': '1e3eea2d8cf5feee',
     'Job shop-contract-7b5895f74709': 'aad5675584a3d042',
   });
 });
