@@ -64,6 +64,18 @@ test('migrations are applied to it, services get its URL, and nothing shows the 
   assert.ok(shown.every(({ stdout, stderr }) => !`${stdout}${stderr}`.includes(password)));
 });
 
+test('a URL that asks for TLS never connects without it, also not through MariaDB’s programs', async () => {
+  for (const query of ['sslMode=REQUIRED', 'useSSL=true']) {
+    await using asking = await AppFolder.create(file, {
+      files,
+      env: { MY_DATABASE: `${server.url()}?${query}` },
+    });
+    const { code, stdout, stderr } = await asking.run(['database', 'shell', '-e', 'SELECT 1']);
+    assert.deepEqual([code, stdout], [1, ''], query);
+    assert.match(stderr, /TLS|SSL/);
+  }
+});
+
 test('while it is down the services keep running, and the status says what it waits for', async () => {
   const { services: before } = await app.status();
   await server.kill();
