@@ -24,6 +24,8 @@ export interface ManagedDatabase {
   readonly failoverTimeout?: number;
   /** When the servers are compared, as a cron schedule or `never`, if the file sets it. */
   readonly verify?: string;
+  /** The untested MariaDB series to which the data may be converted, such as `12.3`. */
+  readonly upgradeTo?: string;
   /** Over how many zones the servers must spread, if the file requires that. */
   readonly zones?: number;
   /** The schema's name on the server. */

@@ -77,6 +77,7 @@ function toDatabase(database: NonNullable<AppFile['database']>, file: AppFile): 
     ...defined({
       failoverTimeout,
       verify: server.verify,
+      upgradeTo: server.upgradeTo,
       zones: server.zones,
       image,
       storageClass,

@@ -20,6 +20,8 @@ export interface BackupSettings
   readonly database: string;
   /** The file's settings that shape a replay, if it has any. They stand in where an archive has recorded none. */
   readonly shaping?: DatabaseSettings;
+  /** `database.upgradeTo`, because a restore converts a base backup of an older series. */
+  readonly upgradeTo?: string;
   /** Both are unset if no volume is backed up. `snapshots` is their cron schedule, without which changes are followed. */
   readonly volumes?: readonly BackedUpVolume[];
   readonly snapshots?: string | undefined;
@@ -48,7 +50,7 @@ export function backupSettings(app: App): BackupSettings | undefined {
     to,
     endpoint,
     region,
-    ...defined({ proxy, ca, interval }),
+    ...defined({ proxy, ca, interval, upgradeTo: database.upgradeTo }),
     keep,
     schedule,
     verify,

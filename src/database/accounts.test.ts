@@ -82,7 +82,7 @@ test('a change touches only the accounts that differ', () => {
     [
       'DROP USER IF EXISTS `holdfast-service-old`@`%`',
       'CREATE OR REPLACE USER `holdfast-service-new`@`%`',
-      'GRANT SELECT, INSERT, UPDATE, DELETE, EXECUTE, CREATE TEMPORARY TABLES',
+      'GRANT SELECT, SHOW VIEW, EXECUTE, CREATE TEMPORARY TABLES, LOCK TABLES, INSERT, UPDATE, DELETE',
     ],
   );
   assert.deepEqual(accountsChangeSql(before, before), []);

@@ -111,8 +111,8 @@ export const anyHost: AccountHosts = ['localhost', '%'];
 /**
  * These are granted on the whole database. If it has ledger tables, table-privileges.ts limits writes to the other tables.
  */
-const servicePrivileges = 'SELECT, INSERT, UPDATE, DELETE, EXECUTE, CREATE TEMPORARY TABLES';
-const serviceReadPrivileges = 'SELECT, EXECUTE, CREATE TEMPORARY TABLES';
+const serviceReadPrivileges = 'SELECT, SHOW VIEW, EXECUTE, CREATE TEMPORARY TABLES, LOCK TABLES';
+const servicePrivileges = `${serviceReadPrivileges}, INSERT, UPDATE, DELETE`;
 
 /**
  * Returns the SQL, one statement per line. It also drops the installer's passwordless accounts (anonymous users and

@@ -3,12 +3,14 @@
  * so that a migrator can call it before it exits.
  *
  * Many frameworks run `CREATE TABLE IF NOT EXISTS` at their start. It does nothing when the table exists, but needs the privilege
- * all the same. So services have it for each table, view and sequence that exists. It lets them change nothing, because they
- * would need DROP to replace one. They lose the privilege with the table, which they could otherwise create again.
+ * all the same. So services have it for each table, view and sequence that exists. They lose it with the table.
+ *
+ * TRUNCATE needs the DROP privilege. Services have that and DELETE HISTORY for the application's tables, but not for views,
+ * sequences and Holdfast's own tables.
  *
  * A service may read the ledger's tables and submit entries, and must not change them. MariaDB can't take a table out of a grant
  * on a whole database. So where the ledger's tables exist, services may write only table by table, and not through a view of
- * the ledger, which would have the privileges of its definer.
+ * the ledger or of such a view, which would have the privileges of its definer.
  */
 import { itemTable, ledgerTables } from './ledger-tables.ts';
 import {
@@ -21,6 +23,7 @@ import {
   serviceUser,
   type AccountHosts,
 } from './accounts.ts';
+import { EXEMPTION } from './tables/enforce-innodb.ts';
 
 const PROCEDURE = 'mysql.holdfast_table_rights';
 
@@ -32,15 +35,22 @@ export const SYNC_TABLE_PRIVILEGES = `CALL ${PROCEDURE}()`;
  * localhost.
  */
 export function tablePrivilegesSql(database: string, hosts: AccountHosts): string[] {
-  return migratorProcedure(PROCEDURE, body(database), hosts);
+  return [
+    adminProcedure(`mysql.${EXEMPTION.name}`, EXEMPTION.body),
+    ...migratorProcedure(PROCEDURE, body(database), hosts),
+  ];
 }
 
 /** Creates a procedure that the migrator may call, and that runs with the privileges of the administrator. */
 export function migratorProcedure(name: string, body: string, hosts: AccountHosts): string[] {
   return [
-    `CREATE OR REPLACE DEFINER = ${quotedName(adminUser)}@localhost PROCEDURE ${name}() ${body.replaceAll(/\s+/g, ' ')}`,
+    adminProcedure(name, body),
     `GRANT EXECUTE ON PROCEDURE ${name} TO ${accountNames(migratorUser, hosts).join(', ')}`,
   ];
+}
+
+function adminProcedure(name: string, body: string): string {
+  return `CREATE OR REPLACE DEFINER = ${quotedName(adminUser)}@localhost PROCEDURE ${name}() ${body.replaceAll(/\s+/g, ' ')}`;
 }
 
 /**
@@ -56,6 +66,7 @@ function body(database: string): string {
   const tables = `information_schema.TABLES WHERE TABLE_SCHEMA = ${name}`;
   const gone = `SELECT BINARY Table_name AS name FROM mysql.tables_priv WHERE ${given} EXCEPT SELECT BINARY TABLE_NAME FROM ${tables}`;
   const isLedger = `BINARY TABLE_NAME IN (${ledgerTables.map((table) => `'${table}'`).join(', ')})`;
+  const isApplications = `TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED') AND TABLE_NAME NOT RLIKE '^holdfast_(ledger|migration)'`;
   const submitted = ['log', 'entry_key', 'payload']
     .map((column) => `SELECT '${column}' AS name`)
     .join(' UNION ');
@@ -66,20 +77,25 @@ function body(database: string): string {
     DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN SET SESSION sql_log_bin = logs; RESIGNAL; END;
     SET SESSION sql_log_bin = 0;
     IF writes = 'N' THEN
-      SET views = (SELECT GROUP_CONCAT(HEX(TABLE_NAME)) FROM information_schema.VIEWS
-        WHERE TABLE_SCHEMA = ${name} AND INSTR(VIEW_DEFINITION, 'holdfast_ledger_') > 0);
+      SET views = (WITH RECURSIVE
+        defined AS (SELECT TABLE_NAME AS name, VIEW_DEFINITION AS text FROM information_schema.VIEWS WHERE TABLE_SCHEMA = ${name}),
+        exposing AS (SELECT name FROM defined WHERE INSTR(text, 'holdfast_ledger_') > 0 UNION SELECT defined.name FROM defined
+          JOIN exposing ON INSTR(text, CONCAT('.\`', REPLACE(exposing.name, '\`', '\`\`'), '\`')) > 0)
+        SELECT GROUP_CONCAT(HEX(name)) FROM exposing);
     END IF;
     DELETE given FROM mysql.tables_priv given JOIN (${gone}) gone ON gone.name = given.Table_name WHERE ${given};
     INSERT INTO mysql.tables_priv (Host, Db, User, Table_name, Table_priv, Column_priv)
       SELECT Host, ${name}, User, TABLE_NAME,
         CASE WHEN ${isLedger} THEN 'Select' WHEN FIND_IN_SET(HEX(TABLE_NAME), views) THEN 'Create,Create View'
-          ELSE 'Insert,Update,Delete,Create,Create View' END,
+          ELSE CONCAT('Insert,Update,Delete,Create,Create View', IF(${isApplications}, ',Drop,Delete versioning rows', '')) END,
         IF(BINARY TABLE_NAME = '${itemTable}', 'Insert', '')
       FROM mysql.global_priv JOIN ${tables} AND ${isService}
       ON DUPLICATE KEY UPDATE Table_priv = VALUES(Table_priv), Column_priv = VALUES(Column_priv);
     INSERT IGNORE INTO mysql.columns_priv (Host, Db, User, Table_name, Column_name, Column_priv)
       SELECT Host, Db, User, Table_name, submitted.name, 'Insert' FROM mysql.tables_priv JOIN (${submitted}) submitted
       WHERE ${given} AND Table_name = '${itemTable}';
+    INSERT IGNORE INTO mysql.procs_priv (Host, Db, User, Routine_name, Routine_type, Proc_priv)
+      SELECT Host, 'mysql', User, '${EXEMPTION.name}', 'PROCEDURE', 'Execute' FROM mysql.global_priv WHERE ${isService};
     FLUSH LOCAL PRIVILEGES;
     UPDATE mysql.db SET Insert_priv = writes, Update_priv = writes, Delete_priv = writes
       WHERE Db = ${hexText(grantPattern(database))} AND ${isService} AND Insert_priv <> writes;

@@ -60,7 +60,7 @@ for (const database of ['topology: single', 'topology: replication', 'topology: 
       'CREATE SEQUENCE resting INCREMENT BY 0',
       'DO NEXTVAL(resting)',
       'CREATE TABLE visits (id BIGINT PRIMARY KEY)',
-      `CREATE TABLE counts (id INT PRIMARY KEY, n INT) ENGINE = ${isSingle ? 'MyISAM' : 'InnoDB'}`,
+      `CREATE TABLE counts (id INT PRIMARY KEY, n INT) ENGINE = ${database.includes('galera') ? 'InnoDB' : 'MyISAM'}`,
       'INSERT INTO counts VALUES (1, 0)',
     );
     await using _ = await keepRunning(app, [

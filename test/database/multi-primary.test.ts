@@ -10,6 +10,7 @@ import { until } from './command.ts';
 import { connected } from './connected.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { assertEventsRunOnPrimary, createEvents } from './scheduled-events.ts';
+import { assertOnlyInnodb } from './unsafe-engines.ts';
 
 const resources = new AsyncDisposableStack();
 let database: ReplicatedDatabase;
@@ -35,6 +36,10 @@ test("the write address leads to every member, and the migrator's only to the pr
   const { primary } = await database.lease();
   for (let n = 0; n < 4; n += 1)
     assert.deepEqual([...(await connectionsAt(address.migratorUrl, 1)).keys()], [primary]);
+});
+
+test('no statement creates a table of an engine that Galera does not replicate', async () => {
+  await assertOnlyInnodb(database, (await database.healthy()).primary ?? '');
 });
 
 test('a read on a member that lags waits for the writes of the others', async () => {

@@ -14,6 +14,7 @@ import { LogReader } from '../../src/ledger/log-reader.ts';
 import { makeTables } from '../../src/ledger/schema.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites } from './under-writes.ts';
+import { assertOnlyInnodb } from './unsafe-engines.ts';
 import { until } from './command.ts';
 
 /** Each server has its own accounts, whose privileges follow its tables. */
@@ -85,6 +86,7 @@ test('a standby that stops passes its role on, and a primary that is killed fail
     await database.complete();
     const first = await database.healthy();
     await erasesWithoutLogging(database, first.primary ?? '');
+    await assertOnlyInnodb(database, first.primary ?? '');
     process.kill(database.serverOf(first.primary ?? ''), 'SIGKILL');
     await database.changed(first.epoch);
     await writers.goOn();

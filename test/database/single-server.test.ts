@@ -7,9 +7,13 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { OperationError } from '../../src/base/errors.ts';
+import { localHosts } from '../../src/database/accounts.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
+import { ledgerTables } from '../../src/database/ledger-tables.ts';
 import { initialiseDataFolder } from '../../src/database/server/data-folder.ts';
 import { probeDatabase } from '../../src/database/probe.ts';
+import { SYNC_TABLE_PRIVILEGES, tablePrivilegesSql } from '../../src/database/table-privileges.ts';
+import { makeTables } from '../../src/ledger/schema.ts';
 import { freePort } from '../support/free-port.ts';
 import { databaseAnswers, startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
 import { assertOrderAndTime } from './order-and-time.ts';
@@ -38,20 +42,34 @@ async function refused(url: string, sql: string): Promise<void> {
   await using(url, (connection) => assert.rejects(connection.query(sql), /denied|not allowed/i, sql));
 }
 
-test('a service reads and writes rows, and may not touch the schema or the server', async () => {
-  await using(server.url(), (admin) => admin.query('CREATE TABLE t (id INT PRIMARY KEY)'));
+test('a service reads, writes, locks and truncates tables, and may not alter the schema or the server', async () => {
+  await using(server.url(), async (admin) => {
+    for (const sql of [
+      'CREATE TABLE t (id INT PRIMARY KEY) WITH SYSTEM VERSIONING',
+      'CREATE TABLE plain (id INT PRIMARY KEY)',
+      'CREATE TABLE holdfast_migration (id INT PRIMARY KEY)',
+      'CREATE VIEW seen AS SELECT * FROM t',
+      ...tablePrivilegesSql(accounts.database, localHosts),
+      SYNC_TABLE_PRIVILEGES,
+    ])
+      await admin.query(sql);
+  });
   const url = server.urlOf(login);
   await using(url, async (connection) => {
     await connection.query('INSERT INTO t VALUES (1)');
     await connection.query('UPDATE t SET id = 2');
     await connection.query('CREATE TEMPORARY TABLE mine SELECT * FROM t');
     await connection.query('DELETE FROM t');
+    await connection.query('DELETE HISTORY FROM t');
+    await connection.query('SHOW CREATE VIEW seen');
+    await connection.query('LOCK TABLES plain WRITE');
+    await connection.query('TRUNCATE plain');
   });
   for (const sql of [
-    'DROP TABLE t',
+    'DROP VIEW seen',
     'CREATE TABLE u (id INT)',
     'ALTER TABLE t ADD x INT',
-    'TRUNCATE t',
+    'TRUNCATE holdfast_migration',
     'SELECT * FROM mysql.global_priv',
     'SET GLOBAL read_only = 1',
     'CREATE USER x',
@@ -59,6 +77,23 @@ test('a service reads and writes rows, and may not touch the schema or the serve
   ]) {
     await refused(url, sql);
   }
+});
+
+test('a lock timeout undoes one statement, and the transaction continues', async () => {
+  await using(server.url(), async (holder) => {
+    await holder.query('CREATE TABLE accounts (id INT PRIMARY KEY) SELECT 1 AS id');
+    await holder.query('START TRANSACTION');
+    await holder.query('SELECT * FROM accounts WHERE id = 1 FOR UPDATE');
+    await using(server.urlOf(login), async (service) => {
+      await service.query('START TRANSACTION');
+      await service.query('INSERT INTO accounts VALUES (2)');
+      await assert.rejects(service.query('SELECT * FROM accounts WHERE id = 1 FOR UPDATE NOWAIT'), {
+        errno: 1205,
+      });
+      await service.query('COMMIT');
+      assert.deepEqual((await service.query('SELECT id FROM accounts'))[0], [{ id: 1 }, { id: 2 }]);
+    });
+  });
 });
 
 test('a service may use time zones by their names', async () => {
@@ -144,6 +179,20 @@ test('committed rows survive a SIGKILL, others are gone', async () => {
     admin.query<RowDataPacket[]>('SELECT COUNT(*) AS n, MAX(id) AS top FROM kept'),
   );
   assert.deepEqual({ ...rows[0] }, { n: 100, top: 99 });
+});
+
+test("a service changes the ledger's tables by no statement, and through no view", async () => {
+  await using(server.url(), async (admin) => {
+    await makeTables(admin);
+    await admin.query('CREATE VIEW items AS SELECT * FROM holdfast_ledger_item');
+    await admin.query('CREATE VIEW nested AS SELECT * FROM items');
+    await admin.query('CREATE VIEW harmless AS SELECT * FROM plain');
+    await admin.query(SYNC_TABLE_PRIVILEGES);
+  });
+  const url = server.urlOf(login);
+  for (const table of ledgerTables) await refused(url, `TRUNCATE ${table}`);
+  await refused(url, 'UPDATE nested SET payload = NULL');
+  await using(url, (service) => service.query('DELETE FROM harmless'));
 });
 
 test('a probe ends in time when nothing responds, and when it is aborted', async () => {

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { tmpdir } from 'node:os';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
+import { comparisonStatus } from '../../src/database/verify/comparison-record.ts';
 import type { MigrationSet } from '../../src/migration/files/migration-set.ts';
 import { runMigrations } from '../../src/migration/run/run.ts';
 import { setOf } from '../migration/support.ts';
@@ -46,6 +47,19 @@ async function at(
 
 async function write(database: ReplicatedDatabase, ...statements: readonly string[]): Promise<void> {
   await at(database, await primaryOf(database), statements);
+}
+
+/** Creates a table on each server, as one that comes from a single server or from an earlier release. */
+async function createdEarlier(database: ReplicatedDatabase, sql: string): Promise<void> {
+  const local = `SET SESSION ${database.topology === 'galera' ? 'wsrep_on' : 'sql_log_bin'} = 0, enforce_storage_engine = NULL`;
+  for (const { id } of database.members) await at(database, id, [local, sql], ADMIN);
+}
+
+async function untilCompared(database: ReplicatedDatabase, state: string): Promise<void> {
+  await until(
+    () => `the comparison says ${state}\n${database.logs()}`,
+    async () => comparisonStatus(await database.lease())?.state === state,
+  );
 }
 
 async function everywhere(database: ReplicatedDatabase, sql: string, expected: unknown): Promise<void> {
@@ -94,12 +108,8 @@ function clones(database: ReplicatedDatabase): string[] {
 
 test('a MEMORY table keeps its rows and stops no replica at restarts, switchovers and failovers, and its conversion leaves the same rows everywhere', async () => {
   await using database = await started(3);
-  const first = {
-    'V1__tables.sql': `CREATE TABLE orders (id INT AUTO_INCREMENT PRIMARY KEY);
--- holdfast: allow unsafe-engine a counter
-CREATE TABLE visits (page INT PRIMARY KEY, hits INT) ENGINE=MEMORY;`,
-  };
-  await migrate(database, setOf(first));
+  await write(database, 'CREATE TABLE orders (id INT AUTO_INCREMENT PRIMARY KEY)');
+  await createdEarlier(database, 'CREATE TABLE visits (page INT PRIMARY KEY, hits INT) ENGINE=MEMORY');
   await warned(database, /ALTER TABLE `visits` ENGINE=InnoDB/);
   let hits = 0;
   const visit = async (): Promise<void> => {
@@ -125,17 +135,47 @@ CREATE TABLE visits (page INT PRIMARY KEY, hits INT) ENGINE=MEMORY;`,
   }
   await visit();
   await restartServer(database, (await database.healthy()).standby?.id ?? '');
-  await migrate(database, setOf({ ...first, 'V2__fix.sql': 'ALTER TABLE visits ENGINE=InnoDB;' }));
+  await migrate(database, setOf({ 'V1__fix.sql': 'ALTER TABLE visits ENGINE=InnoDB;' }));
   await everywhere(database, 'SELECT * FROM visits', [[1, hits]]);
   await warned(database, /^$/);
   assert.deepEqual(clones(database), [], database.logs());
+});
+
+test('a table without transactions is compared after a crash, and a replica that differs is repaired', async () => {
+  await using database = await started(3);
+  await createdEarlier(database, 'CREATE TABLE hits (n INT) ENGINE=MyISAM');
+  await migrate(
+    database,
+    setOf({
+      'V1__other.sql':
+        '-- holdfast: allow unsafe-engine a cache\nCREATE TABLE other (id INT PRIMARY KEY) ENGINE=MyISAM ROW_FORMAT=FIXED;',
+    }),
+  );
+  await write(database, 'INSERT INTO hits VALUES (1)');
+  await everywhere(database, 'SELECT n FROM hits', [[1]]);
+  await untilCompared(database, 'equal');
+  // A replica that crashes between a write and its position applies the write again.
+  const { id = '' } = (await database.healthy()).standby ?? {};
+  await at(
+    database,
+    id,
+    ['SET SESSION sql_log_bin = 0', 'INSERT INTO hits VALUES (1)', 'FLUSH TABLES'],
+    ADMIN,
+  );
+  await restartServer(database, id);
+  await everywhere(database, 'SELECT n FROM hits', [[1]]);
+  await untilCompared(database, 'equal');
+  await everywhere(database, "SELECT ENGINE FROM information_schema.TABLES WHERE TABLE_NAME = 'other'", [
+    ['InnoDB'],
+  ]);
 });
 
 test('Galera refuses new tables of other engines, runs a history that converts one, and converts an existing one with its rows', async () => {
   await using database = await started(3, true);
   const history = {
     'V1__early.sql': 'CREATE TABLE early (id INT PRIMARY KEY) ENGINE=MyISAM;\nINSERT INTO early VALUES (1);',
-    'V2__more.sql': 'ALTER TABLE early ADD n INT DEFAULT 2;',
+    'V2__more.sql':
+      'CREATE TEMPORARY TABLE work (n INT) ENGINE=MEMORY;\nALTER TABLE early ADD n INT DEFAULT 2;',
   };
   await assert.rejects(migrate(database, setOf(history)), /ALTER TABLE `early` ENGINE=InnoDB/);
   const fixed = { ...history, 'V5__fix.sql': 'ALTER TABLE early ENGINE=InnoDB;' };
@@ -143,13 +183,9 @@ test('Galera refuses new tables of other engines, runs a history that converts o
   await everywhere(database, 'SELECT * FROM early', [[1, 2]]);
 
   for (const engine of ['MyISAM', 'Aria', 'MEMORY', 'CSV']) {
-    await assert.rejects(write(database, `CREATE TABLE own (id INT NOT NULL) ENGINE=${engine}`), {
-      errno: 4165,
-    });
-    await write(
-      database,
-      `CREATE TEMPORARY TABLE own (id INT NOT NULL) ENGINE=${engine}`,
-      'INSERT INTO own VALUES (1)',
+    await assert.rejects(
+      write(database, `CREATE TABLE own (id INT NOT NULL) ENGINE=${engine}`),
+      /ENFORCE_STORAGE_ENGINE|Galera/,
     );
   }
   await write(
@@ -169,18 +205,15 @@ test('Galera refuses new tables of other engines, runs a history that converts o
   );
 
   // An older release did not refuse this table.
-  const old = [
-    'SET @mode = @@wsrep_mode',
-    "SET GLOBAL wsrep_mode = ''",
-    'CREATE TABLE old (id INT AUTO_INCREMENT PRIMARY KEY) ENGINE=MyISAM',
-    'SET GLOBAL wsrep_mode = @mode',
-  ];
-  await at(database, await primaryOf(database), old, ADMIN);
+  await createdEarlier(database, 'CREATE TABLE old (id INT AUTO_INCREMENT PRIMARY KEY) ENGINE=MyISAM');
   await write(database, 'INSERT INTO old () VALUES (), ()');
+  await restartServer(database, (await database.healthy()).standby?.id ?? '');
+  await untilCompared(database, 'differs');
   await warned(database, /`old` uses the MyISAM engine.*\n.*`keyless` has no primary key/);
   await migrate(database, setOf({ ...fixed, 'V6__fix.sql': 'ALTER TABLE old ENGINE=InnoDB;' }));
   await write(database, 'UPDATE old SET id = 3 WHERE id = 2');
   await everywhere(database, 'SELECT * FROM old', [[1], [3]]);
+  await untilCompared(database, 'equal');
   assert.deepEqual(clones(database), [], database.logs());
 });
 

@@ -184,7 +184,7 @@ async function findsAndRepairsSecretChanges(): Promise<void> {
   await until(database.logs.bind(database), async () => (await database.lease()).standby?.id === other);
   const { agentPort } = database.members.find(({ id }) => id === standby) ?? assert.fail();
   for (const path of database.isMultiPrimary ? ['replica', 'writer'] : ['replica'])
-    assert.equal((await fetch(`http://127.0.0.1:${agentPort}/${path}`)).status, 404, `it is no ${path}`);
+    assert.equal((await fetch(`http://127.0.0.1:${agentPort}/${path}`)).status, 503, `it is no ${path}`);
   await database.want(standby);
   await until(
     database.logs.bind(database),
@@ -216,6 +216,43 @@ async function holdsSwitchoverAfterSchemaChange(): Promise<void> {
   assert.equal((await database.changed(epoch)).primary, standby);
   assert.deepEqual(await run(standby, sql), tokens);
   await untilEverywhere(sql, tokens);
+  await untilStatus(({ state }) => state === 'equal');
+}
+
+async function holdsFailoverAfterSchemaChange(): Promise<void> {
+  const { primary } = await roles();
+  const { epoch } = await database.lease();
+  await migrate('ALTER TABLE members ADD secret CHAR(36) DEFAULT UUID()');
+  const sql = 'SELECT SUM(CRC32(secret)) FROM members';
+  const secrets = await run(primary, sql);
+  database.killServer(primary);
+  await untilEverywhere(sql, secrets);
+  assert.equal((await database.healthy()).primary, primary, `after epoch ${epoch}\n${database.logs()}`);
+  await untilStatus(({ state }) => state === 'equal');
+}
+
+/** It follows a repair, after which the standby must know that its clone is the primary's. */
+async function failsOverOnceRepaired(): Promise<void> {
+  const { primary } = await roles();
+  const { epoch } = await database.lease();
+  await assertEqual();
+  database.agents.get(primary)?.kill('SIGKILL');
+  assert.notEqual((await database.changed(epoch)).primary, primary);
+  database.start(primary);
+}
+
+async function asksWhenPrimaryStaysAway(): Promise<void> {
+  const { primary, standby } = await roles();
+  const { epoch } = await database.lease();
+  await migrate('ALTER TABLE members ADD code CHAR(36) DEFAULT UUID()');
+  database.agents.get(primary)?.kill('SIGKILL');
+  await until(database.logs.bind(database), async () => (await database.lease()).blocked !== null);
+  assert.equal((await database.lease()).epoch, epoch);
+  await database.want(standby);
+  assert.equal((await database.changed(epoch)).primary, standby);
+  database.start(primary);
+  const sql = 'SELECT SUM(CRC32(code)) FROM members';
+  await untilEverywhere(sql, await run(standby, sql));
   await untilStatus(({ state }) => state === 'equal');
 }
 
@@ -289,6 +326,12 @@ for (const [name, differences] of chosen)
     // The rest has no writes on other servers, so it would repeat the Galera run.
     if (differences.isMultiPrimary) return;
     test('a switchover right after a schema change waits for the repair', holdsSwitchoverAfterSchemaChange);
+    test(
+      'a primary that crashes right after a schema change keeps its role and its values',
+      holdsFailoverAfterSchemaChange,
+    );
+    test('a repaired standby takes over by itself', failsOverOnceRepaired);
+    test('if that primary stays away, the operator chooses whose values count', asksWhenPrimaryStaysAway);
     test("servers that cannot apply a write to a random key get the primary's rows", recoversFromRandomKeys);
     test('the next primary continues a comparison', continuesAfterFailover);
     test(

@@ -6,6 +6,7 @@ export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
   'backup/volumes.soak.ts': ['backup.snapshots'],
   'database/without-replicas.soak.ts': ['database.withoutReplicas'],
   'machine/external-replicas.test.ts': ['database.url', 'database.replicas'],
+  'machine/mariadb-upgrade.soak.ts': ['database.upgradeTo'],
   'routing/load-balancer.test.ts': ['router.trustedHeaders'],
   'kubernetes/controller.soak.ts': ['paused'],
   'kubernetes/host-routes.soak.ts': ['router.gateway', 'router.tls'],

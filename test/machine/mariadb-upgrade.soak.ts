@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
-import { dataVersion } from '../../src/database/server/server-version.ts';
+import { dataVersion, lastUsedVersion } from '../../src/database/server/server-version.ts';
 import { memberFolder } from '../../src/platform/machine/database/member-processes.ts';
 import { until } from '../database/command.ts';
 import { AppFolder, killNow } from '../support/app-folder.ts';
@@ -177,7 +177,33 @@ for (const topology of ['replication', 'galera'])
     await app.must('up', '--detach');
     await untilRedundant(app);
     await write(app, CHILD);
-    await untilAll(app, `SELECT (${COLLATION}), @@character_set_collations = ''`, 'utf8mb4_general_ci 1');
+    await untilAll(
+      app,
+      `SELECT (${COLLATION}), @@character_set_collations = '', @@innodb_snapshot_isolation + 0`,
+      'utf8mb4_general_ci 1 0',
+    );
     await installed.install('10.11');
     await refuses(app, /last used by MariaDB 11\.8/);
+  });
+
+for (const topology of ['single', 'replication'])
+  test(`${topology}: data is converted to an untested series only once the file names it`, async () => {
+    await using installed = await InstalledMariadb.create('10.11');
+    await using app = await started(topology, installed);
+    await app.must('up', '--detach');
+    const [before, ids] = [serverPids(app), (await membersOf(app)).map(({ id }) => id)];
+    for (const name of ['mariadbd', 'mariadb-upgrade'])
+      await installed.script(
+        name,
+        `[ "$2" = --version ] && echo "${name} Ver 12.3.2" || exec ${name === 'mariadbd' ? '/usr/sbin' : '/usr/bin'}/${name} "$@"`,
+      );
+    await refuses(app, /database\.upgradeTo: "12\.3"/);
+    assert.match((await app.run(['doctor'])).stdout, /tested with MariaDB 10\.11, 11\.4 and 11\.8/);
+    await app.edit('memory: 32Mi', 'memory: 32Mi, upgradeTo: "12.3"');
+    await app.must('up', '--detach');
+    await until(
+      () => 'every server has the new series',
+      async () => ids.every((id) => lastUsedVersion(memberFolder(app.state, id)) === '12.3.2'),
+    );
+    assert.notDeepEqual(serverPids(app), before);
   });

@@ -794,7 +794,7 @@ spec:
                     trustedHeaders:
                       type: array
                       maxItems: 50
-                      description: The further forwarding headers that the proxies set, by default none with an Ingress or Gateway, and otherwise Forwarded and X-Forwarded-*.
+                      description: Further headers that proxies set; by default Forwarded and X-Forwarded-*, but none for an ingress.
                       items:
                         type: string
                         pattern: ^[A-Za-z0-9][-A-Za-z0-9]*\*?$
@@ -1098,6 +1098,11 @@ spec:
                       additionalProperties:
                         description: The variable's value, as in an option file.
                         x-kubernetes-preserve-unknown-fields: true
+                    upgradeTo:
+                      type: string
+                      pattern: ^\d+\.\d+$
+                      maxLength: 10
+                      description: A MariaDB series that Holdfast is not tested with, to which the data may be converted.
                     image:
                       type: string
                       pattern: ^[A-Za-z0-9][A-Za-z0-9._:/@-]*$

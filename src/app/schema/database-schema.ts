@@ -90,6 +90,9 @@ export const database = group('topology and more', {
   })
     .optional()
     .describe("MariaDB's system variables, such as max_allowed_packet: 64M."),
+  upgradeTo: text('a MariaDB series in quotes, such as "12.3"', { pattern: /^\d+\.\d+$/, longest: 10 })
+    .optional()
+    .describe('A MariaDB series that Holdfast is not tested with, to which the data may be converted.'),
   image: imageName
     .optional()
     .describe(

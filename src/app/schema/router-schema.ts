@@ -197,7 +197,7 @@ export const router = group('host, port and more', {
   )
     .optional()
     .describe(
-      'The further forwarding headers that the proxies set, by default none with an Ingress or Gateway, and otherwise Forwarded and X-Forwarded-*.',
+      'Further headers that proxies set; by default Forwarded and X-Forwarded-*, but none for an ingress.',
     ),
   accessLog: z
     .boolean({ error: 'true or false' })

@@ -234,6 +234,7 @@ const MANAGED_SERVER_KEYS = [
   'name',
   'memory',
   'settings',
+  'upgradeTo',
   'image',
   'storage',
   'storageClass',

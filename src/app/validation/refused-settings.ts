@@ -24,7 +24,7 @@ const REFUSALS: readonly Refusal[] = [
   [namesLike('event_scheduler'), 'Holdfast runs events itself, on the primary only'],
   [
     namesLike(`innodb_flush_log_at_trx_commit innodb_doublewrite innodb_flush_method innodb_fast_shutdown sync_binlog
-      sync_frm innodb_force_recovery innodb_read_only innodb_rollback_on_timeout default_storage_engine storage_engine
+      sync_frm innodb_force_recovery innodb_read_only default_storage_engine storage_engine
       enforce_storage_engine ignore_builtin_innodb debug*`),
     'Holdfast fixes it, so that a crash cannot lose an acknowledged write or leave half of one',
   ],

@@ -14,7 +14,7 @@ import {
   type TemporaryServerOptions,
 } from '../../database/server/temporary-server.ts';
 import { startTool, type ToolEnvironment } from '../../database/server/tools.ts';
-import { collationLine } from '../../database/server/upgrade-data.ts';
+import { formerDefaults } from '../../database/server/upgrade-data.ts';
 import { dataVersion } from '../../database/server/server-version.ts';
 import { optionLines } from '../../database/settings/setting-syntax.ts';
 import { TOLERATE_MEMORY_TABLES } from '../../database/tables/memory-tables.ts';
@@ -116,7 +116,7 @@ export async function restoreAside<Result>(
     };
     const outcome = await withTemporaryServer(server, scratch, work.signal, async (running) => {
       const { session } = running;
-      await session.run('SET SESSION sql_log_bin = 0', TOLERATE_MEMORY_TABLES);
+      await session.run('SET SESSION sql_log_bin = 0, enforce_storage_engine = NULL', TOLERATE_MEMORY_TABLES);
       if (events === undefined) await rebuildUnlinked(session, unlinked);
       events ??= await readEvents(session, database);
       await replay(session, log, work);
@@ -159,7 +159,7 @@ function serverOptions(
     .map(({ table }) => `--replicate-ignore-table=${database}.${table}`);
   return {
     data,
-    options: collationLine(data, dataVersion(data) ?? '0.0') + optionLines(replaySettings(settings)),
+    options: formerDefaults(data, dataVersion(data) ?? '0.0') + optionLines(replaySettings(settings)),
     args: [...SERVER_ARGUMENTS, ...ignored, `--init-file=${accountsFile(scratch)}`],
     user: RESTORE_USER,
     queryTimeout: QUERY_TIMEOUT_MS,

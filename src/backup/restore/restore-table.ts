@@ -59,7 +59,8 @@ export async function restoreTable(
   await using scratch = await openScratch(work);
   // The replay can take longer than the server keeps an idle connection.
   await live(`${COPY_SESSION}, wait_timeout = 604800`);
-  const isGalera = (await live("SHOW GLOBAL VARIABLES LIKE 'wsrep_on'"))[0]?.['Value'] === 'ON';
+  const needsInnodb =
+    (await live('SELECT 1 FROM DUAL WHERE @@enforce_storage_engine IS NOT NULL')).length > 0;
   const use = async (server: RestoredServer): Promise<RestoredTable> => {
     const { session } = server;
     await requireRows(server, request.table, work);
@@ -71,7 +72,7 @@ export async function restoreTable(
         `the copy has no write of the XA transactions that were only prepared at that time: ${prepared.join('; ')}`,
       );
     await repeatErasures(session, request.plan, work);
-    const others = await detach(session, request, isGalera);
+    const others = await detach(session, request, needsInnodb);
     const rows = Number(await session.text(`(SELECT COUNT(*) FROM ${UNFINISHED})`));
     try {
       await copy(server, connection, work);
@@ -115,7 +116,7 @@ async function requireRows(
 async function detach(
   session: ServerSession,
   { table, plan }: TableRequest,
-  isGalera: boolean,
+  needsInnodb: boolean,
 ): Promise<string[]> {
   const tables = (await session.rows("SHOW FULL TABLES WHERE Table_type <> 'VIEW'")).map((row) =>
     String(Object.values(row)[0]),
@@ -140,8 +141,8 @@ async function detach(
     `(SELECT ENGINE FROM information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE() AND TABLE_NAME = '${UNFINISHED}')`,
   );
   // The copy of a MERGE table would write into the live tables that it names.
-  if (engine === 'MRG_MyISAM' || (isGalera && engine !== 'InnoDB'))
-    await session.run(`ALTER TABLE ${UNFINISHED} ENGINE = InnoDB`);
+  if (engine === 'MRG_MyISAM' || (needsInnodb && engine !== 'InnoDB'))
+    await session.run(`ALTER TABLE ${UNFINISHED} ENGINE = InnoDB, ROW_FORMAT = DEFAULT`);
   return tables.filter((name) => name !== table);
 }
 

@@ -4,7 +4,7 @@ import type { Writable } from 'node:stream';
 import { OperationError } from '../../base/errors.ts';
 import { megabytes } from '../../base/format.ts';
 import { requireProgram } from '../../base/programs.ts';
-import { dataVersion, programVersion, refuseDowngrade } from '../../database/server/server-version.ts';
+import { checkSeries, dataVersion, programVersion } from '../../database/server/server-version.ts';
 import { DIES_WITH_PARENT, startTool, type ToolEnvironment } from '../../database/server/tools.ts';
 import { needsUpgrade, upgradeData } from '../../database/server/upgrade-data.ts';
 import type { Archive } from '../archive/archive.ts';
@@ -35,7 +35,7 @@ export async function unpackBase(
   await extract(archive, base, target, work);
   const unlinked = await removeLinks(data);
   const version = await programVersion(requireProgram('mariadbd', target.searchPath));
-  refuseDowngrade(`the base backup ${base.id}`, dataVersion(data), version);
+  checkSeries(`the base backup ${base.id}`, dataVersion(data), version, work.installation.settings.upgradeTo);
   progress(`preparing the base backup ${base.id}`);
   await startTool(
     [...DIES_WITH_PARENT, 'mariadb-backup', '--no-defaults', '--prepare', `--target-dir=${data}`],

@@ -5,9 +5,16 @@ import { dotenvClashes } from '../../app/dotenv-clashes.ts';
 import { loadApp } from '../../app/load.ts';
 import type { App } from '../../app/model.ts';
 import { messageOf, UserError } from '../../base/errors.ts';
+import { listed } from '../../base/format.ts';
 import { hostAndPort } from '../../base/host-and-port.ts';
 import { version } from '../../base/own-build.ts';
 import { findProgram, PACKAGES, type Program } from '../../base/programs.ts';
+import {
+  compareSeries,
+  parseVersion,
+  seriesOf,
+  TESTED_SERIES,
+} from '../../database/server/server-version.ts';
 import { isKeyExported } from '../../platform/machine/backup/key-files.ts';
 import { checkStateFolder } from '../../platform/machine/state/open-state-folder.ts';
 import { isFree } from '../../platform/machine/ports/ports.ts';
@@ -51,8 +58,25 @@ function programFindings(target: Target): Promise<Finding>[] {
     if (path === undefined)
       return { check: name, ok: false, found: 'not installed', remedy: `apt-get install ${PACKAGES[name]}` };
     const found = name === 'mariadb-install-db' ? path : await firstLine(path, argument);
-    return { check: name, ok: true, found };
+    return { check: name, ok: true, found, ...untested(name, found) };
   });
+}
+
+/** The oldest HAProxy that Holdfast is tested with. */
+const OLDEST_HAPROXY = '2.6';
+
+/** Returns a warning if a program's version is not one that Holdfast is tested with. */
+function untested(name: Program, found: string): Pick<Finding, 'warning' | 'remedy'> {
+  // The line of mariadbd begins with its path, which may contain a version too.
+  const installed = parseVersion(found.replace(/^.* Ver /, '')) ?? '';
+  if (name === 'mariadbd' && !TESTED_SERIES.includes(seriesOf(installed)))
+    return {
+      warning: true,
+      remedy: `Holdfast is tested with MariaDB ${listed(TESTED_SERIES)}: install one of them`,
+    };
+  if (name === 'haproxy' && compareSeries(installed, OLDEST_HAPROXY) < 0)
+    return { warning: true, remedy: `install HAProxy ${OLDEST_HAPROXY} or newer` };
+  return {};
 }
 
 async function firstLine(path: string, argument: string): Promise<string> {

@@ -83,6 +83,7 @@ export class AgentMember {
   readonly #repair: OwnRepair;
   readonly #lifecycle: MemberLifecycle;
   #galera: GaleraServer | undefined;
+  #lagsSince: number | undefined;
   #lastState: { readonly state: MemberState; readonly at: number } | undefined;
 
   constructor(deps: AgentMemberDependencies) {
@@ -154,6 +155,7 @@ export class AgentMember {
       connect: () => this.#server.connect(this.#accounts.admin, COMPARISON_TIMEOUT),
       isResting: () => this.#server.isRunning && this.#lifecycle.member.isResting,
       lastRepair: () => this.#repair.outcome,
+      runId: () => this.#server.lastStart?.runId,
       keeper: () => this.#lifecycle.keeper,
       others: () => this.peers.others.map(({ id }) => id),
       stateOf: (id) => this.#lifecycle.stateOf(this.peers.of(id)),
@@ -228,6 +230,7 @@ export class AgentMember {
       hasExited: (member) => this.peers.hasExited(member),
       watchExit: ({ id }, signal) => watchExit(this.peers.of(id), signal),
       agreement: (id) => this.comparison.agreement(id),
+      hasUncomparedValues: (session) => this.comparison.own.hasUncomparedValues(session),
       withdrawn: () => this.proxies.withdrawn(),
       clock,
       log,
@@ -289,10 +292,10 @@ export class AgentMember {
 
   get coWriter(): CoWriterHealth {
     const health = this.#lifecycle.member.coWriter ?? 'down';
-    return health === 'up' && this.differs ? 'draining' : health;
+    return this.differs ? 'down' : health;
   }
 
-  /** Its data is known to differ from the primary's, so it gets no new connections and gives no clones. */
+  /** Its data is known to differ from the primary's, so it serves no clients and gives no clones. */
   get differs(): boolean {
     const [{ lease }, { self }] = [this.#lifecycle.keeper, this.#deps.membership];
     return lease?.primary !== self && differs(lease, self);
@@ -337,6 +340,12 @@ export class AgentMember {
   /** Resolves when this member has no running server, or the signal is aborted. */
   untilExit(signal: AbortSignal): Promise<void> {
     return this.#deps.child.untilExit(signal);
+  }
+
+  /** Records whether a proxy's check has found this replica too far behind, and returns for how many ms it has been. */
+  noteLag(isBehind: boolean): number {
+    this.#lagsSince = isBehind ? (this.#lagsSince ?? clock()) : undefined;
+    return clock() - (this.#lagsSince ?? clock());
   }
 
   /** Returns the state by which the proxies route reads. */

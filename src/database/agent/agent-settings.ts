@@ -15,6 +15,8 @@ export interface AgentSettings {
   readonly memory: number;
   /** The entries of `database.settings` that need a restart. The others are in a file beside `recordFile`. */
   readonly restartSettings?: DatabaseSettings;
+  /** `database.upgradeTo`, if the file sets it. */
+  readonly upgradeTo?: string;
   /** The database is backed up, so the server writes a binary log, and the agent serves it. */
   readonly isArchived: boolean;
   /** See `ServerConfigOptions`. */
@@ -87,6 +89,7 @@ export function agentSettings(env: Environment): AgentSettings {
     graceMs: durationIn(env, 'HOLDFAST_GRACE', '55s'),
     ...defined({
       host: env['HOLDFAST_HOST'],
+      upgradeTo: env['HOLDFAST_UPGRADE_TO'],
       startsFenced: env['HOLDFAST_SITE'] === 'on' || undefined,
       restartSettings: settings === undefined ? undefined : parseSettings(settings),
       recordFile: env['HOLDFAST_DATABASE_RECORD'],

@@ -29,7 +29,7 @@ import type { DesiredServer } from '../server/prepare-server.ts';
 import { isRunning } from '../server/server-process.ts';
 import type { ServerState } from '../server/server-state.ts';
 import { ServerSupervisor } from '../server/server-supervisor.ts';
-import { lastUsedVersion, programVersion, refuseDowngrade } from '../server/server-version.ts';
+import { checkSeries, lastUsedVersion, programVersion } from '../server/server-version.ts';
 import { readSettings, settingsDigest, settingsFileBeside } from '../settings/settings-file.ts';
 import { volumeOf } from '../server/volume.ts';
 import {
@@ -179,7 +179,7 @@ export class DatabaseAgent {
       this.#deps.log(messageOf(error), 'error'),
     );
     try {
-      await this.#refuseDowngrade();
+      await this.#checkSeries();
       await this.#awaitRecord();
       if (settings.membership === undefined || coordination === undefined)
         await this.#keepRunning(child, server);
@@ -196,11 +196,12 @@ export class DatabaseAgent {
   }
 
   /** A member runs MariaDB on its data before the first start, to recover its position, so this cannot wait until then. */
-  async #refuseDowngrade(): Promise<void> {
+  async #checkSeries(): Promise<void> {
     const { settings, searchPath } = this.#deps;
     if (settings.membership === undefined) return;
     const version = await programVersion(requireProgram('mariadbd', searchPath));
-    refuseDowngrade(`the data in ${settings.dataFolder}`, lastUsedVersion(settings.dataFolder), version);
+    const { dataFolder, upgradeTo } = settings;
+    checkSeries(`the data in ${dataFolder}`, lastUsedVersion(dataFolder), version, upgradeTo);
   }
 
   /**
@@ -336,6 +337,7 @@ export class DatabaseAgent {
       accounts,
       isArchived,
       startsFenced: this.#deps.settings.startsFenced,
+      upgradeTo: this.#deps.settings.upgradeTo,
       settings: { ...restartSettings, ...dynamic },
       ...this.#member?.options,
     };

@@ -32,6 +32,7 @@ async function agent(
     acceptsWrites: true,
     proxies: new ProxyRoutes(() => 0),
     state: () => Promise.resolve({ role: 'replica', applies: true, behind: 0, problem }),
+    noteLag: () => 0,
     recentState: () => Promise.resolve({ role: 'replica', applies: true, behind: 0 }),
     logged: () => Promise.resolve('0-1-7'),
     peers: others ?? ({ hasPlainMember: async () => true } as Peers),

@@ -32,6 +32,7 @@ test("a replica's check is held only while the proxy's verdict is right and undi
     proxies: new ProxyRoutes(() => 0),
     coWriter: 'down',
     differs: false,
+    noteLag: () => 0,
     recentState: async () => ({ role: 'replica', applies: true, behind: 0 }),
   };
   for (const verdict of ['DOWN', 'UP 1/2', 'NOLB', 'UP']) {
@@ -45,7 +46,7 @@ test("a replica's check is held only while the proxy's verdict is right and undi
   }
 });
 
-test('a check fails for another member, and drains a replica that is behind', async () => {
+test('a check drains a replica that is behind, and fails for one that differs or stays behind', async () => {
   const member: CheckedMember = {
     untilPrimary: async () => undefined,
     whileResting: async () => undefined,
@@ -53,6 +54,7 @@ test('a check fails for another member, and drains a replica that is behind', as
     proxies: new ProxyRoutes(() => 0),
     coWriter: 'up',
     differs: false,
+    noteLag: () => 0,
     recentState: async () => ({ role: 'replica', applies: true, behind: 5 }),
   };
   const status = async (self: string, path: string, behind?: string): Promise<number> =>
@@ -62,5 +64,7 @@ test('a check fails for another member, and drains a replica that is behind', as
   assert.equal(await status('db-1', '/replica', '4'), 404);
   assert.equal(member.proxies.count, 1);
   const check = { path: '/replica', behind: undefined, serverState: STATE, proxy: 'a' };
-  assert.deepEqual(await checkMember({ ...member, differs: true }, 'db-1', check), ['differs', 404]);
+  assert.deepEqual(await checkMember({ ...member, differs: true }, 'db-1', check), ['differs', 503]);
+  const stale = { ...member, noteLag: () => 31_000 };
+  assert.deepEqual(await checkMember(stale, 'db-1', { ...check, behind: '4' }), ['behind', 503]);
 });

@@ -3,6 +3,7 @@
  * takes several times as long for one as the socket does. So a check that arrives in one piece is answered on the
  * socket, and the API's routes serve all others with the same function.
  */
+import type { MemberState } from '../cluster/member.ts';
 import type { AgentMember } from './agent-member.ts';
 
 export const CHECK_PATHS = ['/primary', '/writer', '/replica'] as const;
@@ -23,10 +24,22 @@ export type CheckResult = readonly [text: string, status: 200 | 404 | 503];
 
 export type CheckedMember = Pick<
   AgentMember,
-  'untilPrimary' | 'whileResting' | 'acceptsWrites' | 'proxies' | 'coWriter' | 'differs' | 'recentState'
+  | 'untilPrimary'
+  | 'whileResting'
+  | 'acceptsWrites'
+  | 'proxies'
+  | 'coWriter'
+  | 'differs'
+  | 'recentState'
+  | 'noteLag'
 >;
 
 const NO: CheckResult = ['no', 503];
+/**
+ * A replica that lags keeps its connections for this many ms. That outlasts a switchover or a burst of writes, after which a pool
+ * would read ever older rows.
+ */
+const LAG_PATIENCE = 30_000;
 const WRITER_STATUS = { up: 200, draining: 404, down: 503 } as const;
 
 /** @param self this member's id */
@@ -60,11 +73,20 @@ async function checkReplica(member: CheckedMember, check: ProxyCheck): Promise<C
   // check its state is `UP 1/2`, and the next gets the whole timeout.
   if (check.serverState?.startsWith(member.acceptsWrites ? 'DOWN;' : 'UP;') === true)
     await member.whileResting();
-  const { role, applies, behind = Infinity } = await member.recentState();
+  return replicaResult(member, await member.recentState(), Number(check.behind ?? Number.MAX_VALUE));
+}
+
+/** @param most the largest acceptable lag in seconds */
+function replicaResult(
+  member: CheckedMember,
+  { role, applies, behind = Infinity }: MemberState,
+  most: number,
+): CheckResult {
+  const isCurrent = applies === true && behind <= most;
+  const lagsFor = member.noteLag(role === 'replica' && !isCurrent);
   if (role !== 'replica') return NO;
-  if (member.differs) return ['differs', 404];
-  const most = Number(check.behind ?? Number.MAX_VALUE);
-  return applies === true && behind <= most ? ['replica', 200] : ['behind', 404];
+  if (member.differs) return ['differs', 503];
+  return isCurrent ? ['replica', 200] : ['behind', lagsFor > LAG_PATIENCE ? 503 : 404];
 }
 
 const REQUEST = /^GET (\/primary|\/writer|\/replica)(?:\?behind=(\d+))? HTTP\/1\.1\r\n(?:[^\r\n]+\r\n)+\r\n$/;

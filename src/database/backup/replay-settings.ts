@@ -10,7 +10,7 @@ import { type DatabaseSettings, settingNumber } from '../../app/database-setting
  */
 const SHAPING: readonly string[] =
   `aria_page_checksum block_encryption_mode default_regex_flags default_week_format
-  div_precision_increment explicit_defaults_for_timestamp ft_max_word_len ft_min_word_len innodb_compression_default
+  div_precision_increment enforce_storage_engine explicit_defaults_for_timestamp ft_max_word_len ft_min_word_len innodb_compression_default
   innodb_default_row_format innodb_file_per_table innodb_ft_enable_stopword innodb_ft_max_token_size innodb_ft_min_token_size
   innodb_ft_server_stopword_table innodb_ft_user_stopword_table innodb_instant_alter_column_allowed myisam_data_pointer_size
   mysql56_temporal_format old_mode thread_stack`.split(/\s+/);
@@ -30,10 +30,14 @@ export const LENIENT_SESSION: string = Object.entries(LENIENT)
   .map(([name, value]) => `${name} = ${settingNumber(value) ?? value}`)
   .join(', ');
 
-/** Selects `name` and `value` of the shaping variables that do not have their defaults. */
+/**
+ * Selects `name` and `value` of the shaping variables that do not have their defaults. MariaDB reports an enforced engine as
+ * its default, although it has none.
+ */
 export const SHAPING_QUERY = `SELECT LOWER(VARIABLE_NAME) AS name, GLOBAL_VALUE AS value FROM information_schema.SYSTEM_VARIABLES
-  WHERE VARIABLE_NAME IN (${SHAPING.map((name) => `'${name}'`).join(', ')}) AND GLOBAL_VALUE_ORIGIN NOT IN ('COMPILE-TIME', 'AUTO')
-  AND GLOBAL_VALUE <> IFNULL(DEFAULT_VALUE, '') ORDER BY 1`;
+  WHERE VARIABLE_NAME IN (${SHAPING.map((name) => `'${name}'`).join(', ')})
+  AND IF(VARIABLE_NAME = 'enforce_storage_engine', GLOBAL_VALUE <> '',
+    GLOBAL_VALUE_ORIGIN NOT IN ('COMPILE-TIME', 'AUTO') AND GLOBAL_VALUE <> IFNULL(DEFAULT_VALUE, '')) ORDER BY 1`;
 
 export function shapingSettings(settings: DatabaseSettings = {}): DatabaseSettings {
   return Object.fromEntries(Object.entries(settings).filter(([name]) => SHAPING.includes(name)));

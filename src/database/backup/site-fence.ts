@@ -5,6 +5,7 @@
 import { hexText, replicaUser, migratorUser, heartbeatUser, adminUser } from '../accounts.ts';
 import { processList, killConnections, connectionsOf } from '../cluster/connections.ts';
 import type { ServerSession } from '../server/server-session.ts';
+import { EXEMPT_SERVICES } from '../tables/enforce-innodb.ts';
 import { OperationError } from '../../base/errors.ts';
 import { pollUntil } from '../../base/poll.ts';
 import { existsSync } from 'node:fs';
@@ -38,7 +39,7 @@ export function createPositionSql(position: string): string[] {
 }
 
 export async function isFenced(session: ServerSession): Promise<boolean> {
-  return (await session.text('@@init_connect')) !== '';
+  return (await session.text('@@init_connect')) === FENCE;
 }
 
 /**
@@ -48,7 +49,8 @@ export async function isFenced(session: ServerSession): Promise<boolean> {
 export async function setFence(session: ServerSession, isClosed: boolean, isMember: boolean): Promise<void> {
   const connections = async (): Promise<number[]> =>
     (await processList(session, APPLICATION)).map(({ id }) => Number(id));
-  await session.rows('SET GLOBAL init_connect = ?', [isClosed ? FENCE : '']);
+  if (isClosed) await session.rows('SET GLOBAL init_connect = ?', [FENCE]);
+  else await session.rows("SET GLOBAL init_connect = IF(@@GLOBAL.wsrep_on, ?, '')", [EXEMPT_SERVICES]);
   if (isClosed || !isMember) await session.run(`SET GLOBAL event_scheduler = ${isClosed ? 'OFF' : 'ON'}`);
   const killed = isClosed ? await connections() : await connectionsOf(session, [migratorUser]);
   await killConnections(session, killed);

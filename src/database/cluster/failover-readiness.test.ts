@@ -24,7 +24,7 @@ test('a standby that may have other values is named, and one that has them is no
       standby: { id: 'b', life: 'x' },
       comparison: { ...NO_COMPARISON, ...change },
     });
-  assert.match(readiness({ unverified: ['b'] }).sentence, /may have given it other values/);
+  assert.match(readiness({ unverified: ['b'] }).sentence, /unless a schema change has given it other values/);
   assert.doesNotMatch(readiness({ unverified: ['c'] }).sentence, /other values/);
   assert.equal(readiness({ differences: [{ server: 'b' }] }).isSafe, false);
 });

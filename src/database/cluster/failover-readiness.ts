@@ -69,11 +69,11 @@ function withStandby(
 ): FailoverReadiness {
   if (differs(lease, standby))
     return {
-      sentence: `If ${primary} failed now, ${standby} would take over, although its data differs.`,
+      sentence: `If ${primary} failed now, writes would wait until it is back: the data of ${standby} differs.`,
       isSafe: false,
     };
-  const doubt = isUnverified(lease, standby) ? ', but a schema change may have given it other values' : '';
-  const takesOver = `If ${primary} failed now, ${standby} would take over: it has every write that was acknowledged${doubt}.`;
+  const doubt = isUnverified(lease, standby) ? ', unless a schema change has given it other values' : '';
+  const takesOver = `If ${primary} failed now, ${standby} would take over${doubt}: it has every write that was acknowledged.`;
   const shared = lease.writers === 'all' ? 'Every synced server accepts writes. ' : '';
   return withFailoverTime(shared + takesOver, lease, lag);
 }

@@ -1,6 +1,7 @@
 /** The dependencies that replication and Galera members have in common. */
 import type { Log } from '../../base/log.ts';
 import type { Account } from '../accounts.ts';
+import type { ServerSession } from '../server/server-session.ts';
 import type { MemberAddress, MemberState } from './member.ts';
 import type { PaceDependencies } from './reconcile-pace.ts';
 import type { GateDependencies } from './switchover-gate.ts';
@@ -17,5 +18,7 @@ export interface MemberDependencies extends GateDependencies, Pick<PaceDependenc
   readonly hasExited: (member: MemberAddress) => Promise<boolean>;
   /** Resolves when no proxy routes writes here any more. Call it after this member has stopped accepting them. */
   readonly withdrawn: () => Promise<void>;
+  /** Returns whether a schema change that has not been compared yet may have given this server values of its own. */
+  readonly hasUncomparedValues: (session: ServerSession) => Promise<boolean>;
   readonly log: Log;
 }

@@ -10,6 +10,7 @@ import { sleep } from '../../base/sleep.ts';
 import { migratorUser } from '../accounts.ts';
 import { connectionsExcept, connectionsOf, killConnections } from '../cluster/connections.ts';
 import { timeoutsChange } from '../cluster/lease-keeper.ts';
+import { isFailoverHeld } from '../cluster/failover-hold.ts';
 import { claimOf, type DatabaseLease, type LeaseChange } from '../cluster/lease.ts';
 import type { MemberState, RunningServer } from '../cluster/member.ts';
 import { SwitchoverGate } from '../cluster/switchover-gate.ts';
@@ -27,8 +28,6 @@ const TIMING = {
   behind: 5_000,
   /** The head start of the standby that the lease names. */
   turn: 200,
-  /** The head start of all others over a member whose data differs. */
-  lastTurn: 1_500,
   /** How often the writer records its position and the standby in the lease. */
   note: 1_000,
   /** How often the writer polls its server while it waits for the lease store or for other members. */
@@ -165,7 +164,7 @@ export class WriterRole {
     const { self, keeper, log } = this.#deps;
     if (lease.primary !== self.id) {
       if (this.state !== 'closed') await this.#stepDown(running);
-      else if (status.isSynced) await this.#watchWriter(lease);
+      else if (status.isSynced) await this.#watchWriter(lease, running);
     } else if (this.state === 'open') {
       if (!(await this.#switchOver(lease, running)))
         await this.#recordProgress(lease, running, status, pollStatus);
@@ -181,7 +180,7 @@ export class WriterRole {
   }
 
   /** Claims the lease once the writer is gone and it is this member's turn. */
-  async #watchWriter(lease: DatabaseLease): Promise<void> {
+  async #watchWriter(lease: DatabaseLease, { session }: RunningServer): Promise<void> {
     const { primary, state } = lease;
     const { others, fetchState, hasExited, keeper, clock } = this.#deps;
     const writer = others.find(({ id }) => id === primary);
@@ -190,14 +189,13 @@ export class WriterRole {
     const isGone = hasLeft || this.#isLost(await fetchState(writer));
     this.#missingSince = isGone ? (this.#missingSince ?? now) : undefined;
     if (this.#missingSince === undefined || now - this.#missingSince < this.#turn(lease)) return;
+    if (await isFailoverHeld(this.#deps, lease, session)) return;
     await this.#failOver(lease, hasLeft ? {} : keeper.backoff());
   }
 
-  /** Returns how many ms this member leaves to the others. */
-  #turn(lease: DatabaseLease): number {
-    const { self, keeper } = this.#deps;
-    if (lease.standby?.id === self.id) return 0;
-    return differs(lease, self.id) ? keeper.stretch(TIMING.lastTurn) : TIMING.turn;
+  /** Returns how many ms this member leaves to the standby. */
+  #turn({ standby }: DatabaseLease): number {
+    return standby?.id === this.#deps.self.id ? 0 : TIMING.turn;
   }
 
   #isLost(state: MemberState | undefined): boolean {

@@ -3,6 +3,7 @@
  * stopped or timed out.
  */
 import type { ReplicationDependencies } from './dependencies.ts';
+import { isFailoverHeld } from '../cluster/failover-hold.ts';
 import { claimOf, isStandby, type DatabaseLease } from '../cluster/lease.ts';
 import type { RunningServer } from '../cluster/member.ts';
 import type { ReconcilePace } from '../cluster/reconcile-pace.ts';
@@ -96,6 +97,7 @@ export class StandbyRole {
       await this.#replica.resign(STOPPED, lease, running);
       return false;
     }
+    if (await isFailoverHeld(this.#deps, lease, running.session)) return false;
     // The primary may have renewed its lease meanwhile.
     const why = await this.#whyGone(keeper.lease ?? lease);
     if (why === undefined) return false;

@@ -9,6 +9,7 @@ export const preflightSchema = z.object({
   settings: settingsSchema,
   memory: z.number(),
   volumeSize: z.number(),
+  upgradeTo: z.string().optional(),
   /** The address of each running server's agent, by the server's name. */
   agents: z.record(z.string(), z.string()),
 });

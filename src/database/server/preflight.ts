@@ -5,21 +5,27 @@
 import { tmpdir } from 'node:os';
 import { requireProgram } from '../../base/programs.ts';
 import { checkSettings, type SettingsCheck } from '../settings/check-settings.ts';
-import { compareSeries, programVersion, refuseDowngrade, type ServerVersion } from './server-version.ts';
+import { checkSeries, compareSeries, programVersion, type ServerVersion } from './server-version.ts';
 import { requireUpgradeTool } from './upgrade-data.ts';
 
 export interface Preflight extends SettingsCheck {
   /** The version that last used each server's data, by the server's name. */
   readonly versions: Readonly<Record<string, ServerVersion>>;
+  /** `database.upgradeTo`, if the file sets it. */
+  readonly upgradeTo?: string | undefined;
 }
 
 /** The check takes about a second. */
 const TIMEOUT_MS = 120_000;
 
-/** @throws UserError for a downgrade, an upgrade without its tool, or wrong settings */
-export async function preflight({ versions, ...check }: Preflight, searchPath: string): Promise<void> {
+/** @throws UserError for a downgrade, an untested series, an upgrade without its tool, or wrong settings */
+export async function preflight(
+  { versions, upgradeTo, ...check }: Preflight,
+  searchPath: string,
+): Promise<void> {
   const version = await programVersion(requireProgram('mariadbd', searchPath));
-  for (const [id, used] of Object.entries(versions)) refuseDowngrade(`the data of ${id}`, used, version);
+  for (const [id, used] of Object.entries(versions))
+    checkSeries(`the data of ${id}`, used, version, upgradeTo);
   if (Object.values(versions).some((used) => compareSeries(used, version) < 0))
     await requireUpgradeTool(version, searchPath);
   await checkSettings(check, { searchPath, scratch: tmpdir() }, AbortSignal.timeout(TIMEOUT_MS));

@@ -20,7 +20,7 @@ import { givenSettingsFile } from '../settings/live-settings.ts';
 import { restartSettings } from '../settings/restart-settings.ts';
 import { initFileSql } from '../settings/setting-syntax.ts';
 import { presentRedoLog, redoLogSize } from '../storage/redo-log.ts';
-import { collationLine, needsUpgrade, upgradeData } from './upgrade-data.ts';
+import { formerDefaults, needsUpgrade, upgradeData } from './upgrade-data.ts';
 import { volumeOf } from './volume.ts';
 import { hasPositionTable, POSITION_TABLE } from '../backup/site-fence.ts';
 
@@ -39,9 +39,11 @@ export type DesiredServer = Pick<
   'port' | 'memory' | 'replication' | 'galera' | 'settings' | 'isArchived' | 'startsFenced'
 > & {
   readonly accounts: DatabaseAccounts;
+  /** `database.upgradeTo`, if the file sets it. */
+  readonly upgradeTo?: string | undefined;
 };
 
-/** @throws UserError if MariaDB is not installed, or is older than the version that last used the data */
+/** @throws UserError if MariaDB is not installed, or its series may not use the data */
 export async function prepareServer(
   location: ServerLocation,
   desired: DesiredServer,
@@ -50,7 +52,7 @@ export async function prepareServer(
   const { folder, searchPath } = location;
   const program = requireProgram('mariadbd', searchPath);
   const version = await programVersion(program);
-  await claimData(folder, version);
+  await claimData(folder, version, desired.upgradeTo);
   const { data } = serverPaths(folder);
   await initialiseDataFolder({ folder: data, searchPath, signal });
   const temporary = await emptyTemporaryFolder(folder);
@@ -67,7 +69,7 @@ export async function prepareServer(
     ...desired,
     volumeSize,
     redoLog: redoLogSize(desired.memory, volume, presentRedoLog(data)),
-    collations: collationLine(data, version),
+    formerDefaults: formerDefaults(data, version),
     hasOwnCertificate: await prepareCertificate(location, desired, version),
     // The path is relative to the data directory, so that it keeps working if the folder is moved.
     temporary: relative(data, temporary),
@@ -123,11 +125,7 @@ export function variablesOf({
   galera,
   startsFenced,
 }: DesiredServer): DatabaseSettings {
-  return globalVariables({
-    memory,
-    settings,
-    isSingle: (replication ?? galera) === undefined && startsFenced !== true,
-  });
+  return globalVariables({ memory, settings, startsFenced, isMember: (replication ?? galera) !== undefined });
 }
 
 /** On Galera, this keeps the session's later statements local to this server. */

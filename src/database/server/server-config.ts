@@ -1,7 +1,7 @@
 /**
  * Generates the option file and arguments of a MariaDB server, for every topology. The server reads its data, options
  * and accounts only from its own folders, so nothing in /etc affects it. An acknowledged commit survives a kill and a
- * power cut.
+ * power cut. An application must see no other difference from a stock server than docs/guides/database-settings.md lists.
  */
 
 import { join } from 'node:path';
@@ -17,6 +17,7 @@ import { MAX_CONNECTIONS, SQL_MODE } from '../settings/default-settings.ts';
 import { restartSettings } from '../settings/restart-settings.ts';
 import { optionLines } from '../settings/setting-syntax.ts';
 import { FENCE } from '../backup/site-fence.ts';
+import { ENFORCE_INNODB, EXEMPT_SERVICES } from '../tables/enforce-innodb.ts';
 
 /** The paths of one server's files. */
 export interface ServerPaths {
@@ -60,8 +61,8 @@ export interface ServerConfigOptions {
   readonly redoLog?: number;
   /** The server offers TLS with `paths.certificate`. */
   readonly hasOwnCertificate?: boolean;
-  /** The result of `collationLine`. */
-  readonly collations?: string;
+  /** The result of `formerDefaults`. */
+  readonly formerDefaults?: string;
   /** The file's `database.settings`. Only those that need a restart become options; the init file sets the others. */
   readonly settings?: DatabaseSettings | undefined;
 }
@@ -130,13 +131,18 @@ export function writesBinlog(options: string): boolean {
   return /^log-bin = /m.test(options);
 }
 
+/** Returns whether an option file makes a lock timeout roll back the whole transaction. */
+export function rollsBackOnTimeout(options: string): boolean {
+  return /^innodb-rollback-on-timeout = ON$/m.test(options);
+}
+
 /** These come last, because a later line overrides an earlier one. */
 function settingLines({
   redoLog = SMALLEST_REDO_LOG,
-  collations = '',
+  formerDefaults = '',
   settings,
 }: ServerConfigOptions): string {
-  return `\ninnodb-log-file-size = ${redoLog}\n${collations}${optionLines(restartSettings(settings))}`;
+  return `\ninnodb-log-file-size = ${redoLog}\n${formerDefaults}${optionLines(restartSettings(settings))}`;
 }
 
 /**
@@ -183,15 +189,14 @@ innodb-flush-log-at-trx-commit = 1
 innodb-doublewrite = ON
 sync-binlog = 1
 
-# Rows of a statement that failed, or of a connection that was lost, are never half there.
 default-storage-engine = InnoDB
-innodb-rollback-on-timeout = ON
+${(replication ?? galera) === undefined ? '' : ENFORCE_INNODB}
 
 innodb-buffer-pool-size = ${options.memory}
 ${bufferLines(options.memory)}
 innodb-fast-shutdown = 1
 performance-schema = OFF
-${fenceLine(options)}${replication === undefined ? archiveLines(options) : replicationLines(replication, volumeSize)}${galera === undefined ? '' : certificateLines + galeraLines(galera, gcacheSize(volumeSize))}`;
+${initConnectLine(options)}${replication === undefined ? archiveLines(options) : replicationLines(replication, volumeSize)}${galera === undefined ? '' : certificateLines + galeraLines(galera, gcacheSize(volumeSize))}`;
 }
 
 /**
@@ -255,6 +260,7 @@ loose-slave-connections-needed-for-purge = 0
 ${galera === undefined ? '' : 'log-slave-updates = ON\nwsrep-gtid-mode = ON\nwsrep-gtid-domain-id = 0\ngtid-domain-id = 1\n'}`;
 }
 
-function fenceLine({ startsFenced }: ServerConfigOptions): string {
-  return startsFenced === true ? `init-connect = "${FENCE}"\n` : '';
+function initConnectLine({ startsFenced, galera }: ServerConfigOptions): string {
+  const sql = startsFenced === true ? FENCE : galera && EXEMPT_SERVICES;
+  return sql === undefined ? '' : `init-connect = "${sql}"\n`;
 }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, mkdtempDisposable, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -30,4 +30,16 @@ test('a newer series blocks an older one, whichever program recorded it', async 
   } finally {
     await rm(folder, { recursive: true });
   }
+});
+
+test('data is converted to an untested series only if the file names that series', async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'holdfast-version-'));
+  const refusal = /Use MariaDB 11\.8 again, or .* database\.upgradeTo: "12\.3"/;
+  await claimData(folder.path, '11.8.3');
+  await assert.rejects(claimData(folder.path, '12.3.2'), refusal);
+  await assert.rejects(claimData(folder.path, '12.3.2', '12.2'), refusal);
+  // A refusal leaves no trace that would keep the former series out.
+  await claimData(folder.path, '11.8.3');
+  await claimData(folder.path, '12.3.2', '12.3');
+  await claimData(folder.path, '12.3.3');
 });

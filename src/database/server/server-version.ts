@@ -1,6 +1,6 @@
 /**
- * Prevents a MariaDB downgrade. An older server can damage the data, so it is not started at all. MariaDB itself
- * detects only some of these cases.
+ * Decides which MariaDB may use a data directory. An older server can damage the data, and MariaDB itself detects only some of
+ * these cases. A newer one converts the data for good, so its series must be tested, or the user must ask for it.
  */
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -8,9 +8,13 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { OperationError, UserError } from '../../base/errors.ts';
+import { listed } from '../../base/format.ts';
 
 /** The version of a server, such as `10.11.19`. */
 export type ServerVersion = string;
+
+/** The series that Holdfast's tests run against. */
+export const TESTED_SERIES: readonly string[] = ['10.11', '11.4', '11.8'];
 
 /** How long `--version` may take, in ms. */
 const versionTimeoutMs = 20_000;
@@ -92,10 +96,32 @@ export function refuseDowngrade(what: string, used: ServerVersion | undefined, v
 }
 
 /**
- * Records in `folder` that `version` now uses the data in its `data` subfolder.
- * @throws UserError if a newer series has used it
+ * @param what names the data in the message
+ * @param upgradeTo `database.upgradeTo`, if the file sets it
+ * @throws UserError for a downgrade, and for an upgrade to an untested series other than `upgradeTo`
  */
-export async function claimData(folder: string, version: ServerVersion): Promise<void> {
-  refuseDowngrade(`the data in ${folder}`, lastUsedVersion(folder), version);
+export function checkSeries(
+  what: string,
+  used: ServerVersion | undefined,
+  version: ServerVersion,
+  upgradeTo: string | undefined,
+): void {
+  refuseDowngrade(what, used, version);
+  const series = seriesOf(version);
+  if (used === undefined || seriesOf(used) === series || [...TESTED_SERIES, upgradeTo].includes(series))
+    return;
+  throw new UserError(
+    `${what} was last used by MariaDB ${used}, this is ${version}. Holdfast is tested with ${listed(TESTED_SERIES)}, ` +
+      `and an upgrade cannot be undone. Use MariaDB ${seriesOf(used)} again, or convert the data with ` +
+      `database.upgradeTo: "${series}" in holdfast.yaml`,
+  );
+}
+
+/**
+ * Records in `folder` that `version` now uses the data in its `data` subfolder.
+ * @throws the errors of `checkSeries`
+ */
+export async function claimData(folder: string, version: ServerVersion, upgradeTo?: string): Promise<void> {
+  checkSeries(`the data in ${folder}`, lastUsedVersion(folder), version, upgradeTo);
   await writeFile(join(folder, versionFile), `${version}\n`, { mode: 0o600 });
 }

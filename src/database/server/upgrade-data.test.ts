@@ -3,7 +3,7 @@ import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { collationLine, needsUpgrade } from './upgrade-data.ts';
+import { formerDefaults, needsUpgrade } from './upgrade-data.ts';
 
 test('data is upgraded if its installer, last upgrade or donor was of an older series, or an upgrade is unfinished', async () => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'holdfast-upgrade-'));
@@ -20,14 +20,14 @@ test('data is upgraded if its installer, last upgrade or donor was of an older s
   assert.equal(needsUpgrade(data, '11.4.9'), true);
 });
 
-test('only data from before the new default collations keeps the old ones', async () => {
+test('only data of an older series keeps its default collations and isolation', async () => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'holdfast-upgrade-'));
   await mkdir(join(folder.path, 'mysql'));
   const lineFor = async (collation: string, version: string): Promise<string> => {
     await writeFile(join(folder.path, 'mysql', 'db.opt'), `default-collation=${collation}\n`);
-    return collationLine(folder.path, version);
+    return formerDefaults(folder.path, version);
   };
-  assert.match(await lineFor('utf8mb4_general_ci', '11.8.3'), /^character-set-collations = ""/);
+  assert.match(await lineFor('utf8mb4_general_ci', '11.8.3'), /collations = ""\n.*snapshot-isolation = OFF/);
   assert.equal(await lineFor('utf8mb4_uca1400_ai_ci', '11.8.3'), '');
   assert.equal(await lineFor('utf8mb4_general_ci', '10.11.19'), '');
 });

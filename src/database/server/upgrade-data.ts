@@ -37,16 +37,19 @@ export async function requireUpgradeTool(version: ServerVersion, searchPath: str
 }
 
 /**
- * Returns the option line that keeps the default collations of the series that initialized the data. From 11.5 on,
- * `utf8mb4` stands for `utf8mb4_uca1400_ai_ci`, and a foreign key cannot join that to a column with the former default.
- * The system database keeps the collation that it was created with, and a clone includes it.
+ * Returns the option lines that keep the behaviour of the series that initialized the data. Two defaults that an application
+ * can see have changed between 11.4 and 11.8:
+ * - `utf8mb4` stands for `utf8mb4_uca1400_ai_ci`, and a foreign key cannot join that to a column with the former default.
+ * - With `innodb_snapshot_isolation`, changing a row that another transaction has changed since the snapshot fails with error 1020.
+ *
+ * The system database keeps the collation that it was created with, and a clone includes it, so it tells the two apart.
  */
-export function collationLine(data: string, version: ServerVersion): string {
+export function formerDefaults(data: string, version: ServerVersion): string {
   if (compareSeries(version, '11.5') < 0) return '';
   const file = join(data, 'mysql', 'db.opt');
   return existsSync(file) && readFileSync(file, 'utf8').includes('uca1400')
     ? ''
-    : 'character-set-collations = ""\n';
+    : 'character-set-collations = ""\nloose-innodb-snapshot-isolation = OFF\n';
 }
 
 /**
@@ -64,7 +67,7 @@ export async function upgradeData(
   const log = join(dirname(data), `${TOOL}.log`);
   // The list of cached pages is kept for the real server.
   const pool = 'innodb-buffer-pool-load-at-startup = OFF\ninnodb-buffer-pool-dump-at-shutdown = OFF\n';
-  const server = { data, options: pool + collationLine(data, version), isDisposable: false };
+  const server = { data, options: pool + formerDefaults(data, version), isDisposable: false };
   await withTemporaryServer(server, environment, signal, async ({ socketPath }) => {
     const args = [
       '--no-defaults',

@@ -80,7 +80,7 @@ async function problemsOf({ settings, memory }: Trial, query: Query): Promise<Ma
     const problem = variable && valueProblem(variable, value);
     if (problem !== undefined) problems.set(name, problem);
   }
-  const changes = Object.entries(globalVariables({ memory, settings, isSingle: false }));
+  const changes = Object.entries(globalVariables({ memory, settings, isMember: true }));
   for (const [name, problem] of await setVariables(query, changes)) problems.set(name, problem);
   for (const name of Object.keys(settings))
     if (!variables.has(name)) problems.set(name, unknown(name, variables));

@@ -6,13 +6,13 @@ import { globalVariables, settingChanges } from './default-settings.ts';
 const MIB = 1_048_576;
 
 test('only a single server gets the event scheduler, and the default memory changes nothing else', () => {
-  assert.deepEqual(globalVariables({ memory: 128 * MIB, isSingle: true }), { event_scheduler: 'ON' });
-  assert.deepEqual(globalVariables({ memory: 128 * MIB, isSingle: false }), {});
+  assert.deepEqual(globalVariables({ memory: 128 * MIB, isMember: false }), { event_scheduler: 'ON' });
+  assert.deepEqual(globalVariables({ memory: 128 * MIB, isMember: false, startsFenced: true }), {});
 });
 
 test("the I/O capacity follows the memory, and yields to the file's values", () => {
   const of = (memory: number, settings = {}): object =>
-    globalVariables({ memory: memory * MIB, settings, isSingle: false });
+    globalVariables({ memory: memory * MIB, settings, isMember: false, startsFenced: true });
   assert.deepEqual(of(1_024), { innodb_io_capacity: '1000' });
   assert.deepEqual(of(65_536), { innodb_io_capacity: '2000', innodb_io_capacity_max: '4000' });
   assert.deepEqual(of(128, { innodb_io_capacity: '5000' }), {

@@ -7,6 +7,12 @@ export const MAX_CONNECTIONS = 500;
 export const SQL_MODE =
   'STRICT_TRANS_TABLES,ERROR_FOR_DIVISION_BY_ZERO,NO_AUTO_CREATE_USER,NO_ENGINE_SUBSTITUTION';
 
+/**
+ * Several servers enforce InnoDB, even for temporary tables. With NO_ENGINE_SUBSTITUTION, a statement that names another engine
+ * would fail instead of getting InnoDB.
+ */
+const MEMBER_SQL_MODE = SQL_MODE.replace(',NO_ENGINE_SUBSTITUTION', '');
+
 /** MariaDB's defaults of `innodb_io_capacity` and `innodb_io_capacity_max`, in pages per second. */
 const IO_CAPACITY = 200;
 const IO_CAPACITY_MAX = 2_000;
@@ -22,14 +28,26 @@ export interface SettingsInput {
   /** The size of the buffer pool, in bytes. */
   readonly memory: number;
   readonly settings?: DatabaseSettings | undefined;
-  /** With several servers, the agents switch the event scheduler on the primary, and with several sites the fence does. */
-  readonly isSingle: boolean;
+  /** It is one of several servers, whose agents switch the event scheduler on the primary. */
+  readonly isMember: boolean;
+  /** With several sites, the fence switches the event scheduler. */
+  readonly startsFenced?: boolean | undefined;
 }
 
 /** Returns the variables that a server gets by `SET GLOBAL`: Holdfast's defaults, overridden by the file's settings. */
-export function globalVariables({ memory, settings, isSingle }: SettingsInput): DatabaseSettings {
+export function globalVariables({
+  memory,
+  settings,
+  isMember,
+  startsFenced,
+}: SettingsInput): DatabaseSettings {
   const own = dynamicSettings(settings);
-  return { ...ioCapacity(memory, own), ...own, ...(isSingle ? { event_scheduler: 'ON' } : {}) };
+  return {
+    ...ioCapacity(memory, own),
+    ...(isMember ? { sql_mode: MEMBER_SQL_MODE } : {}),
+    ...own,
+    ...(isMember || startsFenced === true ? {} : { event_scheduler: 'ON' }),
+  };
 }
 
 /** Background flushing can write the whole buffer pool in about a minute, up to a rate that any SSD sustains. */

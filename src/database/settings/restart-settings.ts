@@ -12,18 +12,20 @@ const READ_ONLY =
   ft_query_expansion_limit innodb_adaptive_hash_index_parts innodb_autoinc_lock_mode innodb_buffer_pool_chunk_size
   innodb_buffer_pool_load_at_startup innodb_fatal_semaphore_wait_threshold innodb_ft_max_token_size
   innodb_ft_min_token_size innodb_ft_sort_pll_degree innodb_linux_aio innodb_log_buffer_size innodb_log_file_mmap
-  innodb_log_write_ahead_size innodb_numa_interleave innodb_open_files innodb_sort_buffer_size innodb_use_atomic_writes
-  innodb_use_native_aio large_pages log_tc_size max_digest_length metadata_locks_* myisam_block_size myisam_mmap_size
+  innodb_log_write_ahead_size innodb_numa_interleave innodb_open_files innodb_rollback_on_timeout innodb_sort_buffer_size
+  innodb_use_atomic_writes innodb_use_native_aio large_pages log_tc_size max_digest_length metadata_locks_* myisam_block_size myisam_mmap_size
   myisam_recover_options open_files_limit performance_schema* skip_show_database table_open_cache_instances
   thread_handling thread_stack`);
 
 /**
  * `SET GLOBAL` is not enough for these. Resizing the redo log aborts a clone, applier threads cannot change while
- * they run, the character set must be known before the database is created, the key cache has no `DEFAULT`, and
- * `max_user_connections` and `thread_pool_size` depend on how the server was started.
+ * they run, the character set must be known before the database is created, the key cache has no `DEFAULT`, that of
+ * `innodb_snapshot_isolation` is wrong for upgraded data, and `max_user_connections` and `thread_pool_size` depend on how the
+ * server was started.
  */
 const AT_START = namesLike(`innodb_log_file_size slave_parallel_* wsrep_slave_threads character_set_server
-  character_set_collations collation_server key_buffer_size key_cache_* max_user_connections thread_pool_size`);
+  character_set_collations collation_server key_buffer_size key_cache_* max_user_connections thread_pool_size
+  innodb_snapshot_isolation`);
 
 /**
  * These decide what a schema change does, but are not replicated with it. An applier thread keeps the values that it

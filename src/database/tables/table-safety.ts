@@ -29,9 +29,16 @@ export interface TableProblem {
 
 const LOST_AT_FAILOVER = 'Galera does not replicate its rows, so a failover or switchover loses them';
 
-/** Explains the server's error 4165. */
-export const GALERA_REFUSAL =
-  'Galera accepts only InnoDB tables: create the table with ENGINE=InnoDB, or first convert it with ALTER TABLE … ENGINE=InnoDB';
+/** The texts of errors 4165 and 1290, which name neither the table nor its engine. */
+const REFUSED_ENGINE =
+  /Galera replication not supported|running with the (?:ENFORCE_STORAGE_ENGINE|NO_ENGINE_SUBSTITUTION)/;
+const ONLY_INNODB =
+  'several servers accept only InnoDB tables: create the table with ENGINE=InnoDB, or first convert it with ALTER TABLE … ENGINE=InnoDB';
+
+/** Returns advice if the output has an error with which a server refuses another engine. */
+export function engineRefusal(output: string): string | undefined {
+  return REFUSED_ENGINE.test(output) ? ONLY_INNODB : undefined;
+}
 
 export function tableProblems(
   { name, engine, hasKey }: TableFacts,

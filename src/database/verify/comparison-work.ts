@@ -6,6 +6,7 @@ import { messageOf, OperationError } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import { adminUser, heartbeatUser } from '../accounts.ts';
 import { differingObjects } from '../compare/read-objects.ts';
+import { hasLocalRows } from '../tables/table-safety.ts';
 import type { FoundDifference } from './comparison-record.ts';
 import { basisOf, type ComparisonState } from './comparison-state.ts';
 import type { Difference } from './comparison-status.ts';
@@ -306,8 +307,11 @@ export class ComparisonWork {
       if (failure !== undefined) this.#fail([id], `${name}: ${failure}`);
       // A server that has restarted meanwhile may have other data by now.
       if (failure !== undefined || runId !== survey.peer(id).runId) return [];
-      const about = { basis: basisOf(state, id), isToRepair: survey.isNewChange(mark, theirs) };
+      // A clone could replace the only copy of rows that are not replicated, and the next write would differ again.
+      const isLocal = hasLocalRows(table.engine, this.#deps.topology);
+      const about = { basis: basisOf(state, id), isToRepair: !isLocal && survey.isNewChange(mark, theirs) };
       if (differences.length === 0) survey.note(id, table.file, theirs ?? mark, mark);
+      else if (isLocal) survey.noteUnequal(id, table.file, theirs, mark);
       const found = differences.map((one) => ({ ...one, ...about }));
       this.#replace(id, (one) => one.table === name, found);
       return [id];

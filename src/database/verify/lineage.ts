@@ -8,7 +8,7 @@ import type { Marks } from './table-marks.ts';
 /** The origin of each mark that was compared, or `INHERITED`. */
 export type Lineage = Readonly<Record<string, string>>;
 
-/** The table is older than the first release that compares servers, and was not compared yet. */
+/** The copy is not known to equal another, and no schema change that Holdfast has witnessed is to blame. */
 const INHERITED = '';
 
 export function inherited(marks: Marks): Lineage {
@@ -33,6 +33,16 @@ export function unverifiedFiles(lineage: Lineage, own: Marks, other: Marks): str
 export function withEqual(lineage: Lineage, own: string, other: string): Lineage {
   const origin = originOf(lineage, own);
   return { ...lineage, [own]: origin, [other]: origin };
+}
+
+/** Returns the marks that another server has too, because one is a clone of the other. */
+export function sharedMarks(own: Marks, other: Marks): string[] {
+  return Object.entries(own).flatMap(([file, mark]) => (other[file] === mark ? [mark] : []));
+}
+
+/** Adds marks without an origin, so that they are no longer a new change. */
+export function withKnown(lineage: Lineage, marks: readonly string[]): Lineage {
+  return { ...Object.fromEntries(marks.map((mark) => [mark, INHERITED])), ...lineage };
 }
 
 /** Adds what another member knows. */

@@ -7,12 +7,19 @@ import { readIfThere, writeFileSafely } from '../../base/files.ts';
 import { DRILL_SCHEMA, hexText } from '../accounts.ts';
 import { checksumOf, type Checksum } from '../compare/checksums.ts';
 import type { ComparedTable } from '../compare/compared-table.ts';
-import { describeTable, listTables, objectDefinitions, tableDefinition } from '../compare/read-objects.ts';
+import {
+  describeTable,
+  listTables,
+  objectDefinitions,
+  tableDefinition,
+  type Queryable,
+} from '../compare/read-objects.ts';
 import { errorNumber } from '../server-error.ts';
 import { serverPaths } from '../server/server-config.ts';
 import type { ServerSession } from '../server/server-session.ts';
 import { ComparingSession } from './comparing-session.ts';
 import { inherited, type Lineage } from './lineage.ts';
+import { isApplyingDependentChange, mayHaveOwnValues } from './own-values.ts';
 import { nameOf, type Ask, type FiledTable, type Question, type RepairOutcome } from './questions.ts';
 import { isBroken, NO_SUCH_TABLE } from './table-errors.ts';
 import { TableMarks } from './table-marks.ts';
@@ -29,6 +36,8 @@ export interface OwnCopyDependencies {
   readonly connect: () => Promise<ServerSession>;
   readonly topology: () => SeveralServers;
   readonly lastRepair: () => RepairOutcome | undefined;
+  /** The run id of the server's last start. */
+  readonly runId: () => string | undefined;
 }
 
 type Asking<Kind> = Extract<Question, { ask: Kind }>;
@@ -51,7 +60,7 @@ export class OwnCopy {
     this.#schemas = [deps.database, DRILL_SCHEMA];
     this.#file = join(deps.folder, 'compared-tables.json');
     this.session = new ComparingSession(deps.connect);
-    this.marks = new TableMarks(serverPaths(deps.folder).data, this.#schemas);
+    this.marks = new TableMarks(serverPaths(deps.folder).data, this.#schemas, deps.runId);
   }
 
   readonly ask = ((question: Question): Promise<unknown> => {
@@ -126,18 +135,26 @@ export class OwnCopy {
   }
 
   /** Returns the tables and sequences, ordered by their files. */
-  async tables(): Promise<FiledTable[]> {
+  async tables(session: Queryable = this.session): Promise<FiledTable[]> {
     const tables: FiledTable[] = [];
     for (const schema of this.#schemas)
-      for (const table of await listTables(this.session, schema))
-        tables.push({ ...table, file: `${schema}/${await this.#fileName(table.name)}` });
+      for (const table of await listTables(session, schema))
+        tables.push({ ...table, file: `${schema}/${await fileName(session, table.name)}` });
     return tables.toSorted((one, other) => (one.file < other.file ? -1 : 1));
   }
 
-  async #fileName(name: string): Promise<string> {
-    if (/^\w+$/.test(name)) return name;
-    const [row] = await this.session.rows(`SELECT HEX(CONVERT(${hexText(name)} USING filename)) AS file`);
-    return Buffer.from(String(row?.['file']), 'hex').toString();
+  /**
+   * Returns whether a schema change that has not been compared yet may have given this server other values than the primary.
+   * @param session one that no comparison keeps busy
+   */
+  async hasUncomparedValues(session: Queryable): Promise<boolean> {
+    const isGalera = this.#deps.topology() === 'galera';
+    if (isGalera && (await isApplyingDependentChange(session))) return true;
+    const [marks, lineage] = [await this.marks.all(), await this.lineage()];
+    const changed = new Set(Object.keys(marks).filter((file) => lineage[marks[file] ?? ''] === undefined));
+    for (const table of changed.size === 0 ? [] : await this.tables(session))
+      if (changed.has(table.file) && (await mayHaveOwnValues(session, table, { isGalera }))) return true;
+    return false;
   }
 
   async describe(table: FiledTable, definition: string): Promise<ComparedTable> {
@@ -195,6 +212,12 @@ export class OwnCopy {
     if (this.#hasSnapshot) await this.session.rows('ROLLBACK');
     this.#hasSnapshot = false;
   }
+}
+
+async function fileName(session: Queryable, name: string): Promise<string> {
+  if (/^\w+$/.test(name)) return name;
+  const [row] = await session.rows(`SELECT HEX(CONVERT(${hexText(name)} USING filename)) AS file`);
+  return Buffer.from(String(row?.['file']), 'hex').toString();
 }
 
 /** Turns `trigger audit` into `trigger shop.audit`. */

@@ -7,8 +7,10 @@ import {
   isNewChange,
   merged,
   pruned,
+  sharedMarks,
   unverifiedFiles,
   withEqual,
+  withKnown,
   type Lineage,
 } from './lineage.ts';
 import type { OwnCopy } from './own-copy.ts';
@@ -124,10 +126,18 @@ export class Survey {
     if (equalTo !== undefined) this.#lineage = withEqual(this.#lineage, equalTo, mark);
   }
 
+  /** Records that two copies differ and stay so, which keeps them from being compared over and over. */
+  noteUnequal(id: string, file: string, mark: string | undefined, own: string): void {
+    if (mark !== undefined) this.note(id, file, mark, undefined);
+    this.#lineage = withKnown(this.#lineage, [own, mark ?? own]);
+  }
+
   /** Has each server store the lineage, unless it has that already. A failure is retried at the next call. */
   async share(): Promise<void> {
     const { own, ask, others } = this.#deps;
-    const lineage = this.#lineage;
+    // A clone needs no comparison, but its server has to learn that its tables are the primary's.
+    const cloned = this.ready.flatMap((id) => sharedMarks(this.marks, this.peer(id).marks ?? {}));
+    const lineage = (this.#lineage = withKnown(this.#lineage, cloned));
     const due = ['', ...this.ready].filter((id) => !isDeepStrictEqual(this.#stored.get(id), lineage));
     if (due.length === 0) return;
     const known = others()

@@ -8,8 +8,8 @@ export const NO_SUCH_TABLE = 1146;
 /** The table's files are missing, discarded or corrupt, or its engine is not there. Any other error may pass. */
 const BROKEN = new Set([1033, 1034, 1194, 1195, 1286, 1712, 1812, 1814, 1877, 1932]);
 
-/** These engines keep their rows in the data directory, and a replica applies every change of them. */
-const REPLICATED_ENGINES = new Set(['InnoDB', 'MyISAM', 'Aria', 'CSV', 'ARCHIVE']);
+/** These engines keep their rows in the data directory, also through a restart. */
+const STORING_ENGINES = new Set(['InnoDB', 'MyISAM', 'Aria', 'CSV', 'ARCHIVE']);
 
 export function isBroken(error: unknown): boolean {
   return BROKEN.has(errorNumber(error) ?? 0);
@@ -19,8 +19,7 @@ export function isBroken(error: unknown): boolean {
 export function whySkipped({ engine, kind }: ListedTable, topology: SeveralServers): string | undefined {
   if (engine === '') return 'the primary cannot open it';
   if (engine === 'MEMORY') return 'a MEMORY table is empty after each restart';
-  if (topology === 'replication')
-    return REPLICATED_ENGINES.has(engine) ? undefined : `${engine} tables have no rows of their own`;
-  if (kind === 'sequence') return 'each Galera server reserves its own values of a sequence';
-  return engine === 'InnoDB' ? undefined : `Galera does not replicate the rows of ${engine} tables`;
+  if (topology === 'galera' && kind === 'sequence')
+    return 'each Galera server reserves its own values of a sequence';
+  return STORING_ENGINES.has(engine) ? undefined : `${engine} tables have no rows of their own`;
 }

@@ -2,6 +2,9 @@
  * Tells from a data directory which tables a schema change has touched, whoever ran it. Each CREATE TABLE and ALTER TABLE writes
  * a new random version into the table's definition file, and each server chooses its own. A rename and a clone keep the file's
  * content. Its digest, the table's mark, therefore names one run of one schema change.
+ *
+ * A crash can lose or repeat a write to a table without transactions. The mark of such a table includes the server's run id, so
+ * that it is compared again after each restart.
  */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -14,16 +17,26 @@ export type Marks = Readonly<Record<string, string>>;
 /** MariaDB appends this to the names that Windows reserves, on every system. */
 const RESERVED = '@@@';
 const VIEW = 'TYPE=VIEW';
+/** The offsets of the table's and its partitions' engine in a definition file, and InnoDB's `legacy_db_type` (sql/handler.h). */
+const ENGINE_OFFSETS = [3, 61];
+const INNODB = 12;
+
+interface Definition {
+  readonly digest: string;
+  readonly isInnodb: boolean;
+}
 
 export class TableMarks {
   readonly #data: string;
   readonly #schemas: readonly string[];
-  #known = new Map<string, { readonly stamp: string; readonly mark: string | undefined }>();
+  readonly #runId: () => string | undefined;
+  #known = new Map<string, { readonly stamp: string; readonly definition: Definition | undefined }>();
 
   /** @param schemas names of letters, digits and `_`, which MariaDB does not encode */
-  constructor(data: string, schemas: readonly string[]) {
+  constructor(data: string, schemas: readonly string[], runId: () => string | undefined) {
     this.#data = data;
     this.#schemas = schemas;
+    this.#runId = runId;
   }
 
   async all(): Promise<Marks> {
@@ -65,16 +78,24 @@ export class TableMarks {
   }
 
   async #read(path: string): Promise<string | undefined> {
+    const definition = await this.#definition(path);
+    if (definition === undefined || definition.isInnodb) return definition?.digest;
+    return shortDigest(`${definition.digest} ${this.#runId() ?? ''}`);
+  }
+
+  async #definition(path: string): Promise<Definition | undefined> {
     const found = await stat(path, { bigint: true }).catch(ifMissing(undefined));
     if (found === undefined) return undefined;
     const stamp = `${found.ino} ${found.ctimeNs} ${found.size}`;
     const known = this.#known.get(path);
-    if (known?.stamp === stamp) return known.mark;
+    if (known?.stamp === stamp) return known.definition;
     const content = await readFile(path).catch(ifMissing(undefined));
     const isTable = content !== undefined && content.toString('latin1', 0, VIEW.length) !== VIEW;
-    const mark = isTable ? shortDigest(content) : undefined;
-    this.#known.set(path, { stamp, mark });
-    return mark;
+    const definition = isTable
+      ? { digest: shortDigest(content), isInnodb: ENGINE_OFFSETS.some((at) => content[at] === INNODB) }
+      : undefined;
+    this.#known.set(path, { stamp, definition });
+    return definition;
   }
 }
 

@@ -3,7 +3,7 @@
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { OperationError } from '../../base/errors.ts';
 import { errorNumber, isPausedByCopy } from '../../database/server-error.ts';
-import { GALERA_REFUSAL } from '../../database/tables/table-safety.ts';
+import { engineRefusal } from '../../database/tables/table-safety.ts';
 import { isDataChange } from '../sql/allowed-statement.ts';
 import { reasonOf } from '../connection/connect.ts';
 import type { RowKey } from '../journal/journal-row.ts';
@@ -20,8 +20,6 @@ const engineError = 1030;
 const noRoomInEngine = /^Got error (?:28|59) /;
 /** The warning that a rollback left changes in non-transactional tables. */
 const incompleteRollback = 1196;
-/** "Galera replication not supported", which names neither the table nor the reason. */
-const refusedByGalera = 4165;
 
 /** Returns whether the statement was blocked by other sessions, so that it can be retried. */
 export function isBlocked(error: unknown): boolean {
@@ -29,12 +27,13 @@ export function isBlocked(error: unknown): boolean {
 }
 
 /**
- * Returns the server's message, with advice for a full disk (which it reports in many ways) and for Galera's refusal.
+ * Returns the server's message, with advice for a full disk (which it reports in many ways) and for a refused engine.
  */
 export function explained(error: unknown): string {
   const reason = reasonOf(error);
   const number = errorNumber(error) ?? 0;
-  if (number === refusedByGalera) return `${reason} (${GALERA_REFUSAL})`;
+  const refusal = engineRefusal(reason);
+  if (refusal !== undefined) return `${reason} (${refusal})`;
   if (!noRoomErrors.has(number) && !(number === engineError && noRoomInEngine.test(reason))) return reason;
   return `${reason} (the server has no room to write: its disk is full, or the table has reached a limit. Free some space, then run the migrations again)`;
 }

@@ -6,6 +6,9 @@ test('the engine of a table is replaced, but not the same words in a string, a n
   const around =
     "CREATE TABLE t (`ENGINE=Aria` INT COMMENT 'ENGINE=MyISAM', search_engine CSV) /* ENGINE=CSV */";
   const statement = { index: 1, line: 1, hash: 'written', repeatable: false, allowances: [] };
-  const { sql, hash } = asInnodb({ ...statement, sql: `${around} engine = myisam` });
-  assert.deepEqual([sql, hash], [`${around} engine = InnoDB`, 'written']);
+  const { sql, hash } = asInnodb({
+    ...statement,
+    sql: `${around} engine = aria, ROW_FORMAT=PAGE TRANSACTIONAL=1`,
+  });
+  assert.deepEqual([sql, hash], [`${around} engine = InnoDB `, 'written']);
 });

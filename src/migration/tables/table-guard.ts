@@ -43,14 +43,15 @@ export async function predictGuarded(
     await prediction.steps.finish();
     throw new MigrationRefused(refused.map((problem) => `${placeOf(problem)}: ${describeProblem(problem)}`));
   }
-  const notes = remaining.map((problem) => `${placeOf(problem)}: warning: ${describeProblem(problem)}`);
-  // Galera refuses to create such a table, and would not replicate its rows until it is converted.
-  const early = problems.filter(
-    ({ rule, remains }) => topology === 'galera' && rule === 'unsafe-engine' && !remains,
-  );
-  if (early.length === 0) return { planned, prediction, notes };
+  const notes = remaining
+    .filter(({ rule }) => rule !== 'unsafe-engine')
+    .map((problem) => `${placeOf(problem)}: warning: ${describeProblem(problem)}`);
+  // The servers enforce InnoDB. They would refuse the statement, or leave another table than the shadow has predicted.
+  const early = problems.filter(({ rule }) => rule === 'unsafe-engine');
+  const temporary = steps.map(({ step }) => step.statement).filter(namesTemporaryEngine);
+  if (early.length + temporary.length === 0) return { planned, prediction, notes };
   await prediction.steps.finish();
-  const rewrite = rewriting(new Set(early.map(({ step }) => step.statement)));
+  const rewrite = rewriting(new Set([...early.map(({ step }) => step.statement), ...temporary]));
   const rewritten = planned.map((one) => ({ ...one, file: rewrite(one.file) }));
   const byVersion = new Map(rewritten.map(({ file }) => [file.version, file]));
   const files = set.files.map((file) => byVersion.get(file.version) ?? file);
@@ -59,6 +60,11 @@ export async function predictGuarded(
     prediction: await predictPlan({ ...request, set: { ...set, files }, planned: rewritten }),
     notes: [...notes, ...early.map(earlyNote)],
   };
+}
+
+/** The shadow's schema does not show a temporary table, which a routine may create too. */
+function namesTemporaryEngine(statement: Statement): boolean {
+  return /\bTEMPORARY\s+TABLE\b/i.test(statement.sql) && asInnodb(statement).sql !== statement.sql;
 }
 
 function rewriting(statements: ReadonlySet<Statement>): (file: MigrationFile) => MigrationFile {
@@ -78,5 +84,5 @@ function placeOf({ step: { file, statement } }: NewProblem): string {
 
 function earlyNote(problem: NewProblem): string {
   const { table, engine } = problem;
-  return `${placeOf(problem)}: ${table} gets InnoDB instead of ${engine}, which Galera refuses; a later statement converts or drops it anyway`;
+  return `${placeOf(problem)}: ${table} gets InnoDB instead of ${engine}, because several servers replicate no other engine safely`;
 }

@@ -75,6 +75,7 @@ export class GaleraAgent {
         generation: { topology: 'galera', restore: 0 },
       }),
       agreement: async () => ({ kind: 'agrees' }),
+      hasUncomparedValues: async () => false,
       fetchState: (member) => take(this.#about, REQUEST).then(() => this.#agentOf(member).#state()),
       hasExited: async (member) => this.#agentOf(member).server?.isAlive !== true,
       watchExit: async (member) => this.#agentOf(member).server?.ended,

@@ -163,6 +163,7 @@ export class SimulatedAgent {
           signal.addEventListener('abort', () => server.onExit.delete(tell));
         }),
       agreement: async () => ({ kind: 'agrees' }),
+      hasUncomparedValues: async () => false,
       withdrawn: () => proxies.withdrawn(),
       clock: () => time.now,
       log: (line) => say(`${this.address.id}: ${line}`),

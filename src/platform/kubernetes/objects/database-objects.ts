@@ -161,6 +161,9 @@ function databasePod(
           ...Object.entries(SMALL_MALLOC).map(([name, value]) => ({ name, value })),
           ...(members?.env ?? []),
           ...settingsVariable(database),
+          ...(database.upgradeTo === undefined
+            ? []
+            : [{ name: 'HOLDFAST_UPGRADE_TO', value: database.upgradeTo }]),
           ...backupVariables(app),
         ],
         ports: [

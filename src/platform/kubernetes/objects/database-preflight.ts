@@ -105,10 +105,10 @@ function requestOf(
   { name, database }: App & { readonly database: ManagedDatabase },
   change: DatabaseChange,
 ): PreflightRequest {
-  const { settings = {}, memory, storage: volumeSize } = database;
+  const { settings = {}, memory, storage: volumeSize, upgradeTo } = database;
   const asked = hasNewImage(change) ? change.ready : [];
   const agents = asked.map((pod) => [pod, `${pod}.${namesOf(name).database}:${PORTS.state}`] as const);
-  return { settings, memory, volumeSize, agents: Object.fromEntries(agents) };
+  return { settings, memory, volumeSize, upgradeTo, agents: Object.fromEntries(agents) };
 }
 
 function requestTexts({ cpu, memory }: Requests = { cpu: 0, memory: 0 }): Record<string, string> {

@@ -17,7 +17,12 @@ import type { ServerProcess } from '../../../database/server/server-process.ts';
 import { ServerSupervisor } from '../../../database/server/server-supervisor.ts';
 import { ServerWatch, type ServerProbe } from '../../../database/server/server-watch.ts';
 import { volumeOf } from '../../../database/server/volume.ts';
-import { memoryIn, serverPaths, writesBinlog } from '../../../database/server/server-config.ts';
+import {
+  memoryIn,
+  rollsBackOnTimeout,
+  serverPaths,
+  writesBinlog,
+} from '../../../database/server/server-config.ts';
 import { volumeWarnings } from '../../../database/storage/volume-warning.ts';
 import { compareSeries, lastUsedVersion } from '../../../database/server/server-version.ts';
 import { givenSettingsFile } from '../../../database/settings/live-settings.ts';
@@ -210,8 +215,7 @@ export class MachineDatabase {
     const options = (await readIfThere(serverPaths(this.#state.database).defaults)) ?? '';
     const given = await readSettings(givenSettingsFile({ folder: this.#state.database }));
     return (
-      (memoryIn(options) ?? prepared.memory) !== prepared.memory ||
-      (options !== '' && !fitsBackup(options, prepared)) ||
+      (options !== '' && !fitsOptions(options, prepared)) ||
       // A server that has restarted since the installation already has a newer series than the resolved one.
       compareSeries(lastUsedVersion(this.#state.database) ?? prepared.series, prepared.series) < 0 ||
       !isDeepStrictEqual(restartSettings(given), restartSettings(prepared.settings))
@@ -319,9 +323,13 @@ function recordedServer(id: string, { table, state, searchPath }: SupervisorDepe
 }
 
 /** @param options the option file that a server was started with */
-function fitsBackup(
-  options: string,
-  { isArchived = false, startsFenced = false }: Pick<DesiredServer, 'isArchived' | 'startsFenced'>,
-): boolean {
-  return writesBinlog(options) === isArchived && options.includes(FENCE) === startsFenced;
+function fitsOptions(options: string, desired: DesiredServer): boolean {
+  const { memory, settings, isArchived = false, startsFenced = false } = desired;
+  // A server outlives an upgrade of Holdfast, so it may have this option without the file asking for it.
+  if (rollsBackOnTimeout(options) && settings?.['innodb_rollback_on_timeout'] === undefined) return false;
+  return (
+    (memoryIn(options) ?? memory) === memory &&
+    writesBinlog(options) === isArchived &&
+    options.includes(FENCE) === startsFenced
+  );
 }

@@ -12,7 +12,7 @@ export async function installedSeries(searchPath: string): Promise<string> {
   return seriesOf(await programVersion(requireProgram('mariadbd', searchPath)));
 }
 
-/** @throws UserError for a downgrade, an upgrade without its tool, or wrong settings */
+/** @throws UserError as `preflight` does */
 export async function machinePreflight(
   { database }: App,
   state: StateFolder,
@@ -23,7 +23,10 @@ export async function machinePreflight(
     const version = lastUsedVersion(memberFolder(state, id));
     return version === undefined ? [] : [[id, version] as const];
   });
-  const { settings = {}, memory } = database;
+  const { settings = {}, memory, upgradeTo } = database;
   const { size: volumeSize = Infinity } = (await volumeOf(state.root)) ?? {};
-  await preflight({ settings, memory, volumeSize, versions: Object.fromEntries(used) }, searchPath);
+  await preflight(
+    { settings, memory, volumeSize, upgradeTo, versions: Object.fromEntries(used) },
+    searchPath,
+  );
 }

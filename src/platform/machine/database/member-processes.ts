@@ -30,6 +30,8 @@ export interface ResolvedMembers {
   readonly settings?: DatabaseSettings | undefined;
   /** The series of the installed MariaDB, such as 10.11. */
   readonly series: string;
+  /** `database.upgradeTo`, if the file sets it. */
+  readonly upgradeTo?: string | undefined;
   readonly accounts: DatabaseAccounts;
   readonly members: readonly MemberSettings[];
   readonly writesAlone: boolean;
@@ -102,7 +104,7 @@ export async function startAgent(
         HOLDFAST_LEASE_FOLDER: leaseFolder(state),
         HOLDFAST_DATABASE_RECORD: state.databaseRecord,
         ...defined({ HOLDFAST_DATABASE_SETTINGS: settingsText(restartSettings(prepared.settings)) }),
-        ...defined({ HOLDFAST_DATABASE_VERIFY: prepared.verify }),
+        ...defined({ HOLDFAST_DATABASE_VERIFY: prepared.verify, HOLDFAST_UPGRADE_TO: prepared.upgradeTo }),
         ...(prepared.writesAlone ? { HOLDFAST_WITHOUT_REPLICAS: 'write' } : {}),
         ...(prepared.isMultiPrimary ? { HOLDFAST_WRITERS: 'all' } : {}),
         ...(prepared.isArchived === true ? { HOLDFAST_BACKUP: 'on' } : {}),

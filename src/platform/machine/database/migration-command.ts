@@ -8,7 +8,7 @@ import { hasSeveralServers } from '../../../app/several-servers.ts';
 import { duration } from '../../../base/format.ts';
 import { sleep } from '../../../base/sleep.ts';
 import { takeDonorLock } from '../../../database/galera/donor-lock.ts';
-import { GALERA_REFUSAL } from '../../../database/tables/table-safety.ts';
+import { engineRefusal } from '../../../database/tables/table-safety.ts';
 import { requireNoHold } from '../../../migration/run/restore-hold.ts';
 import { withMigrationLocks } from '../../../migration/locks/with-migration-locks.ts';
 import type { ReportProgress } from '../../../migration/progress.ts';
@@ -137,8 +137,12 @@ export async function runMigrationCommand(
   await table.forget(MIGRATIONS);
   if (text === 'exit code 0') return command.isCompared ? sleep(NOTICE_MS, signal) : undefined;
   const said = await outputSince(output, before);
-  const hint = said.includes('Galera replication not supported') ? `\n${GALERA_REFUSAL}` : '';
-  throw new UserError(`${command.run}: ${text ?? 'ended'}; see: holdfast logs ${MIGRATIONS}\n${said}${hint}`);
+  const lines = [
+    `${command.run}: ${text ?? 'ended'}; see: holdfast logs ${MIGRATIONS}`,
+    said,
+    engineRefusal(said),
+  ];
+  throw new UserError(lines.filter((line) => line !== undefined).join('\n'));
 }
 
 export async function stopMigrationCommand(table: ProcessTable): Promise<void> {
