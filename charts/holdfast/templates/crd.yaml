@@ -809,7 +809,7 @@ spec:
                       description: The size of the URL and headers that a request or a response may have, by default 32Ki.
                     retryReads:
                       type: boolean
-                      description: Whether a GET or HEAD that got no response is sent again, which it is by default, but never with handoff.
+                      description: Whether an unanswered GET or HEAD is sent again, as it is by default. With handoff it never is.
                     stripPrefix:
                       type: array
                       maxItems: 200

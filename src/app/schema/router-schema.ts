@@ -209,7 +209,7 @@ export const router = group('host, port and more', {
   retryReads: trueOrFalse
     .optional()
     .describe(
-      'Whether a GET or HEAD that got no response is sent again, which it is by default, but never with handoff.',
+      'Whether an unanswered GET or HEAD is sent again, as it is by default. With handoff it never is.',
     ),
   stripPrefix: listOf(routeKey.describe('A key of `routes`.'), '[/api]', MAX_MAP_ENTRIES)
     .optional()
