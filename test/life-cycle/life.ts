@@ -12,8 +12,8 @@ export interface Life {
   readonly application: Application;
   readonly events: readonly (EventName | CloudEventName)[];
   readonly seed: number;
-  /** The previous release runs the whole life, which is expected to fail. */
-  readonly staysOld?: true;
+  /** A line for the shell that does harm after the events, which the life must find. */
+  readonly fault?: string;
 }
 
 /** Deals whole decks of events like cards. Each goes to the shortest of the lives in which it can happen. */
@@ -39,7 +39,7 @@ export function dealEvents(
  * @param program the `bin/holdfast.js` to test on a machine
  * @returns the steps with their durations
  */
-export async function live({ application, events, seed, staysOld }: Life, program = ''): Promise<string[]> {
+export async function live({ application, events, seed, fault }: Life, program = ''): Promise<string[]> {
   await using resources = new AsyncDisposableStack();
   const previous = application.upgrade ? resources.use(await checkOut(PREVIOUS, ['.'])) : undefined;
   assert.ok(
@@ -65,9 +65,9 @@ export async function live({ application, events, seed, staysOld }: Life, progra
   };
   try {
     await step('first start', () => start(owner));
-    if (staysOld) owner.patience = 30_000;
-    else if (application.upgrade) await step('upgrade', () => place.upgrade().then(() => owner.up()));
+    if (application.upgrade) await step('upgrade', () => place.upgrade().then(() => owner.up()));
     for (const name of events) await step(name, () => ({ ...EVENTS, ...CLOUD_EVENTS })[name](owner, random));
+    if (fault !== undefined) await step('fault', () => owner.exits(0, fault));
     await step('audit', () => audit(owner));
     return owner.history.filter((line) => !line.startsWith(' '));
   } catch (cause) {
@@ -91,22 +91,7 @@ async function start(owner: Owner): Promise<void> {
     await owner.exits(0, 'holdfast secret set mail password', owner.model.mail);
   }
   if (owner.application.isOnCloud) await heedDoctor(owner);
-  const { upgrade, platform, topology, migrations } = owner.application;
-  if (upgrade && !platform && topology === 'galera' && migrations === 'command') await copyFirst(owner);
   await owner.up();
-}
-
-/**
- * Holdfast 0.3 does not keep a migration command apart from clones and base backups on Galera, which is the likely reason why its
- * first `up` can fail. So its owner adds the migrations when those copies are done. The current release needs no such step.
- */
-async function copyFirst(owner: Owner): Promise<void> {
-  const { schema } = owner.release;
-  await owner.edit({ schema: [] });
-  await owner.up();
-  await owner.untilRedundant();
-  await owner.untilArchived();
-  await owner.edit({ schema });
 }
 
 /** The services could not write to a shared volume otherwise. */

@@ -26,8 +26,6 @@ export class Owner {
   /** The commands so far, with their exit codes. */
   readonly history: string[];
   release: Release;
-  /** How long `until` waits, in ms. */
-  patience = WITHIN;
   /** A switchover refuses writes and closes the database's connections, so one request may have to be repeated. */
   #expectsSwitchover = false;
   #payments = 0;
@@ -112,9 +110,7 @@ export class Owner {
   async until(line: string, accepts = ({ code }: Result): boolean => code === 0): Promise<Result> {
     let last = await this.run(line);
     const isAccepted = async (): Promise<boolean> => accepts(last) || accepts((last = await this.run(line)));
-    await until(line, this.patience, isAccepted).catch(() =>
-      assert.fail(`${line}: ${last.stdout}${last.stderr}`),
-    );
+    await until(line, WITHIN, isAccepted).catch(() => assert.fail(`${line}: ${last.stdout}${last.stderr}`));
     return last;
   }
 

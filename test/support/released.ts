@@ -17,7 +17,7 @@ export const UNSTAMPED = 'c813e8b';
 export const UNVERSIONED = '54b671c';
 
 /** The latest numbered release. */
-export const PREVIOUS = 'a47f8cd6';
+export const PREVIOUS = '4bb1378f';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
 
