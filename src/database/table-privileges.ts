@@ -73,16 +73,10 @@ function body(database: string): string {
   return `BEGIN
     DECLARE logs BOOLEAN DEFAULT @@SESSION.sql_log_bin;
     DECLARE writes CHAR DEFAULT IF(EXISTS (SELECT 1 FROM ${tables} AND ${isLedger}), 'N', 'Y');
-    DECLARE views TEXT;
+    DECLARE views, known TEXT;
     DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN SET SESSION sql_log_bin = logs; RESIGNAL; END;
     SET SESSION sql_log_bin = 0;
-    IF writes = 'N' THEN
-      SET views = (WITH RECURSIVE
-        defined AS (SELECT TABLE_NAME AS name, VIEW_DEFINITION AS text FROM information_schema.VIEWS WHERE TABLE_SCHEMA = ${name}),
-        exposing AS (SELECT name FROM defined WHERE INSTR(text, 'holdfast_ledger_') > 0 UNION SELECT defined.name FROM defined
-          JOIN exposing ON INSTR(text, CONCAT('.\`', REPLACE(exposing.name, '\`', '\`\`'), '\`')) > 0)
-        SELECT GROUP_CONCAT(HEX(name)) FROM exposing);
-    END IF;
+    IF writes = 'N' THEN ${findLedgerViews(name)} END IF;
     DELETE given FROM mysql.tables_priv given JOIN (${gone}) gone ON gone.name = given.Table_name WHERE ${given};
     INSERT INTO mysql.tables_priv (Host, Db, User, Table_name, Table_priv, Column_priv)
       SELECT Host, ${name}, User, TABLE_NAME,
@@ -102,4 +96,18 @@ function body(database: string): string {
     IF ROW_COUNT() > 0 THEN FLUSH LOCAL PRIVILEGES; END IF;
     SET SESSION sql_log_bin = logs;
   END`;
+}
+
+/**
+ * Sets `views` to the hexadecimal names of the views that lead to the ledger, directly or through others. It is a loop, because a
+ * recursive query over information_schema crashes MariaDB 10.11.
+ */
+function findLedgerViews(database: string): string {
+  const defined = `SELECT TABLE_NAME AS name, VIEW_DEFINITION AS text FROM information_schema.VIEWS WHERE TABLE_SCHEMA = ${database}`;
+  const usesKnown = `FIND_IN_SET(HEX(used.name), known) AND INSTR(user.text, CONCAT('.\`', REPLACE(used.name, '\`', '\`\`'), '\`'))`;
+  return `REPEAT
+      SET known = views;
+      SET views = (SELECT GROUP_CONCAT(DISTINCT HEX(user.name) ORDER BY 1) FROM (${defined}) user JOIN (${defined}) used
+        WHERE (used.name = user.name AND INSTR(user.text, 'holdfast_ledger_')) OR (${usesKnown}));
+    UNTIL views <=> known END REPEAT;`;
 }

@@ -193,7 +193,7 @@ test('an account is added, changed and removed while the server runs, and connec
   await connection.end();
 });
 
-test('a service may run CREATE TABLE IF NOT EXISTS, but cannot create, change or replace a table', async () => {
+test('a service may run CREATE TABLE IF NOT EXISTS, but cannot create or alter a table', async () => {
   const login = 'holdfast-service-login';
   const connection = await createConnection(connectionOptions(pod.url(login, accounts[login])));
   await pod.query('CREATE OR REPLACE TABLE `Mine``s` (id INT)');
@@ -207,7 +207,6 @@ test('a service may run CREATE TABLE IF NOT EXISTS, but cannot create, change or
   await connection.query('CREATE VIEW IF NOT EXISTS seen AS SELECT 1 AS one');
   for (const sql of [
     'CREATE TABLE IF NOT EXISTS `mine``s` (id INT)',
-    'CREATE OR REPLACE TABLE `Mine``s` (id TEXT)',
     'ALTER TABLE `Mine``s` ADD more INT',
     'CREATE OR REPLACE VIEW seen AS SELECT 2 AS one',
   ])

@@ -5,7 +5,6 @@ import { join, relative } from 'node:path';
 import { test } from 'node:test';
 import { ask } from '../routing/load.ts';
 import { AppFolder } from '../support/app-folder.ts';
-import { freePort } from '../support/free-port.ts';
 import { eventually } from '../support/haproxy.ts';
 
 const SERVER = `const { createServer } = require('node:http');
@@ -16,13 +15,13 @@ const serve = ({ url }, response) => {
   const path = unescape(unescape(url)).replace(/^http:..[^/]*|;[^/]*/g, '').replaceAll('\\\\', '/');
   readFile('.' + normalize('/' + path), (error) => response.end(error ? 'page' : 'file'));
 };
-for (const port of [process.env.PORT, process.env.HOLDFAST_PORT_ADMIN]) createServer(serve).listen(port, process.env.HOST);
+createServer(serve).listen(process.env.PORT, process.env.HOST);
 `;
 
 const ARCHIVE = 'data/späte (1); kopien';
-const file = (publish: number): string => `name: shop
+const FILE = `name: shop
 services:
-  web: { run: node web.cjs, instances: { min: 1 }, ports: { admin: { port: 9000, publish: ${publish} } } }
+  web: { run: node web.cjs, instances: { min: 1 } }
 routes: { /: web, /app: web }
 router: { port: 0, stripPrefix: [/app] }
 database: { topology: single, memory: 16Mi }
@@ -43,19 +42,17 @@ function spellings(path: string): string[] {
 }
 
 test('no request reaches the state folder, an archive or a dump, however it is spelled', async () => {
-  const published = await freePort();
-  await using app = await AppFolder.create(file(published));
+  await using app = await AppFolder.create(FILE);
   await app.write('web.cjs', SERVER);
   await app.write('data/logo.txt', 'logo');
   await app.must('up', '--detach');
   const port = await app.routerPort();
-  const responseTo = (path: string, at = port): Promise<string> =>
-    ask(at, { path, headers: { host: 'shop.example' } }).then(
+  const responseTo = (path: string): Promise<string> =>
+    ask(port, { path, headers: { host: 'shop.example' } }).then(
       ({ status, body }) => (status === 200 ? body : 'refused'),
       () => 'refused',
     );
   for (const path of spellings('data/logo.txt')) assert.equal(await responseTo(path), 'file', path);
-  assert.equal(await responseTo('/data/logo.txt', published), 'file');
   await eventually('a backup exists', async () => (await app.run(['backup', 'status'])).code === 0);
   await app.must('database', 'dump', 'data/shop.sql.gz');
 
@@ -67,8 +64,7 @@ test('no request reaches the state folder, an archive or a dump, however it is s
   const own = ['.holdfast/generated/database/holdfast', 'holdfast.yaml', 'data/shop.sql.gz', ...archived];
   const assertHidden = async (): Promise<void> => {
     for (const path of [...own.flatMap(spellings), '/.HOLDFAST/a', '/data/shop.sql'])
-      for (const at of [port, published])
-        assert.equal(await responseTo(path, at), 'refused', `${at} ${path}`);
+      assert.equal(await responseTo(path), 'refused', path);
   };
   await assertHidden();
   for (const path of [`/${encodeURI(ARCHIVE)}/17`, '/data/log/2027', '/www.holdfast.example/', '/?q=100%'])

@@ -57,7 +57,7 @@ test('a bare folder is planned, applied and verified, and a drift is shown', asy
 });
 
 test('an unreadable view is reported, even though the files produce it', async () => {
-  const broken = await mkdtemp(join(folder, 'broken-'));
+  const broken = await mkdtemp(join(folder, '.broken-'));
   const sql =
     'CREATE TABLE b (name INT);\nCREATE VIEW names AS SELECT name FROM b;\nALTER TABLE b CHANGE name title INT;';
   await writeFile(join(broken, 'V1__b.sql'), sql);
@@ -73,7 +73,7 @@ test('an unreadable view is reported, even though the files produce it', async (
 });
 
 test('a plan with a statement that fails says what was not tried after it, and exits 1', async () => {
-  const failing = await mkdtemp(join(folder, 'failing-'));
+  const failing = await mkdtemp(join(folder, '.failing-'));
   await writeFile(
     join(failing, 'V1__t.sql'),
     'CREATE TABLE t (id INT PRIMARY KEY);\nINSERT INTO t VALUES (1);',
@@ -89,7 +89,7 @@ test('a plan with a statement that fails says what was not tried after it, and e
 });
 
 test('a changed file shows what was applied and what it says now', async () => {
-  const changed = await mkdtemp(join(folder, 'changed-'));
+  const changed = await mkdtemp(join(folder, '.changed-'));
   await writeFile(
     join(changed, 'V1__t.sql'),
     'CREATE TABLE t (id BIGINT PRIMARY KEY);\nINSERT INTO t VALUES (1);',

@@ -58,7 +58,7 @@ test('a request forwarded to a dead host fails soon, and one at a paused instanc
   let unheard = 0;
   void ask(toDead, {}).then(({ status }) => (unheard = status));
   await eventually('what was never heard is over', () => unheard !== 0);
-  assert.equal(unheard, 503, 'it only reads: it waited for another owner, and there is none');
+  assert.equal(unheard, 502, 'even a read is not repeated, because it may have arrived');
   frozen.signal('SIGCONT');
   assert.equal((await waits).body, frozen.name);
 });

@@ -283,6 +283,8 @@ function essence(object: Manifest): unknown {
     data?: object;
   };
   const { labels } = metadata;
+  // A generated value outlives its variable, so the keys depend on the releases in between.
+  if (kind === 'Secret' && metadata.name.endsWith('-generated')) return { labels };
   if (kind === 'Secret') return { labels, keys: Object.keys(data ?? {}).toSorted() };
   if (kind === 'ConfigMap' && metadata.name.endsWith('-owners')) return { labels };
   return { labels, data, rules, spec: kind === 'Deployment' ? withoutTraces(spec) : spec };

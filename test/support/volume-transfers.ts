@@ -23,12 +23,12 @@ export async function checkTransfers(
   await exits(0, 'import uploads files');
   assert.match(await exits(2, 'import uploads files'), /already has files/);
   await exits(0, 'import uploads other --path more/here');
-  await exits(0, 'export uploads copy');
+  await exits(0, 'export uploads ../copy');
   shell('mkdir files/more; cp -a other files/more/here');
-  assert.equal(shell(`cd copy; ${LISTING}`), shell(`cd files; ${LISTING}`));
+  assert.equal(shell(`cd ../copy; ${LISTING}`), shell(`cd files; ${LISTING}`));
 
   await exits(0, 'import own files --instance 1');
   await exits(0, 'import own other --instance 1 --replace');
-  await exits(0, 'export own replaced --instance 1');
-  assert.equal(shell('ls -A replaced'), 'new\n');
+  await exits(0, 'export own ../replaced --instance 1');
+  assert.equal(shell('ls -A ../replaced'), 'new\n');
 }

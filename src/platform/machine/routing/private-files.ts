@@ -10,7 +10,7 @@ import { shortDigest } from '../../../base/digest.ts';
 import { readIfThere, removeFile, replaceFile, unlessMissing, writeJson } from '../../../base/files.ts';
 import { RouterUnreachable, RuntimeSocket } from '../../../base/haproxy/runtime-socket.ts';
 import { PRIVATE_PATHS_FILE, privatePatterns } from '../../../routing/router/config/private-paths.ts';
-import { routerSocket, serviceProxySocket, type StateFolder } from '../state/state-folder.ts';
+import { routerSocket, type StateFolder } from '../state/state-folder.ts';
 
 /** A file is noted before it is created, so a note stays for this many ms whether or not the file exists. */
 const CREATED_WITHIN = 3_600_000;
@@ -27,8 +27,7 @@ export type PrivateFile = Omit<z.infer<typeof noteSchema>, 'notedAt'>;
 /** Call it before the file is written. It stays hidden for as long as it exists. */
 export async function hideFromRouter(state: StateFolder, file: PrivateFile): Promise<void> {
   const patterns = await writePrivatePaths(state, file);
-  for (const path of [routerSocket(state), serviceProxySocket(state)])
-    await replacePatterns(new RuntimeSocket(path), patterns);
+  await replacePatterns(new RuntimeSocket(routerSocket(state)), patterns);
 }
 
 async function replacePatterns(socket: RuntimeSocket, patterns: readonly string[]): Promise<void> {

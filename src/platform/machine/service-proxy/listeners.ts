@@ -5,7 +5,6 @@
 import type { App } from '../../../app/model.ts';
 import { addressedServices, portsOf } from '../../../app/service-variables.ts';
 import { address, quoted, token } from '../../../base/haproxy/syntax.ts';
-import { REQUEST_FILTER_FILE, REQUEST_FILTER_LINE } from './request-filter.ts';
 
 export const LOOPBACK = '127.0.0.1';
 
@@ -64,7 +63,7 @@ export function proxyConfig(
   const sections = listeners.flatMap(({ name, service, named, port, publish }) => [
     `listen ${token(name, 'service')}`,
     `  bind ${address(LOOPBACK, port)}`,
-    ...(publish === undefined ? [] : [`  bind ${address(publicHost, publish)}`, REQUEST_FILTER_LINE]),
+    ...(publish === undefined ? [] : [`  bind ${address(publicHost, publish)}`]),
     ...instances.flatMap((instance) => {
       const to = named === undefined ? instance.port : instance.namedPorts?.[named];
       return instance.service === service && to !== undefined
@@ -75,7 +74,6 @@ export function proxyConfig(
   return [
     'global',
     '  nbthread 1',
-    ...(listeners.some(({ publish }) => publish !== undefined) ? [`  lua-load ${REQUEST_FILTER_FILE}`] : []),
     `  stats socket ${quoted(socket)} mode 600 expose-fd listeners`,
     'defaults',
     '  mode tcp',

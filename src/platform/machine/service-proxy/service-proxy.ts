@@ -14,16 +14,12 @@ import { EXCLUSIVE_PORTS_LINE, UNUSED_HTTP_CLIENT_LINE } from '../../../base/hap
 import { pollUntil } from '../../../base/poll.ts';
 import { requireProgram } from '../../../base/programs.ts';
 import type { InstanceObservation, ServiceProxyObservation } from '../../observation.ts';
-import type { ResolvedBackup } from '../backup/resolve-backup.ts';
 import { logFile } from '../instances/machine-instances.ts';
 import type { SavedPorts } from '../ports/saved-ports.ts';
 import { takenPort } from '../ports/taken-port.ts';
 import { SERVICE_PROXY } from '../processes/process-record.ts';
 import type { ProcessView } from '../processes/process-table.ts';
 import type { SupervisorDependencies } from '../processes/supervisor-dependencies.ts';
-import { archiveAt, writePrivatePaths } from '../routing/private-files.ts';
-import { serviceProxySocket } from '../state/state-folder.ts';
-import { REQUEST_FILTER, REQUEST_FILTER_FILE } from './request-filter.ts';
 import { LOOPBACK, proxyConfig, desiredListeners, type Listener } from './listeners.ts';
 
 const CONFIG_FILE = 'service-proxy.cfg';
@@ -55,7 +51,6 @@ export async function resolveListeners(app: App, ports: SavedPorts, table: Proce
 interface Proxied {
   readonly app: App;
   readonly listeners: readonly Listener[];
-  readonly backup?: ResolvedBackup;
 }
 
 export class ServiceProxy {
@@ -64,7 +59,7 @@ export class ServiceProxy {
 
   constructor(deps: SupervisorDependencies) {
     this.#deps = deps;
-    this.#socket = serviceProxySocket(deps.state);
+    this.#socket = join(deps.state.sockets, 'services.sock');
   }
 
   /** Returns undefined if there is no proxy and none is needed. */
@@ -94,8 +89,6 @@ export class ServiceProxy {
     const config = this.#config(active, instances);
     const template = shortDigest(config);
     await mkdir(state.routing, { recursive: true });
-    await writePrivatePaths(state, archiveAt(active.backup?.settings.to));
-    await replaceFile(join(state.routing, REQUEST_FILTER_FILE), REQUEST_FILTER);
     // These lines are not part of the revision hash, because they give no reason to reload.
     const header = ['global', `  description ${template}`, UNUSED_HTTP_CLIENT_LINE, EXCLUSIVE_PORTS_LINE];
     await replaceFile(join(state.routing, CONFIG_FILE), [...header, config].join('\n'));

@@ -110,11 +110,6 @@ export function routerSocket(state: StateFolder): string {
   return join(state.sockets, 'router.sock');
 }
 
-/** Returns the path of the service proxy's runtime socket. */
-export function serviceProxySocket(state: StateFolder): string {
-  return join(state.sockets, 'services.sock');
-}
-
 function defaultHome(): { temp: string; uid: number } {
   return { temp: tmpdir(), uid: ownUser() };
 }
