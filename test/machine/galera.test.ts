@@ -103,6 +103,8 @@ test('a Galera cluster keeps its writes when its writer stops, and when all serv
   assert.equal(await speaksTo(app, undefined), false, 'who is no member gets nothing');
   assert.equal(await speaksTo(app, makeGroupCertificate()), false, 'nor does a member of another cluster');
 
+  // A table with a computed default holds a failover until the servers are compared.
+  await app.must('database', 'verify');
   const first = writerOf(await app.status()) ?? assert.fail('nobody takes writes');
   kill(app, first);
   await eventually('another server takes writes', async () => {

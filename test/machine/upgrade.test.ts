@@ -74,6 +74,9 @@ test('an application started by the first release keeps running, and this versio
   // Two at once, from shells that lack the variable that the file takes from them.
   const both = await Promise.all([app.must('up', '--detach'), app.must('up', '--detach')]);
   assert.ok(both.some(({ stderr }) => stderr.includes(mismatch)));
+  // The server restarts once, without `innodb_rollback_on_timeout`.
+  assert.notEqual(app.pids()['database'], before['database']);
+  before['database'] = app.pids()['database'] ?? assert.fail();
   assert.deepEqual(app.pids(), before);
   assert.equal((await app.must('status')).stderr, '');
   for (const { calls, instance } of (await callAll(port, USERS)).values())
