@@ -108,8 +108,13 @@ function clones(database: ReplicatedDatabase): string[] {
 
 test('a MEMORY table keeps its rows and stops no replica at restarts, switchovers and failovers, and its conversion leaves the same rows everywhere', async () => {
   await using database = await started(3);
-  await write(database, 'CREATE TABLE orders (id INT AUTO_INCREMENT PRIMARY KEY)');
-  await createdEarlier(database, 'CREATE TABLE visits (page INT PRIMARY KEY, hits INT) ENGINE=MEMORY');
+  const first = {
+    'V1__tables.sql': `CREATE TABLE orders (id INT AUTO_INCREMENT PRIMARY KEY);
+CREATE TABLE visits (page INT PRIMARY KEY, hits INT);`,
+  };
+  await migrate(database, setOf(first));
+  await everywhere(database, 'SELECT * FROM visits', []);
+  await createdEarlier(database, 'ALTER TABLE visits ENGINE=MEMORY');
   await warned(database, /ALTER TABLE `visits` ENGINE=InnoDB/);
   let hits = 0;
   const visit = async (): Promise<void> => {
@@ -135,7 +140,7 @@ test('a MEMORY table keeps its rows and stops no replica at restarts, switchover
   }
   await visit();
   await restartServer(database, (await database.healthy()).standby?.id ?? '');
-  await migrate(database, setOf({ 'V1__fix.sql': 'ALTER TABLE visits ENGINE=InnoDB;' }));
+  await migrate(database, setOf({ ...first, 'V2__fix.sql': 'ALTER TABLE visits ENGINE=InnoDB;' }));
   await everywhere(database, 'SELECT * FROM visits', [[1, hits]]);
   await warned(database, /^$/);
   assert.deepEqual(clones(database), [], database.logs());
@@ -143,7 +148,6 @@ test('a MEMORY table keeps its rows and stops no replica at restarts, switchover
 
 test('a table without transactions is compared after a crash, and a replica that differs is repaired', async () => {
   await using database = await started(3);
-  await createdEarlier(database, 'CREATE TABLE hits (n INT) ENGINE=MyISAM');
   await migrate(
     database,
     setOf({
@@ -151,6 +155,7 @@ test('a table without transactions is compared after a crash, and a replica that
         '-- holdfast: allow unsafe-engine a cache\nCREATE TABLE other (id INT PRIMARY KEY) ENGINE=MyISAM ROW_FORMAT=FIXED;',
     }),
   );
+  await createdEarlier(database, 'CREATE TABLE hits (n INT) ENGINE=MyISAM');
   await write(database, 'INSERT INTO hits VALUES (1)');
   await everywhere(database, 'SELECT n FROM hits', [[1]]);
   await untilCompared(database, 'equal');

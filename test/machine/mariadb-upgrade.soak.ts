@@ -195,7 +195,7 @@ for (const topology of ['single', 'replication'])
     for (const name of ['mariadbd', 'mariadb-upgrade'])
       await installed.script(
         name,
-        `[ "$2" = --version ] && echo "${name} Ver 12.3.2" || exec ${name === 'mariadbd' ? '/usr/sbin' : '/usr/bin'}/${name} "$@"`,
+        `[ "$1" = --version -o "$2" = --version ] && echo "${name} Ver 12.3.2" || exec ${name === 'mariadbd' ? '/usr/sbin' : '/usr/bin'}/${name} "$@"`,
       );
     await refuses(app, /database\.upgradeTo: "12\.3"/);
     assert.match((await app.run(['doctor'])).stdout, /tested with MariaDB 10\.11, 11\.4 and 11\.8/);
