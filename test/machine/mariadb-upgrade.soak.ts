@@ -195,15 +195,15 @@ for (const topology of ['single', 'replication'])
     for (const name of ['mariadbd', 'mariadb-upgrade'])
       await installed.script(
         name,
-        `[ "$1" = --version -o "$2" = --version ] && echo "${name} Ver 12.3.2" || exec ${name === 'mariadbd' ? '/usr/sbin' : '/usr/bin'}/${name} "$@"`,
+        `[ "$1" = --version -o "$2" = --version ] && echo "${name} Ver 11.0.6" || exec ${name === 'mariadbd' ? '/usr/sbin' : '/usr/bin'}/${name} "$@"`,
       );
-    await refuses(app, /database\.upgradeTo: "12\.3"/);
+    await refuses(app, /database\.upgradeTo: "11\.0"/);
     assert.match((await app.run(['doctor'])).stdout, /tested with MariaDB 10\.11, 11\.4 and 11\.8/);
-    await app.edit('memory: 32Mi', 'memory: 32Mi, upgradeTo: "12.3"');
+    await app.edit('memory: 32Mi', 'memory: 32Mi, upgradeTo: "11.0"');
     await app.must('up', '--detach');
     await until(
       () => 'every server has the new series',
-      async () => ids.every((id) => lastUsedVersion(memberFolder(app.state, id)) === '12.3.2'),
+      async () => ids.every((id) => lastUsedVersion(memberFolder(app.state, id)) === '11.0.6'),
     );
     assert.notDeepEqual(serverPids(app), before);
   });
