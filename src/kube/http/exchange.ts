@@ -62,7 +62,7 @@ export class Exchange {
     this.#server = connection.server;
     this.#signal = request.signal;
     const timeout = request.timeoutMs ?? REQUEST_TIMEOUT;
-    this.#request = openRequest(connection, agent, credentials, request);
+    this.#request = openRequest(connection.server, accessOptions(connection, agent, credentials), request);
     this.#request.once('socket', (socket) => socket.setKeepAlive(true, PROBE_AFTER));
     this.response = new Promise((resolve, reject) => {
       this.#request.once('response', resolve);
@@ -118,31 +118,43 @@ export class Exchange {
   }
 }
 
-/** Creates the request without sending it. */
-export function openRequest(
+/** Returns the options that every request to the API server has: its pool, its TLS settings and its credentials. */
+export function accessOptions(
   connection: KubeConnection,
   agent: http.Agent,
-  credentials: Credentials,
+  { token, certificate, key }: Credentials,
+): AccessOptions {
+  return {
+    agent,
+    headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
+    ...defined({ ca: connection.authority, servername: connection.serverName, cert: certificate, key }),
+    rejectUnauthorized: connection.insecure !== true,
+  };
+}
+
+interface AccessOptions extends Pick<https.RequestOptions, 'ca' | 'cert' | 'key' | 'servername'> {
+  readonly agent: http.Agent;
+  readonly headers: Record<string, string>;
+  readonly rejectUnauthorized: boolean;
+}
+
+/** Creates the request without sending it. */
+function openRequest(
+  server: string,
+  access: AccessOptions,
   { method, path, headers, body }: ExchangeRequest,
 ): http.ClientRequest {
-  const base = new URL(connection.server);
-  const { token, certificate, key } = credentials;
+  const base = new URL(server);
   const options: https.RequestOptions = {
-    agent,
+    ...access,
     method,
     protocol: base.protocol,
     host: socketHost(base),
     path: `${base.pathname.replace(/\/$/, '')}${path}`,
-    headers: { accept: 'application/json', ...headers, ...authorization(token), ...contentLength(body) },
+    headers: { accept: 'application/json', ...headers, ...access.headers, ...contentLength(body) },
     ...(base.port === '' ? {} : { port: base.port }),
-    ...defined({ ca: connection.authority, servername: connection.serverName, cert: certificate, key }),
-    rejectUnauthorized: connection.insecure !== true,
   };
   return base.protocol === 'https:' ? https.request(options) : http.request(options);
-}
-
-function authorization(token: string | undefined): http.OutgoingHttpHeaders {
-  return token === undefined ? {} : { authorization: `Bearer ${token}` };
 }
 
 function contentLength(body: string | Buffer | undefined): http.OutgoingHttpHeaders {

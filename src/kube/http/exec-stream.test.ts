@@ -1,64 +1,93 @@
 import assert from 'node:assert/strict';
-import { Duplex, PassThrough, Readable } from 'node:stream';
-import { buffer } from 'node:stream/consumers';
+import { once } from 'node:events';
+import type { AddressInfo } from 'node:net';
+import { PassThrough, Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
-import * as fc from 'fast-check';
-import { streamCommand } from './exec-stream.ts';
-import { clientFrame, frameOf, OPCODES } from './websocket-frames.ts';
+import { WebSocketServer, type WebSocket } from 'ws';
+import { Transport } from './transport.ts';
 
-const NO_MASK = Buffer.alloc(4);
-const SUCCESS = Buffer.from('\x03{"status":"Success"}');
+const COMMAND = { pod: { namespace: 'shop', name: 'db-0' }, container: 'db', command: ['true'] };
+const SUCCESS = '\x03{"status":"Success"}';
+const failure = (more: object): string => `\x03${JSON.stringify({ status: 'Failure', ...more })}`;
 
-/** A server's frame is a client's without the mask. */
-function serverFrame(opcode: number, payload: Buffer): Buffer {
-  const frame = clientFrame(opcode, payload, NO_MASK);
-  const head = frame.subarray(0, frame.length - payload.length - NO_MASK.length);
-  head.writeUInt8(head.readUInt8(1) - 128, 1);
-  return Buffer.concat([head, payload]);
+/** Runs `use` against an API server that accepts only the token `right`. */
+async function withServer<Result>(
+  serve: (socket: WebSocket) => void,
+  use: (transport: Transport) => Promise<Result>,
+  token = 'right',
+): Promise<Result> {
+  const server = new WebSocketServer({
+    host: '127.0.0.1',
+    port: 0,
+    verifyClient: ({ req }, done) => done(req.headers.authorization === 'Bearer right', 403, 'not for you'),
+  }).on('connection', serve);
+  await once(server, 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const credentials = async (): Promise<{ token: string }> => ({ token });
+  try {
+    return await use(new Transport({ server: url, namespace: 'shop', credentials }, 'holdfast/test'));
+  } finally {
+    server.close();
+  }
 }
 
-async function run(
-  chunks: readonly Buffer[],
-): Promise<{ code: number | undefined; stdout: Buffer; stderr: Buffer }> {
+function sending(...messages: string[]): (socket: WebSocket) => void {
+  return (socket) => {
+    for (const message of messages) socket.send(Buffer.from(message));
+    socket.close();
+  };
+}
+
+const exitCode = (...messages: string[]): Promise<number | undefined> =>
+  withServer(sending(...messages), (transport) => transport.exec(COMMAND));
+
+test('a command gets its input to the end, and each output reaches its own stream', async () => {
   const [stdout, stderr] = [new PassThrough(), new PassThrough()];
-  const [out, errors] = [buffer(stdout), buffer(stderr)];
-  const socket = Duplex.from({ readable: Readable.from(chunks), writable: new PassThrough().resume() });
-  const code = await streamCommand(socket, { stdout, stderr });
+  const outputs = Promise.all([text(stdout), text(stderr)]);
+  const input = Array.from({ length: 100 }, (_, number) => `${number}`.repeat(10_000));
+  const echo = (socket: WebSocket): void =>
+    void socket.on('message', (message: Buffer) => {
+      if (message[0] === 0) socket.send(message.fill(1, 0, 1));
+      else sending('\x02done', SUCCESS)(socket);
+    });
+  const streams = { stdin: Readable.from(input), stdout, stderr };
+  assert.equal(await withServer(echo, (transport) => transport.exec(COMMAND, streams)), 0);
   stdout.end();
   stderr.end();
-  return { code, stdout: await out, stderr: await errors };
-}
-
-test("a client's frames are those of the RFC's examples", () => {
-  assert.equal(
-    clientFrame(1, Buffer.from('Hello'), Buffer.from('37fa213d', 'hex')).toString('hex'),
-    '818537fa213d7f9f4d5158',
-  );
-  assert.match(serverFrame(OPCODES.binary, Buffer.alloc(256)).toString('hex'), /^827e0100/);
-  assert.match(serverFrame(OPCODES.binary, Buffer.alloc(65_536)).toString('hex'), /^827f0000000000010000/);
-  assert.equal(frameOf(Buffer.from('8205', 'hex')), undefined);
+  assert.deepEqual(await outputs, [input.join(''), 'done']);
 });
 
-test('output reaches its stream unchanged, however the frames are cut', async () => {
-  const message = fc.tuple(fc.constantFrom(1, 2), fc.uint8Array({ maxLength: 300, size: 'max' }));
-  await fc.assert(
-    fc.asyncProperty(fc.array(message), fc.integer({ min: 1, max: 500 }), async (messages, size) => {
-      const frames = messages.flatMap(([channel, bytes]) => [
-        serverFrame(OPCODES.binary, Buffer.from([channel, ...bytes])),
-        serverFrame(OPCODES.pong, Buffer.from('\x01pong')),
-      ]);
-      const wire = Buffer.concat([...frames, serverFrame(OPCODES.binary, SUCCESS)]);
-      const chunks = Array.from({ length: Math.ceil(wire.length / size) }, (_, n) =>
-        wire.subarray(n * size, (n + 1) * size),
-      );
-      const of = (wanted: number): Buffer =>
-        Buffer.concat(messages.flatMap(([channel, bytes]) => (channel === wanted ? [bytes] : [])));
-      assert.deepEqual(await run(chunks), { code: 0, stdout: of(1), stderr: of(2) });
-    }),
-    { numRuns: 30 },
-  );
+test('a command that fails has its exit code', async () => {
+  const status = failure({ details: { causes: [{ reason: 'ExitCode', message: '127' }] } });
+  assert.equal(await exitCode('\x01', '\x01hello', status), 127);
 });
 
-test('a connection that ends before the status has no exit code', async () => {
-  assert.equal((await run([serverFrame(OPCODES.binary, Buffer.from('\x01half a dump'))])).code, undefined);
+test('a command that did not start, or whose status never arrived, has no exit code', async () => {
+  assert.equal(await exitCode(failure({ reason: 'InternalError' })), undefined);
+  assert.equal(await exitCode('\x01half a dump'), undefined);
+});
+
+test('a signal ends the wait for a command', async () => {
+  const stop = new AbortController();
+  const stdout = new PassThrough().once('data', () => stop.abort());
+  const running = withServer(
+    (socket) => socket.send(Buffer.from('\x01started')),
+    (transport) => transport.exec(COMMAND, { stdout, stderr: stdout, signal: stop.signal }),
+  );
+  assert.equal(await running, undefined);
+});
+
+test("a refusal has the server's status", async () => {
+  const refused = withServer(sending(), (transport) => transport.exec(COMMAND), 'wrong');
+  await assert.rejects(refused, { code: 403 });
+});
+
+test("a forwarded port delivers its data without the port's number, and then the node's error", async () => {
+  const local = new PassThrough();
+  const received = once(local, 'data');
+  const error = await withServer(sending('\x00P\x00', '\x01P\x00', '\x00hello', '\x01refused'), (transport) =>
+    transport.forward({ pod: COMMAND.pod, port: 80 }, local),
+  );
+  assert.deepEqual([String(await received), error], ['hello', 'refused']);
 });

@@ -1,9 +1,7 @@
 /** Connects a stream to one port of a pod, as `kubectl port-forward` does. */
 import { Writable, type Duplex } from 'node:stream';
 import { objectPath, RESOURCE_TYPES, type ObjectRef } from '../kube-object.ts';
-import { Channels, written } from './channels.ts';
-import type { ExchangeRequest } from './exchange.ts';
-import { upgradeHeaders } from './exec.ts';
+import { written, type ChannelRequest, type Channels } from './channels.ts';
 
 export interface PodPort {
   readonly pod: ObjectRef;
@@ -12,17 +10,16 @@ export interface PodPort {
 
 const CHANNELS = { data: 0, error: 1 } as const;
 
-export function portForwardRequest({ pod, port }: PodPort): ExchangeRequest {
+export function portForwardRequest({ pod, port }: PodPort): ChannelRequest {
   const path = `${objectPath(RESOURCE_TYPES.Pod, pod, 'portforward')}?ports=${port}`;
-  return { method: 'GET', path, headers: upgradeHeaders('v4') };
+  return { path, version: 'v4' };
 }
 
 /**
  * Relays bytes until either side closes. It does not end `local`.
  * @returns the node's error message, such as for a refused connection
  */
-export async function relayPort(socket: Duplex, local: Duplex): Promise<string | undefined> {
-  const channels = new Channels(socket);
+export async function relayPort(channels: Channels, local: Duplex): Promise<string | undefined> {
   const input = new Writable({
     write: (chunk: Buffer, _, done) => channels.send(CHANNELS.data, chunk, done),
   });

@@ -7,9 +7,10 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { errorCode } from '../../base/errors.ts';
 import type { KubeConnection } from '../config/connection.ts';
-import { apiPool, Exchange, openRequest, type ExchangeRequest } from './exchange.ts';
-import { execRequest, untilClosed, upgraded, type ContainerCommand } from './exec.ts';
-import { streamCommand, type ExecStreams } from './exec-stream.ts';
+import { openChannels, type ChannelRequest, type Channels } from './channels.ts';
+import { accessOptions, apiPool, Exchange, type ExchangeRequest } from './exchange.ts';
+import { execRequest, type ContainerCommand } from './exec.ts';
+import { discarding, streamCommand, type ExecStreams } from './exec-stream.ts';
 import { portForwardRequest, relayPort, type PodPort } from './port-forward.ts';
 import { KubeUnreachable, apiError } from '../kube-error.ts';
 import { keyOf } from '../kube-object.ts';
@@ -102,23 +103,27 @@ export class Transport {
    * @returns its exit code, if that is known
    */
   async exec(command: ContainerCommand, streams?: ExecStreams): Promise<number | undefined> {
-    const credentials = await this.#connection.credentials(false);
     const mode = streams && (streams.terminal === undefined ? 'streams' : 'terminal');
-    const request = openRequest(this.#connection, this.#agent, credentials, execRequest(command, mode));
-    const socket = await upgraded(request, `run a command in pod ${keyOf(command.pod)}`);
-    return streams === undefined ? untilClosed(socket) : streamCommand(socket, streams);
+    const attempt = `run a command in pod ${keyOf(command.pod)}`;
+    const channels = await this.#openChannels(execRequest(command, mode), attempt);
+    return streamCommand(channels, streams ?? discarding());
   }
 
   /** Connects a stream to a pod's port until either side closes. @returns the node's error message, if it sent one */
   async forward(to: PodPort, local: Duplex): Promise<string | undefined> {
-    const credentials = await this.#connection.credentials(false);
-    const request = openRequest(this.#connection, this.#agent, credentials, portForwardRequest(to));
-    return relayPort(await upgraded(request, `forward a port to pod ${keyOf(to.pod)}`), local);
+    const attempt = `forward a port to pod ${keyOf(to.pod)}`;
+    return relayPort(await this.#openChannels(portForwardRequest(to), attempt), local);
   }
 
   /** Closes idle connections. Those in use close with their requests. */
   close(): void {
     this.#agent.destroy();
+  }
+
+  async #openChannels(request: ChannelRequest, attempt: string): Promise<Channels> {
+    const access = accessOptions(this.#connection, this.#agent, await this.#connection.credentials(false));
+    const headers = { accept: '*/*', ...access.headers };
+    return openChannels(this.#connection.server, request, { ...access, headers }, attempt);
   }
 
   async #sendTwiceIfReading(request: ExchangeRequest): Promise<RawResponse> {
