@@ -71,7 +71,7 @@ export async function mergeRange(
     const files = await download(store, range, signal);
     if (files === undefined || (await checked(archive, files, range, signal)) === undefined) return;
     await archive.upgradeFormat(app);
-    await store.create(mergedName(range.first), compressed(toTar(files)), { signal });
+    await store.create(mergedName(range.first), compressed([await toTar(files)]), { signal });
   }
   const entries = await checked(archive, (await readMerged(store, range.first)) ?? new Map(), range, signal);
   const names = (entries ?? [])

@@ -1,45 +1,23 @@
-/** Writes and reads a ustar archive of small regular files with short ASCII names. Pure. */
+/** Writes and reads a tar archive of small regular files. The library is loaded only once entries are merged. */
+import { buffer } from 'node:stream/consumers';
 
-const BLOCK = 512;
-/** The offsets of a header's fields. */
-const AT = { mode: 100, size: 124, checksum: 148, type: 156, magic: 257 } as const;
-
-export function toTar(files: ReadonlyMap<string, Buffer>): Buffer[] {
-  const blocks = [...files].flatMap(([name, content]) => [
-    headerOf(name, content.length),
-    content,
-    Buffer.alloc(padding(content.length)),
-  ]);
-  return [...blocks, Buffer.alloc(2 * BLOCK)];
+export async function toTar(files: ReadonlyMap<string, Buffer>): Promise<Buffer> {
+  const archive = (await import('tar-stream')).default.pack();
+  // With a fixed time, a merge that is repeated gives the same bytes.
+  for (const [name, content] of files) archive.entry({ name, mode: 0o600, mtime: new Date(0) }, content);
+  archive.finalize();
+  return buffer(archive);
 }
 
-function headerOf(name: string, size: number): Buffer {
-  const header = Buffer.alloc(BLOCK);
-  header.write(name);
-  header.write('0000600', AT.mode);
-  header.write(size.toString(8).padStart(11, '0'), AT.size);
-  header.write('0', AT.type);
-  header.write('ustar\u000000', AT.magic);
-  header.fill(' ', AT.checksum, AT.type);
-  const checksum = header.reduce((sum, byte) => sum + byte, 0);
-  header.write(`${checksum.toString(8).padStart(6, '0')}\0`, AT.checksum);
-  return header;
-}
-
-/** Stops at the first file that is incomplete. */
-export function fromTar(tar: Buffer): Map<string, Buffer> {
+/** Stops at the first file that is incomplete or has a damaged header. */
+export async function fromTar(tar: Buffer): Promise<Map<string, Buffer>> {
+  const archive = (await import('tar-stream')).default.extract();
   const files = new Map<string, Buffer>();
-  for (let at = 0; ;) {
-    const text = (offset: number, length: number): string =>
-      tar.toString('latin1', at + offset, at + offset + length).replace(/\0.*/s, '');
-    const size = Number.parseInt(text(AT.size, 12), 8);
-    const end = at + BLOCK + size;
-    if (!(size >= 0 && end <= tar.length)) return files;
-    files.set(text(0, AT.mode), tar.subarray(at + BLOCK, end));
-    at = end + padding(size);
+  archive.end(tar);
+  try {
+    for await (const file of archive) files.set(file.header.name, await buffer(file));
+  } catch {
+    // The caller finds the remaining entries missing, and reports that as damage.
   }
-}
-
-function padding(size: number): number {
-  return (BLOCK - (size % BLOCK)) % BLOCK;
+  return files;
 }
