@@ -1,4 +1,4 @@
-# Runs the long tests, one job for each part of the gate. A skipped test is a failure there.
+# Runs the long tests in several jobs. A skipped test is a failure there.
 name: Gate
 
 on:
@@ -14,53 +14,22 @@ defaults:
     shell: bash
 
 jobs:
-  parts:
+  shard:
     runs-on: ubuntu-24.04
-    timeout-minutes: 10
-    permissions:
-      contents: read
-    container: node:24-bookworm
-    outputs:
-      names: ${{ steps.parts.outputs.names }}
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          persist-credentials: false
-      - name: List the parts
-        id: parts
-        run: |
-          # The checkout belongs to another user than the container's.
-          git config --global --add safe.directory "$PWD"
-          names=$(npm run --silent soak -- --list | tail -n 1)
-          echo "names=$names" >> "$GITHUB_OUTPUT"
-
-  part:
-    needs: parts
-    runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 120
     permissions:
       contents: read
     strategy:
       fail-fast: false
       matrix:
-        part: ${{ fromJSON(needs.parts.outputs.names) }}
-    # The tests need Debian and root, because they create namespaces and run a Kubernetes cluster.
-    container:
-      image: node:24-bookworm
-      options: --privileged --init
-      # Overlay mounts cannot be stacked on the container's own file system.
-      volumes: [/var/cache/tests, /run/holdfast-cluster]
-      env:
-        XDG_CACHE_HOME: /var/cache/tests
+        shard: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-          # The upgrade tests check out earlier releases.
+          # The upgrade tests check out the previous release.
           fetch-depth: 0
-      - name: Run the part
+      - name: Run the shard
         env:
-          PART: ${{ matrix.part }}
-        run: |
-          git config --global --add safe.directory "$PWD"
-          npm run soak -- "$PART"
+          SHARD: ${{ matrix.shard }}/${{ strategy.job-total }}
+        run: .ci/in-debian npm run soak -- --nightly --shard "$SHARD"

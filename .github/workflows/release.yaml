@@ -52,31 +52,19 @@ jobs:
     timeout-minutes: 90
     permissions:
       contents: read
-    # The tests need Debian and root, because they create namespaces and run a Kubernetes cluster.
-    container:
-      image: node:24-bookworm
-      options: --privileged --init
-      # Overlay mounts cannot be stacked on the container's own file system.
-      volumes: [/var/cache/tests, /run/holdfast-cluster]
-      env:
-        XDG_CACHE_HOME: /var/cache/tests
-        HOLDFAST_NO_SKIPS: '1'
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-          # The upgrade tests check out earlier releases.
+          # The upgrade tests check out the previous release.
           fetch-depth: 0
       - name: Test
-        run: |
-          # The checkout belongs to another user than the container's.
-          git config --global --add safe.directory "$PWD"
-          npm test
+        run: .ci/in-debian npm test
       - name: Pack
         run: |
           # npm's provenance must match the repository that the package names.
-          npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
-          npm pack
+          .ci/in-debian npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
+          .ci/in-debian npm pack
       - uses: actions/upload-artifact@v4
         with:
           name: package

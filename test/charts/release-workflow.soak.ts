@@ -9,7 +9,6 @@ import { parse } from 'yaml';
 import { version } from '../../src/base/own-build.ts';
 import { repository } from '../cluster/run-script.ts';
 import { cachedProgram } from '../cluster/programs.ts';
-import { PARTS } from '../runner/gate/parts.ts';
 import { helm, program } from './helm.ts';
 
 interface Job {
@@ -61,13 +60,9 @@ test('actionlint accepts the workflows', () => {
     assert.equal(status, 0, stdout + stderr);
 });
 
-test('the jobs that test have the whole history, and the gate has a job for each part', (t) => {
-  for (const job of [workflow.jobs['test'], gate.jobs['part']])
+test('the jobs that test have the whole history', () => {
+  for (const job of [workflow.jobs['test'], gate.jobs['shard']])
     assert.partialDeepStrictEqual(job?.steps?.[0]?.with, { 'fetch-depth': 0 });
-  const HOME = checkout(t);
-  const { status, stderr } = runStep('parts', repository, { HOME, GITHUB_OUTPUT: join(HOME, 'output') });
-  assert.equal(status, 0, stderr);
-  assert.equal(readFileSync(join(HOME, 'output'), 'utf8'), `names=${JSON.stringify(Object.keys(PARTS))}\n`);
 });
 
 test('actionlint catches broken variants', () => {

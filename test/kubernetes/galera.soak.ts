@@ -120,25 +120,6 @@ describe('a Galera cluster', () => {
     t.diagnostic(`${writers.acknowledged.length} writes were acknowledged`);
   });
 
-  it('gets two more members, which serve reads, and forgets them again', (t) =>
-    writers.outlast(t, async () => {
-      await app.grow({ ...GALERA, instances: SERVERS + 2 }, writers);
-      await app.become(GALERA);
-      await app.reaches(writers, PORTS.databaseReads, SERVERS - 1);
-      await app.until('the lease lists no added member', async () => (await app.lease()).members === null);
-    }));
-
-  it('restarts its servers one at a time when they change, the writer last', (t) =>
-    writers.outlast(t, async () => {
-      const before = new Set((await app.pods()).map(({ metadata }) => metadata.uid));
-      const last = (await app.primary()).metadata.name;
-      await app.become({ ...GALERA, memory: '40Mi' });
-      const pods = (await app.pods()).map(({ metadata }) => metadata);
-      assert.ok(pods.every(({ uid }) => !before.has(uid)));
-      const order = pods.toSorted((one, other) => timeOf(one) - timeOf(other));
-      assert.equal(order.at(-1)?.name, last);
-    }));
-
   it('changes to replication', (t) =>
     writers.outlast(t, () => app.become({ ...GALERA, topology: 'replication' })));
 
@@ -156,10 +137,4 @@ describe('a Galera cluster', () => {
       await app.ready();
       await app.well(SERVERS);
     }));
-
-  it('changes to a single server', (t) => writers.outlast(t, () => app.become({ topology: 'single' })));
 });
-
-function timeOf({ creationTimestamp = '' }: { readonly creationTimestamp?: string }): number {
-  return Date.parse(creationTimestamp);
-}

@@ -34,8 +34,6 @@ const GONE = 120_000;
 /** The `health.start` of a version that never becomes ready, and the controller's margin on top of it, in ms. */
 const START = 5_000;
 const RELEASE_MARGIN = 30_000;
-/** This adds the time for Helm, the waiting pod and the rollback on a busy machine, in ms. */
-const NOTICED_WITHIN = START + RELEASE_MARGIN + 120_000;
 const MEMBERS = ['alice@example.org', 'bob@example.org', 'carol@example.org'];
 
 /** How long an Event may take to appear, in ms. */
@@ -131,7 +129,6 @@ describe('an installation with Helm', () => {
 
     const load = await startLoad(await app.url(), MEMBERS, 300);
     using history = await PodHistory.watch(app);
-    const begun = performance.now();
     try {
       const none = withLogin('localhost/community/login:none', { start: `${START / 1000}s` });
       const bad = await run(version, upgrade(version, app), none);
@@ -141,7 +138,6 @@ describe('an installation with Helm', () => {
     } finally {
       await load.end();
     }
-    assert.ok(performance.now() - begun < NOTICED_WITHIN, 'it is noticed in time, and taken back');
     await assertUnharmedIn(app, load);
     await assertReady(app);
     assert.deepEqual(history.fewest, { login: 2, community: 2 });

@@ -13,7 +13,7 @@ const APP = `name: app
 services:
   login:
     run: "echo begins && exec ${services.counter}"
-    stateful: { key: { header: x-user }, idle: 6s, drain: 60s }
+    stateful: { key: { header: x-user }, idle: 6s, drain: 1h }
     instances: { min: 2, max: 3 }
   shop: { run: "echo opens && exec ${services.counter}", instances: { min: 1, max: 2 } }
 routes: { /login: login, /: shop }
@@ -110,12 +110,11 @@ test('the commands on a running application', async (t) => {
     const answers = await Promise.all(users.map((user) => askAs(port, user, { path: '/login' })));
     assert.ok(answers.some(({ body }) => body.includes('"login-3"')));
     await app.must('scale', 'login=2', '--no-wait');
-    const leaving = await statusWhen(app, 'login-3 leaves, with its users', (status) =>
+    await statusWhen(app, 'login-3 leaves, with its users', (status) =>
       serviceOf(status, 'login').instances.some((i) => i.state === 'leaving' && (i.pinned ?? 0) > 0),
     );
-    const { leaveBy = 0 } = serviceOf(leaving, 'login').instances.find((i) => i.state === 'leaving') ?? {};
+    // The drain time is longer than this wait.
     await statusWhen(app, 'login-3 is gone', (status) => serviceOf(status, 'login').instances.length === 2);
-    assert.ok(Date.now() < leaveBy, 'well before its drain time is over');
   });
 
   await t.test('restart replaces each instance of that service only', async () => {

@@ -17,30 +17,23 @@ export interface HeldClusters extends AsyncDisposable {
   readonly env: Settings;
 }
 
-/** Runners that work side by side each get a slot below this number in HOLDFAST_CLUSTER_SLOT. */
-export const SLOTS = 4;
-
-/** Each slot has two clusters. The very first uses the environment's settings, see test/cluster/README.md. */
-export function clustersOf(slot: number): Settings[] {
-  return [2 * slot + 1, 2 * slot + 2].map((number) =>
-    number === 1
-      ? {}
-      : {
-          HOLDFAST_CLUSTER_NAME: `holdfast${number}`,
-          HOLDFAST_CLUSTER_RUN: `/run/holdfast-cluster${number}`,
-          HOLDFAST_CLUSTER_NET: `10.${78 + number}.0`,
-          HOLDFAST_CLUSTER_PODS: `10.${230 + number}`,
-          HOLDFAST_CLUSTER_SERVICES: `10.${100 + number}`,
-        },
-  );
-}
+/** The first cluster uses the environment's settings, see test/cluster/README.md. */
+const CLUSTERS: readonly Settings[] = [
+  {},
+  {
+    HOLDFAST_CLUSTER_NAME: 'holdfast2',
+    HOLDFAST_CLUSTER_RUN: '/run/holdfast-cluster2',
+    HOLDFAST_CLUSTER_NET: '10.80.0',
+    HOLDFAST_CLUSTER_PODS: '10.232',
+    HOLDFAST_CLUSTER_SERVICES: '10.102',
+  },
+];
 
 /** @param most the maximum number of clusters; with custom settings there is only the one that they describe */
 export async function holdClusters(env: NodeJS.ProcessEnv, most: number): Promise<HeldClusters> {
   if (env['HOLDFAST_CONTEXT'] !== undefined)
     return { count: 1, env: {}, [Symbol.asyncDispose]: () => Promise.resolve() };
-  const slot = Number(env['HOLDFAST_CLUSTER_SLOT'] ?? 0);
-  const pool = clustersOf(slot).slice(0, env['HOLDFAST_CLUSTER_NAME'] === undefined ? most : 1);
+  const pool = CLUSTERS.slice(0, env['HOLDFAST_CLUSTER_NAME'] === undefined ? most : 1);
   const owners = await Promise.all(pool.map((settings) => hold({ ...env, ...settings })));
   return {
     count: pool.length,

@@ -7,10 +7,10 @@ const LOOK_FOR = 700;
 /** The share of the total CPU time that must be idle. */
 const IDLE = 0.2;
 
-/** Resolves after a period of `ms` in which the CPUs have had idle time. */
-export async function untilIdle(signal: AbortSignal, ms: number = LOOK_FOR): Promise<void> {
+/** Resolves after a period in which the CPUs have had idle time. */
+export async function untilIdle(signal: AbortSignal): Promise<void> {
   for (let before = times(); ;) {
-    await sleep(ms, undefined, { signal });
+    await sleep(LOOK_FOR, undefined, { signal });
     const after = times();
     if (after.idle - before.idle > IDLE * (after.all - before.all)) return;
     before = after;

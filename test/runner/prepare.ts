@@ -7,23 +7,15 @@ import { fetchPrometheus } from '../metrics/prometheus.ts';
 import { debian13, secondMariadb } from '../support/second-mariadb.ts';
 import { compile } from './compiled.ts';
 import { downloadsOf } from './downloads.ts';
-import { textOf } from './gate/records.ts';
+import { textOf } from './records.ts';
 import { makeServerData } from './server-data.ts';
 import { needOfAll } from './test-files.ts';
-
-/**
- * The gate prepares for all of its parts at once, and passes the result to their runners in this variable, as JSON. A
- * runner would otherwise replace the compiled program while another part uses it.
- */
-export const PREPARED_VARIABLE = 'HOLDFAST_TEST_PREPARED';
 
 /** @returns the variables that tell the tests where the results are */
 export async function prepare(
   files: readonly string[],
   signal: AbortSignal,
 ): Promise<Record<string, string>> {
-  const prepared = process.env[PREPARED_VARIABLE];
-  if (prepared !== undefined) return JSON.parse(prepared) as Record<string, string>;
   const need = needOfAll(files);
   if (need === 'packages') return {};
   const { programs, calls } = downloadsOf(files, (file) => textOf(join(root, file)));

@@ -16,7 +16,7 @@ export interface Job {
 }
 
 /** This is far more than any file takes on a busy machine, in ms. The soak may be given far larger counts. */
-const TIMEOUT = process.env['HOLDFAST_SOAK'] === undefined ? 1_200_000 : 8 * 3_600_000;
+const TIMEOUT = { test: 1_200_000, soak: 8 * 3_600_000 };
 
 /** Rejects when the signal aborts; the process has ended then. */
 export async function runJob(job: Job, env: NodeJS.ProcessEnv, signal: AbortSignal): Promise<Outcome> {
@@ -55,7 +55,10 @@ interface Start {
 
 async function exitCode({ program, args, output, env, signal }: Start): Promise<number | null> {
   const file = openSync(output, 'w');
-  const end = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT)]);
+  const end = AbortSignal.any([
+    signal,
+    AbortSignal.timeout(TIMEOUT['HOLDFAST_SOAK' in env ? 'soak' : 'test']),
+  ]);
   try {
     const child = spawn(program, args, { env, stdio: ['ignore', file, file] });
     // `unshare` does not forward SIGTERM, but killing it also kills its children.

@@ -26,14 +26,18 @@ test('soak files run only in the soak, and the files of packages are ignored', (
   assert.equal(isTestFile('test/handoff/notes-app.ts', true), false);
 });
 
-test('each file that is to run alone exists, and is one that the runner starts on the machine', () => {
+test('each file that is to run alone exists', () => {
   const files = testFiles(join(import.meta.dirname, '../..'), true);
-  const found = EXCLUSIVE.filter((file) => files.includes(file) && needOf(file) === 'programs');
-  assert.deepEqual(found, EXCLUSIVE);
+  assert.deepEqual(
+    EXCLUSIVE.filter((file) => !files.includes(file)),
+    [],
+  );
 });
 
-test('files without polling start first, and those that mostly wait are spread among the rest', () => {
-  const order = ['migration/a', 'machine/a', 'routing/a', 'machine/b', 'machine/c', 'session/a', 'machine/d'];
-  const files = order.map((name) => `test/${name}.test.ts`);
-  assert.deepEqual(inStartOrder(files.toSorted()), files);
+test('files without polling start first, and otherwise the longest', () => {
+  const files = ['test/migration/2', 'test/migration/1', 'test/routing/9', 'test/machine/5'];
+  assert.deepEqual(
+    inStartOrder(files.toReversed(), (file) => Number(file.at(-1))),
+    files,
+  );
 });

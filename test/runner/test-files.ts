@@ -59,22 +59,17 @@ export const EXCLUSIVE: readonly string[] = [
   'test/machine-services/drills.soak.ts',
   'test/dashboard/example.soak.ts',
   'test/metrics/scrape.soak.ts',
-  // It measures how long writes pause, which another file's load would lengthen.
-  'test/machine/resize.soak.ts',
+  // These count failed requests or missed deadlines, which a second cluster on the same two cores would cause.
+  ...'migrations handoff https host-routes canary site-move site-example network-policies drills eviction'
+    .split(' ')
+    .map((name) => `test/kubernetes/${name}.soak.ts`),
 ];
 
 /** These run no controllers, agents or routers, which use CPU time even while they wait. */
 const WITHOUT_POLLING = /\/(simulation|charts|migration|kubernetes-api)\//;
-const MOSTLY_WAITING = /^test\/(routing|routing-cluster|session)\//;
 
-/**
- * The files that poll least go first, because they run beside the cluster. Those that mostly wait are then spread among the
- * others, because together they would leave the CPUs idle.
- */
-export function inStartOrder(files: readonly string[]): string[] {
-  const first = files.filter((file) => WITHOUT_POLLING.test(file));
-  const rest = files.filter((file) => !first.includes(file));
-  const kinds = Object.values(Object.groupBy(rest, (file) => String(MOSTLY_WAITING.test(file))));
-  const spread = kinds.flatMap((kind = []) => kind.map((file, at) => ({ file, place: at / kind.length })));
-  return [...first, ...spread.toSorted((a, b) => a.place - b.place).map(({ file }) => file)];
+/** The longest files go first, so that none is left to run alone at the end. Those that poll least precede them, to run beside the cluster. */
+export function inStartOrder(files: readonly string[], secondsOf: (file: string) => number): string[] {
+  const polls = (file: string): number => Number(!WITHOUT_POLLING.test(file));
+  return files.toSorted((a, b) => polls(a) - polls(b) || secondsOf(b) - secondsOf(a));
 }

@@ -45,11 +45,12 @@ start_node_plugin() { # N
   ensure "node$1/system" "csi$1" nsenter -t "$(pid_of "node$1")" --mount --net --uts -- \
     "$NODE_JS" "$HERE/cloud/node-plugin.ts" "node$1" "$(zone_of "$1")" "$VOLUMES"
 }
-# As in a power cut, the node's disks lose what was not flushed. Unmounting them would save it.
+# As in a power cut, the node's disks lose what was not flushed. Unmounting them would save it. Each is also listed
+# under the host's path of the node's folder, which the node cannot reach.
 cut_disks() { # N
   alive "node$1" || return 0
-  on_node "$1" findmnt --noheadings --list --output TARGET | sed -n '/globalmount$/p' |
-    while read -r folder; do on_node "$1" xfs_io -x -c shutdown "$folder" || true; done
+  on_node "$1" findmnt --noheadings --list --output TARGET | sed -n '\|^/var/lib/kubelet/.*/globalmount$|p' |
+    while read -r folder; do on_node "$1" xfs_io -x -c shutdown "$folder" || die "the disk at $folder was not cut off"; done
 }
 cmd_add-node() { lock; write_node_files "$1"; mend_node "$1"; node_joined "$1"; enforce_policies "$1"; }
 cmd_remove-node() {

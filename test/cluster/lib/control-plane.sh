@@ -10,6 +10,7 @@ host_setup() {
   mkdir -p "$RUN/bin" "$RUN/volumes"
   with_host_lock register_cluster
   sysctl -qw fs.inotify.max_user_instances=8192 fs.inotify.max_user_watches=524288
+  [ -e /proc/sys/net/bridge ] || modprobe br_netfilter || die "Services need the kernel module br_netfilter. On the host, run: modprobe br_netfilter"
   ln -sf "$CACHE/kubectl" "$RUN/bin/kubectl"
   cgroup_make control
   ip link show "$BRIDGE" >/dev/null 2>&1 || ip -batch - <<EOF

@@ -10,8 +10,9 @@ cgroup_make() { # GROUP, a path below /$NAME
     dir=$root
     for part in "$NAME" ${1//\// }; do
       if [ ! -d "$dir/$part" ]; then
-        mkdir "$dir/$part"
-        if [ -f "$dir/cpuset.cpus" ]; then
+        [ "$root" != "$CGROUP2" ] || cgroup_delegate "$dir"
+        mkdir -p "$dir/$part"
+        if [ "$root" != "$CGROUP2" ] && [ -f "$dir/cpuset.cpus" ]; then
           cat "$dir/cpuset.cpus" > "$dir/$part/cpuset.cpus"; cat "$dir/cpuset.mems" > "$dir/$part/cpuset.mems"
         fi
         [ "$dir" != "$root" ] || cgroup_favour "$dir/$part"
@@ -19,6 +20,17 @@ cgroup_make() { # GROUP, a path below /$NAME
       dir=$dir/$part
     done
   done
+}
+# In v2 a group has only the controllers that its parent passes on, and the kubelet refuses one without. A hybrid set-up has none there.
+cgroup_delegate() { # FOLDER
+  local controllers pid; controllers=$(<"$1/cgroup.controllers")
+  [ "${#CGROUPS[@]}" = 1 ] && [ "$controllers" != "$(<"$1/cgroup.subtree_control")" ] || return 0
+  # Only the machine's own root, which has no cgroup.type, may keep processes then. A container's root moves them into a leaf.
+  if [ "$1" = "$CGROUP2" ] && [ -e "$1/cgroup.type" ]; then
+    mkdir -p "$1/init"
+    for pid in $(<"$1/cgroup.procs"); do echo "$pid" > "$1/init/cgroup.procs" 2>/dev/null || true; done
+  fi
+  echo "+${controllers// / +}" > "$1/cgroup.subtree_control"
 }
 # A cluster of ten processes and more would otherwise get no more processor time than any single one beside it, a test's load
 # say, and have its pods stand still for seconds, which no cluster with machines of its own does.

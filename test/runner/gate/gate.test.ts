@@ -1,17 +1,20 @@
 import assert from 'node:assert/strict';
-import { appendFileSync, existsSync, globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { downloadsOf, type Downloads } from '../downloads.ts';
-import { testFiles } from '../test-files.ts';
-import { PARTS } from './parts.ts';
-import { dueFiles, git, latestRuns, record, sourceOf, textOf, withAttempt } from './records.ts';
-import { filesByPart, isLong, touchedParts } from './select.ts';
+import { estimator, record, resultsIn, textOf } from '../records.ts';
+import { matching, testFiles } from '../test-files.ts';
+import { inputsOf } from './inputs.ts';
+import { isInGate, touchedBy, withinBudget } from './select.ts';
+import { filesIn, git, treeOf } from './source.ts';
 
-const long = testFiles('.', true).filter((file) => isLong(file, PARTS, textOf));
-const files = filesByPart(long, PARTS);
-const touched = (...changed: string[]) => touchedParts(changed, PARTS, files, textOf);
+const texts = new Map<string, string>();
+const read = (file: string) => texts.get(file) ?? texts.set(file, textOf(file)).get(file) ?? '';
+const [gate = [], nightly = []] = [false, true].map((isNightly) =>
+  testFiles('.', true).filter((file) => isInGate(file, isNightly, read)),
+);
 
 function folder(t: TestContext): string {
   const path = mkdtempSync(join(tmpdir(), 'gate-'));
@@ -19,45 +22,58 @@ function folder(t: TestContext): string {
   return path;
 }
 
-test('every long test is in exactly one part', () => {
-  assert.deepEqual([...files.values()].flat().toSorted(), long);
-  assert.ok(long.includes('test/migration/kill.test.ts') && !long.includes('test/machine/apply.test.ts'));
-});
-
-test('the parts name only tests and sources that exist', () => {
-  const parts = Object.values(PARTS);
-  const prefixes = parts.flatMap(({ tests }) => tests);
+test('the night has every long test, and the gate repeats nothing of npm test', () => {
+  const soaks = globSync('test/**/*.soak.ts');
   assert.deepEqual(
-    prefixes.filter((prefix) => !long.some((file) => file.startsWith(prefix))),
+    [...soaks, ...gate].filter((file) => !nightly.includes(file)),
     [],
   );
-  assert.deepEqual(
-    parts.flatMap(({ sources }) => sources).filter((path) => !existsSync(path)),
-    [],
-  );
+  assert.ok(nightly.includes('test/migration/kill.test.ts') && !gate.includes('test/migration/kill.test.ts'));
+  assert.ok(!nightly.includes('test/machine/apply.test.ts'));
 });
 
-test('the manual names only parts that exist', () => {
+test('the manual names only long tests that exist', () => {
   const pages = globSync(['*.md', 'docs/**/*.md']).map(textOf).join('\n');
-  const named = [...pages.matchAll(/npm run soak -- ([a-z][\w-]*)/g)].map(([, part = '']) => part);
+  const named = [...pages.matchAll(/npm run soak -- ([a-z][\w/.-]*)/g)].map(([, pattern = '']) => pattern);
   assert.ok(named.length > 0);
   assert.deepEqual(
-    named.filter((part) => !Object.hasOwn(PARTS, part)),
+    named.filter((pattern) => matching(nightly, [pattern]).length === 0),
     [],
   );
 });
 
-test('a change touches the parts that test its code or use its helper, and no others', () => {
-  assert.deepEqual(touched('CHANGELOG.md'), []);
-  assert.deepEqual(touched('src/ledger/guard.ts'), [
-    'life-cycle',
-    'kubernetes-life-cycle',
-    'kubernetes-long-lives',
-    'kubernetes-cloud',
-    'migration',
-  ]);
-  assert.deepEqual(touched('src/ledger/guard.test.ts'), ['controller']);
-  assert.deepEqual(touched('test/migration/cutting-proxy.ts'), ['migration']);
+test('a result depends on the code that the test exercises, and not on docs or other tests', () => {
+  const files = {
+    'src/base/files.ts': 'machine cluster',
+    'src/platform/machine/successor.ts': 'machine',
+    'src/daemon/operator/a.ts': 'cluster',
+    'charts/app/values.yaml': 'cluster',
+    'test/cluster/lib/node.sh': 'cluster',
+    'test/support/installed-mariadb.ts': 'machine',
+    'test/fixtures/counter.ts': 'machine cluster',
+    'README.md': 'cluster',
+    'src/dashboard/page/a.tsx': '',
+    'src/base/files.test.ts': '',
+    'test/machine/kill.test.ts': '',
+    'CHANGELOG.md': '',
+    'docs/guides/routes.md': '',
+  };
+  const fake = (file: string) => (file === 'test/kubernetes/a.soak.ts' ? "read('README.md')" : read(file));
+  const machine = inputsOf('test/machine/mariadb-upgrade.soak.ts', read);
+  const cluster = inputsOf('test/kubernetes/a.soak.ts', fake);
+  for (const [file, expected] of Object.entries(files)) {
+    const found = [machine(file) && 'machine', cluster(file) && 'cluster'];
+    assert.equal(found.filter(Boolean).join(' '), expected, file);
+  }
+});
+
+test('a change selects the tests about it first, and a budget leaves out the rest', () => {
+  assert.deepEqual(touchedBy(['CHANGELOG.md'], gate, read), []);
+  assert.match(touchedBy(['src/database/galera/turn.ts'], gate, read)[0] ?? '', /galera/);
+  assert.match(touchedBy(['src/ledger/guard.ts'], gate, read)[0] ?? '', /ledger/);
+  const own = 'test/site/faults.soak.ts';
+  assert.equal(touchedBy(['src/ledger/guard.ts', own], gate, read)[0], own);
+  assert.deepEqual(withinBudget(['5', '6', '4', '2'], 10, Number), ['5', '4']);
 });
 
 test('the source changes with uncommitted and new files, but not with a commit or an ignored file', (t) => {
@@ -69,49 +85,29 @@ test('the source changes with uncommitted and new files, but not with a commit o
   git(root, ['init']);
   writeFileSync(join(root, '.gitignore'), 'ignored\n');
   commit();
-  const first = sourceOf(root);
+  const first = treeOf(root);
   writeFileSync(join(root, 'ignored'), '');
-  assert.equal(sourceOf(root), first);
+  assert.equal(treeOf(root), first);
   writeFileSync(join(root, 'new'), '');
-  const second = sourceOf(root);
-  assert.notEqual(second, first);
+  const second = treeOf(root);
+  assert.deepEqual(
+    filesIn(root, second).map(([path]) => path),
+    ['.gitignore', 'new'],
+  );
   assert.equal(git(root, ['status', '--short']), '?? new');
   commit();
-  assert.equal(sourceOf(root), second);
+  assert.equal(treeOf(root), second);
 });
 
-test('the latest run of a part on the same source counts, also after an interrupted write', (t) => {
-  const file = join(folder(t), 'state', 'gate.jsonl');
-  const run = { part: 'a', source: 'one', commit: '', seed: 1, seconds: 1, hasPassed: true, at: '' };
-  record(file, run);
-  record(file, { ...run, part: 'b', source: 'two' });
-  appendFileSync(file, '\n{"part":"a","sou');
-  record(file, { ...run, hasPassed: false });
-  assert.deepEqual([...latestRuns(file, 'one')], [['a', { ...run, hasPassed: false }]]);
+test("a file's last green run gives its duration, also after an interrupted write", (t) => {
+  const file = join(folder(t), 'state', 'results.jsonl');
+  const result = { file: 'test/a.soak.ts', mode: 'soak', isGreen: true, seconds: 7 } as const;
+  record(file, result);
+  appendFileSync(file, '\n{"file":"a","mo');
+  record(file, { ...result, seconds: 8 });
+  record(file, { ...result, seconds: 1, isGreen: false });
+  assert.equal(estimator(resultsIn(file), 'soak')(result.file), 8);
 });
-
-const green = (name: string) => ({ name, isGreen: true });
-
-test('an interrupted part continues with the files that have not passed, and keeps its time', () => {
-  const first = withAttempt(undefined, { end: 'interrupted', results: [green('x')], seconds: 60 });
-  assert.equal(first.hasPassed, false);
-  assert.deepEqual(dueFiles(['x', 'y'], first), ['y']);
-  const second = withAttempt(first, { end: 'passed', results: [green('y')], seconds: 5 });
-  assert.deepEqual(second, { hasPassed: true, failed: [], seconds: 65 });
-});
-
-for (const end of ['failed', 'interrupted'] as const)
-  test(`a part that has ${end === 'failed' ? 'ended' : 'been interrupted'} after a failure runs whole again, and the failure stays on record`, () => {
-    const first = withAttempt(undefined, { end: 'interrupted', results: [green('x')], seconds: 60 });
-    const second = withAttempt(first, {
-      end,
-      results: [green('y'), { name: 'z', isGreen: false }],
-      seconds: 5,
-    });
-    assert.deepEqual(dueFiles(['x', 'y', 'z'], second), ['x', 'y', 'z']);
-    const third = withAttempt(second, { end: 'passed', results: ['x', 'y', 'z'].map(green), seconds: 70 });
-    assert.deepEqual(third, { hasPassed: true, failed: ['z'], seconds: 70 });
-  });
 
 test('what a test downloads through a helper is fetched before it starts, and nothing else', () => {
   const of = (file: string): Downloads => downloadsOf([`test/${file}`], textOf);

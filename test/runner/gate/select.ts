@@ -1,56 +1,103 @@
-/** Decides which files a part runs, and which parts a change touches. Paths are relative to the repository. */
-import { dirname, join } from 'node:path';
-import type { Part } from './parts.ts';
+/** Decides which files the gate runs, and with which counts. Pure. */
+import { EXCLUSIVE } from '../test-files.ts';
+import { inputsOf, withImports, type Read } from './inputs.ts';
 
-type Parts = Readonly<Record<string, Part>>;
-/** Returns the text of a file, which is empty if there is none. */
-type Read = (file: string) => string;
+/** The repetitions in the gate and at night, which tests read from HOLDFAST_NAME. Each run has another seed, so they add up. */
+const COUNTS: Readonly<Record<string, readonly [gate: number, nightly: number]>> = {
+  ARCHIVE_STORIES: [5, 25],
+  AWAY_SECONDS: [8, 30],
+  BACKFILL_KILLS: [3, 20],
+  CONNECTION_CUTS: [4, 20],
+  CONTROLLER_FAULTS: [1_500, 10_000],
+  CONTROLLER_KILLS: [2, 10],
+  CUTS: [4, 8],
+  DATA_MEGABYTES: [4, 50],
+  DATABASE_FAULTS: [3, 6],
+  GALERA_ENDS: [1, 2],
+  GALERA_KILLS: [4, 12],
+  GALERA_ROUNDS: [3, 10],
+  KEYS: [600, 20_000],
+  KILLS: [8, 60],
+  LIFE_DECKS: [1, 2],
+  MIGRATION_FAILOVERS: [1, 2],
+  MIGRATORS: [2, 10],
+  POWER_CUTS: [3, 5],
+  RANDOM_CHANGE_ROUNDS: [1, 2],
+  RECORDED_CHANGES: [2, 400],
+  RESTORES: [4, 8],
+  RUNS: [50, 200],
+  SECOND_SERIES_KILLS: [4, 20],
+  SESSIONS: [500, 5_000],
+  SIMULATIONS: [25, 500],
+  STORIES: [5, 25],
+  SWITCHOVERS: [2, 5],
+  TABLE_HISTORIES: [4, 20],
+  TOPOLOGY_CHANGES: [2, 4],
+};
 
-/** Whether the gate gets more out of a file than `npm test` does. The tests in `src/` get other seeds. */
-export function isLong(file: string, parts: Parts, read: Read): boolean {
-  if (file.endsWith('.soak.ts') || file.startsWith('src/')) return true;
-  const counts = Object.values(parts).flatMap((part) => Object.keys(part.counts ?? {}));
-  const signs = ["/soak.ts'", "/counts.ts'", ...counts.map((name) => `HOLDFAST_${name}`)];
-  const text = read(file);
-  return !file.startsWith('test/runner/') && signs.some((sign) => text.includes(sign));
-}
+/** These test other people's programs, or the test cluster itself, which a change of Holdfast rarely affects. */
+const NIGHTLY =
+  /^test\/(cluster\/|kubernetes\/(builders|traefik|prometheus-operator)\.|.*(newer-series|second-series|second-server|newer-haproxy|real-servers|experiment)\.)/;
 
-/** Returns the files of each part, in the order in which they start. */
-export function filesByPart(long: readonly string[], parts: Parts): Map<string, string[]> {
-  const prefixes = Object.values(parts).flatMap(({ tests }) => tests);
-  const bestFor = (file: string): string | undefined =>
-    prefixes.filter((prefix) => file.startsWith(prefix)).toSorted((a, b) => b.length - a.length)[0];
-  return new Map(
-    Object.entries(parts).map(([name, { tests }]) => [
-      name,
-      tests.flatMap((prefix) => long.filter((file) => bestFor(file) === prefix)),
+/** @param env a count that is set there wins */
+export function countsOf(isNightly: boolean, env: NodeJS.ProcessEnv): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(COUNTS).map(([name, [gate, nightly]]) => [
+      `HOLDFAST_${name}`,
+      env[`HOLDFAST_${name}`] ?? String(isNightly ? nightly : gate),
     ]),
   );
 }
 
-export function touchedParts(
-  changed: readonly string[],
-  parts: Parts,
-  files: ReadonlyMap<string, readonly string[]>,
-  read: Read,
-): string[] {
-  return Object.entries(parts)
-    .filter(([name, { sources }]) => {
-      const own = withHelpers(files.get(name) ?? [], read);
-      const isSource = (file: string): boolean =>
-        !file.endsWith('.test.ts') && sources.some((prefix) => file.startsWith(prefix));
-      return changed.some((file) => own.has(file) || isSource(file));
-    })
-    .map(([name]) => name);
+/** The gate has the tests that `npm test` lacks. The night also repeats those that have a seed or a count. */
+export function isInGate(file: string, isNightly: boolean, read: Read): boolean {
+  if (file.startsWith('test/runner/')) return false;
+  const text = read(file);
+  const isLong = file.endsWith('.soak.ts') || text.includes("/soak.ts'");
+  if (!isNightly) return isLong && file.startsWith('test/') && !NIGHTLY.test(file);
+  return isLong || /\/counts\.ts'|'fast-check'|env\['HOLDFAST_/.test(text);
 }
 
-/** Imports are not followed into `src/`, where nearly everything would lead to everything. */
-export function withHelpers(tests: readonly string[], read: Read): Set<string> {
-  const found = new Set(tests);
-  for (const file of found)
-    for (const [, path = ''] of read(file).matchAll(/ from '(\.[^']+)'/g)) {
-      const imported = join(dirname(file), path);
-      if (imported.startsWith('test/')) found.add(imported);
-    }
-  return found;
+/** Returns the tests that exercise a changed file, with the most relevant first. */
+export function touchedBy(changed: readonly string[], tests: readonly string[], read: Read): string[] {
+  const texts = new Map(tests.map((test) => [test, read(test).toLowerCase()]));
+  const rarity = (word: string): number =>
+    Math.log(tests.length / (1 + [...texts.values()].filter((text) => text.includes(word)).length));
+  const weights = new Map(changed.flatMap(wordsOf).map((word) => [word, Math.max(0.1, rarity(word))]));
+  const scored = tests.flatMap((test) => {
+    const exercised = changed.filter(inputsOf(test, read));
+    if (exercised.length === 0) return [];
+    const own = withImports([test], read, 'test/');
+    // A word of a changed path says the most in the test's own path, and little if every test has it.
+    const score = exercised
+      .flatMap(wordsOf)
+      .map(
+        (word) =>
+          (weights.get(word) ?? 0) * (test.includes(word) ? 4 : Number(texts.get(test)?.includes(word))),
+      )
+      .reduce((sum, one) => sum + one, 0);
+    const bonus = exercised.includes(test) ? 1e6 : Number(exercised.some((file) => own.has(file)));
+    return [{ test, score: score + bonus }];
+  });
+  return scored.toSorted((a, b) => b.score - a.score).map(({ test }) => test);
+}
+
+function wordsOf(path: string): string[] {
+  const words = path.replace(/\..*/, '').split(/[/-]/).slice(1);
+  return [...new Set(words.filter((word) => word.length > 3).map((word) => word.replace(/s$/, '')))];
+}
+
+/** Returns the wall time that a file adds to a run, in which two usually run at once. */
+export function costOf(file: string, secondsOf: (file: string) => number): number {
+  return secondsOf(file) / (EXCLUSIVE.includes(file) ? 1 : 2);
+}
+
+/** Takes the files in their order, and skips each that no longer fits. */
+export function withinBudget(
+  files: readonly string[],
+  seconds: number,
+  cost: (file: string) => number,
+): string[] {
+  let left = seconds;
+  return files.filter((file) => cost(file) <= left && (left -= cost(file)) >= 0);
 }
