@@ -33,7 +33,6 @@ const ROLLOUT = '--timeout=180s';
 const GONE = 120_000;
 /** The `health.start` of a version that never becomes ready, and the controller's margin on top of it, in ms. */
 const START = 5_000;
-const RELEASE_MARGIN = 30_000;
 const MEMBERS = ['alice@example.org', 'bob@example.org', 'carol@example.org'];
 
 /** How long an Event may take to appear, in ms. */

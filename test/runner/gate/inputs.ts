@@ -54,9 +54,8 @@ export function inputsOf(test: string, read: Read): (file: string) => boolean {
   );
   const folders = ['test/fixtures/', ...helpers.map((file) => file.split('/', 2).join('/'))];
   return (file) => {
-    if (imported.has(file)) return true;
-    if (isTestFile(file, true)) return false;
-    if (file.endsWith('.md')) return text.includes(`${file}'`) || text.includes(`'${basename(file)}'`);
+    if (imported.has(file) || isTestFile(file, true)) return imported.has(file);
+    if (file.endsWith('.md')) return [`${file}'`, `'${basename(file)}'`].some((name) => text.includes(name));
     if (file.startsWith('examples/')) return needOf(test) === 'cluster' || text.includes('examples');
     const isData = file.includes('/fixtures/') || !file.endsWith('.ts');
     return runs(file) || text.includes(file) || (isData && folders.some((folder) => file.startsWith(folder)));
