@@ -9,6 +9,7 @@
  * - A log without a stored checkpoint gets a new origin.
  */
 import type { KeyObject } from 'node:crypto';
+import pLimit from 'p-limit';
 import { messageOf, OperationError } from '../base/errors.ts';
 import { sleep } from '../base/sleep.ts';
 import type { CheckpointStore } from './checkpoint-store.ts';
@@ -39,8 +40,8 @@ export class LogGuard {
   #logs = new Map<string, Guarded>();
   readonly #unsaved = new Set<string>();
   #hasChecked = false;
-  /** The tail of the queue that serialises checks and saves. */
-  #turn: Promise<unknown> = Promise.resolve();
+  /** Serializes checks and saves. */
+  readonly #inTurn = pLimit(1);
   #nextSave: Promise<void> | undefined;
   #savedAt = -Infinity;
   #nextCheck: PromiseWithResolvers<readonly Divergence[]> | undefined;
@@ -225,12 +226,6 @@ export class LogGuard {
   #unsigned(log: string, others: number): Guarded {
     const origin = others < this.mostLogs ? newOrigin(this.#app, log) : undefined;
     return { tree: EMPTY_TREE, origin, kept: undefined };
-  }
-
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#turn.then(work);
-    this.#turn = result.catch(() => undefined);
-    return result;
   }
 }
 

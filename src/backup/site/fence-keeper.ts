@@ -1,6 +1,6 @@
 /** Keeps the database's servers open or closed to the application. They start closed, so this also opens each that has restarted. */
+import pLimit from 'p-limit';
 import { sleep } from '../../base/sleep.ts';
-import { Turns } from '../../base/turns.ts';
 import type { Work } from '../restore/work.ts';
 import { requirePrimary } from '../restore/swap.ts';
 import type { BackupServer } from '../../database/backup/backup-server.ts';
@@ -16,7 +16,7 @@ export class FenceKeeper {
   #goal: 'open' | 'closed' | undefined;
   /** The last request to each server. They are sent in order, and a server that hangs delays no other. */
   readonly #requests = new Map<string, Promise<unknown>>();
-  readonly #turns = new Turns(1);
+  readonly #inTurn = pLimit(1);
   /** The position is deleted, so the application may write. */
   isOpen = false;
 
@@ -37,7 +37,7 @@ export class FenceKeeper {
   /** If this fails, it is tried again in the background. */
   open(): Promise<void> {
     this.#goal = 'open';
-    return this.#turns.take(async () => {
+    return this.#inTurn(async () => {
       if (this.isOpen || this.#goal !== 'open') return;
       const { server } = await requirePrimary(this.#work);
       await positionOn(server.site, this.#work, { set: null });
@@ -49,7 +49,7 @@ export class FenceKeeper {
   /** Resolves when the primary and every other server that responds are closed. */
   close(): Promise<void> {
     [this.#goal, this.isOpen] = ['closed', false];
-    return this.#turns.take(async () => {
+    return this.#inTurn(async () => {
       const all = (await this.#work.installation.servers()).map((server) => this.#tell(server));
       await Promise.race([Promise.allSettled(all), sleep(PATIENCE_MS)]);
       await this.#tell((await requirePrimary(this.#work)).server);

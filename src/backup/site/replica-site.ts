@@ -1,7 +1,7 @@
 /** A site while it follows the archive. The archive's end, rows and files are followed independently, so that a restore or a large file delays nothing else. */
+import pLimit from 'p-limit';
 import { restartDelay } from '../../base/backoff.ts';
 import type { ArchiveTail } from './archive-tail.ts';
-import { Turns } from '../../base/turns.ts';
 import type { Work } from '../restore/work.ts';
 import { OperationError, messageOf } from '../../base/errors.ts';
 import { RowFollower } from './row-follower.ts';
@@ -24,7 +24,7 @@ export class ReplicaSite {
   readonly rows: RowFollower;
   readonly files: FileMirror;
   readonly #work: Work;
-  readonly #turns = { archive: new Turns(1), rows: new Turns(1), files: new Turns(1) };
+  readonly #queues = { archive: pLimit(1), rows: pLimit(1), files: pLimit(1) };
   readonly #over = new AbortController();
   /** Between the steps of a promotion, the site must not pass its point. */
   goal: (PromotionGoal & { readonly releasedAt?: number }) | undefined;
@@ -69,7 +69,7 @@ export class ReplicaSite {
   }
 
   #inTurn<Result>(part: Part, task: () => Promise<Result>): Promise<Result> {
-    return this.#turns[part].take(() => {
+    return this.#queues[part](() => {
       if (this.#work.signal.aborted)
         throw new OperationError('the role of this site has changed. See: holdfast site status');
       return task();

@@ -3,6 +3,7 @@
  * serialised, and are saved before they take effect.
  */
 import { randomUUID } from 'node:crypto';
+import pLimit from 'p-limit';
 import type { App, Service } from '../../app/model.ts';
 import { defined } from '../../base/defined.ts';
 import { UserError } from '../../base/errors.ts';
@@ -30,7 +31,7 @@ export class DesiredStore<P extends ResolvedApp> {
   readonly #store: ControllerStateStore;
   readonly #onChange: () => void;
   #settings: ControllerState = { scale: {}, restarts: {} };
-  #turn: Promise<void> = Promise.resolve();
+  readonly #queue = pLimit(1);
   #desired: P | undefined;
   #active: P | undefined;
   /** The instances that were last observed. A service without a running one needs no canary. */
@@ -199,9 +200,7 @@ export class DesiredStore<P extends ResolvedApp> {
   }
 
   async #inTurn(work: () => Promise<void>): Promise<void> {
-    const done = this.#turn.then(work);
-    this.#turn = done.catch(() => undefined);
-    await done;
+    await this.#queue(work);
     this.#onChange();
   }
 }

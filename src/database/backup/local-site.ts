@@ -1,4 +1,5 @@
 /** The `SiteServer` of a server whose files and socket are at hand. */
+import pLimit from 'p-limit';
 import {
   POSITION_TABLE,
   createPositionSql,
@@ -9,7 +10,6 @@ import {
 } from './site-fence.ts';
 import { OperationError } from '../../base/errors.ts';
 import { serverPaths } from '../server/server-config.ts';
-import { Turns } from '../../base/turns.ts';
 import type { SiteServer, ApplyRequest, StoredPosition, PositionRequest } from './backup-server.ts';
 import { type Account, quotedName } from '../accounts.ts';
 import { errorNumber } from '../server-error.ts';
@@ -37,14 +37,14 @@ export class LocalSite implements SiteServer {
   readonly #deps: SiteDependencies;
   /** The fence whose change has been completed, which the variable alone does not show. */
   #completed: boolean | undefined;
-  readonly #fencing = new Turns(1);
+  readonly #fencing = pLimit(1);
 
   constructor(deps: SiteDependencies) {
     this.#deps = deps;
   }
 
   fence({ isClosed }: Parameters<SiteServer['fence']>[0]): Promise<boolean> {
-    return this.#fencing.take(() =>
+    return this.#fencing(() =>
       this.#withSession(async (session) => {
         const wasClosed = await isFenced(session);
         if (isClosed === undefined) return wasClosed;

@@ -5,6 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import pLimit from 'p-limit';
 import { errorCode, OperationError } from '../../base/errors.ts';
 import { readIfThere } from '../../base/files.ts';
 import { storedData, writeStamp, type DataStamp } from '../data-stamp.ts';
@@ -55,7 +56,7 @@ const LSN = "SHOW GLOBAL STATUS LIKE 'Innodb_lsn_current'";
 export class DataGuard {
   readonly #deps: DataGuardDependencies;
   #run: Run = {};
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = pLimit(1);
   /** Why the server must not use the data, as of the last check. */
   mismatch: string | undefined;
   /** The last record that this guard wrote. */
@@ -180,12 +181,6 @@ export class DataGuard {
   async #writeRecord(record: DataStamp): Promise<void> {
     await this.#deps.records.write(record);
     this.record = record;
-  }
-
-  #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
-    const result = this.#last.then(work);
-    this.#last = result.catch(() => undefined);
-    return result;
   }
 }
 

@@ -1,6 +1,7 @@
 /** Answers the primary's questions about this member's copy of the data. */
 import { join } from 'node:path';
 import * as z from 'zod';
+import pLimit from 'p-limit';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import { OperationError } from '../../base/errors.ts';
 import { readIfThere, writeFileSafely } from '../../base/files.ts';
@@ -52,7 +53,7 @@ export class OwnCopy {
   readonly #described = new Map<string, ComparedTable>();
   #lineage: Promise<Lineage> | undefined;
   /** The questions that use the session take turns. */
-  #turn: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = pLimit(1);
   #hasSnapshot = false;
 
   constructor(deps: OwnCopyDependencies) {
@@ -66,9 +67,7 @@ export class OwnCopy {
   readonly ask = ((question: Question): Promise<unknown> => {
     if (question.ask === 'survey') return this.#survey();
     if (question.ask === 'remember') return this.#remember(question.lineage);
-    const answer = this.#turn.then(() => this.#read(question));
-    this.#turn = answer.catch(() => undefined);
-    return answer;
+    return this.#inTurn(() => this.#read(question));
   }) as Ask;
 
   /** Call it before the server's first start, when all tables that there are come from an earlier release. */

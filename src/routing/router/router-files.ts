@@ -1,6 +1,7 @@
 /** The files that HAProxy starts from: its configuration, its scripts, its routes, and the maps of each stateful service. */
 import { readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import pLimit from 'p-limit';
 import { readIfThere } from '../../base/files.ts';
 import type { OwnerTable } from '../owner-table.ts';
 import { haproxyConfig } from './config/haproxy-config.ts';
@@ -18,7 +19,7 @@ type Validate = (file: string) => Promise<void>;
 export class RouterFiles {
   readonly #folder: string;
   /** Serializes writes. */
-  #writing: Promise<void> = Promise.resolve();
+  readonly #inTurn = pLimit(1);
   /** The most recently requested configuration. */
   #config: { readonly text: string; readonly written: Promise<void> } | undefined;
 
@@ -94,12 +95,6 @@ export class RouterFiles {
 
   async #write(path: string, text: string): Promise<void> {
     await this.#inTurn(() => replace(path, text));
-  }
-
-  async #inTurn(write: () => Promise<void>): Promise<void> {
-    const written = this.#writing.then(write);
-    this.#writing = written.catch(() => undefined);
-    await written;
   }
 }
 

@@ -1,4 +1,5 @@
 /** Stores the files of a volume. What the previous snapshot has is neither read nor written again. */
+import pLimit from 'p-limit';
 import { sha256 } from '../../../base/digest.ts';
 import { OperationError } from '../../../base/errors.ts';
 import { counted, megabytes } from '../../../base/format.ts';
@@ -19,7 +20,6 @@ import {
 } from './snapshot-format.ts';
 import { readPiece, readSnapshot, writePiece, writeSnapshot } from './snapshots.ts';
 import { FILES_AT_ONCE, storeFile, untilNextTick, type SnapshotRequest } from './store-file.ts';
-import { Turns } from '../../../base/turns.ts';
 
 export interface TakenSnapshot extends Snapshot {
   /** Names a file that it lacks. The note cannot, because it is not encrypted. */
@@ -29,7 +29,7 @@ export interface TakenSnapshot extends Snapshot {
 const EMPTY_SHA256 = sha256('');
 const PIECES_AT_ONCE = 8;
 /** Volumes are stored side by side, so this bounds the memory of all of them. One that hangs cannot take every turn. */
-const ALL_VOLUMES = new Turns(FILES_AT_ONCE + 4);
+const ALL_VOLUMES = pLimit(FILES_AT_ONCE + 4);
 
 export type SnapshotSummary = Pick<TakenSnapshot, 'volume' | 'time' | 'files' | 'bytes' | 'changing'>;
 
@@ -200,7 +200,7 @@ interface Compared {
 }
 
 class TreeReader {
-  readonly #turns = new Turns(FILES_AT_ONCE);
+  readonly #inTurn = pLimit(FILES_AT_ONCE);
   readonly #files: VolumeFiles;
   readonly #source: TreeSource;
   readonly #previous: PreviousListing;
@@ -230,7 +230,7 @@ class TreeReader {
     const unread = compared.filter(({ entry }) => entry === undefined);
     if (unread.length > 0) await untilNextTick(compared.map(({ found }) => found));
     const read = async (one: Compared): Promise<void> => {
-      one.entry = await this.#turns.take(() => ALL_VOLUMES.take(() => this.#read(one.found, one.known)));
+      one.entry = await this.#inTurn(() => ALL_VOLUMES(() => this.#read(one.found, one.known)));
     };
     for await (const _ of mapAhead(ReadableStream.from(unread), FILES_AT_ONCE, read)) this.#report();
     const entries = compared.map(({ found, entry = found }) => entry);

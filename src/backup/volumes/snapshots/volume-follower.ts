@@ -1,4 +1,5 @@
 /** Keeps the archive's copy of one volume up to date, one scan at a time. */
+import pLimit from 'p-limit';
 import { messageOf, OperationError } from '../../../base/errors.ts';
 import type { VolumeCheck } from '../../archive/format.ts';
 import type { VolumeFiles, Volumes } from '../files/volume-files.ts';
@@ -35,7 +36,7 @@ export class VolumeFollower {
   /** Until then, the archive has everything unless the watch has seen a change. */
   #trustedUntil = 0;
   #reopenedAt = -Infinity;
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = pLimit(1);
   /** The snapshot that the next one builds on. */
   previous: Snapshot | undefined;
   checked: VolumeCheck | undefined;
@@ -63,13 +64,13 @@ export class VolumeFollower {
   /** Returns the chunks that were used before this call, once all others are in a snapshot or of no use any more. */
   async unnamedChunks(): Promise<string[]> {
     const chunks = this.#large?.chunks ?? [];
-    await this.#queue;
+    await this.#inTurn(() => undefined);
     return chunks;
   }
 
   /** It begins after the rounds that were requested before it. */
   take(round: Round): Promise<TakenSnapshot> {
-    return this.#queued(async () => {
+    return this.#inTurn(async () => {
       const { volume, now } = this.#deps;
       this.activity = { at: now(), text: `a snapshot of ${volume} is starting` };
       try {
@@ -88,13 +89,7 @@ export class VolumeFollower {
   }
 
   close(): Promise<void> {
-    return this.#queued(() => this.#close());
-  }
-
-  #queued<Result>(work: () => Promise<Result>): Promise<Result> {
-    const result = this.#queue.then(work);
-    this.#queue = result.catch(() => undefined);
-    return result;
+    return this.#inTurn(() => this.#close());
   }
 
   async #takeUnlessQuiet(round: Round): Promise<TakenSnapshot> {

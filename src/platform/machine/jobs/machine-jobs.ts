@@ -1,5 +1,6 @@
 /** Runs scheduled jobs on a machine. A run is a process of its own, so it outlives the controller. */
 import { randomBytes } from 'node:crypto';
+import pLimit from 'p-limit';
 import { jobId } from '../../../app/jobs/job-id.ts';
 import type { App, ScheduledJob, Service } from '../../../app/model.ts';
 import { defined } from '../../../base/defined.ts';
@@ -28,7 +29,8 @@ export class MachineJobs {
   readonly #records = new Map<string, JobRecord>();
   /** The ids of the newest runs that this controller has started, by job. */
   readonly #started = new Map<string, string>();
-  #turn: Promise<unknown> = Promise.resolve();
+  /** Nothing may see a run between its record and its start, because it would seem to have ended. */
+  readonly #inTurn = pLimit(1);
   #isEnding = false;
 
   constructor(table: ProcessTable, place: { readonly folder: string; readonly state: StateFolder }) {
@@ -148,13 +150,6 @@ export class MachineJobs {
   async #save(name: string, record: JobRecord): Promise<void> {
     await this.#files.write(name, record);
     this.#records.set(name, record);
-  }
-
-  /** Nothing may see a run between its record and its start, because it would seem to have ended. */
-  #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
-    const done = this.#turn.then(work);
-    this.#turn = done.catch(() => undefined);
-    return done;
   }
 }
 

@@ -5,6 +5,7 @@
  */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import pLimit from 'p-limit';
 import { OperationError } from '../../../base/errors.ts';
 import { decodeStored, encodeStored } from '../../../routing/handoff/stored-table.ts';
 import type { OwnerTable } from '../../../routing/owner-table.ts';
@@ -32,7 +33,7 @@ export class TableFiles {
   readonly #kept = new Map<string, StoredTable>();
   readonly #journals = new Map<string, TableJournal>();
   /** Serializes publishing. */
-  #publishing: Promise<void> = Promise.resolve();
+  readonly #inTurn = pLimit(1);
 
   constructor(folder: string) {
     this.#folder = folder;
@@ -75,9 +76,7 @@ export class TableFiles {
    * @throws OperationError when another table has been published in the meantime
    */
   async publish(table: OwnerTable, reason: string, changes?: string): Promise<void> {
-    const published = this.#publishing.then(() => this.#publish(table, reason, changes));
-    this.#publishing = published.catch(() => undefined);
-    await published;
+    await this.#inTurn(() => this.#publish(table, reason, changes));
   }
 
   async #publish(table: OwnerTable, reason: string, changes: string | undefined): Promise<void> {
