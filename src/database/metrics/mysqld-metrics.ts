@@ -1,8 +1,8 @@
 /**
- * Formats a server's status as Prometheus metrics. The names match mysqld_exporter, so existing dashboards and alerts
+ * Turns a server's status into Prometheus samples. The names match mysqld_exporter, so existing dashboards and alerts
  * work. Pure.
  */
-import { labelPairs, type Labels } from '../../base/metrics/exposition.ts';
+import type { Labels, Sample } from '../../base/metrics/exposition.ts';
 
 export type SnapshotRow = Readonly<Record<string, string | number | null>>;
 
@@ -12,13 +12,6 @@ export interface ServerSnapshot {
   readonly variables: readonly SnapshotRow[];
   /** The rows of SHOW ALL SLAVES STATUS, one per upstream. */
   readonly replicas: readonly SnapshotRow[];
-}
-
-interface Sample {
-  readonly name: string;
-  readonly type: 'counter' | 'gauge' | 'untyped';
-  readonly value: number;
-  readonly labels?: Labels;
 }
 
 /** Status variables with these prefixes become one metric, with the rest of the name as a label. */
@@ -44,18 +37,11 @@ const WORDS: Readonly<Record<string, number>> = {
   disconnected: 0,
 };
 
-/**
- * Returns the Prometheus text format.
- * @param shown undefined if the server does not respond
- */
-export function metricsText(shown: ServerSnapshot | undefined): string {
-  const up: Sample = { name: 'mysql_up', type: 'gauge', value: shown === undefined ? 0 : 1 };
-  const samples = shown === undefined ? [up] : [up, ...samplesOf(shown)];
-  // Samples of the same metric must be adjacent.
-  const families = Map.groupBy(samples, ({ name }) => name);
-  return [...families]
-    .map(([name, all]) => `# TYPE ${name} ${all[0]?.type}\n${all.map(line).join('')}`)
-    .join('');
+/** @param snapshot undefined if the server does not respond */
+export function mysqldSamples(snapshot: ServerSnapshot | undefined): Sample[] {
+  const help = 'Whether the server responds.';
+  const up = { name: 'mysql_up', help, labels: {}, value: Number(snapshot !== undefined) };
+  return snapshot === undefined ? [up] : [up, ...samplesOf(snapshot)];
 }
 
 function samplesOf({ status, variables, replicas }: ServerSnapshot): Sample[] {
@@ -67,32 +53,33 @@ function samplesOf({ status, variables, replicas }: ServerSnapshot): Sample[] {
     ...variables.flatMap((row) =>
       numbered(row['Value'], (value) => ({
         name: `mysql_global_variables_${safe(nameIn(row))}`,
-        type: 'gauge',
+        help: 'From SHOW GLOBAL VARIABLES.',
+        labels: {},
         value,
       })),
     ),
-    { name: 'mysql_version_info', type: 'gauge', value: 1, labels },
+    { name: 'mysql_version_info', help: "The server's version.", value: 1, labels },
     ...replicas.flatMap(replicaSamples),
   ];
 }
 
 function statusSample(name: string, value: number): Sample {
-  const about = (short: string): string => `mysql_global_status_${short}`;
+  const sample = (short: string, labels: Labels = {}): Sample => ({
+    name: `mysql_global_status_${short}`,
+    help: 'From SHOW GLOBAL STATUS.',
+    labels,
+    value,
+  });
   if (name.startsWith(PAGES)) {
     const what = name.slice(PAGES.length);
     return PAGE_STATES.has(what)
-      ? { name: about('buffer_pool_pages'), type: 'gauge', value, labels: { state: what } }
-      : {
-          name: about('buffer_pool_page_changes_total'),
-          type: 'counter',
-          value,
-          labels: { operation: what },
-        };
+      ? sample('buffer_pool_pages', { state: what })
+      : sample('buffer_pool_page_changes_total', { operation: what });
   }
   const group = GROUPS.find(([prefix]) => name.startsWith(prefix));
-  if (group === undefined) return { name: about(safe(name)), type: 'untyped', value };
+  if (group === undefined) return sample(safe(name));
   const [prefix, short, label] = group;
-  return { name: about(short), type: 'counter', value, labels: { [label]: name.slice(prefix.length) } };
+  return sample(short, { [label]: name.slice(prefix.length) });
 }
 
 function replicaSamples(row: SnapshotRow): Sample[] {
@@ -105,7 +92,7 @@ function replicaSamples(row: SnapshotRow): Sample[] {
   return Object.entries(row).flatMap(([column, shown]) =>
     numbered(shown, (value) => ({
       name: `mysql_slave_status_${safe(column.toLowerCase())}`,
-      type: 'untyped',
+      help: 'From SHOW ALL SLAVES STATUS.',
       value,
       labels,
     })),
@@ -125,9 +112,4 @@ function nameIn(row: SnapshotRow): string {
 
 function safe(name: string): string {
   return name.replaceAll(/[^a-z0-9_]/g, '_');
-}
-
-function line({ name, labels = {}, value }: Sample): string {
-  const all = labelPairs(labels);
-  return `${name}${all.length === 0 ? '' : `{${all.join(',')}}`} ${value}\n`;
 }

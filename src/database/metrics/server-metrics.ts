@@ -3,7 +3,7 @@ import { defineMetrics, exposition } from '../../base/metrics/exposition.ts';
 import type { Account } from '../accounts.ts';
 import { ServerSession } from '../server/server-session.ts';
 import { volumeOf } from '../server/volume.ts';
-import { metricsText, type ServerSnapshot } from './mysqld-metrics.ts';
+import { mysqldSamples, type ServerSnapshot } from './mysqld-metrics.ts';
 
 /** The timeout of each query, in ms. Prometheus waits 10 s for the whole scrape. */
 const QUERY_TIMEOUT = 2_000;
@@ -34,7 +34,7 @@ export async function serverMetrics({ socketPath, admin, folder, lag }: Measured
     holdfast_database_volume_free_bytes: volume?.free,
     holdfast_database_replication_lag_seconds: behind,
   });
-  return `${metricsText(snapshot)}${await exposition(own)}`;
+  return exposition([...mysqldSamples(snapshot), ...own]);
 }
 
 /** Returns undefined if a query fails or takes longer than `timeout` ms. */
