@@ -2,11 +2,11 @@
  * A watch, which delivers one JSON event on each line until the server ends it
  * (https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes).
  */
+import { lines } from '../../base/lines.ts';
 import { OperationError } from '../../base/errors.ts';
 import type { KubeClient } from '../kube-client.ts';
 import { KubeApiError, parseObject, type KubeStatus } from '../kube-error.ts';
 import type { KubeObject, ResourceType } from '../kube-object.ts';
-import { lines } from './lines.ts';
 import { asSelected, selectionPath, type Selector } from '../list.ts';
 
 export interface WatchEvent<T extends KubeObject> {
@@ -41,7 +41,7 @@ export async function* watch<T extends KubeObject>(
     timeoutSeconds: String(options.timeoutSeconds),
   });
   for await (const line of lines(client.stream(path, options.signal, options.onOpen)))
-    yield readEvent<T>(type, line, options);
+    if (line !== '') yield readEvent<T>(type, line, options);
 }
 
 function readEvent<T extends KubeObject>(

@@ -2,6 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import { StringDecoder } from 'node:string_decoder';
 import { OperationError } from '../../base/errors.ts';
+import { lines } from '../../base/lines.ts';
 
 /** The size limit of one request body. */
 export const BODY_BYTES = 64 * 1024 * 1024;
@@ -25,13 +26,8 @@ export async function readText(request: IncomingMessage): Promise<string> {
  * @throws BodyTooLargeError, or OperationError if a line is not JSON
  */
 export async function* jsonLines(request: IncomingMessage): AsyncGenerator {
-  let rest = '';
-  for await (const piece of pieces(request)) {
-    const lines = (rest + piece).split('\n');
-    rest = lines.pop() ?? '';
-    for (const line of lines) if (line !== '') yield parse(line);
-  }
-  if (rest !== '') yield parse(rest);
+  for await (const line of lines(pieces(request), { longest: BODY_BYTES, keepsUnterminated: true }))
+    if (line !== '') yield parse(line);
 }
 
 async function* pieces(request: IncomingMessage): AsyncGenerator<string> {

@@ -2,7 +2,7 @@
 import { sleep } from '../../../base/sleep.ts';
 import type { KubeClient } from '../../../kube/kube-client.ts';
 import { KubeApiError } from '../../../kube/kube-error.ts';
-import { lines } from '../../../kube/watch/lines.ts';
+import { lines } from '../../../base/lines.ts';
 import type { LogLine } from '../../app-client.ts';
 import { logPath, stampedLine, type LogSource } from './log-source.ts';
 
@@ -45,7 +45,8 @@ export class ContainerTail {
   async read(source: LogSource, signal: AbortSignal): Promise<void> {
     const path = logPath(source, { follow: 'true', timestamps: 'true', ...this.#from() });
     try {
-      for await (const line of lines(this.#client.stream(path, signal))) this.#emitLine(source.id, line);
+      for await (const line of lines(this.#client.stream(path, signal)))
+        if (line !== '') this.#emitLine(source.id, line);
     } catch (error) {
       if (!signal.aborted && !isRestarting(error)) this.#options.onError(error);
     }

@@ -23,8 +23,9 @@ test('lines come out whole however the stream is chunked, even within a characte
   );
 });
 
-test('an unfinished last line and empty lines are left out', async () => {
-  assert.deepEqual(await all(lines(pieces(Buffer.from('a\n\nb\n{"unfin'), 3))), ['a', 'b']);
+test('an unfinished last line is left out, unless it is asked for', async () => {
+  assert.deepEqual(await all(lines(pieces(Buffer.from('a\n\nb\n{"unfin'), 3))), ['a', '', 'b']);
+  assert.deepEqual(await all(lines(pieces(Buffer.from('a\nb'), 3), { keepsUnterminated: true })), ['a', 'b']);
 });
 
 test('an endless line is rejected before it fills the memory', async () => {
