@@ -1,17 +1,20 @@
-/** Decodes a small text file that a person has saved with an editor. Pure. */
+/** Decodes the text files that people save with an editor or a shell. Pure. */
+import { TextDecoder } from 'node:util';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { orUndefined } from './or-undefined.ts';
 
 /**
- * Decodes UTF-8, or UTF-16 with a byte order mark, which some Windows editors and shells write. The mark is dropped.
- * Returns undefined for anything else, because guessing would silently change the text.
+ * Returns a decoder for UTF-8, or for UTF-16 with a byte order mark, which some Windows programs write. It drops the mark.
+ * @param start the file, or its first bytes
+ * @param fatal whether invalid bytes throw a TypeError. Otherwise they become U+FFFD.
  */
-export function fileText(content: Uint8Array): string | undefined {
-  const decoder = new TextDecoder(encodingOf(content), { fatal: true });
-  return orUndefined(() => decoder.decode(content), TypeError);
+export function textDecoder(start: Uint8Array, { fatal = true } = {}): TextDecoder {
+  return new TextDecoder(getBOMEncoding(start) ?? 'utf-8', { fatal });
 }
 
-/** Returns the encoding that a file's byte order mark announces. */
-export function encodingOf([first, second]: Uint8Array): string {
-  if (first === 0xff && second === 0xfe) return 'utf-16le';
-  return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8';
+/** Returns undefined for any other encoding, because guessing would silently change the text. */
+export function fileText(content: Uint8Array): string | undefined {
+  const text = orUndefined(() => textDecoder(content).decode(content), TypeError);
+  // Text has no NUL. UTF-32, and UTF-16 without a mark, decode without an error, but are full of them.
+  return text?.includes('\0') === true ? undefined : text;
 }

@@ -1,6 +1,7 @@
 /** Reads the output of `ledger tail --json`, even if an editor or a shell has changed its encoding or line endings. */
-import { TextDecoder } from 'node:util';
-import { encodingOf } from '../base/file-text.ts';
+import type { TextDecoder } from 'node:util';
+import { textDecoder } from '../base/file-text.ts';
+import { lines, LineTooLongError } from '../base/lines.ts';
 import type { Entry } from './entry.ts';
 import { MAX_PAYLOAD_BYTES } from './limits.ts';
 import type { LogCheck } from './log-check.ts';
@@ -16,29 +17,23 @@ export async function readExport(
 ): Promise<void> {
   let number = 0;
   try {
-    for await (const line of linesOf(chunks)) {
+    for await (const line of lines(decoded(chunks), { longest: LONGEST_LINE, keepsUnterminated: true })) {
       if (line.trim() !== '') check.add([entryIn(line)]);
       number += 1;
     }
   } catch (error) {
-    if (error instanceof SyntaxError) check.note(`line ${number + 1} is not an entry in JSON`);
+    if (error instanceof SyntaxError || error instanceof LineTooLongError)
+      check.note(`line ${number + 1} is not an entry in JSON`);
     else if (Object(error).code === 'ERR_ENCODING_INVALID_ENCODED_DATA')
       check.note('the file is neither UTF-8 nor UTF-16 with a byte order mark');
     else throw error;
   }
 }
 
-async function* linesOf(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): AsyncGenerator<string> {
+async function* decoded(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): AsyncGenerator<string> {
   let decoder: TextDecoder | undefined;
-  let rest = '';
-  for await (const chunk of chunks) {
-    decoder ??= new TextDecoder(encodingOf(chunk), { fatal: true });
-    const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n');
-    rest = lines.pop() ?? '';
-    yield* lines;
-    if (rest.length > LONGEST_LINE) throw new SyntaxError('the line is too long');
-  }
-  yield rest + (decoder?.decode() ?? '');
+  for await (const chunk of chunks) yield (decoder ??= textDecoder(chunk)).decode(chunk, { stream: true });
+  yield decoder?.decode() ?? '';
 }
 
 /** @throws SyntaxError */

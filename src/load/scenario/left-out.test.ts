@@ -194,7 +194,7 @@ test('a file in another encoding is read, or refused with the cause', () => {
     assert.deepEqual(pathsOf(readScenario(content, 'log').steps), ['/a']);
   assert.throws(
     () => readScenario(Buffer.from(line, 'utf16le'), 'a.log'),
-    /UTF-16 without a byte order mark/,
+    /not UTF-8 text, nor UTF-16 with a byte order mark/,
   );
   assert.throws(() => readScenario(Buffer.from('PK\x03\x04'), 'a.har'), /is a ZIP file/);
   assert.throws(() => readScenario(Buffer.from(common('PUT /a HTTP/1.1')), 'a.log'), /\n {2}1 neither GET/);

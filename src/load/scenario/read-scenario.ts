@@ -1,6 +1,6 @@
 /** Detects whether a file is a written scenario, an HTTP Archive or an access log, and parses it. Pure. */
 import { UserError } from '../../base/errors.ts';
-import { fileText } from '../../base/file-text.ts';
+import { fileText, textDecoder } from '../../base/file-text.ts';
 import { looksLikeLog, readAccessLog } from './access-log.ts';
 import { readArchive } from './http-archive.ts';
 import { parseScenario } from './parse-scenario.ts';
@@ -21,7 +21,7 @@ const MOST_BYTES = { written: 1_000_000, archive: 256 * 1_048_576, log: 256 * 1_
 /** This many bytes are inspected to detect the kind of file. */
 const BEGINNING = 65_536;
 
-/** The magic numbers of compressed and wrongly encoded files, each with advice. */
+/** The magic numbers of compressed files, each with advice. */
 const PACKED = [
   [/^1f8b/, 'is compressed. Unpack it with gunzip'],
   [/^504b0304/, 'is a ZIP file. Unpack it with unzip'],
@@ -29,8 +29,6 @@ const PACKED = [
   [/^fd377a58/, 'is compressed. Unpack it with unxz'],
   [/^425a68..3141/, 'is compressed. Unpack it with bunzip2'],
   [/^78(?:9c|da)/, 'is compressed with zlib. Unpack it'],
-  [/^(?:fffe0000|0000feff)/, 'is UTF-32. Convert it to UTF-8'],
-  [/^(?:(?!00)..00){4}|^(?:00(?!00)..){4}/, 'is UTF-16 without a byte order mark. Convert it to UTF-8'],
 ] as const;
 
 /**
@@ -43,13 +41,23 @@ export function readScenario(content: Buffer, file: string, hosts: readonly stri
   const kind = ENDINGS.find(([ending]) => ending.test(file))?.[1] ?? kindOf(content);
   if (content.length > MOST_BYTES[kind])
     throw new UserError(`${file} has ${content.length} bytes; it may have at most ${MOST_BYTES[kind]}.`);
-  if (kind === 'log') return recordedScenario(readAccessLog(lenientText(content), file, hosts), file);
+  if (kind === 'log') return recordedScenario(readAccessLog(logText(content, file), file, hosts), file);
   if (kind === 'written' && hosts.length > 0) throw new UserError(ONLY_RECORDINGS);
   const text = fileText(content);
-  if (text === undefined) throw new UserError(`${file} is not UTF-8 text. Save it as UTF-8.`);
+  if (text === undefined) throw notText(file);
   return kind === 'archive'
     ? recordedScenario(readArchive(text, file, hosts), file)
     : parseScenario(text, file);
+}
+
+function logText(content: Buffer, file: string): string {
+  const text = lenientText(content);
+  if (!looksLikeLog(text) && fileText(content) === undefined) throw notText(file);
+  return text;
+}
+
+function notText(file: string): UserError {
+  return new UserError(`${file} is not UTF-8 text, nor UTF-16 with a byte order mark. Save it as UTF-8.`);
 }
 
 function requireUnpacked(content: Buffer, file: string): void {
@@ -66,5 +74,5 @@ function kindOf(content: Buffer): Kind {
 
 /** A log contains whatever bytes its clients have sent, so invalid ones are replaced. */
 function lenientText(content: Buffer): string {
-  return fileText(content) ?? content.toString('utf8');
+  return textDecoder(content, { fatal: false }).decode(content);
 }

@@ -5,12 +5,12 @@
  */
 
 import { crc32 } from 'node:zlib';
+import { textDecoder } from '../../base/file-text.ts';
 import { replacePlaceholders, type Placeholders } from '../files/placeholders.ts';
-import { decodeText, guessText } from '../files/text.ts';
 
-/** Takes the file's raw content. Pass `placeholders` only for a repeatable file. */
+/** Takes the raw content of a file that `readMigrations` has accepted. Pass `placeholders` only for a repeatable file. */
 export function flywayChecksum(content: Uint8Array, placeholders?: Placeholders): number {
-  const whole = decodeText(content) ?? guessText(content);
+  const whole = textDecoder(content).decode(content);
   const text = placeholders ? replacePlaceholders(whole, placeholders).text : whole;
   return crc32(text.split(/\r\n|\r|\n/).join('')) | 0;
 }

@@ -12,11 +12,11 @@ import { readDirectives } from './directives.ts';
 import type { MigrationFile, Statement } from './migration-set.ts';
 import { missingValue, replacePlaceholders, type Placeholders } from './placeholders.ts';
 import { splitStatements, type SplitProblem, type SplitStatement } from '../sql/statements.ts';
-import { decodeText, firstBadLine, guessText } from './text.ts';
+import { NOT_UTF8 } from './text.ts';
 
 export interface NamedFile {
   readonly file: string;
-  readonly content: Uint8Array;
+  readonly content: string;
   readonly name: Extract<FileName, { kind: 'versioned' | 'repeatable' }>;
 }
 
@@ -92,11 +92,11 @@ interface Applicable {
 }
 
 /** Returns the part of a file that is applied. */
-function applicableText(format: NamedFile['name']['format'], content: Uint8Array): Applicable {
-  const decoded = decodeText(content);
-  const whole = decoded ?? guessText(content);
+function applicableText(format: NamedFile['name']['format'], whole: string): Applicable {
+  // UTF-16 without a byte order mark decodes as UTF-8 that is full of NUL.
+  const nul = whole.indexOf('\0');
   const obstacles: SplitProblem[] =
-    decoded === undefined ? [{ line: firstBadLine(content), message: notUtf8 }] : [];
+    nul === -1 ? [] : [{ line: whole.slice(0, nul).split('\n').length, message: NOT_UTF8 }];
   if (format !== 'dbmate') {
     const undoing = findDownSection(whole);
     return { text: whole, notes: [], obstacles: undoing ? [...obstacles, undoing] : obstacles };
@@ -105,10 +105,6 @@ function applicableText(format: NamedFile['name']['format'], content: Uint8Array
   const note = 'transaction:false changes nothing: each statement is applied by itself anyway';
   return { text, notes: withoutTransaction ? [note] : [], obstacles: [...obstacles, ...problems] };
 }
-
-const notUtf8 =
-  'is not UTF-8: save it as UTF-8, and write binary data in hexadecimal ' +
-  '(mariadb-dump does so with --hex-blob)';
 
 interface ReadStatement extends SplitStatement {
   /** The text as written in the file. */

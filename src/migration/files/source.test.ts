@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { UserError } from '../../base/errors.ts';
+import { flywayChecksum } from '../adopt/flyway-checksum.ts';
 import { compareVersions } from './migration-set.ts';
 import { withFlywayPlaceholders } from './flyway-in-use.ts';
 import { blockersOf } from './blockers.ts';
 import { parseMigrations } from './source.ts';
+import { NOT_UTF8 } from './text.ts';
 
 function source(
   file: string,
@@ -13,9 +16,6 @@ function source(
 ): { file: string; content: Uint8Array } {
   return { file, content: typeof content === 'string' ? Buffer.from(content) : content };
 }
-
-const notUtf8 =
-  'is not UTF-8: save it as UTF-8, and write binary data in hexadecimal (mariadb-dump does so with --hex-blob)';
 
 /** Returns the problems that are reported when none of the files is applied yet. */
 function problems(...sources: { file: string; content: Uint8Array }[]): string[] {
@@ -86,7 +86,7 @@ test('all problems are reported at once, each with its file', () => {
       '3.sql: a migration is named V1__what_it_does.sql',
       'U1__undo.sql: undo migrations are not supported: move it out of the folder, and write a new migration that reverts the change',
       'V1__a.sql: has version 1, as V01__b.sql has: give it one of its own',
-      `V5__latin1.sql:2: ${notUtf8}`,
+      `V5__latin1.sql:2: ${NOT_UTF8}`,
       'V6__open.sql:2: the quoted text that begins here has no end',
       'V7__commit.sql:2: each statement is committed together with its journal entry: remove the transaction control',
       'v2_c.sql: a migration is named V1__what_it_does.sql; did you mean V2__c.sql?',
@@ -303,12 +303,44 @@ test('Flyway files that are not migrations are reported with advice', () => {
   );
 });
 
-test('UTF-16 is reported, with and without a byte order mark', () => {
-  const text = 'SELECT 1;';
-  const withMark = Buffer.concat([Buffer.from([0xff, 0xfe]), Buffer.from(text, 'utf16le')]);
-  for (const content of [withMark, Buffer.from(text, 'utf16le')]) {
-    assert.deepEqual(problems(source('V1__x.sql', content)), [`V1__x.sql:1: ${notUtf8}`]);
-  }
+test('UTF-16 is read with a byte order mark, and reported without one', () => {
+  const text = "SELECT 'ä';\r\n";
+  const marked = Buffer.from(`\uFEFF${text}`, 'utf16le');
+  for (const content of [marked, Buffer.from(marked).swap16()])
+    assert.deepEqual(
+      parseMigrations('m', [source('V1__x.sql', content)]),
+      parseMigrations('m', [source('V1__x.sql', text)]),
+    );
+  assert.deepEqual(problems(source('V1__x.sql', Buffer.from('SELECT 1;', 'utf16le'))), [
+    `V1__x.sql:1: ${NOT_UTF8}`,
+  ]);
+});
+
+test('a migration that 0.4.0 read as Windows-1252 is refused, and keeps its checksums once it is converted', () => {
+  const old = Buffer.from(
+    "-- Gr\xf6\xdfe\r\nINSERT INTO t VALUES ('5 \x80, \x93caf\xe9\x94');\r\n",
+    'latin1',
+  );
+  assert.throws(
+    () => parseMigrations('m', [source('V1__x.sql', old)]),
+    /V1__x.sql:1: is not UTF-8: convert it/,
+  );
+  const converted = execFileSync('iconv', ['-f', 'WINDOWS-1252', '-t', 'UTF-8'], { input: old });
+  const [file] = parseMigrations('m', [source('V1__x.sql', converted)]).files;
+  // 0.4.0 computed these from the old bytes.
+  assert.deepEqual(
+    [file?.checksum, file?.statements[0]?.hash, flywayChecksum(converted)],
+    [
+      '121c89bea07ff3f8479b5dead08c01f70c5b01018a9068db4daf4563d793e559',
+      'dcce9944d74f3ce365708adae8d381d440e6c4073923a472930784ce7c718dc9',
+      988998528,
+    ],
+  );
+});
+
+test("Flyway's settings in another encoding are reported, because a placeholder's value would change", () => {
+  const settings = source('flyway.conf', Buffer.from('flyway.placeholders.town=Köln', 'latin1'));
+  assert.deepEqual(problems(source('V1__x.sql'), settings), [`flyway.conf:1: ${NOT_UTF8}`]);
 });
 
 test("a file's directives set its phase, and a statement's directives what is allowed", () => {

@@ -9,6 +9,7 @@ import { readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { sha256 } from '../../base/digest.ts';
 import { errorCode, UserError } from '../../base/errors.ts';
+import { fileText } from '../../base/file-text.ts';
 import { listed } from '../../base/format.ts';
 import { hasUpDirective } from './dbmate-file.ts';
 import { readFileName, type FileName } from './file-names.ts';
@@ -23,7 +24,7 @@ import { blockersOf } from './blockers.ts';
 import { parseFile } from './parse-file.ts';
 import { placeholderFile, readPlaceholders, type Placeholders } from './placeholders.ts';
 import { unreadProblem } from './unread-files.ts';
-import { decodeText, guessText } from './text.ts';
+import { decodeText, encodingProblem } from './text.ts';
 
 /** One file of the folder, with its raw content. */
 export interface SourceFile {
@@ -93,6 +94,8 @@ interface Findings {
 
 interface ReadFile extends SourceFile {
   readonly name: FileName;
+  /** Undefined if the encoding is not supported. */
+  readonly text: string | undefined;
 }
 
 /**
@@ -102,14 +105,15 @@ interface ReadFile extends SourceFile {
  */
 export function parseMigrations(folder: string, sources: readonly SourceFile[]): MigrationSet {
   const settings = sources.filter(({ file }) => isSettings(file));
-  const findings: Findings = { problems: settings.flatMap(conditionsIn), notes: [] };
+  const findings: Findings = { problems: settings.flatMap(settingsProblems), notes: [] };
   const read = sources
     .filter((source) => !settings.includes(source))
     .toSorted((a, b) => (a.file < b.file ? -1 : 1))
     .map(readSource);
   const format = folderFormat(read, findings);
   const common = settings.find(({ file }) => file === placeholderFile);
-  const placeholders = format === 'flyway' ? readPlaceholders(common && textOf(common)) : undefined;
+  const placeholders =
+    format === 'flyway' ? readPlaceholders(common && decodeText(common.content)) : undefined;
   const files = read
     .flatMap((source) => parseSource(source, { format, placeholders, findings }))
     .toSorted((a, b) => compareVersions(a.version, b.version));
@@ -139,15 +143,11 @@ function notesOnLiterals(files: readonly MigrationFile[]): string[] {
   ];
 }
 
-function textOf(source: SourceFile | undefined): string {
-  return new TextDecoder().decode(source?.content);
-}
-
-/** Rejects Flyway's `shouldExecute` setting, which runs a file only under a condition. */
-function conditionsIn(source: SourceFile): string[] {
-  const line = textOf(source)
-    .split('\n')
-    .findIndex((text) => /^\s*shouldExecute\s*[=:]/.test(text));
+/** Rejects an unsupported encoding, and Flyway's `shouldExecute` setting, which runs a file only under a condition. */
+function settingsProblems(source: SourceFile): string[] {
+  const text = fileText(source.content);
+  if (text === undefined) return [encodingProblem(source.file, source.content)];
+  const line = text.split('\n').findIndex((one) => /^\s*shouldExecute\s*[=:]/.test(one));
   return line === -1
     ? []
     : [
@@ -164,12 +164,16 @@ interface FolderContext {
 
 /** Returns the parsed file, or nothing if it is not a migration to apply. */
 function parseSource(
-  { file, content, name }: ReadFile,
+  { file, content, name, text }: ReadFile,
   { format, placeholders, findings }: FolderContext,
 ): MigrationFile[] {
   if (name.kind === 'wrong') findings.problems.push(`${file}: ${expectedName[format] ?? name.problem}`);
   if (name.kind === 'wrong' || name.kind === 'left-alone') return [];
-  const parsed = parseFile({ file, content, name }, placeholders);
+  if (text === undefined) {
+    findings.problems.push(encodingProblem(file, content));
+    return [];
+  }
+  const parsed = parseFile({ file, content: text, name }, placeholders);
   findings.problems.push(...parsed.problems);
   findings.notes.push(...parsed.notes);
   return [parsed.file];
@@ -193,11 +197,10 @@ const expectedName: Partial<Record<MigrationFormat, string>> = {
 };
 
 function readSource({ file, content }: SourceFile): ReadFile {
-  return {
-    file,
-    content,
-    name: readFileName(basename(file), () => hasUpDirective(decodeText(content) ?? guessText(content))),
-  };
+  const text = decodeText(content);
+  // A file that cannot be decoded is reported for its encoding, and not for a directive that it may well have.
+  const name = readFileName(basename(file), () => text === undefined || hasUpDirective(text));
+  return { file, content, name, text };
 }
 
 /** Returns the format that all files share, and adds a note about ignored files. */

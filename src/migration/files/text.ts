@@ -1,29 +1,24 @@
-/** Decodes a file's bytes as text, and locates invalid bytes. Pure. */
+/** Decodes the files of a migrations folder. Pure. */
+import { textDecoder } from '../../base/file-text.ts';
 import { orUndefined } from '../../base/or-undefined.ts';
 
+export const NOT_UTF8 =
+  'is not UTF-8: convert it (iconv -f WINDOWS-1252 -t UTF-8, if that is its encoding), ' +
+  'and write binary data in hexadecimal (mariadb-dump does so with --hex-blob)';
+
 /**
- * Returns the text without a byte order mark and with LF line endings, or undefined if it is not UTF-8 or contains NUL.
+ * Returns the text without a byte order mark and with LF line endings, or undefined for an unsupported encoding.
+ * Checksums are computed from this text, so they do not depend on how the file is saved. NUL is kept, because a file
+ * that another tool has applied may have it.
  */
 export function decodeText(content: Uint8Array): string | undefined {
-  // UTF-16 without a byte order mark would decode as UTF-8 full of NUL characters.
-  if (content.includes(0)) return undefined;
-  const decoder = new TextDecoder('utf-8', { fatal: true });
-  return orUndefined(() => decoder.decode(content), TypeError)?.replaceAll('\r\n', '\n');
+  return orUndefined(() => textDecoder(content).decode(content), TypeError)?.replaceAll('\r\n', '\n');
 }
 
-/** Decodes text that is not UTF-8 as Windows-1252, the likely encoding of an old file. */
-export function guessText(content: Uint8Array): string {
-  return new TextDecoder('windows-1252').decode(content).replaceAll('\r\n', '\n');
-}
-
-/**
- * Returns the first line that is not UTF-8. Byte 10 is always a newline in UTF-8, so lines can be checked one by one.
- */
-export function firstBadLine(content: Uint8Array): number {
-  let from = 0;
-  for (let line = 1; ; line += 1) {
-    const end = content.indexOf(10, from);
-    if (end === -1 || decodeText(content.subarray(from, end)) === undefined) return line;
-    from = end + 1;
-  }
+/** Returns the message for a file that cannot be decoded, with the line of the first byte that is not text. */
+export function encodingProblem(file: string, content: Uint8Array): string {
+  const [valid = ''] = textDecoder(content, { fatal: false })
+    .decode(content)
+    .split(/[\uFFFD\0]/, 1);
+  return `${file}:${valid.split('\n').length}: ${NOT_UTF8}`;
 }

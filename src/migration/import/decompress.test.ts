@@ -14,6 +14,8 @@ async function read(file: Buffer, size = 7, notes: string[] = []): Promise<Buffe
   return Buffer.from(parts.join(''), 'latin1');
 }
 
+/** Most runs start a process. */
+const RUNS = { numRuns: 30 };
 const SKIPPABLE = Buffer.from('502a4d1802000000abcd', 'hex');
 const checked = (bytes: Buffer): Buffer =>
   zstdCompressSync(bytes, { params: { [constants.ZSTD_c_checksumFlag]: 1 } });
@@ -37,6 +39,7 @@ test('plain, gzip and zstd files give the same bytes, also when several were con
         assert.deepEqual(await read(Buffer.concat(parts.map(pack)), size), Buffer.concat(parts));
       },
     ),
+    RUNS,
   );
   const blocks = Buffer.alloc(500_000, 'x');
   assert.deepEqual(await read(checked(blocks)), blocks);
@@ -50,9 +53,21 @@ test('a compressed file that is cut off or altered is rejected', async () => {
       fc.integer({ min: 1, max: 7 }),
       (bytes, pack, lost) => assert.rejects(read(pack(bytes).subarray(0, -lost)), /damaged or cut off/),
     ),
+    RUNS,
   );
   for (const file of [gzipSync('SELECT 1;'), checked(Buffer.from('SELECT 1;'))])
     await assert.rejects(read(file.fill(0, 12, 13)), /damaged or cut off/);
+});
+
+test('a source that fails within a zstd file keeps its own error', async () => {
+  async function* failing(): AsyncGenerator<Buffer, void> {
+    yield zstdCompressSync('SELECT 1;');
+    throw new Error('the connection was lost');
+  }
+  await assert.rejects(
+    Readable.from(dumpText(failing(), () => undefined)).toArray(),
+    /the connection was lost/,
+  );
 });
 
 test('a byte order mark is dropped, and UTF-16 is converted with a warning', async () => {
@@ -70,5 +85,6 @@ test('another archive is rejected with the command that unpacks it', async () =>
   await assert.rejects(read(Buffer.from('PK\x03\x04rest')), /unzip -p FILE \| holdfast database import -/);
   const tar = execFileSync('tar', ['-czf', '-', '-C', import.meta.dirname, 'decompress.ts']);
   await assert.rejects(read(tar), /tar -xOf FILE/);
+  await assert.rejects(read(zstdCompressSync(`PK\x03\x04${'x'.repeat(9_000_000)}`)), /a zip file/);
   await assert.rejects(read(gzipSync('SQLite format 3\0')), /an SQLite database/);
 });

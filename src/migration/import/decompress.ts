@@ -1,12 +1,18 @@
 /** Streams the SQL in a dump file. The format is recognized by its first bytes, so a name or a pipe makes no difference. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { pipeline, Readable, type Transform } from 'node:stream';
-import * as zlib from 'node:zlib';
+import { text } from 'node:stream/consumers';
+import { createGunzip } from 'node:zlib';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { ByteReader } from '../../base/byte-reader.ts';
-import { errorCode, messageOf } from '../../base/errors.ts';
+import { errorCode, messageOf, OperationError } from '../../base/errors.ts';
+import { requireProgram } from '../../base/programs.ts';
 import { DumpProblem } from './dump-problem.ts';
 
 const OPTIONS = { chunkSize: 256 * 1024 };
 const MAGIC_BYTES = 6;
+const UTF8_MARK_BYTES = 3;
 
 /** A zstd file starts with a frame, or with a skippable frame as pzstd writes them. */
 const ZSTD = /^(?:28b52ffd|5.2a4d18)/;
@@ -36,20 +42,23 @@ export async function* dumpText(
   source: AsyncIterable<Buffer>,
   note: (text: string) => void,
 ): AsyncGenerator<string, void> {
+  const finished = new AbortController();
   try {
-    const reader = new ByteReader(await decompressed(new ByteReader(source)));
+    const reader = new ByteReader(await decompressed(new ByteReader(source), finished.signal));
     await requireSql(reader);
     for await (const chunk of await withoutMark(reader, note)) yield chunk.toString('latin1');
   } catch (error) {
-    if (!/^(?:Z_|ZSTD_|ERR_ENCODING)/.test(errorCode(error) ?? '')) throw error;
-    throw new DumpProblem(`the file is damaged or cut off (${messageOf(error)}). Copy or create it again`);
+    if (!/^(?:Z_|ERR_ENCODING)/.test(errorCode(error) ?? '')) throw error;
+    throw damaged(messageOf(error));
+  } finally {
+    finished.abort();
   }
 }
 
-async function decompressed(reader: ByteReader): Promise<AsyncIterable<Buffer>> {
+async function decompressed(reader: ByteReader, signal: AbortSignal): Promise<AsyncIterable<Buffer>> {
   const magic = (await reader.peek(MAGIC_BYTES)).toString('hex');
-  if (magic.startsWith('1f8b')) return through(reader.rest(), zlib.createGunzip(OPTIONS));
-  if (ZSTD.test(magic)) return zstdFrames(reader);
+  if (magic.startsWith('1f8b')) return through(reader.rest(), createGunzip(OPTIONS));
+  if (ZSTD.test(magic)) return throughZstd(reader.rest(), signal);
   return reader.rest();
 }
 
@@ -70,46 +79,35 @@ function through(source: AsyncIterable<Buffer>, transform: Transform): AsyncIter
   return pipeline(Readable.from(source, { objectMode: false }), transform, () => undefined);
 }
 
-/** Node.js decompresses only one frame, but parallel compressors write many, and so does `cat`. */
-async function* zstdFrames(reader: ByteReader): AsyncGenerator<Buffer, void> {
-  if (typeof zlib.createZstdDecompress !== 'function')
-    throw unsupported('zstd needs Node.js 22.15 or newer', 'zstd -dc');
-  while ((await reader.peek(1)).length > 0) {
-    const isSkippable = (await reader.peek(1)).readUInt8() >> 4 === 5;
-    if (isSkippable) await exactly(reader, (await exactly(reader, 8)).readUInt32LE(4));
-    else yield* through(zstdFrame(reader), zlib.createZstdDecompress(OPTIONS));
-  }
+/** Node.js decompresses only one frame, but parallel compressors write many, and so does `cat`. So this runs the program. */
+async function* throughZstd(
+  source: AsyncIterable<Buffer>,
+  signal: AbortSignal,
+): AsyncGenerator<Buffer, void> {
+  const zstd = spawn(requireProgram('zstd', process.env['PATH'] ?? ''), ['-dcq'], { signal });
+  const ended = Promise.all([once(zstd, 'close'), text(zstd.stderr)]);
+  ended.catch(() => undefined);
+  const input = Readable.from(source, { objectMode: false });
+  input.on('error', (error) => zstd.stdout.destroy(error));
+  // If zstd stops reading, its exit code says why.
+  input.pipe(zstd.stdin).on('error', () => undefined);
+  // Output that nobody reads would keep the process from exiting.
+  signal.addEventListener('abort', () => [input, zstd.stdout].forEach((stream) => stream.destroy()));
+  yield* zstd.stdout as AsyncIterable<Buffer>;
+  const [, complaint] = await ended;
+  if (zstd.exitCode === null) throw new OperationError(`zstd was stopped by ${zstd.signalCode}`);
+  if (zstd.exitCode !== 0) throw damaged(complaint.replace(/^.*stdin\S*\s*:?/, '').trim());
 }
 
-/** Yields the bytes of one frame (RFC 8878, 3.1.1). */
-async function* zstdFrame(reader: ByteReader): AsyncGenerator<Buffer, void> {
-  const start = await exactly(reader, 5);
-  const flags = start.readUInt8(4);
-  const isSingleSegment = (flags >> 5) & 1;
-  const dictionaryBytes = [0, 1, 2, 4][flags & 3] ?? 0;
-  const sizeBytes = [isSingleSegment, 2, 4, 8][flags >> 6] ?? 0;
-  yield Buffer.concat([start, await exactly(reader, 1 - isSingleSegment + dictionaryBytes + sizeBytes)]);
-  for (let isLast = false; !isLast;) {
-    const header = await exactly(reader, 3);
-    const block = header.readUIntLE(0, 3);
-    const isRunOfOneByte = ((block >> 1) & 3) === 1;
-    isLast = (block & 1) === 1;
-    const checksumBytes = isLast ? flags & 4 : 0;
-    yield Buffer.concat([header, await exactly(reader, (isRunOfOneByte ? 1 : block >> 3) + checksumBytes)]);
-  }
+function damaged(reason: string): DumpProblem {
+  return new DumpProblem(`the file is damaged or cut off (${reason}). Copy or create it again`);
 }
 
-async function exactly(reader: ByteReader, size: number): Promise<Buffer> {
-  const bytes = await reader.take(size);
-  if (bytes.length === size) return bytes;
-  throw Object.assign(new Error('unexpected end of file'), { code: 'Z_BUF_ERROR' });
-}
-
+/** Without a byte order mark, a dump is passed on as bytes: it names its own character sets, and may have binary data. */
 async function withoutMark(reader: ByteReader, note: (text: string) => void): Promise<AsyncIterable<Buffer>> {
-  const start = (await reader.peek(3)).toString('hex');
-  if (start === 'efbbbf') await reader.take(3);
-  const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[start.slice(0, 4)];
-  if (encoding === undefined) return reader.rest();
+  const encoding = getBOMEncoding(await reader.peek(UTF8_MARK_BYTES));
+  if (encoding === 'utf-8') await reader.take(UTF8_MARK_BYTES);
+  if (encoding === null || encoding === 'utf-8') return reader.rest();
   note(
     'The file is in UTF-16, and was read as text. If the > of PowerShell wrote it, that may have damaged binary data ' +
       'and non-ASCII text: check them, or dump again with --result-file.',

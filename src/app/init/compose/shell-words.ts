@@ -3,7 +3,10 @@
 const WORD = /(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|\S)+/gs;
 const QUOTED = /'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)/gs;
 
-/** Splits a command by the shell's quoting rules, but without expanding anything. */
+/**
+ * Splits a command by the shell's quoting rules, but without expanding anything. Unlike `shlex`, it unescapes `\$` in
+ * double quotes, and accepts a lone quote, which the value of a variable may have brought in.
+ */
 export function splitWords(command: string): string[] {
   return (command.replaceAll('\\\n', '').match(WORD) ?? []).map((word) =>
     word.replace(

@@ -8,7 +8,7 @@ import { migrationFilesMap, readMigrationFiles, unreferenced } from './migration
 
 const shop = { namespace: 'shop', name: 'shop' };
 
-async function read(files: Readonly<Record<string, string>>): Promise<Record<string, string>> {
+async function read(files: Readonly<Record<string, string | Buffer>>): Promise<Record<string, string>> {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-migration-files-'));
   try {
     for (const [name, text] of Object.entries(files)) {
@@ -25,6 +25,12 @@ const table = 'CREATE TABLE a (id INT);\n';
 
 test('the migration files are sent unchanged, and no other files', async () => {
   assert.deepEqual(await read({ 'V1__a.sql': table, 'README.md': 'x' }), { 'V1__a.sql': table });
+});
+
+test('a file in UTF-16 is sent as the same text', async () => {
+  const text = "\uFEFFSELECT 'ä';\r\n";
+  for (const content of [text, Buffer.from(text, 'utf16le')])
+    assert.deepEqual(await read({ 'V1__a.sql': content }), { 'V1__a.sql': text });
 });
 
 test('files in subfolders are sent too', async () => {

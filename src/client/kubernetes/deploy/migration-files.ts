@@ -4,10 +4,10 @@
  */
 import { readFile } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
+import { textDecoder } from '../../../base/file-text.ts';
 import { UserError } from '../../../base/errors.ts';
 import { placeholderFile } from '../../../migration/files/placeholders.ts';
 import { readMigrations } from '../../../migration/files/source.ts';
-import { decodeText } from '../../../migration/files/text.ts';
 import { digest, manifest, type Manifest } from '../../../platform/kubernetes/objects/manifest.ts';
 import { labelsOf } from '../../../platform/kubernetes/objects/names.ts';
 import type { AppRef } from '../app-access.ts';
@@ -45,7 +45,12 @@ export async function readMigrationFiles(folder: string): Promise<Record<string,
       `the migrations in ${folder} need an image, because ${reason}. holdfast deploy --registry REGISTRY builds it. ` +
         'Or put them into the folder /migrations of your own, and write migrations: { image: NAME }',
     );
-  return Object.fromEntries(Object.entries(contents).map(([name, content]) => [name, content.toString()]));
+  return Object.fromEntries(Object.entries(contents).map(([name, content]) => [name, asText(content)]));
+}
+
+/** A UTF-8 file keeps its byte order mark, because the ConfigMap is named after its content. */
+function asText(content: Buffer): string {
+  return new TextDecoder(textDecoder(content).encoding, { ignoreBOM: true }).decode(content);
 }
 
 async function readContents(folder: string): Promise<MigrationContents> {
@@ -67,11 +72,11 @@ async function readContents(folder: string): Promise<MigrationContents> {
 
 function whyNoConfigMap(contents: MigrationContents): string | undefined {
   const entries = Object.entries(contents);
-  const bytes = entries.reduce((sum, [, content]) => sum + content.length, 0);
+  const bytes = entries.reduce((sum, [, content]) => sum + Buffer.byteLength(asText(content)), 0);
   if (bytes > MOST_BYTES) return `they have ${bytes} bytes, and a ConfigMap takes ${MOST_BYTES}`;
   for (const [name, content] of entries) {
     if (!KEY.test(name)) return `${name} is no name for a ConfigMap, which takes letters, digits, -, _ and .`;
-    if (decodeText(content) === undefined) return `${name} is not UTF-8`;
+    if (textDecoder(content).decode(content).includes('\0')) return `${name} has binary data`;
   }
   return undefined;
 }

@@ -6,7 +6,7 @@ import { refuseSecrets, type ExportContent } from './secret-content.ts';
 const NOTHING: ExportContent = { spec: { name: 'shop' }, mounted: [], uploads: [] };
 
 function mounting(file: string, text: string): Partial<ExportContent> {
-  return { mounted: [{ service: 'web', path: '/etc/app', file, text }] };
+  return { mounted: [{ service: 'web', path: '/etc/app', file, content: Buffer.from(text) }] };
 }
 
 function web(service: object): Partial<ExportContent> {

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { kindByContent } from '../../../app/build-context/file-kinds.ts';
 import { readNamedFile } from '../../../app/env-file.ts';
 import { UserError } from '../../../base/errors.ts';
-import { fileText } from '../../../base/file-text.ts';
+import { textDecoder } from '../../../base/file-text.ts';
 import { entriesOf, valueAt } from '../../../base/raw-value.ts';
 import { shellWord } from '../../../base/shell-command.ts';
 import { placeholderFile } from '../../../migration/files/placeholders.ts';
@@ -17,7 +17,7 @@ export interface MountedFile {
   readonly path: string;
   /** The local path, as it is written in `holdfast.yaml`. */
   readonly file: string;
-  readonly text: string;
+  readonly content: Buffer;
 }
 
 export interface ExportContent {
@@ -47,7 +47,7 @@ export async function readMountedFiles({ spec, folder }: ClusterFile): Promise<M
       const file = valueAt(source, 'file');
       if (typeof file !== 'string') continue;
       const content = await readNamedFile(resolve(folder, file), `services.${service}.files.${path}`);
-      mounted.push({ service, path, file, text: fileText(content) ?? content.toString('latin1') });
+      mounted.push({ service, path, file, content });
     }
   return mounted;
 }
@@ -94,9 +94,14 @@ function inLiteral(where: string, source: unknown, secret: string, key: string):
   return sign === undefined ? [] : [keyProblem(`${where} seems to have ${sign}`, secret, key, 'FILE')];
 }
 
-function inMountedFile(app: string, { service, path, file, text }: MountedFile): string[] {
+function inMountedFile(app: string, { service, path, file, content }: MountedFile): string[] {
   const isNamedSo = SECRET_PATH.test(file) || SECRET_PATH.test(path);
-  const sign = isNamedSo ? 'secrets, by its name' : (signIn(text) ?? kindByContent(file, text));
+  // A mounted file may be text or binary, so both its characters and its bytes are searched.
+  const [found] = [
+    textDecoder(content, { fatal: false }).decode(content),
+    content.toString('latin1'),
+  ].flatMap((text) => signIn(text) ?? kindByContent(file, text) ?? []);
+  const sign = isNamedSo ? 'secrets, by its name' : found;
   if (sign === undefined) return [];
   const what = `services.${service}.files.${path}: ${file} seems to have ${sign}`;
   return [keyProblem(what, fileSecret(`${app}-${service}`, path), 'content', shellWord(file))];
