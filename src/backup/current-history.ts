@@ -1,7 +1,7 @@
 /** Reads an archive for a command, after the backup process has written what it has. */
 import { messageOf } from '../base/errors.ts';
 import { History } from './archive/history.ts';
-import { askBackupProcess, NoBackupProcess } from './archiver/control.ts';
+import { backupProcess, NoBackupProcess } from './archiver/control.ts';
 import { openArchive, type ArchiveSource } from './installation.ts';
 import type { Work } from './restore/work.ts';
 
@@ -20,8 +20,10 @@ export async function currentHistory(request: FromArchive, work: Work): Promise<
 /** An idle application's archive is up to a minute old, and a busy one's half a second. */
 export async function flushOwn({ source }: FromArchive, work: Work): Promise<void> {
   if (source?.from !== undefined) return;
-  await askBackupProcess(work.installation.socket, 'flush', work.signal).catch((error: unknown) => {
-    if (!(error instanceof NoBackupProcess))
-      work.warn(`the latest writes are not in the archive: ${messageOf(error)}`);
-  });
+  await backupProcess(work)
+    .flush()
+    .catch((error: unknown) => {
+      if (!(error instanceof NoBackupProcess))
+        work.warn(`the latest writes are not in the archive: ${messageOf(error)}`);
+    });
 }

@@ -10,7 +10,7 @@ import { holdArchive } from './archive/retention.ts';
 import { WrongKey } from './archive/sealing.ts';
 import { takeOver, unlessForeign } from './archive/take-over.ts';
 import { shownBase, shownWindows, type RestorableWindow } from './archive/windows.ts';
-import { askBackupProcess, askSite } from './archiver/control.ts';
+import { backupProcess } from './archiver/control.ts';
 import { withProgress } from './archiver/show-progress.ts';
 import { currentHistory, type FromArchive } from './current-history.ts';
 import { DRILL_TABLE } from './drill-table.ts';
@@ -47,11 +47,8 @@ const SETTLE_TIMEOUT_MS = 40_000;
 
 /** Waits a bounded time for the base backup that a schema change has made necessary. */
 function settle(_: object, { installation, signal }: Work): Promise<BackupStatus> {
-  return askBackupProcess(
-    installation.socket,
-    'settle',
-    AbortSignal.any([signal, AbortSignal.timeout(SETTLE_TIMEOUT_MS)]),
-  );
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(SETTLE_TIMEOUT_MS)]);
+  return backupProcess({ installation, signal: limit }).settle();
 }
 
 async function currentPlan(request: FromArchive & PlanRequest, work: Work): Promise<RestorePlan> {
@@ -62,14 +59,12 @@ async function currentPlan(request: FromArchive & PlanRequest, work: Work): Prom
 export const OPERATIONS = {
   ...INSTALLATION_OPERATIONS,
 
-  status: (_: object, { installation, signal }: Work): Promise<CheckedStatus> =>
-    askBackupProcess(installation.socket, 'checkedStatus', signal),
+  status: (_: object, work: Work): Promise<CheckedStatus> => backupProcess(work).checkedStatus(),
 
   settle,
 
   /** @returns the time up to which the archive is complete, by the clock of the backup process */
-  flush: (_: object, { installation, signal }: Work): Promise<number> =>
-    askBackupProcess(installation.socket, 'flush', signal),
+  flush: (_: object, work: Work): Promise<number> => backupProcess(work).flush(),
 
   async list(request: FromArchive, work: Work): Promise<ArchiveListing> {
     const history = await currentHistory(request, work);
@@ -85,23 +80,25 @@ export const OPERATIONS = {
   },
 
   async base({ takesOver }: { readonly takesOver: boolean }, work: Work): Promise<Base> {
-    const { installation, signal } = work;
     if (takesOver) {
+      const { installation } = work;
       const archive = await openArchive(installation);
       await archive.prepare(installation.settings.app);
       await takeOver(archive, installation, true).catch(unlessForeign(archive));
-      await askBackupProcess(installation.socket, 'reopen', signal);
+      await backupProcess(work).reopen();
     }
-    return withProgress(askBackupProcess(installation.socket, 'takeBase', signal), work);
+    return withProgress(backupProcess(work).takeBase(), work);
   },
 
   snapshots: (_: object, work: Work): Promise<SnapshotSummary[]> =>
-    withProgress(askBackupProcess(work.installation.socket, 'takeSnapshots', work.signal), work),
+    withProgress(backupProcess(work).takeSnapshots(), work),
 
   async verify(request: FromArchive, work: Work): Promise<VerifyResult> {
     const verification = await verifyArchive((await currentHistory(request, work)).archive, work);
     // A backup process that is not running reads the result when it starts.
-    await askBackupProcess(work.installation.socket, 'refresh', work.signal).catch(() => undefined);
+    await backupProcess(work)
+      .refresh()
+      .catch(() => undefined);
     return verification;
   },
 
@@ -142,7 +139,7 @@ export const OPERATIONS = {
   compareDrill,
 
   site: (request: SiteRequest, work: Work): Promise<SiteResult> =>
-    withProgress(askSite(work.installation.socket, request, work.signal), work),
+    withProgress(backupProcess(work).site(request, work.signal), work),
 
   /** Returns the ids that the drill's table had at a point. */
   async drillRows({ plan }: { readonly plan: RestorePlan }, work: Work): Promise<number[]> {

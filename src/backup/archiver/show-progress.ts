@@ -1,6 +1,6 @@
 import { sleep } from '../../base/sleep.ts';
 import type { Work } from '../restore/work.ts';
-import { askBackupProcess } from './control.ts';
+import { backupProcess } from './control.ts';
 
 const PROGRESS_POLL_MS = 1_000;
 
@@ -9,10 +9,7 @@ export function withProgress<Result>(response: Promise<Result>, work: Work): Pro
   const over = new AbortController();
   const showProgress = async (): Promise<void> => {
     for (; !over.signal.aborted; await sleep(PROGRESS_POLL_MS, over.signal))
-      work.progress(
-        (await askBackupProcess(work.installation.socket, 'status', work.signal)).progress ??
-          'waiting for the archive',
-      );
+      work.progress((await backupProcess(work).status()).progress ?? 'waiting for the archive');
   };
   showProgress().catch(() => undefined);
   return response.finally(() => over.abort());

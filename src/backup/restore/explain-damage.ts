@@ -2,7 +2,7 @@ import { OperationError } from '../../base/errors.ts';
 import { DamagedArchive, type Archive } from '../archive/archive.ts';
 import { History } from '../archive/history.ts';
 import { recordDamage } from '../archive/holes.ts';
-import { askBackupProcess } from '../archiver/control.ts';
+import { backupProcess } from '../archiver/control.ts';
 import { restorable } from './plan-restore.ts';
 import type { Work } from './work.ts';
 
@@ -13,14 +13,16 @@ import type { Work } from './work.ts';
 export async function explainingDamage<Result>(
   restoring: Promise<Result>,
   archive: Archive,
-  { installation, signal }: Work,
+  work: Work,
 ): Promise<Result> {
   try {
     return await restoring;
   } catch (error) {
     if (!(error instanceof DamagedArchive)) throw error;
     await recordDamage(archive, error);
-    await askBackupProcess(installation.socket, 'refresh', signal).catch(() => undefined);
+    await backupProcess(work)
+      .refresh()
+      .catch(() => undefined);
     const history = await History.read(archive, () => undefined);
     throw new OperationError(`${error.message}, and nothing was changed. ${await restorable(history)}`);
   }

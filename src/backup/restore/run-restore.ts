@@ -8,7 +8,7 @@ import { History } from '../archive/history.ts';
 import { holdArchive } from '../archive/retention.ts';
 import { takeOver, takeOverLater } from '../archive/take-over.ts';
 import { readClaim } from '../archive/writer-claim.ts';
-import { askBackupProcess } from '../archiver/control.ts';
+import { backupProcess } from '../archiver/control.ts';
 import { withProgress } from '../archiver/show-progress.ts';
 import { currentHistory, flushOwn, type FromArchive } from '../current-history.ts';
 import { openArchive } from '../installation.ts';
@@ -109,14 +109,17 @@ async function inPlace(before: History, { plan, source }: RestoreRequest, work: 
 }
 
 /** @returns whether a base backup was taken */
-function savePresent({ installation, warn, signal }: Work): Promise<boolean> {
-  return askBackupProcess(installation.socket, 'takeBase', signal).then(
-    () => true,
-    (error: unknown) => {
-      if (!signal.aborted) warn(`the present data could not be backed up first: ${messageOf(error)}`);
-      return false;
-    },
-  );
+function savePresent(work: Work): Promise<boolean> {
+  const { warn, signal } = work;
+  return backupProcess(work)
+    .takeBase()
+    .then(
+      () => true,
+      (error: unknown) => {
+        if (!signal.aborted) warn(`the present data could not be backed up first: ${messageOf(error)}`);
+        return false;
+      },
+    );
 }
 
 /** The data is in place when the archive is taken over, so a store that refuses writes is only a warning. */

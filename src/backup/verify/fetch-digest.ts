@@ -9,7 +9,7 @@ import type { DigestLine } from '../../database/backup/live-digest.ts';
 import type { Archive, Entry } from '../archive/archive.ts';
 import type { Base, Point } from '../archive/format.ts';
 import { endOf, History, type Route } from '../archive/history.ts';
-import { askBackupProcess } from '../archiver/control.ts';
+import { backupProcess } from '../archiver/control.ts';
 import { followsFailover, isSuspect } from '../archiver/owed-base.ts';
 import { withProgress } from '../archiver/show-progress.ts';
 import type { Work } from '../restore/work.ts';
@@ -36,13 +36,12 @@ export class NoDigest extends OperationError {
 
 /** @throws NoDigest */
 export async function fetchDigest(archive: Archive, file: string, work: Work): Promise<LiveDigest> {
-  const { installation, signal } = work;
+  const { signal } = work;
   try {
     const { head, bases } = await flushed(archive, work);
     const primary = await primaryOf(work);
     // Without a newer base backup, a difference would be one that is known, and is about to end.
-    if (needsBase(head, bases.at(-1), primary))
-      await withProgress(askBackupProcess(installation.socket, 'takeBase', signal), work);
+    if (needsBase(head, bases.at(-1), primary)) await withProgress(backupProcess(work).takeBase(), work);
     const [first, last] = await downloadDigest(primary, file, work);
     const history = await flushed(archive, work);
     const [start, end] = [
@@ -63,8 +62,8 @@ function needsBase({ segment, totals, time }: Entry, last: Base | undefined, { i
 }
 
 /** Only a backup process that follows the live database into this archive can flush. */
-async function flushed(archive: Archive, { installation, signal }: Work): Promise<History> {
-  await askBackupProcess(installation.socket, 'flush', signal);
+async function flushed(archive: Archive, work: Work): Promise<History> {
+  await backupProcess(work).flush();
   return History.read(archive, () => undefined);
 }
 

@@ -11,7 +11,7 @@ import { describeHole } from '../archive/hole-names.ts';
 import { findMissing, recheckHoles } from '../archive/holes.ts';
 import { chainOf, transactionsOf } from '../archive/read-log.ts';
 import { holdArchive } from '../archive/retention.ts';
-import { askBackupProcess } from '../archiver/control.ts';
+import { backupProcess } from '../archiver/control.ts';
 import { withProgress } from '../archiver/show-progress.ts';
 import { describeOmitted } from '../messages.ts';
 import { openScratch, ReplayError, restoreAside, type RestoredServer } from '../restore/restore-aside.ts';
@@ -146,7 +146,7 @@ async function checkVolumes(archive: Archive, work: Work): Promise<Checked> {
     return [`the live volumes, because ${messageOf(error)}`];
   };
   // A file can be compared only with a snapshot that is newer than its last change.
-  const snapshots = withProgress(askBackupProcess(installation.socket, 'takeSnapshots', signal), work);
+  const snapshots = withProgress(backupProcess(work).takeSnapshots(), work);
   const obstacle = await snapshots.then(() => undefined, notCompared);
   const files = await verifySnapshots(archive, work);
   const found = obstacle ?? (await compareVolumes(archive, work).catch(notCompared));
