@@ -1,13 +1,15 @@
 /** The files of a volume behind its agent, which `volume-api.ts` serves. */
-import { once } from 'node:events';
-import type { IncomingMessage } from 'node:http';
-import { Agent, request } from 'node:https';
-import { json, text } from 'node:stream/consumers';
-import { pipeline } from 'node:stream/promises';
-import { OperationError } from '../../../base/errors.ts';
+import { Agent } from 'node:https';
+import { Readable } from 'node:stream';
+import { client } from '../../../base/calls/client.ts';
+import { overHttp } from '../../../base/calls/http.ts';
+import { only } from '../../../base/calls/serve.ts';
+import { messageOf, OperationError } from '../../../base/errors.ts';
+import { printable } from '../../../base/format.ts';
 import { groupTls } from '../../../database/agent/group-tls.ts';
+import type { FileEntry } from './file-entry.ts';
 import type { ScannedPiece } from './pieces.ts';
-import type { VolumeFiles } from './volume-files.ts';
+import type { ScanQuery, VolumeFiles } from './volume-files.ts';
 
 export interface AgentAddress {
   readonly host: string;
@@ -16,8 +18,23 @@ export interface AgentAddress {
   readonly signal: AbortSignal;
 }
 
-/** The response to `read` has this header if there is no content. */
-export const UNKNOWN_HEADER = 'holdfast-unknown';
+export interface VolumeCalls extends Omit<VolumeFiles, 'scan' | typeof Symbol.asyncDispose> {
+  /** @param known is the JSON of `ScanQuery.known`, which can exceed the size limit of a call */
+  scan(query: ScanQuery, known: AsyncIterable<Uint8Array>): Promise<AsyncIterable<ScannedPiece>>;
+  close(): PromiseLike<void>;
+}
+
+/** The methods that both sides pass on as they are. */
+export const PLAIN_METHODS = [
+  'watchState',
+  'isSwapping',
+  'beginRestore',
+  'beginMirror',
+  'swap',
+  'endSwap',
+  'replacedFolder',
+  'removeReplaced',
+] as const;
 
 /** @param held is disposed last */
 export function remoteVolume(
@@ -25,73 +42,33 @@ export function remoteVolume(
   held: AsyncDisposable,
 ): VolumeFiles {
   const agent = new Agent({ ...groupTls(certificate), keepAlive: true });
-  const cutOff = (): void => agent.destroy();
-  signal.addEventListener('abort', cutOff);
-  const open = async (
-    method: string,
-    query: object,
-    body?: AsyncIterable<Uint8Array>,
-  ): Promise<IncomingMessage> => {
-    signal.throwIfAborted();
-    // The agent has no use for the chunks, of which a large file has too many for a URL.
-    const path = `/${method}?request=${encodeURIComponent(JSON.stringify({ ...query, chunks: undefined }))}`;
-    const sent = request({ host, port, path, method: 'POST', agent }).on('error', () => undefined);
-    const [, [response]] = (await Promise.all([
-      body === undefined ? sent.end() : pipeline(body, sent),
-      once(sent, 'response'),
-    ])) as [unknown, [IncomingMessage]];
-    if (response.statusCode === 200) return response;
-    throw new OperationError(await text(response));
-  };
-  const call = async <Result>(
-    method: string,
-    query = {},
-    body?: AsyncIterable<Uint8Array>,
-  ): Promise<Result> => (await json(await open(method, query, body))) as Result;
+  const calls = client<VolumeCalls>(overHttp({ protocol: 'https:', host, port, agent }), signal);
   return {
+    ...only(calls, PLAIN_METHODS),
     async *scan({ known = [], ...query }) {
-      yield* piecesIn(await open('scan', query, ReadableStream.from([Buffer.from(JSON.stringify(known))])));
+      try {
+        yield* await calls.scan(query, Readable.from([Buffer.from(JSON.stringify(known))]));
+      } catch (error) {
+        // The message may have a file's name.
+        throw new OperationError(`its agent could not list it: ${printable(messageOf(error))}`);
+      }
     },
-    async read(query) {
-      const response = await open('read', query);
-      const unknown = response.headers[UNKNOWN_HEADER];
-      if (unknown !== 'vanished' && unknown !== 'unreadable') return response;
-      response.resume();
-      return unknown;
-    },
-    watchState: () => call('watchState'),
-    stat: (query) => call('stat', query),
-    isSwapping: () => call('isSwapping'),
-    beginRestore: () => call('beginRestore'),
-    beginMirror: () => call('beginMirror'),
-    unstage: (entry) => call('unstage', entry),
-    reuse: (entry) => call('reuse', entry),
-    stage: (entry, content) => call('stage', entry, content),
-    closeFolder: (entry) => call('closeFolder', entry),
-    swap: () => call('swap'),
-    endSwap: () => call('endSwap'),
-    replacedFolder: () => call('replacedFolder'),
-    removeReplaced: () => call('removeReplaced'),
+    stat: ({ tree, path }) => calls.stat({ tree, path }),
+    read: ({ tree, path, size }) => calls.read({ tree, path, size }),
+    unstage: (entry) => calls.unstage(withoutChunks(entry)),
+    reuse: (entry) => calls.reuse(withoutChunks(entry)),
+    stage: (entry, content) => calls.stage(withoutChunks(entry), content),
+    closeFolder: (entry) => calls.closeFolder(withoutChunks(entry)),
     async [Symbol.asyncDispose]() {
       // An agent that cannot be reached cleans up when it is stopped.
-      await call('close').catch(() => undefined);
-      signal.removeEventListener('abort', cutOff);
-      cutOff();
+      await calls.close().catch(() => undefined);
+      agent.destroy();
       await held[Symbol.asyncDispose]();
     },
   };
 }
 
-/** A response that breaks off throws, so half a listing is never taken for a whole one. */
-async function* piecesIn(response: IncomingMessage): AsyncGenerator<ScannedPiece, void> {
-  let rest = '';
-  for await (const part of response.setEncoding('utf8') as AsyncIterable<string>) {
-    const lines = (rest + part).split('\n');
-    rest = lines.pop() ?? '';
-    for (const line of lines) {
-      const piece = JSON.parse(line) as ScannedPiece | string;
-      if (typeof piece === 'string') throw new OperationError(`its agent reports: ${piece}`);
-      yield piece;
-    }
-  }
+/** The agent has no use for the chunks, of which a large file has too many for a call. */
+function withoutChunks(entry: FileEntry): FileEntry {
+  return { ...entry, chunks: [] };
 }
