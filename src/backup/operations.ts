@@ -160,6 +160,12 @@ export type OperationName = keyof typeof OPERATIONS;
 export type RequestOf<Name extends OperationName> = Parameters<(typeof OPERATIONS)[Name]>[0];
 export type ResultOf<Name extends OperationName> = Awaited<ReturnType<(typeof OPERATIONS)[Name]>>;
 
+/** The operations as the backup pod serves them. */
+export type OperationCalls = Record<
+  OperationName,
+  (request: object, progress: Work['progress'], warn: Work['warn']) => Promise<unknown>
+>;
+
 export async function runOperation<Name extends OperationName>(
   name: Name,
   request: RequestOf<Name>,

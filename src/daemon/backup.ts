@@ -1,16 +1,16 @@
 /** The backup process, on a machine or in a pod, and the commands that run beside it in the pod. */
-import { once } from 'node:events';
 import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { createInterface } from 'node:readline';
+import { PassThrough } from 'node:stream';
 import { BackupService } from '../backup/archiver/backup-service.ts';
 import { serveControl } from '../backup/archiver/control.ts';
 import type { Installation } from '../backup/installation.ts';
-import type { OperationCall, OperationMessage } from '../backup/operation-protocol.ts';
+import type { OperationCalls, OperationName } from '../backup/operations.ts';
 import { REPORT_INTERVAL, reportText, type BackupStatus } from '../backup/report.ts';
 import { SETTINGS_VARIABLE, type BackupSettings } from '../backup/settings.ts';
+import { serve } from '../base/calls/serve.ts';
 import { textIn } from '../base/environment.ts';
-import { messageOf, UserError } from '../base/errors.ts';
+import { messageOf } from '../base/errors.ts';
 import { replaceFile } from '../base/files.ts';
 import { createLogger, type Log } from '../base/log.ts';
 import { sleep } from '../base/sleep.ts';
@@ -102,34 +102,37 @@ async function keepReporting(
   }
 }
 
-/** Runs the operation in the first line of stdin. Kubernetes closes stdin when the client is gone, which interrupts it. */
+/** Serves one call on stdin and stdout. Kubernetes closes stdin when the client is gone, which interrupts it. */
 export async function backupOperation(context: DaemonContext): Promise<number> {
-  const { runOperation } = await import('../backup/operations.ts');
+  const { OPERATIONS, runOperation } = await import('../backup/operations.ts');
   using place = await placeOf(context);
-  const lines = createInterface({ input: process.stdin });
   const gone = new AbortController();
-  lines.once('close', () => gone.abort());
-  const send = (message: OperationMessage): void => void context.stdout.write(`${JSON.stringify(message)}\n`);
+  const signal = AbortSignal.any([gone.signal, context.interrupted]);
+  const method =
+    (name: OperationName): OperationCalls[OperationName] =>
+    (request, progress, warn) =>
+      runOperation(name, request, {
+        installation: place.installation,
+        progress: throttled(progress),
+        warn,
+        signal,
+      });
+  const calls = Object.fromEntries(
+    Object.keys(OPERATIONS).map((name) => [name, method(name as OperationName)]),
+  );
+  // The pipe keeps reading after the call, and so notices the end.
+  const input = process.stdin
+    .once('end', () => gone.abort())
+    .pipe(new PassThrough({ signal: context.interrupted }));
+  await serve(calls)(input, process.stdout, signal).finally(() => process.stdin.destroy());
+  return 0;
+}
+
+function throttled(progress: (text: string) => void): (text: string) => void {
   let sentAt = 0;
-  const progress = (text: string): void => {
+  return (text) => {
     if (performance.now() - sentAt < PROGRESS_INTERVAL) return;
     sentAt = performance.now();
-    send({ progress: text });
+    progress(text);
   };
-  try {
-    const signal = AbortSignal.any([gone.signal, context.interrupted]);
-    const [line] = (await once(lines, 'line', { signal })) as [string];
-    const { name, request } = JSON.parse(line) as OperationCall;
-    const work = {
-      installation: place.installation,
-      progress,
-      warn: (warning: string) => send({ warning }),
-      signal,
-    };
-    send({ result: await runOperation(name, request, work) });
-  } catch (error) {
-    send({ error: messageOf(error), isUserError: error instanceof UserError });
-  }
-  process.stdin.destroy();
-  return 0;
 }

@@ -1,25 +1,18 @@
 /** Reaches the backups of an application on a cluster, by running each operation in its backup pod. */
-import { createInterface } from 'node:readline';
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type { App } from '../../app/model.ts';
 import { appFromData } from '../../app/parse.ts';
-import type { OperationCall, OperationMessage } from '../../backup/operation-protocol.ts';
-import type { ResultOf } from '../../backup/operations.ts';
-import { OperationError, UserError } from '../../base/errors.ts';
+import type { OperationCalls, ResultOf } from '../../backup/operations.ts';
+import { client as callClient, type Transport } from '../../base/calls/client.ts';
+import { OperationError } from '../../base/errors.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { locationInPod } from '../../platform/kubernetes/objects/backup-objects.ts';
 import { ANNOTATIONS, namesOf } from '../../platform/kubernetes/objects/names.ts';
 import { type Pod, type Secret } from '../../platform/kubernetes/observe/kinds.ts';
 import { exportMark, isKeyExported } from '../../platform/kubernetes/observe/observe-backup.ts';
 import type { Target } from '../app-client.ts';
-import {
-  noBackup,
-  stagingCopy,
-  type BackupAccess,
-  type InstalledBackup,
-  type ShowProgress,
-} from '../backup/backup-access.ts';
+import { noBackup, stagingCopy, type BackupAccess, type InstalledBackup } from '../backup/backup-access.ts';
 import { readApp } from './app-access.ts';
 import { readyPods } from './app-pods.ts';
 import type { ClusterApp } from './connection.ts';
@@ -44,57 +37,38 @@ export async function noteKeyExported({ client, ref }: ClusterApp): Promise<void
 }
 
 export function inBackupPod(app: App, cluster: ClusterApp, target: Target): BackupAccess {
+  const calls = callClient<OperationCalls>(overExec(cluster, target));
+  const warn = (warning: string): void => target.notify(`warning: ${warning}`);
   return {
     app,
     run: async (name, request, progress = () => undefined) =>
-      (await runInPod(cluster, { name, request }, progress, target)) as ResultOf<typeof name>,
+      (await calls[name](request, progress, warn)) as ResultOf<typeof name>,
   };
 }
 
 /** The request goes through stdin, because it may have keys, and a command's arguments end up in the audit log. */
-async function runInPod(
-  cluster: ClusterApp,
-  call: OperationCall,
-  progress: ShowProgress,
-  target: Target,
-): Promise<unknown> {
-  const { metadata: pod } = await backupPod(cluster);
-  const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
-  const [errors, last] = [text(stderr), outcomeOf(stdout, progress, target)];
-  stdin.write(`${JSON.stringify(call)}\n`);
-  const command = { pod, container: 'backup', command: ['holdfast', 'backup', 'operation'] };
-  await cluster.client
-    .exec(command, { stdin, stdout, stderr, signal: target.interrupted })
-    .catch(requireExec)
-    .finally(() => [stdout, stderr].map((stream) => stream.end()));
-  const message = await last;
-  if (message !== undefined && 'result' in message) return message.result;
-  if (message !== undefined && 'error' in message)
-    throw new (message.isUserError ? UserError : OperationError)(message.error);
-  const said = (await errors).trim();
-  throw new OperationError(
-    target.interrupted.aborted
-      ? 'it was interrupted'
-      : `the connection to ${pod.name} was lost${said === '' ? '' : `: ${said}`}`,
-  );
-}
-
-/** Returns the result or the error. Progress may still follow it, if the operation was quick. */
-async function outcomeOf(
-  input: PassThrough,
-  progress: ShowProgress,
-  { notify }: Target,
-): Promise<OperationMessage | undefined> {
-  let outcome: OperationMessage | undefined;
-  for await (const line of createInterface({ input })) {
-    // A connection that breaks leaves half a line.
-    if (!line.endsWith('}')) continue;
-    const message = JSON.parse(line) as OperationMessage;
-    if ('progress' in message) progress(message.progress);
-    else if ('warning' in message) notify(`warning: ${message.warning}`);
-    else outcome = message;
-  }
-  return outcome;
+function overExec(cluster: ClusterApp, { interrupted }: Target): Transport {
+  return async function* (request, signal) {
+    const { metadata: pod } = await backupPod(cluster);
+    const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
+    const errors = text(stderr);
+    // No operation takes a stream, and stdin stays open because its end interrupts the operation.
+    stdin.write(request);
+    const command = { pod, container: 'backup', command: ['holdfast', 'backup', 'operation'] };
+    const exited = cluster.client
+      .exec(command, { stdin, stdout, stderr, signal: AbortSignal.any([signal, interrupted]) })
+      .finally(() => [stdout, stderr].map((stream) => stream.end()));
+    exited.catch(() => undefined);
+    yield* stdout;
+    // The client ignores these errors once it has a result.
+    await exited.catch(requireExec);
+    const said = (await errors).trim();
+    throw new OperationError(
+      interrupted.aborted
+        ? 'it was interrupted'
+        : `the connection to ${pod.name} was lost${said === '' ? '' : `: ${said}`}`,
+    );
+  };
 }
 
 export async function backupPod(cluster: ClusterApp): Promise<Pod> {
