@@ -13,29 +13,29 @@ import { namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
 /** How long the response may take after the sampling period, in ms. */
 const ANSWER_TIMEOUT = 15_000;
 
-interface Watching extends Pick<ClusterUsers, 'client' | 'object' | 'app'>, Pick<ClusterLoad, 'ask'> {
+interface Watching extends Pick<ClusterUsers, 'client' | 'object' | 'app'>, Pick<ClusterLoad, 'calls'> {
   readonly signal: AbortSignal;
 }
 
 /** Samples for `time` ms from now. Returns undefined when the database cannot be observed. */
 export async function clusterDatabaseUse(watching: Watching, time: number): Promise<DatabaseUse | undefined> {
-  const { app, ask } = watching;
+  const { app, calls } = watching;
   if (app.database === undefined) return undefined;
   const ms = Math.min(LONGEST_WATCH, Math.round(time));
-  const use = app.database.topology === 'external' ? ask('watchDatabase', ms) : askAgent(watching, ms);
+  const use = app.database.topology === 'external' ? calls.watchDatabase(ms) : askAgent(watching, ms);
   // The report then says that the database was not observed.
   return (await use.catch(() => undefined)) ?? undefined;
 }
 
 async function askAgent(
-  { client, object, app, ask, signal }: Watching,
+  { client, object, app, calls, signal }: Watching,
   ms: number,
 ): Promise<DatabaseUse | undefined> {
   const { namespace = client.namespace, name } = object.metadata;
   const { members = [] } = statusOfApp(await readApp(client, { namespace, name })).database;
   const server = members.find(({ role }) => role === 'primary')?.id ?? `${namesOf(app.name).database}-0`;
   const agent = { pod: { namespace, name: server }, port: PORTS.state };
-  const headers = { [PROOF_HEADER]: await ask('watchProof') };
+  const headers = { [PROOF_HEADER]: await calls.watchProof() };
   const options = { headers, signal, timeoutMs: ms + ANSWER_TIMEOUT };
   const response = await fetchFromPod(client, agent, {
     ...options,

@@ -26,14 +26,14 @@ export async function withMeasurement(
   const signal = target.interrupted;
   const ref = { namespace: object.metadata.namespace ?? client.namespace, name: app.name };
 
-  return withClusterLoad(users, target, async ({ ask, scenario }) => {
+  return withClusterLoad(users, target, async ({ calls, scenario }) => {
     const control: LoadControl = {
-      startUsers: (count) => ask('startUsers', count),
+      startUsers: (count) => calls.startUsers(count),
       tryStage: async (plan) => {
         const [stage, database] = await Promise.all([
-          ask('stage', plan),
+          calls.stage(plan),
           sleepOrThrow(plan.settle, signal).then(
-            () => clusterDatabaseUse({ ...users, ask, signal }, plan.measure),
+            () => clusterDatabaseUse({ ...users, calls, signal }, plan.measure),
             () => undefined,
           ),
         ]);

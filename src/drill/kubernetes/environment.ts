@@ -5,7 +5,6 @@ import { withExplicitContext } from '../../client/kubernetes/connection.ts';
 import { withClusterLoad } from '../../load/kubernetes/cluster-load.ts';
 import { prepareClusterTest } from '../../load/kubernetes/tested-application.ts';
 import type { LoadPodCalls } from '../../load/remote/load-pod-calls.ts';
-import type { RemoteCall } from '../../load/remote/remote-calls.ts';
 import { commonEnvironment, type DrillSettings } from '../environment.ts';
 import type { DrillEnvironment } from '../faults/fault.ts';
 import type { DrillLoad } from '../timeline.ts';
@@ -27,17 +26,17 @@ export async function withEnvironment<Result>(
   const { appClient, users } = await prepareClusterTest(target, options, DRILL_WARNING);
   const { client, object, app } = users;
   return withClusterLoad({ ...users, scenario: forDrills(users.scenario, options.rate) }, target, (load) => {
-    const { ask, scenario } = load;
+    const { calls, scenario } = load;
     const cluster = { client, app, namespace: object.metadata.namespace ?? client.namespace, load };
     return work({
       ...commonEnvironment({ client: appClient, app, scenario, target }, options),
-      load: loadOver(ask),
+      load: loadOver(calls),
       options: undoFlags(target),
       faultFor: (name, drill) => clusterFault(cluster, name, drill),
       ...(app.database && {
         database: {
-          newWrites: () => writesOver(ask, target.hurried),
-          killMigrator: () => ask('killMigrator'),
+          newWrites: () => writesOver(calls, target.hurried),
+          killMigrator: () => calls.killMigrator(),
         },
       }),
     });
@@ -48,46 +47,46 @@ interface Going {
   isOver: boolean;
 }
 
-function loadOver(ask: RemoteCall<LoadPodCalls>): DrillLoad {
+function loadOver(calls: LoadPodCalls): DrillLoad {
   let going: Going = { isOver: true };
   return {
-    startUsers: (users) => ask('startUsers', users),
-    endUsers: () => ask('endUsers'),
+    startUsers: (users) => calls.startUsers(users),
+    endUsers: () => calls.endUsers(),
     goOn: async (users) => {
       const own: Going = { isOver: false };
       going = own;
       try {
-        return await ask('goOn', users);
+        return await calls.goOn(users);
       } finally {
         own.isOver = true;
       }
     },
-    enough: () => void untilOver(going, ask),
-    now: () => ask('now'),
+    enough: () => void untilOver(going, calls),
+    now: () => calls.now(),
   };
 }
 
 /** The stop request may overtake the start request, so it is repeated until the load has ended. */
-async function untilOver(going: Readonly<Going>, ask: RemoteCall<LoadPodCalls>): Promise<void> {
+async function untilOver(going: Readonly<Going>, calls: LoadPodCalls): Promise<void> {
   while (!going.isOver) {
-    await ask('enough').catch(() => undefined);
+    await calls.enough().catch(() => undefined);
     await sleep(ENOUGH_PAUSE);
   }
 }
 
-function writesOver(ask: RemoteCall<LoadPodCalls>, hurried: AbortSignal): Writes {
+function writesOver(calls: LoadPodCalls, hurried: AbortSignal): Writes {
   let count = 0;
   return {
     get count() {
       return count;
     },
-    start: (signal) => unlessInterrupted(ask('startWrites'), signal),
-    next: (signal) => unlessInterrupted(ask('nextWrite'), signal),
+    start: (signal) => unlessInterrupted(calls.startWrites(), signal),
+    next: (signal) => unlessInterrupted(calls.nextWrite(), signal),
     lost: async () => {
-      const found = await ask('lostWrites');
+      const found = await calls.lostWrites();
       count = found.count;
       return found.lost;
     },
-    end: () => unlessInterrupted(ask('endWrites'), hurried),
+    end: () => unlessInterrupted(calls.endWrites(), hurried),
   };
 }

@@ -89,7 +89,7 @@ function killInstance({ client, namespace, load }: DrilledCluster, { id, address
       await client.remove(RESOURCE_TYPES.Pod, pod, { gracePeriodSeconds: 0 });
       // A worker has no address to wait on.
       if (address === '') return undefined;
-      await pollUntil(() => load.ask('isUnreachable', address), { interval: PAUSE, timeout: GONE_WITHIN });
+      await pollUntil(() => load.calls.isUnreachable(address), { interval: PAUSE, timeout: GONE_WITHIN });
       return undefined;
     },
     isNoticed: (status) => instancesOf(status).every((one) => one.id !== id),

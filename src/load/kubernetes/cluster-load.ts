@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { App } from '../../app/model.ts';
 import { abortable } from '../../base/abortable.ts';
+import { client } from '../../base/calls/client.ts';
 import type { Target } from '../../client/app-client.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { namesOf } from '../../platform/kubernetes/objects/names.ts';
@@ -9,7 +10,7 @@ import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
 import { Interrupted } from '../interrupted.ts';
 import { CALL_TOKEN } from '../remote/calls-api.ts';
 import type { LoadPodSettings, LoadPodCalls } from '../remote/load-pod-calls.ts';
-import { remoteCalls, type RemoteCall } from '../remote/remote-calls.ts';
+import { resending } from '../remote/remote-calls.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { startLoadPod, type LoadPod } from './load-pod.ts';
 
@@ -22,7 +23,7 @@ export interface ClusterUsers extends Omit<LoadPodSettings, 'url'> {
 }
 
 export interface ClusterLoad {
-  readonly ask: RemoteCall<LoadPodCalls>;
+  readonly calls: LoadPodCalls;
   /** The scenario as the pod runs it. */
   readonly scenario: Scenario;
   /** The node that the pod runs on. */
@@ -49,8 +50,10 @@ export async function withClusterLoad<Result>(
     throw interrupted.aborted ? new Interrupted() : error;
   });
   try {
-    const ask = remoteCalls<LoadPodCalls>((path, body) => pod.send(path, body, { [CALL_TOKEN]: token }));
-    return await withPodSession({ ask, pod, interrupted, hurried }, (load) => {
+    const calls = client<LoadPodCalls>(
+      resending((path, body) => pod.send(path, body, { [CALL_TOKEN]: token })),
+    );
+    return await withPodSession({ calls, pod, interrupted, hurried }, (load) => {
       target.notify(`scenario: ${load.scenario.source}`);
       return work(load);
     });
@@ -60,22 +63,22 @@ export async function withClusterLoad<Result>(
 }
 
 interface PodSession extends Pick<Target, 'interrupted' | 'hurried'> {
-  readonly ask: RemoteCall<LoadPodCalls>;
+  readonly calls: LoadPodCalls;
   readonly pod: LoadPod;
 }
 
 async function withPodSession<Result>(
-  { ask, pod, interrupted, hurried }: PodSession,
+  { calls, pod, interrupted, hurried }: PodSession,
   work: (load: ClusterLoad) => Promise<Result>,
 ): Promise<Result> {
   // This call is polled continuously, which also tells the pod that its client is still alive.
-  const over = ask('over');
+  const over = calls.over();
   over.catch(() => undefined);
-  const finish = (): void => void ask('finish').catch(() => undefined);
+  const finish = (): void => void calls.finish().catch(() => undefined);
   interrupted.addEventListener('abort', finish);
   try {
-    const scenario = await ask('begin');
-    const result = await work({ ask, scenario, node: pod.node });
+    const scenario = await calls.begin();
+    const result = await work({ calls, scenario, node: pod.node });
     finish();
     await over;
     return result;

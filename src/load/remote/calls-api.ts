@@ -1,23 +1,14 @@
 /**
- * The server side of a small RPC protocol. Each call has an id and is resent until its result is ready. It therefore
+ * Serves calls over a connection that may break. Each call has an id and is resent until its result is ready. It therefore
  * runs exactly once whatever happens to a connection, and no connection stays idle for long.
  */
+import { PassThrough, Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { Hono } from 'hono';
+import { serve } from '../../base/calls/serve.ts';
 import { isSameSecret } from '../../base/digest.ts';
-import { messageOf, UserError } from '../../base/errors.ts';
+import { messageOf } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
-
-/** The callable functions, by name. */
-export type Calls = object;
-
-export interface Call {
-  readonly name: string;
-  readonly argument?: unknown;
-}
-
-export type CallResult =
-  | { readonly result: unknown }
-  | { readonly error: string; readonly kind: 'user' | 'operation' };
 
 export const CALL_TOKEN = 'x-holdfast-token';
 
@@ -26,11 +17,18 @@ const PATIENCE = 4_000;
 
 /** @param heard is called for each authenticated request */
 export function callsApi(
-  calls: Calls,
+  calls: object,
   { token, heard }: { readonly token: string; readonly heard: () => void },
 ): Hono {
-  const results = new Map<string, Promise<CallResult>>();
-  const api = new Hono();
+  const server = serve(calls);
+  const run = async (call: Buffer): Promise<string> => {
+    const output = new PassThrough();
+    // A call outlives its connection, so nothing cancels it.
+    const served = server(Readable.from([call]), output, new AbortController().signal);
+    return (await Promise.all([text(output), served]))[0];
+  };
+  const results = new Map<string, Promise<string>>();
+  const api = new Hono().onError((error, c) => c.text(messageOf(error), 400));
   api.use(async (c, next) => {
     if (!isSameSecret(c.req.header(CALL_TOKEN) ?? '', token))
       return c.json({ error: 'the token is wrong' }, 401);
@@ -39,24 +37,14 @@ export function callsApi(
   });
   api.post('/calls/:id', async (c) => {
     const id = c.req.param('id');
-    const call = await c.req.json<Call>();
-    const result = results.get(id) ?? carriedOut(calls, call);
+    const call = Buffer.from(await c.req.arrayBuffer());
+    const result = results.get(id) ?? run(call);
     results.set(id, result);
     const waited = new AbortController();
     const late = sleep(PATIENCE, waited.signal);
     const found = await Promise.race([result, late]);
     waited.abort();
-    return found === undefined ? c.body(null, 204) : c.json(found);
+    return found === undefined ? c.body(null, 204) : c.text(found);
   });
   return api;
-}
-
-async function carriedOut(calls: Calls, { name, argument }: Call): Promise<CallResult> {
-  const called = Object.hasOwn(calls, name) ? (calls as Record<string, unknown>)[name] : undefined;
-  if (typeof called !== 'function') return { error: `there is no call ${name}`, kind: 'operation' };
-  try {
-    return { result: ((await called(argument)) as unknown) ?? null };
-  } catch (error) {
-    return { error: messageOf(error), kind: error instanceof UserError ? 'user' : 'operation' };
-  }
 }

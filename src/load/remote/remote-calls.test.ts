@@ -1,9 +1,11 @@
 /** Calls over a connection that breaks. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { client } from '../../base/calls/client.ts';
+import { encode } from '../../base/calls/messages.ts';
 import { UserError } from '../../base/errors.ts';
 import { CALL_TOKEN, callsApi } from './calls-api.ts';
-import { remoteCalls, type RemoteCall, type Send } from './remote-calls.ts';
+import { resending, type Send } from './remote-calls.ts';
 
 interface Counter {
   add(number: number): Promise<number>;
@@ -11,7 +13,7 @@ interface Counter {
 }
 
 /** @param send gets each request on its way */
-function counter(around: (send: Send) => Send = (send) => send): RemoteCall<Counter> {
+function counter(around: (send: Send) => Send = (send) => send): Counter {
   let sum = 0;
   const calls: Counter = {
     add: (number) => Promise.resolve((sum += number)),
@@ -22,23 +24,23 @@ function counter(around: (send: Send) => Send = (send) => send): RemoteCall<Coun
     const answer = await api.request(path, { method: 'POST', body, headers: { [CALL_TOKEN]: 'secret' } });
     return { status: answer.status, body: await answer.text() };
   };
-  return remoteCalls<Counter>(around(send));
+  return client<Counter>(resending(around(send)));
 }
 
 test('a call whose response is lost is executed once', async () => {
   let lost = 0;
-  const ask = counter((send) => async (path, body) => {
+  const calls = counter((send) => async (path, body) => {
     const answer = await send(path, body);
     if ((lost += 1) === 1) throw new Error('the connection was closed');
     return answer;
   });
-  assert.equal(await ask('add', 2), 2);
-  assert.equal(await ask('add', 3), 5);
+  assert.equal(await calls.add(2), 2);
+  assert.equal(await calls.add(3), 5);
 });
 
 test('an error reaches the caller with the same type', async () => {
   await assert.rejects(
-    counter()('refuse'),
+    counter().refuse(),
     (error) => error instanceof UserError && error.message === 'not this one',
   );
 });
@@ -49,10 +51,10 @@ test('a call without the token, or to an unknown method, is refused', async () =
   const call = async (token: string, name: string): Promise<Response> =>
     api.request('/calls/1', {
       method: 'POST',
-      body: JSON.stringify({ name }),
+      body: encode(['call', name, []]),
       headers: { [CALL_TOKEN]: token },
     });
   assert.equal((await call('wrong', 'add')).status, 401);
   assert.deepEqual(heard, []);
-  assert.match(await (await call('secret', 'constructor')).text(), /there is no call constructor/);
+  assert.match(await (await call('secret', 'constructor')).text(), /there is no method constructor/);
 });
