@@ -1,14 +1,14 @@
 /** A `BackupServer` behind its agent. Both sides authenticate with the members' shared certificate. */
 import type { IncomingMessage } from 'node:http';
-import { Agent, request } from 'node:https';
-import { Readable } from 'node:stream';
-import { json, text } from 'node:stream/consumers';
+import { Agent } from 'node:https';
+import { client, type Remote, type Transport } from '../../base/calls/client.ts';
+import { overHttp } from '../../base/calls/http.ts';
+import { only } from '../../base/calls/serve.ts';
 import { OperationError } from '../../base/errors.ts';
-import { sendRequest } from '../../base/http-request.ts';
 import { groupTls } from '../agent/group-tls.ts';
 import { MEMBER_HEADER } from '../agent/member-client.ts';
 import type { MemberSettings } from '../cluster/member-settings.ts';
-import type { BackupServer } from './backup-server.ts';
+import type { BackupServer, SiteServer } from './backup-server.ts';
 
 /** A frozen server must not delay the archive for long, because another one takes over. */
 const FOLLOW_TIMEOUT_MS = 2_000;
@@ -21,52 +21,37 @@ export function remoteServer(
   certificate: () => Promise<string | undefined>,
 ): BackupServer {
   let pool: { readonly pem: string; readonly agent: Agent } | undefined;
-  const open = async (
-    method: string,
-    query: object,
-    signal: AbortSignal,
-    body?: Readable,
-  ): Promise<IncomingMessage> => {
+  const check = ({ headers }: IncomingMessage): void => {
+    if ((headers[MEMBER_HEADER] ?? id) !== id)
+      throw new OperationError('another member responds at its address');
+  };
+  const transport: Transport = async function* (request, signal) {
     const pem = await certificate();
     if (pem === undefined) throw new OperationError("the database's certificate is missing");
     if (pool?.pem !== pem) pool = { pem, agent: new Agent({ ...groupTls(pem), keepAlive: true }) };
-    const path = `/backup/${method}?request=${encodeURIComponent(JSON.stringify(query))}`;
-    const response = await sendRequest(
-      { host, port, path, method: 'POST', agent: pool.agent, signal, body },
-      request,
-    );
-    if ((response.headers[MEMBER_HEADER] ?? id) !== id) {
-      response.destroy();
-      throw new OperationError('another member responds at its address');
-    }
-    if (response.statusCode === 200) return response;
-    throw new OperationError(await text(response));
+    const to = { protocol: 'https:', host, port, path: '/backup/call', agent: pool.agent };
+    yield* overHttp({ ...to, check })(request, signal);
   };
-  const call = async <Result>(method: string, query: object, timeout = SEARCH_TIMEOUT_MS): Promise<Result> =>
-    (await json(await open(method, query, AbortSignal.timeout(timeout)))) as Result;
+  const within = (timeout: number): Remote<BackupServer & SiteServer> =>
+    client(transport, AbortSignal.timeout(timeout));
+  // Streams take as long as they need, and have a signal of their own.
+  const streams = client<BackupServer & SiteServer>(transport);
   return {
     id,
+    ...only(streams, ['readEvents', 'base', 'digest', 'stage']),
     follow: (query) =>
-      call('follow', query, query.cursor === undefined ? SEARCH_TIMEOUT_MS : FOLLOW_TIMEOUT_MS),
-    bridge: (query) => call('bridge', query),
-    readEvents: (query, signal) => open('readEvents', query, signal),
-    base: (query, signal) => open('base', query, signal),
-    baseResult: (query) => call('baseResult', query),
-    omitted: (query) => call('omitted', query),
-    isMigrating: (query) => call('isMigrating', query, FOLLOW_TIMEOUT_MS),
-    digest: (query, signal) => open('digest', query, signal),
-    async stage(data, signal) {
-      await text(
-        await (data instanceof Readable ? open('stage', {}, signal, data) : open('stage', data, signal)),
-      );
-    },
+      within(query.cursor === undefined ? SEARCH_TIMEOUT_MS : FOLLOW_TIMEOUT_MS).follow(query),
+    bridge: (query) => within(SEARCH_TIMEOUT_MS).bridge(query),
+    baseResult: (query) => within(SEARCH_TIMEOUT_MS).baseResult(query),
+    omitted: (query) => within(SEARCH_TIMEOUT_MS).omitted(query),
+    isMigrating: (query) => within(FOLLOW_TIMEOUT_MS).isMigrating(query),
+    commit: (query) => within(SEARCH_TIMEOUT_MS).commit(query),
+    discard: (query) => within(SEARCH_TIMEOUT_MS).discard(query),
+    describe: () => within(FOLLOW_TIMEOUT_MS).describe(),
     site: {
-      fence: (query) => call('fence', query),
-      position: (query) => call('position', query),
-      apply: async (query, events, signal) => void (await text(await open('apply', query, signal, events))),
+      fence: (query) => within(SEARCH_TIMEOUT_MS).fence(query),
+      position: (query) => within(SEARCH_TIMEOUT_MS).position(query),
+      apply: streams.apply,
     },
-    commit: (query) => call('commit', query),
-    discard: (query) => call('discard', query),
-    describe: () => call('describe', {}, FOLLOW_TIMEOUT_MS),
   };
 }
