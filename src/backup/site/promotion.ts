@@ -1,4 +1,19 @@
-/** The two steps of a replica site's promotion. Between them no site takes writes, and any replica can take the second. */
+/**
+ * Promotes a replica site to the primary site.
+ *
+ * Two sites must never both extend the history, yet they cannot rely on reaching each other, and their clocks need not
+ * agree. All that they share is the archive, whose entries are numbered, and can be created only if their number is free.
+ * So the role moves by two entries (see handover.ts), and whoever creates one first has won:
+ *
+ * 1. `release` catches up while the primary site still takes writes, to keep the outage short. It then requests that
+ *    site to stop, archive its last writes, and append a release entry. With `--force` this site appends the entry
+ *    itself, and the writes that were not archived are lost.
+ * 2. `promote` applies the rest of the rows and files, and appends a promotion entry directly after the release entry.
+ *    If that number is taken, another site has been promoted, and this one stays a replica.
+ *
+ * Between the two steps no site takes writes. The release entry names no successor, so any replica can take the second
+ * step, and an interrupted promotion can be repeated.
+ */
 import { positionOn, siteServer } from './site-database.ts';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { type Archive, type Entry, DamagedArchive } from '../archive/archive.ts';
@@ -73,7 +88,7 @@ export class Promotion {
     do {
       signal.throwIfAborted();
       progress('applying the rest of the archive');
-      if ((await rows.step({ plan, isForced }).catch(orEarlier)) || isThere()) continue;
+      if ((await rows.step({ plan, isForced }).catch(throwWithEarlierTimeHint)) || isThere()) continue;
       if (rows.divergence !== undefined) throw new UserError(rows.divergence);
       progress(`waiting for a base backup, because ${rows.obstacle?.reason}`);
       await sleep(TIMING.base, signal);
@@ -178,7 +193,7 @@ export class Promotion {
 }
 
 /** The archive's end cannot be reached after a gap without a base backup, or through a damaged entry. */
-function orEarlier(error: unknown): never {
+function throwWithEarlierTimeHint(error: unknown): never {
   if (!(error instanceof UserError || error instanceof DamagedArchive)) throw error;
   throw new UserError(`${error.message}. To continue from an earlier time, add --to TIME`);
 }

@@ -1,8 +1,17 @@
 /**
- * Decides whether a member outside the cluster joins it, or bootstraps it after all servers have stopped. The member
- * with the latest writes bootstraps, and only after all members have reported their positions, so no acknowledged write
- * is lost. Pure.
+ * Decides how a member outside the Galera cluster starts its server: by joining, by cloning first, or by bootstrapping. Pure.
+ *
+ * Galera cannot restart by itself once all servers have stopped. One has to bootstrap, and its data then replaces that of
+ * the others. If it is not the most advanced one, acknowledged writes are lost. If two do it, there are two clusters.
+ *
+ * There is no coordinator: each member runs this function on the lease and on what the others report.
+ *
+ * - While any member is in the primary component, nobody bootstraps. The others join or clone, one at a time.
+ * - Otherwise all members must report their positions, and the most advanced one bootstraps. Ties are broken in the same
+ *   order everywhere, so the same reports name the same member.
+ * - If the last writes may have been only on a volume that is lost or outdated, an operator decides.
  */
+import assert from 'node:assert/strict';
 import type { DatabaseLease } from '../cluster/lease.ts';
 import type { GaleraState } from '../cluster/member.ts';
 import type { DataReport, MemberReport, Undecided } from '../recovery/data-report.ts';
@@ -59,8 +68,19 @@ export function nextStart(view: GaleraView): NextStart {
   const parts = others.filter(({ isPart }) => isPart);
   if (parts.length > 0) return joining(view, parts);
   const first = newCluster(lease, reportsOf(view));
-  if (first?.kind !== 'begin') return first ?? restartCluster(view);
-  return first.id === self.id ? { kind: 'new-cluster' } : { kind: 'wait', for: first.id };
+  if (first?.kind === 'begin')
+    return first.id === self.id ? { kind: 'new-cluster' } : { kind: 'wait', for: first.id };
+  const next = first ?? restartCluster(view);
+  if (next.kind === 'begin') assertMayBootstrap(view);
+  return next;
+}
+
+function assertMayBootstrap({ self, others }: GaleraView): void {
+  for (const { position } of others) {
+    assert(position !== undefined, 'every member has reported before a bootstrap');
+    const isSameCluster = position !== null && position.uuid === self.position?.uuid;
+    assert(!isSameCluster || hasReached(self, position), 'no member is ahead of the one that bootstraps');
+  }
 }
 
 /** Decides who bootstraps a new cluster. Returns undefined if the members have already formed one. */

@@ -1,8 +1,16 @@
 /**
- * Elects the primary of a replicated database when no running standby can take over. Any restarted member's volume may
- * be empty, outdated, foreign or corrupt, so none is trusted on its own. Every acknowledged write is on two members.
- * With at most one bad volume, it is therefore on the most advanced of the members that could have it. Pure.
+ * Elects the primary of a replicated database when no running standby can take over, as after a power failure. Pure.
+ *
+ * Choosing the member with the highest position is not enough. A restarted member's volume may be empty, outdated,
+ * foreign or corrupt, and the member with the last acknowledged write may not have reported yet. A position can also be
+ * too high: a former primary's binary log may end in writes that were never acknowledged.
+ *
+ * The election relies on two facts. Every acknowledged write is on two members, unless the lease says that the primary
+ * was alone. And the lease records the primary, its standby, and a position that the database has reached. So it waits for
+ * the members that could have the last write, discards what it cannot trust, and promotes the most advanced of the rest.
+ * With at most one bad volume, that member has every acknowledged write. If that cannot be shown, an operator decides.
  */
+import assert from 'node:assert/strict';
 import { sequenceOf, writerOf } from './gtid.ts';
 import { isOpening, type DatabaseLease } from '../cluster/lease.ts';
 import { awaiting, type DataReport, type MemberReport, type Undecided } from '../recovery/data-report.ts';
@@ -26,7 +34,21 @@ export function elect(lease: DatabaseLease, reports: readonly MemberReport[]): E
   const members = withoutCommonDamage(reports);
   if (isRolledBack(lease, members)) return withoutLease(members);
   if (lease.primary === null || isOpening(lease)) return firstStart(lease, members) ?? withoutLease(members);
-  return awaiting(holders(lease, members)) ?? byLease(lease, members);
+  const result = awaiting(holders(lease, members)) ?? byLease(lease, members);
+  if (result.kind === 'promote') assertPromotable(result.id, lease, members);
+  return result;
+}
+
+function assertPromotable(id: string, lease: DatabaseLease, members: readonly MemberReport[]): void {
+  const data = members.find((member) => member.id === id)?.data;
+  assert(
+    typeof data?.position === 'string' && data.damage === undefined,
+    'the elected member has intact data',
+  );
+  assert(
+    sequenceOf(data.position) >= sequenceOf(lease.position),
+    "the elected member has reached the lease's position",
+  );
 }
 
 /** A table that is broken in the same way everywhere is not the fault of one volume, and no member is better than another. */

@@ -1,11 +1,20 @@
 /**
- * The handoff planner. It derives the next change to an owner table from the active table and the instances' state. It
- * is level-based and keeps no state between changes, so a new controller simply continues from the active table. Pure.
+ * The handoff planner. It derives the next change to an owner table from the active table and the instances' state. Pure.
+ *
+ * Sessions live in the memory of instances, which start, drain and die while users keep sending requests. Each user
+ * hashes to a slot, and the table gives each slot an owner, which serves it, and a backup owner, which has a replica.
+ * Editing the table alone would send users to an instance without their sessions. So the owner first sends the slots'
+ * sessions (a handoff), and only then is the table of the next epoch published.
+ *
+ * The planner returns one change at a time, the most urgent first: replace lost members, cancel an unfinished handoff,
+ * empty draining instances, restore missing replicas, and then even out owners and replicas. It is level-based and keeps
+ * no state between changes, so a new controller simply continues from the active table.
  *
  * Invariants: a slot only leaves a live owner through a handoff, and only leaves a possibly live backup owner after
  * another instance has the replica. A member is only replaced without either if it has exited, or if it is unresponsive
  * and its successor has all the sessions.
  */
+import assert from 'node:assert/strict';
 import type { Member } from '../../protocol/handoff-table.ts';
 import { NOBODY } from '../owner-table.ts';
 import { tableFromDraft } from './table-draft.ts';
@@ -192,6 +201,12 @@ function requestOf(
   const [from, to] = [draft.members[move.from], draft.members[move.to]];
   const { service, active, stepSizes } = situation;
   if (from === undefined || to === undefined || active === undefined) return undefined;
+  assert(move.from !== move.to, 'a handoff is between two members');
+  assert(move.slots.length > 0, 'a handoff moves a slot');
+  assert(
+    move.slots.every((slot) => draft.owners[slot] === move.from),
+    'only its owner hands a slot off',
+  );
   const owned = countsOf(draft.owners, draft.members.length)[move.from] ?? 0;
   const atATime = batchSize({ owned, sessions: participants[move.from]?.sessions }, stepSizes);
   return { kind: 'hand-over', service, epoch: active.epoch + 1, ...move, from, to, atATime };
