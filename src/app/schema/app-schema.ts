@@ -10,13 +10,22 @@ import { backup } from './backup-schema.ts';
 import { database, ledger, migrations } from './database-schema.ts';
 import { environments } from './environment-schema.ts';
 import { jobs } from './job-schema.ts';
-import { networkPolicy } from './network-policy-schema.ts';
 import { placementShape } from './placement-schema.ts';
 import { resources } from './resources-schema.ts';
 import { routeKey, router } from './router-schema.ts';
-import { group, label, listOf, mapOf, objectName, size, text } from './schema-terms.ts';
+import { group, label, listOf, mapOf, objectName, size, text, namespaceName } from './schema-terms.ts';
 import { service, serviceName } from './service-schema.ts';
 import { smoke } from './smoke-schema.ts';
+
+const networkPolicy = group('enabled, monitoringNamespaces', {
+  enabled: z
+    .boolean({ error: 'true or false' })
+    .optional()
+    .describe('Whether the App has NetworkPolicies; by default it does.'),
+  monitoringNamespaces: listOf(namespaceName.describe('One namespace.'), '[monitoring]', 10)
+    .optional()
+    .describe('The namespaces whose pods may scrape metrics.'),
+});
 
 /** The schema of the whole file. Its input is raw data from YAML or JSON. */
 export const appFileSchema = group('name, services and more', {

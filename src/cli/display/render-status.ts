@@ -13,7 +13,9 @@ import { acknowledgedWarnings, withoutAcknowledged } from '../../controller/prob
 import { needsOperator } from '../../database/recovery/data-report.ts';
 import { COMPONENT_NAMES, componentsOf, type Component } from '../../platform/components.ts';
 import type { ContractStatus, InstanceStatus, MemberStatus, ServiceStatus } from '../../platform/status.ts';
-import { renderJobs } from './render-jobs.ts';
+import { jobId } from '../../app/jobs/job-id.ts';
+import type { JobResult, JobStatus } from '../../platform/job-status.ts';
+import { describeResult } from '../../platform/job-results.ts';
 
 /** Applies a `styleText` format to a text. */
 export type Paint = (format: Parameters<typeof styleText>[0], text: string) => string;
@@ -206,4 +208,33 @@ function indent(text: string): string {
 export function paintState(state: string, paint: Paint): string {
   if (['ready', 'applied', 'none'].includes(state)) return paint('green', state);
   return paint(['dead', 'failed', 'failing', 'held'].includes(state) ? 'red' : 'yellow', state);
+}
+
+/** @param now in ms since the epoch */
+function renderJobs(jobs: readonly JobStatus[], now: number, paint: Paint): string[] {
+  if (jobs.length === 0) return [];
+  const width = Math.max(12, ...jobs.map(({ name }) => name.length + 2));
+  const lines = jobs.flatMap((job) => {
+    const { name, state, schedule, timeZone, running, last } = job;
+    const facts = paint('dim', [`${schedule} (${timeZone})`, ...jobTiming(job, now)].join(', '));
+    return [
+      `  ${name.padEnd(width)}${paint(state === 'held' ? 'yellow' : 'green', state)}  ${facts}`,
+      ...(running?.problem === undefined ? [] : [`      ${paint('yellow', running.problem)}`]),
+      ...(last === undefined ? [] : [`      ${renderJobResult(name, last, now, paint)}`]),
+    ];
+  });
+  return ['', paint('bold', 'jobs'), ...lines];
+}
+
+function jobTiming({ running, held, next }: JobStatus, now: number): string[] {
+  if (running !== undefined) return [`for ${duration(Math.max(0, now - running.startedAt))}`];
+  if (held !== undefined) return [`because ${held}`];
+  if (next === undefined) return [];
+  return [next > now ? `next in ${duration(next - now)}` : 'due now'];
+}
+
+function renderJobResult(name: string, last: JobResult, now: number, paint: Paint): string {
+  const when = `${duration(Math.max(0, now - last.endedAt))} ago, after ${duration(last.endedAt - last.startedAt)}`;
+  const text = `the last run ${describeResult(last)} ${when}`;
+  return last.succeeded ? paint('dim', text) : paint('red', `${text}; see: holdfast logs ${jobId(name)}`);
 }

@@ -7,9 +7,16 @@ import { schemaFindings, type FileKind } from '../../app/validation/schema-findi
 import { unknownPlaceholders } from './known-placeholders.ts';
 import { requestName } from './request-name.ts';
 import { keepPlaces, scenarioSchema, type ScenarioFile } from './scenario-schema.ts';
-import type { Headers, KeepSource, Scenario, Step, UserRequest } from './scenario.ts';
-import { stuckSteps } from './stuck-steps.ts';
-import { parseTemplate, type Template } from './template.ts';
+import {
+  type Headers,
+  type KeepSource,
+  type Scenario,
+  type Step,
+  type UserRequest,
+  placeholdersOf,
+} from './scenario.ts';
+import { parseTemplate, type Template, GIVEN_NAMES, type Placeholder } from './template.ts';
+import type { ValidationFinding } from '../../app/validation/finding.ts';
 
 type RequestInFile = ScenarioFile['start'][number];
 
@@ -107,4 +114,24 @@ function toKeepSource(source: RequestInFile['keep'][string]): KeepSource {
 
 function toHeaders(headers: Readonly<Record<string, string>>): Headers {
   return Object.entries(headers).map(([name, value]) => [name.toLowerCase(), parseTemplate(value)]);
+}
+
+/** Finds steps that no user could ever take, because they depend on values that only they or each other keep. */
+function stuckSteps({ users, start, steps }: Scenario): ValidationFinding[] {
+  const kept = ({ keep }: UserRequest): string[] => Object.keys(keep);
+  const given = [...GIVEN_NAMES, ...Object.keys(users.data), ...Object.keys(users.choices)];
+  const known = new Set([...given, ...start.flatMap(kept)]);
+  const lacking = (step: UserRequest): Placeholder | undefined =>
+    placeholdersOf(step).find(({ name }) => !known.has(name));
+  for (let before = 0; before < known.size;) {
+    before = known.size;
+    for (const name of steps.filter((step) => lacking(step) === undefined).flatMap(kept)) known.add(name);
+  }
+  return steps.flatMap((step, at): ValidationFinding[] => {
+    const name = lacking(step)?.name;
+    if (name === undefined) return [];
+    const expected = `a request in start, or a step that can be taken without it, that keeps "${name}"`;
+    const message = `no user can ever take this step; expected ${expected}`;
+    return [{ path: ['steps', String(at)], part: 'value', message, expected }];
+  });
 }

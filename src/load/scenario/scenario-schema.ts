@@ -9,9 +9,11 @@ import {
   text,
   variableName,
   wholeNumber,
+  type QuantitySchema,
 } from '../../app/schema/schema-terms.ts';
 import { MOST_USERS } from './scenario.ts';
-import { share } from './share-term.ts';
+
+const PERCENTAGE = /^[0-9]{1,3}(\.[0-9]{1,3})?%$/;
 
 const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];
 const MOST_REQUESTS = 100;
@@ -110,3 +112,14 @@ export const scenarioSchema = group('steps and more', {
 });
 
 export type ScenarioFile = z.output<typeof scenarioSchema>;
+
+/** Parses a percentage from `least` to 100. Unlike in `holdfast.yaml` it may have a fraction, as in 99.9%. */
+function share(least: number, example: string): QuantitySchema {
+  const error = `a percentage from ${least}% to 100% with at most three decimals, such as ${example}`;
+  const isRight = (text: string): boolean =>
+    PERCENTAGE.test(text) && Number.parseFloat(text) >= least && Number.parseFloat(text) <= 100;
+  return z
+    .string({ error })
+    .refine(isRight, { error })
+    .transform((text) => Number.parseFloat(text));
+}

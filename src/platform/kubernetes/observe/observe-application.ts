@@ -16,6 +16,7 @@ import {
   type MigrationsObservation,
   type Observation,
   type RolloutObservation,
+  type LedgerObservation,
 } from '../../observation.ts';
 import type { LoadSampler } from '../../../scaling/load-sampler.ts';
 import type { AppSessions } from '../handoff/app-sessions.ts';
@@ -50,7 +51,6 @@ import { heldVolume } from './lost-node.ts';
 import { observeBackup } from './observe-backup.ts';
 import { observeDatabase, readySince } from './observe-database.ts';
 import { observeInstances } from './observe-instances.ts';
-import { observeLedger } from './observe-ledger.ts';
 import { observeLoad } from './observe-load.ts';
 import { observeMigrations } from './observe-migrations.ts';
 import { observeObjects } from './observe-objects.ts';
@@ -73,6 +73,7 @@ import { changeProblems, storageIn } from '../volumes/volume-problems.ts';
 import { comparisonStatus } from '../../../database/verify/comparison-record.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
 import { canaryOf, keepsOldVersion, versionOf } from '../../../scaling/canary/canary.ts';
+import { podProblem } from './pod-problem.ts';
 
 export interface ApplicationInput extends AppRef {
   readonly view: ClusterView;
@@ -346,4 +347,22 @@ function migrationsOf(input: ApplicationInput, pods: readonly Pod[]): Migrations
   return isCommand
     ? { ...observed, contract: { set: active.migrationSet, state: 'none', files: [] } }
     : observed;
+}
+
+/** @param pods all pods of the application */
+function observeLedger(
+  { name, ledger }: App,
+  deployment: Deployment | undefined,
+  pods: readonly Pod[],
+  checkpoints: ConfigMap | undefined,
+): LedgerObservation | undefined {
+  if (ledger === undefined) return undefined;
+  const address = `${namesOf(name).ledger}:80`;
+  // The standby stays ready when the leader halts, so the Deployment does not show a halt.
+  const halt = checkpoints?.metadata.annotations?.[ANNOTATIONS.ledgerHalt];
+  if (halt !== undefined) return { state: 'failed', address, problem: halt };
+  if ((deployment?.status?.availableReplicas ?? 0) > 0) return { state: 'ready', address };
+  const own = pods.filter((pod) => pod.metadata.labels?.['app.kubernetes.io/name'] === 'ledger');
+  const problem = own.map((pod) => podProblem(pod, new Set())?.text).find((text) => text !== undefined);
+  return { state: 'starting', address, ...defined({ problem }) };
 }
