@@ -50,14 +50,14 @@ export interface Preview {
 export async function previewMigrations(options: PreviewOptions): Promise<Preview> {
   return withTarget(options, async ({ connection, database }) => {
     const { shadow, signal } = options;
-    const site = { connection, database, journal: new Journal(connection, database) };
-    const set = await setForDatabase(site, options.set);
-    const { plan, live, rows } = await inspectAndPlan(site, set);
-    await requireOwnHistory(site, set, rows);
+    const journaled = { connection, database, journal: new Journal(connection, database) };
+    const set = await setForDatabase(journaled, options.set);
+    const { plan, live, rows } = await inspectAndPlan(journaled, set);
+    await requireOwnHistory(journaled, set, rows);
     if (plan.kind === 'refused') throw new MigrationRefused(plan.problems);
     if (pendingSteps(plan.files).length === 0) return { statements: [], drift: [] };
     const session = await readSession(connection);
-    const request = { site, set, session, shadow, planned: plan.files, rows, live, signal };
+    const request = { journaled, set, session, shadow, planned: plan.files, rows, live, signal };
     const { planned, prediction: seen } = await predictGuarded(request, await readOwnTopology(connection));
     const pending = pendingSteps(planned);
     const steps = seen.kind === 'known' ? seen.steps : undefined;

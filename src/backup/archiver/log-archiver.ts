@@ -207,7 +207,10 @@ export class LogArchiver {
       volumes: this.volumes,
       site: this.#deps.site?.note(),
     });
-    if (next === undefined) throw new OperationError('the archive has not begun');
+    if (next === undefined)
+      throw new OperationError(
+        "the archive's first entry cannot be written before the binary log's position is known",
+      );
     return this.#hasWritten ? next : { ...next, header: { ...next.header, opens: true } };
   }
 

@@ -190,7 +190,8 @@ async function unpackFirstIntact(
   scratch: Scratch,
   work: Work,
 ): Promise<{ readonly route: Route; readonly unlinked: readonly string[] }> {
-  if (route === undefined) throw new UserError('no base backup leads there. See: holdfast backup list');
+  if (route === undefined)
+    throw new UserError('that point cannot be restored from any base backup. See: holdfast backup list');
   try {
     return { route, unlinked: await unpackBase(archive, route.base, scratch, work) };
   } catch (error) {

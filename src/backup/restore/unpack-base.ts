@@ -58,7 +58,8 @@ async function extract(
   const mbstream = startTool([...DIES_WITH_PARENT, 'mbstream', '-x', '-C', target.data], target, signal);
   const zstd = startTool([...DIES_WITH_PARENT, 'zstd', '-d'], target, signal, mbstream);
   const { stdin } = zstd.child;
-  if (stdin === null) throw new OperationError('zstd has no input');
+  if (stdin === null)
+    throw new OperationError('cannot unpack the base backup: zstd was started without a pipe for its input');
   const [read, ...tools] = await Promise.allSettled([feed(stored, stdin), mbstream.done, zstd.done]);
   signal.throwIfAborted();
   if (read.status === 'rejected') throw read.reason;

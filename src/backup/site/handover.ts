@@ -44,7 +44,10 @@ export async function probeWrites(archive: Archive): Promise<void> {
   await archive.store.remove('site/probe.json');
 }
 
-/** It names no writer, so every site takes it for another's. Returns undefined if the archive has grown meanwhile. */
+/**
+ * Appends the entry that ends the primary site's turn. Its writer is empty, so no site recognizes it as its own, and
+ * all of them become replicas. Returns undefined if another entry was appended first.
+ */
 export function appendRelease(
   { archive, head, last }: Pick<ArchiveTail, 'archive' | 'head' | 'last'>,
   site: NonNullable<EntryHeader['site']>,
@@ -87,7 +90,10 @@ export async function appendPromotion(
   return next && archive.append({ ...next.header, opens: true });
 }
 
-/** A position before the last applied transaction would have that archived a second time. */
+/**
+ * Returns where this site starts archiving its binary log. It waits until the log includes the last transaction that was
+ * applied from the archive, because starting before that one would archive it twice.
+ */
 async function endOfLog(from: Point, work: Work): Promise<LogPosition> {
   const { server, sequence } = await requirePrimary(work);
   const { position } = await positionOn(server.site, work);

@@ -12,7 +12,10 @@ import { uncovered } from '../archiver/owed-base.ts';
 const positionSchema = pointSchema.extend({ digest: z.string(), time: z.number(), writes: z.int() });
 export type Position = z.infer<typeof positionSchema>;
 
-/** @param sequence stops within the entry */
+/**
+ * Returns a replica's position after it has applied `entry`.
+ * @param sequence the last transaction that was applied, if that is not the entry's last
+ */
 export function positionAt(entry: Entry, sequence = Infinity): Position {
   const whole = {
     ...endOf(entry),

@@ -103,7 +103,7 @@ export class PrimarySite implements WriterSite {
       : undefined;
   }
 
-  /** A site that writes no entries would not notice another one's. */
+  /** A site learns that it has lost its role when its next entry's number is taken. An idle one appends nothing, so it checks here. */
   async #requireRole(): Promise<void> {
     if (this.head === undefined) return;
     const [next, archive] = [this.head.number + 1, (this.#archive ??= await this.#deps.open())];

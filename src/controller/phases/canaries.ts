@@ -17,7 +17,7 @@ import {
   versionOf,
   withdrawn,
   type Canary,
-  isAbout,
+  belongsToRevision,
   type RolloutRequest,
 } from '../../scaling/canary/canary.ts';
 import { verdictOf, type CanaryFacts, type Verdict } from '../../scaling/canary/verdict.ts';
@@ -127,7 +127,7 @@ export function factsOf(service: Service, canary: Canary, input: PhaseInput): Ca
     steps === undefined ||
     !isUnderWay(canary) ||
     desired.active === undefined ||
-    !isAbout(canary, desired.active.templates[name])
+    !belongsToRevision(canary, desired.active.templates[name])
   )
     return undefined;
   const [stable, fresh] = [
@@ -203,7 +203,7 @@ function nextState(
 ): Canary | undefined {
   const { now } = input.observed;
   const revision = input.desired.active?.templates[name] ?? '';
-  if (keepsOldVersion(canary) && !isAbout(canary, revision))
+  if (keepsOldVersion(canary) && !belongsToRevision(canary, revision))
     return withRevision(name, canary, revision, input);
   const ids = (version: 'stable' | 'canary', counts: typeof isServer = () => true): string[] =>
     instancesOf(name, canary, version, input)

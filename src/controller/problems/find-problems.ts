@@ -33,7 +33,7 @@ export function scopeOf(part: string, { services }: AppStatus): string {
   return services.find(({ instances }) => instances.some(({ id }) => id === part))?.name ?? part;
 }
 
-/** Returns nothing without a reason. */
+/** Returns one symptom, or none if `reason` is empty, so that callers can pass an optional error as it is. */
 function problem(
   kind: Kind,
   part: string,

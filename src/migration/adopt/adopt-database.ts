@@ -118,7 +118,7 @@ async function journaledVersions(journal: Journal): Promise<Pick<AdoptionSource,
 
 interface Request {
   /** Called again once the lease is held, because on Galera another node may have written in the meantime. */
-  readonly decide: (site: JournaledDatabase) => Promise<AdoptionDecision>;
+  readonly decide: (journaled: JournaledDatabase) => Promise<AdoptionDecision>;
   /** Returns notes about the schema, or throws if the schema is a blocker. */
   readonly judge: (comparison: SchemaComparison) => readonly string[];
 }
@@ -130,22 +130,22 @@ async function count(
   return withTarget(options, async (target: DatabaseTarget) => {
     const { connection, database } = target;
     await restoreSession(connection, await readSession(connection));
-    const site: JournaledDatabase = { connection, database, journal: new Journal(connection, database) };
+    const journaled: JournaledDatabase = { connection, database, journal: new Journal(connection, database) };
     await using locks = await holdLocks(target, lockOptions(options));
-    const decided = requireTaken(await decide(site));
+    const decided = requireTaken(await decide(journaled));
     const counted = new Set([...decided.kept, ...decided.files.map(({ file }) => file.version)]);
-    const set = await setForDatabase(site, options.set);
+    const set = await setForDatabase(journaled, options.set);
     const applied = set.files.filter(({ version }) => counted.has(version));
-    const comparison = await compareExistingSchema(site, { ...options, set }, applied);
+    const comparison = await compareExistingSchema(journaled, { ...options, set }, applied);
     const schemaNotes = judge(comparison);
-    await site.journal.prepare();
+    await journaled.journal.prepare();
     await prepareForeignObjects(connection, database);
     const lease = await locks.takeLease();
-    const { files, forgotten, notes, reason } = requireTaken(await decide(site));
+    const { files, forgotten, notes, reason } = requireTaken(await decide(journaled));
     const { others, maker } = comparison;
     const taken = files.map((file) => (maker === undefined ? file : { by: maker, ...file }));
     const { by } = options;
-    await site.journal.countAsApplied({ files: taken, forgotten, by, reason }, lease, () =>
+    await journaled.journal.countAsApplied({ files: taken, forgotten, by, reason }, lease, () =>
       writeForeignObjects(connection, database, { objects: others, by, reason }),
     );
     return {

@@ -36,18 +36,18 @@ export interface SchemaComparisonOptions {
 
 /** Checks whether the `taken` files produce the existing schema. It only reads. */
 export async function compareExistingSchema(
-  site: JournaledDatabase,
+  journaled: JournaledDatabase,
   options: SchemaComparisonOptions,
   taken: readonly MigrationFile[],
 ): Promise<SchemaComparison> {
-  const { connection, database } = site;
+  const { connection, database } = journaled;
   const live = await readSchema(connection, database);
   // This includes another tool's history table, which is not part of the schema.
   const all = await readObjectNames(connection, database);
   const later = options.set.files.filter((file) => !taken.includes(file));
   const steps = stepsOf([...taken, ...later]);
   const count = stepsOf(taken).length;
-  const known = await dryRunSteps(site, options, { steps, count });
+  const known = await dryRunSteps(journaled, options, { steps, count });
   // If no file counts as applied, every existing object belongs to another application.
   if (typeof known === 'string') return unknown(live, taken.length === 0 ? all : [], known);
   // If all existing objects belong to other applications, the repeatable files' objects must not exist either.

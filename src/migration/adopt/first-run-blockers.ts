@@ -39,11 +39,11 @@ export async function historyOfTool(
 
 /** @throws MigrationRefused for anything that `firstRunBlockers` finds */
 export async function requireOwnHistory(
-  site: Omit<JournaledDatabase, 'journal'>,
+  journaled: Omit<JournaledDatabase, 'journal'>,
   set: MigrationSet,
   rows: readonly JournalRow[],
 ): Promise<void> {
-  const obstacles = await firstRunBlockers(site, set, rows);
+  const obstacles = await firstRunBlockers(journaled, set, rows);
   if (obstacles.length > 0) throw new MigrationRefused(obstacles);
 }
 

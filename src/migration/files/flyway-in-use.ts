@@ -10,9 +10,9 @@ import { readForeignObjects } from '../adopt/foreign-objects.ts';
 const FLYWAY_HISTORY = 'flyway_schema_history';
 
 /** Returns the set as it must be interpreted for this database. It only reads. */
-export async function setForDatabase(site: JournaledDatabase, set: MigrationSet): Promise<MigrationSet> {
+export async function setForDatabase(journaled: JournaledDatabase, set: MigrationSet): Promise<MigrationSet> {
   if (set.files.every(({ literalPlaceholder }) => literalPlaceholder === undefined)) return set;
-  const { connection, database, journal } = site;
+  const { connection, database, journal } = journaled;
   if (!(await findForeignTables(connection, database)).includes(FLYWAY_HISTORY)) return set;
   const [rows, counted] = [await journal.rows(), await journal.counted()];
   // After a baseline of `none`, the history belongs to another application.

@@ -140,7 +140,7 @@ export function appliedSteps(set: MigrationSet, planned: readonly PlannedFile[])
 }
 
 export interface PlanPredictionRequest {
-  readonly site: JournaledDatabase;
+  readonly journaled: JournaledDatabase;
   readonly set: MigrationSet;
   readonly session: SqlSessionSettings;
   readonly shadow: ShadowSettings;
@@ -155,8 +155,8 @@ export interface PlanPredictionRequest {
  * @throws MigrationRefused if they change another application's objects
  */
 export async function predictPlan(request: PlanPredictionRequest): Promise<Prediction> {
-  const { site, set, session, shadow, planned, rows, live, signal } = request;
-  const { connection, database } = site;
+  const { journaled, set, session, shadow, planned, rows, live, signal } = request;
+  const { connection, database } = journaled;
   const applied = appliedSteps(set, planned);
   const pending = pendingSteps(planned);
   const prediction = await predict({
@@ -172,7 +172,7 @@ export async function predictPlan(request: PlanPredictionRequest): Promise<Predi
     signal,
   });
   if (prediction.kind === 'unknown') return prediction;
-  const known = await readExpectedDrift(site, live.objects);
+  const known = await readExpectedDrift(journaled, live.objects);
   const { steps, drift } = prediction;
   const problems = changesToForeignObjects(pending, (index) => steps.known(index), known.others);
   if (problems.length > 0) {

@@ -107,21 +107,21 @@ async function migrate(target: DatabaseTarget, requested: RunOptions): Promise<D
   const { connection, database } = target;
   await using beside = new SecondConnection(requested.url);
   const session = await CleanSession.begin(target, beside);
-  const site: JournaledDatabase = { connection, database, journal: new Journal(connection, database) };
+  const journaled: JournaledDatabase = { connection, database, journal: new Journal(connection, database) };
   await using locks = await holdLocks(target, lockOptions(requested));
   await requireNoInterruptedImport(target);
-  const options = { ...requested, set: await setForDatabase(site, requested.set) };
-  const { now: pending, later } = await requireMatchingJournal(site, options);
+  const options = { ...requested, set: await setForDatabase(journaled, requested.set) };
+  const { now: pending, later } = await requireMatchingJournal(journaled, options);
   await requireNoHold(connection, { now: pending, later });
   if (pending.length === 0) return { applied: [], later };
   requireUnambiguousEscapes(pending, session.settings);
   await requirePacketSize(target, pending);
-  await site.journal.prepare();
+  await journaled.journal.prepare();
   const lease = await locks.takeLease();
-  await site.journal.takeOver(lease);
+  await journaled.journal.takeOver(lease);
   const topology = await readOwnTopology(connection);
   const run = { options, session, beside, lease, later, isCluster: locks.isCluster, topology };
-  return { applied: await applyPending(site, run), later };
+  return { applied: await applyPending(journaled, run), later };
 }
 
 interface Run {
@@ -136,20 +136,29 @@ interface Run {
 }
 
 /** The caller must hold both locks. */
-async function applyPending(site: JournaledDatabase, run: Run): Promise<AppliedFile[]> {
+async function applyPending(journaled: JournaledDatabase, run: Run): Promise<AppliedFile[]> {
   const { options, session, later, topology } = run;
   const { signal, progress, shadow } = options;
-  const { plan, live, rows } = await inspectAndPlan(site, options.set);
+  const { plan, live, rows } = await inspectAndPlan(journaled, options.set);
   if (plan.kind === 'refused') throw new MigrationRefused(plan.problems);
   const planned = plan.files.filter(({ file }) => !later.includes(file));
   const set = { ...options.set, files: options.set.files.filter((file) => !later.includes(file)) };
-  const request = shadow && { site, set, session: session.settings, shadow, planned, rows, live, signal };
+  const request = shadow && {
+    journaled,
+    set,
+    session: session.settings,
+    shadow,
+    planned,
+    rows,
+    live,
+    signal,
+  };
   const guarded = request && (await predictGuarded(request, topology));
   const due = guarded?.planned ?? planned;
   const steps = guarded && announce(guarded, progress);
   const expected = new Predictions(pendingSteps(due), steps);
   try {
-    const work = await runContext(site, run, live);
+    const work = await runContext(journaled, run, live);
     const applied = await runFiles(work, due, run, expected);
     await reportSchemaMismatch(work, due, expected);
     await finishDryRun(work, steps);
@@ -180,25 +189,28 @@ async function finishDryRun(
 }
 
 async function runContext(
-  site: JournaledDatabase,
+  journaled: JournaledDatabase,
   { options, beside, lease, isCluster, topology }: Run,
   { notTransactional, objects }: LiveSchema,
 ): Promise<MigrationContext> {
   const { signal, progress, blockedMs = defaultBlockedMs } = options;
   const { largeBytes = smallBytes, replicas = [] } = options;
-  const large = { sizes: await readTableSizes(site.connection, site.database), fromBytes: largeBytes };
+  const large = {
+    sizes: await readTableSizes(journaled.connection, journaled.database),
+    fromBytes: largeBytes,
+  };
   const hasLarge = [...large.sizes.values()].some(({ bytes }) => bytes > largeBytes);
   const ownCommits = new OwnCommits({
     isCluster,
     notTransactional,
     hasLarge,
-    database: site.database,
+    database: journaled.database,
     objects,
   });
   const isUnused =
     options.isUnused === true || ![...objects.keys()].some((name) => name.startsWith('table '));
   return {
-    ...site,
+    ...journaled,
     beside,
     lease,
     progress,

@@ -24,17 +24,17 @@ interface ValidationRequest {
  * Returns the pending files, divided into those due now and later. Throws if the files do not match what was applied.
  */
 export async function requireMatchingJournal(
-  site: JournaledDatabase,
+  journaled: JournaledDatabase,
   { set, phase, progress }: ValidationRequest,
 ): Promise<PhaseSplit<MigrationFile>> {
-  const rows = await site.journal.rows();
-  await requireOwnHistory(site, set, rows);
+  const rows = await journaled.journal.rows();
+  await requireOwnHistory(journaled, set, rows);
   const statuses = fileStatuses(set, rows);
   const applied = new Set(statuses.filter(({ state }) => state === 'applied').map(({ version }) => version));
   const pending = set.files.filter(({ version }) => !applied.has(version));
   const isWrong = statuses.some(({ state }) => state === 'changed' || state === 'missing');
   if (isWrong || blockersOf(set, pending).length > 0) {
-    const { plan } = await inspectAndPlan(site, set);
+    const { plan } = await inspectAndPlan(journaled, set);
     if (plan.kind === 'refused') throw new MigrationRefused(plan.problems);
   }
   if (phase === 'expand') return requireReachable(pending);

@@ -73,8 +73,8 @@ export function isRolledBack({ phase }: { readonly phase: string }): boolean {
   return phase === 'aborted' || phase === 'withdrawn';
 }
 
-/** Whether the canary is about this revision of the active spec. */
-export function isAbout({ isDrill, from, revision }: Canary, active: string | undefined): boolean {
+/** Whether the canary still applies to the active revision: a release must lead to it, and a drill must start from it. */
+export function belongsToRevision({ isDrill, from, revision }: Canary, active: string | undefined): boolean {
   return (isDrill ? from : revision) === active;
 }
 

@@ -1,6 +1,6 @@
 /** Plans the instances of a service on a machine while a canary keeps both of its versions. Pure. */
 import type { DesiredRollout, InstanceStep, RolloutInstance } from '../rollout.ts';
-import { versionOf, type Canary, isAbout } from './canary.ts';
+import { versionOf, type Canary, belongsToRevision } from './canary.ts';
 
 /** Each version has the full number of instances, so that either can take all users at once. */
 export function planSideBySide(
@@ -22,7 +22,8 @@ export function planSideBySide(
   );
   const started = old.flatMap((step) => (step.kind === 'start-instance' ? step.ordinal : []));
   const runs =
-    (canary.phase === 'starting' || canary.phase === 'serving') && isAbout(canary, desired.template);
+    (canary.phase === 'starting' || canary.phase === 'serving') &&
+    belongsToRevision(canary, desired.template);
   const starting = (revision: string, steps: readonly InstanceStep[]): InstanceStep[] =>
     steps.map((step) =>
       step.kind === 'start-instance' && revision !== desired.template ? { ...step, revision } : step,

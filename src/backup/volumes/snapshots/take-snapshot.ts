@@ -81,7 +81,9 @@ export async function writeUnlessRestored(
   for await (const name of archive.store.list(SNAPSHOTS, snapshotName({ volume, time: since - 1 }))) {
     const ref = snapshotIn(name);
     if (ref?.volume === volume && (await previousOf(archive, ref))?.restored === true)
-      throw new OperationError('it was restored during the snapshot');
+      throw new OperationError(
+        'the snapshot was discarded, because the volume was restored while it was being read',
+      );
   }
   await writeSnapshot(archive, snapshot);
 }
@@ -168,7 +170,10 @@ class PreviousListing {
   /** Returns that piece, and continues after it. */
   skipTo(index = Number.NaN): StoredPiece {
     const piece = this.#pieces[index];
-    if (piece === undefined) throw new OperationError('the scan has left out a piece that is not known');
+    if (piece === undefined)
+      throw new OperationError(
+        'the scan reports files as unchanged that the previous snapshot does not list',
+      );
     [this.#next, this.#entries] = [index + 1, []];
     return piece;
   }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ContainerStatus, Pod } from '../../../platform/kubernetes/observe/kinds.ts';
-import { isAbout, logPath, logSources, stampedLine } from './log-source.ts';
+import { isSelected, logPath, logSources, stampedLine } from './log-source.ts';
 
 function container(name: string, state: ContainerStatus['state'] = { running: {} }): ContainerStatus {
   return { name, ready: true, restartCount: 0, ...(state === undefined ? {} : { state }) };
@@ -36,7 +36,7 @@ test('the main container is labelled with its pod name, and others also with the
 test('a service, a pod or a container can be selected', () => {
   const ids = (about?: string): string[] =>
     logSources(pod)
-      .filter((source) => isAbout(source, about))
+      .filter((source) => isSelected(source, about))
       .map(({ container }) => container);
   assert.deepEqual(ids('web'), ['wait-for-migrations', 'drain', 'web']);
   assert.deepEqual(ids('shop-web-1'), ids());

@@ -43,7 +43,7 @@ function hasStarted({ state, lastState }: ContainerStatus): boolean {
 }
 
 /** @param about a service, a component, a pod or `POD/CONTAINER`; undefined selects everything */
-export function isAbout(source: LogSource, about: string | undefined): boolean {
+export function isSelected(source: LogSource, about: string | undefined): boolean {
   return (
     about === undefined ||
     [source.part, source.pod, source.id].includes(about) ||

@@ -7,7 +7,7 @@ import { CONTROLLERS } from '../../../platform/kubernetes/objects/names.ts';
 import type { LogLine, LogQuery, Target } from '../../app-client.ts';
 import type { AppRef } from '../app-access.ts';
 import { appSelector } from '../app-pods.ts';
-import { isAbout, type LogSource } from './log-source.ts';
+import { isSelected, type LogSource } from './log-source.ts';
 import { findLogSources, followPodLogs, lastLogLines } from './pod-logs.ts';
 
 export interface PodChoice {
@@ -20,7 +20,7 @@ export const CONTROLLER_PODS: PodChoice = { selector: CONTROLLERS, wants: () => 
 
 /** @param about a service, a component, a pod or `POD/CONTAINER`; undefined selects everything */
 export function appPods(ref: AppRef, about: string | undefined): PodChoice {
-  return { selector: appSelector(ref), wants: (source) => isAbout(source, about) };
+  return { selector: appSelector(ref), wants: (source) => isSelected(source, about) };
 }
 
 interface LogRequest extends PodChoice {
