@@ -1,8 +1,6 @@
-/**
- * An open-loop HTTP load generator. Each request is recorded with the time when it was due, so a stall shows in every
- * request that it delayed.
- */
+/** An open-loop HTTP load. Each request is recorded with the time when it was due. */
 import { Agent, get, type RequestOptions } from 'node:http';
+import { OpenLoop } from './steady-work.ts';
 
 export interface Outcome {
   /** When the request was due and when it finished, in ms from `performance.now()`. */
@@ -14,44 +12,25 @@ export interface Outcome {
 
 const ANSWER_TIMEOUT_MS = 10_000;
 
-export class SteadyLoad {
+export class SteadyLoad extends OpenLoop {
   readonly outcomes: Outcome[] = [];
   readonly #url: string;
-  readonly #interval: number;
   readonly #next: () => RequestOptions;
   readonly #agent = new Agent({ keepAlive: true });
-  readonly #underWay = new Set<Promise<void>>();
-  #nextDue = performance.now();
-  #timer: NodeJS.Timeout;
 
   /** @param next returns what sets the next request apart, such as its user */
   constructor(url: string, perSecond: number, next: () => RequestOptions = () => ({})) {
+    super(perSecond);
     this.#url = url;
     this.#next = next;
-    this.#interval = 1_000 / perSecond;
-    this.#timer = setInterval(() => this.#catchUp(), 1);
   }
 
-  /** Waits for the requests that are in flight now. */
-  async answered(): Promise<void> {
-    await Promise.all(this.#underWay);
-  }
-
-  /** Stops sending, and waits for the requests in flight. */
-  async end(): Promise<void> {
-    clearInterval(this.#timer);
-    await this.answered();
+  override async end(): Promise<void> {
+    await super.end();
     this.#agent.destroy();
   }
 
-  #catchUp(): void {
-    for (; this.#nextDue <= performance.now(); this.#nextDue += this.#interval) {
-      const asked = this.#ask(this.#nextDue).finally(() => this.#underWay.delete(asked));
-      this.#underWay.add(asked);
-    }
-  }
-
-  #ask(due: number): Promise<void> {
+  protected override start(due: number): Promise<void> {
     return new Promise((resolve) => {
       const note = (outcome: { status?: number }): void => {
         this.outcomes.push({ due, done: performance.now(), ...outcome });

@@ -10,41 +10,49 @@ export interface Piece {
   readonly error?: string;
 }
 
-export class SteadyWork {
-  readonly #work: () => Promise<void>;
-  readonly #interval: number;
+export abstract class OpenLoop {
   readonly #underWay = new Set<Promise<void>>();
   readonly #timer: NodeJS.Timeout;
-  #pieces: Piece[] = [];
-  #nextDue = performance.now();
+
+  constructor(perSecond: number) {
+    let due = performance.now();
+    this.#timer = setInterval(() => {
+      for (; due <= performance.now(); due += 1_000 / perSecond) {
+        const done = this.start(due).finally(() => this.#underWay.delete(done));
+        this.#underWay.add(done);
+      }
+    }, 1);
+  }
+
+  /** Waits for what is running now. */
+  async answered(): Promise<void> {
+    await Promise.all(this.#underWay);
+  }
+
+  /** Starts nothing more, and waits for what is running. */
+  async end(): Promise<void> {
+    clearInterval(this.#timer);
+    await this.answered();
+  }
+
+  protected abstract start(due: number): Promise<void>;
+}
+
+export class SteadyWork extends OpenLoop {
+  readonly #work: () => Promise<void>;
+  readonly #pieces: Piece[] = [];
 
   constructor(work: () => Promise<void>, perSecond: number) {
+    super(perSecond);
     this.#work = work;
-    this.#interval = 1_000 / perSecond;
-    this.#timer = setInterval(() => this.#catchUp(), 1);
   }
 
   /** Returns the pieces that have finished since the last call. */
   take(): readonly Piece[] {
-    const pieces = this.#pieces;
-    this.#pieces = [];
-    return pieces;
+    return this.#pieces.splice(0);
   }
 
-  /** Stops starting work, and waits for what is running. */
-  async end(): Promise<void> {
-    clearInterval(this.#timer);
-    await Promise.all(this.#underWay);
-  }
-
-  #catchUp(): void {
-    for (; this.#nextDue <= performance.now(); this.#nextDue += this.#interval) {
-      const done = this.#try(this.#nextDue).finally(() => this.#underWay.delete(done));
-      this.#underWay.add(done);
-    }
-  }
-
-  async #try(due: number): Promise<void> {
+  protected override async start(due: number): Promise<void> {
     const error = await this.#work().then(
       () => undefined,
       (reason: unknown) => String(reason),

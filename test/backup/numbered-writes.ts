@@ -1,11 +1,11 @@
 /** One client that writes numbered rows, and the checker that compares a restored table with what the client saw. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { migratorUser } from '../../src/database/accounts.ts';
 import { until } from '../database/command.ts';
 import type { AppFolder } from '../support/app-folder.ts';
+import { LoadLoop } from '../support/load-loop.ts';
 
 export interface Write {
   readonly id: number;
@@ -47,16 +47,19 @@ export function differences(
   });
 }
 
-export class NumberedWrites implements AsyncDisposable {
+export class NumberedWrites extends LoadLoop {
   readonly writes: Write[] = [];
   readonly #app: AppFolder;
-  readonly #over = new AbortController();
-  readonly #done: Promise<void>;
   #connection: Connection | undefined;
 
   constructor(app: AppFolder) {
+    super();
     this.#app = app;
-    this.#done = this.#run();
+    this.repeat(async () => {
+      await this.#write().catch(() => undefined);
+      this.#connection?.destroy();
+      await this.pause(50);
+    });
   }
 
   /** Waits until this many more rows are acknowledged. */
@@ -66,32 +69,19 @@ export class NumberedWrites implements AsyncDisposable {
     await until(() => 'rows are written', isDone);
   }
 
-  async #run(): Promise<void> {
-    while (!this.#over.signal.aborted) {
-      await this.#write().catch(() => undefined);
-      this.#connection?.destroy();
-      await delay(50);
-    }
-  }
-
   async #write(): Promise<void> {
     const port = Number((await this.#app.status()).database.address?.split(':').at(-1));
     const password = await readFile(join(this.#app.state.generated, 'database', migratorUser), 'utf8');
     const login = { host: '127.0.0.1', port, user: migratorUser, password, database: 'shop' };
     const connection = await createConnection({ ...login, multipleStatements: true, connectTimeout: 2_000 });
     this.#connection = connection.on('error', () => undefined);
-    while (!this.#over.signal.aborted) {
+    while (!this.isOver) {
       const write: Write = { id: this.writes.length + 1, sentAt: Date.now() };
       this.writes.push(write);
       const sql = `INSERT INTO orders VALUES (${write.id}, ''); SELECT @@last_gtid AS gtid`;
       const [[, rows]] = await connection.query<RowDataPacket[][]>({ sql, timeout: 20_000 });
       Object.assign(write, { acknowledgedAt: Date.now(), gtid: rows?.[0]?.['gtid'] });
-      await delay(15);
+      await this.pause(15);
     }
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#over.abort();
-    await this.#done;
   }
 }

@@ -1,12 +1,12 @@
 /** Users of `versioned-server.ts` who remember every response, and the checks on what they saw. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { build } from 'esbuild';
 import type { RolloutStatus } from '../../src/platform/rollout-status.ts';
 import type { Status } from '../../src/platform/status.ts';
 import { slotOf } from '../../src/protocol/slot.ts';
 import { until } from '../cluster/until.ts';
+import { LoadLoop } from '../support/load-loop.ts';
 
 /** A timeout for a busy machine, in ms. */
 export const WITHIN = 180_000;
@@ -25,16 +25,15 @@ interface User {
   visits: number;
 }
 
-export class Visitors implements AsyncDisposable {
+export class Visitors extends LoadLoop {
   readonly users: User[];
   /** Requests without a response of the service, and lost sessions. */
   readonly problems: string[] = [];
   readonly #url: string;
-  readonly #loops: Promise<void>[];
-  #isOver = false;
 
   /** Each user sends about one request a second. */
   constructor(url: string, count: number, prefix = 'user') {
+    super();
     this.#url = url;
     this.users = Array.from({ length: count }, (_, n) => ({
       name: `${prefix}-${n}`,
@@ -42,16 +41,13 @@ export class Visitors implements AsyncDisposable {
       versions: [],
       visits: 0,
     }));
-    this.#loops = this.users.map(async (user, n) => {
-      await delay((1_000 * n) / count);
-      while (!this.#isOver)
-        await Promise.all([
-          delay(1_000),
-          this.#visit(user).catch((error: Error) =>
-            this.problems.push(`${user.name}: ${error.message} ${String(error.cause)}`),
-          ),
-        ]);
-    });
+    for (const [n, user] of this.users.entries()) {
+      const visit = (): Promise<unknown> =>
+        this.#visit(user).catch((error: Error) =>
+          this.problems.push(`${user.name}: ${error.message} ${String(error.cause)}`),
+        );
+      this.repeat(() => Promise.all([this.pause(1_000), visit()]), (1_000 * n) / count);
+    }
   }
 
   async #visit(user: User): Promise<void> {
@@ -83,11 +79,6 @@ export class Visitors implements AsyncDisposable {
     return until(`all have ${version}`, WITHIN, async () =>
       this.users.every(({ versions }) => versions.at(-1) === version),
     );
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#isOver = true;
-    await Promise.all(this.#loops);
   }
 }
 

@@ -2,10 +2,10 @@
  * Members of the example who pay each other and check that each acknowledged payment exists. Each payment has a unique
  * text, which every instance of either version must return.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Pool } from 'undici';
 import type { Transfer } from '../../examples/community/community/transfers.ts';
 import type { Session } from './session-load.ts';
+import { LoadLoop } from '../support/load-loop.ts';
 
 /** A response that takes longer than this counts as failed, in ms. */
 const ANSWER_TIMEOUT = 15_000;
@@ -18,38 +18,29 @@ interface Options {
 }
 
 /** Goes on until it is ended. */
-export class PaymentLoad {
+export class PaymentLoad extends LoadLoop {
   /** Descriptions of the wrong responses. */
   readonly failed: string[] = [];
   /** The texts of all acknowledged payments. */
   readonly paid: string[] = [];
   readonly #pool: Pool;
-  readonly #end = new AbortController();
-  readonly #members: Promise<unknown>;
 
   constructor({ url, sessions, think }: Options) {
+    super();
     const timeouts = { headersTimeout: ANSWER_TIMEOUT, bodyTimeout: ANSWER_TIMEOUT };
     this.#pool = new Pool(url, { connections: sessions.length, pipelining: 1, ...timeouts });
-    this.#members = Promise.all(
-      sessions.map((session, at) =>
-        this.#goOn(session, sessions[(at + 1) % sessions.length] ?? session, think),
-      ),
-    );
+    for (const [at, session] of sessions.entries())
+      this.repeat(async (round) => {
+        const { email: to } = sessions[(at + 1) % sessions.length] ?? session;
+        const memo = `payment ${round + 1} of ${session.email}`;
+        if (await this.#pay(session, { to, cents: 1, memo })) await this.#lookFor(memo, session);
+        await this.pause(think);
+      });
   }
 
-  async end(): Promise<void> {
-    this.#end.abort();
-    await this.#members;
+  override async end(): Promise<void> {
+    await super.end();
     await this.#pool.destroy();
-  }
-
-  async #goOn(session: Session, { email: to }: Session, think: number): Promise<void> {
-    const { signal } = this.#end;
-    for (let number = 1; !signal.aborted; number++) {
-      const memo = `payment ${number} of ${session.email}`;
-      if (await this.#pay(session, { to, cents: 1, memo })) await this.#lookFor(memo, session);
-      await sleep(think, undefined, { signal }).catch(() => undefined);
-    }
   }
 
   async #pay(session: Session, payment: { to: string; cents: number; memo: string }): Promise<boolean> {

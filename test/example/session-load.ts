@@ -3,8 +3,8 @@
  * in memory. Every member knows the next count, or the few that are possible after failed requests, so a session that
  * was lost, recreated or duplicated shows at once.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Pool } from 'undici';
+import { LoadLoop } from '../support/load-loop.ts';
 
 export interface Session {
   readonly email: string;
@@ -58,7 +58,7 @@ export async function logIn(url: string, emails: readonly string[], password: st
 }
 
 /** Runs until it is stopped. A member whose session is lost stops, because later requests would show nothing new. */
-export class SessionLoad {
+export class SessionLoad extends LoadLoop {
   /** Broken connections, and answers other than 2xx that do not say that the session is gone. */
   readonly failed: Finding[] = [];
   /** Sessions that are gone, or whose number of calls is not the one that must come next. */
@@ -68,14 +68,21 @@ export class SessionLoad {
   #answered = 0;
   readonly #sessions = new Map<string, Session>();
   readonly #pool: Pool;
-  readonly #end = new AbortController();
-  readonly #members: Promise<void>;
 
   constructor({ url, sessions, think }: LoadOptions) {
+    super();
     this.#pool = connect(url);
-    this.#members = Promise.all(
-      sessions.map((session, index) => this.#goOn(session, think, (index / sessions.length) * think)),
-    ).then(() => undefined);
+    for (const [index, first] of sessions.entries()) {
+      let session: Used | undefined = first;
+      this.#sessions.set(first.email, first);
+      const step = async (): Promise<void> => {
+        session &&= await this.#useSession(session);
+        await this.pause(think / 2);
+        if (!this.isOver && session !== undefined) await this.#readBalance(session);
+        await this.pause(think / 2);
+      };
+      this.repeat(step, (index / sessions.length) * think);
+    }
   }
 
   /** Requests with the right answer so far. */
@@ -88,23 +95,9 @@ export class SessionLoad {
     return [...this.#sessions.values()];
   }
 
-  async end(): Promise<void> {
-    this.#end.abort();
-    await this.#members;
+  override async end(): Promise<void> {
+    await super.end();
     await this.#pool.destroy();
-  }
-
-  async #goOn(first: Session, think: number, offset: number): Promise<void> {
-    const { signal } = this.#end;
-    let session: Used | undefined = first;
-    this.#sessions.set(first.email, first);
-    await pause(offset, signal);
-    while (!signal.aborted && session !== undefined) {
-      session = await this.#useSession(session);
-      await pause(think / 2, signal);
-      if (!signal.aborted && session !== undefined) await this.#readBalance(session);
-      await pause(think / 2, signal);
-    }
   }
 
   /** @returns the session after one more call; undefined once it is lost */
@@ -171,8 +164,4 @@ async function openSession(pool: Pool, email: string, password: string): Promise
 
 function finding({ email, instance }: Session, text: string): Finding {
   return { email, instance, at: Date.now(), text };
-}
-
-async function pause(ms: number, signal: AbortSignal): Promise<void> {
-  await sleep(ms, undefined, { signal }).catch(() => undefined);
 }

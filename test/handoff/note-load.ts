@@ -3,9 +3,9 @@
  * acknowledged number is missing.
  */
 import { Agent } from 'node:http';
-import { setTimeout as delay } from 'node:timers/promises';
 import { WAIT_MS } from '../../src/session/timing.ts';
 import { askAs } from '../routing/load.ts';
+import { LoadLoop } from '../support/load-loop.ts';
 
 /** A rejected user retries after this many ms. */
 const RETRY_MS = 200;
@@ -57,7 +57,7 @@ export interface NoteLoadOptions {
   readonly think: number;
 }
 
-export class NoteLoad {
+export class NoteLoad extends LoadLoop {
   readonly users: readonly NoteUser[];
   readonly failures: Failure[] = [];
   readonly answered: Answered[] = [];
@@ -65,24 +65,22 @@ export class NoteLoad {
   readonly lost: string[] = [];
   #options: NoteLoadOptions;
   readonly #agent = new Agent({ keepAlive: true });
-  readonly #ended: Promise<unknown>;
   /** The start time of each user's last successful request. */
   readonly #servedAt = new Map<string, number>();
-  #isOver = false;
 
   constructor(options: NoteLoadOptions) {
+    super();
     this.#options = options;
     this.users = Array.from({ length: options.users }, (_, n) => ({ name: `user-${n}`, acknowledged: [] }));
-    this.#ended = Promise.all(this.users.map((user) => this.#goOn(user)));
+    for (const user of this.users) this.repeat((n) => this.#append(user, n), Math.random() * options.think);
   }
 
   get acknowledged(): number {
     return this.users.reduce((sum, { acknowledged }) => sum + acknowledged.length, 0);
   }
 
-  async end(): Promise<void> {
-    this.#isOver = true;
-    await this.#ended;
+  override async end(): Promise<void> {
+    await super.end();
     this.#agent.destroy();
   }
 
@@ -128,20 +126,16 @@ export class NoteLoad {
       .toSorted((a, b) => a - b);
   }
 
-  async #goOn(user: NoteUser): Promise<void> {
-    const { think } = this.#options;
-    await delay(Math.random() * think);
-    for (let n = 0; !this.#isOver; n += 1) {
-      const began = Date.now();
-      const { status, body } = await this.#ask(user.name, 'POST', `/append?n=${n}`);
-      if (status === 200) {
-        this.#check(user, body);
-        user.acknowledged.push(n);
-        this.#servedAt.set(user.name, began);
-        this.answered.push({ user: user.name, began, ended: Date.now() });
-      } else this.failures.push({ user: user.name, began, at: Date.now(), status, text: body });
-      await delay(status === 200 ? think : RETRY_MS);
-    }
+  async #append(user: NoteUser, n: number): Promise<void> {
+    const began = Date.now();
+    const { status, body } = await this.#ask(user.name, 'POST', `/append?n=${n}`);
+    if (status === 200) {
+      this.#check(user, body);
+      user.acknowledged.push(n);
+      this.#servedAt.set(user.name, began);
+      this.answered.push({ user: user.name, began, ended: Date.now() });
+    } else this.failures.push({ user: user.name, began, at: Date.now(), status, text: body });
+    await this.pause(status === 200 ? this.#options.think : RETRY_MS);
   }
 
   #check({ name, acknowledged }: NoteUser, body: string): void {

@@ -1,7 +1,7 @@
 /** Users of the counting service who each send one request after another, with a record of every response. */
 import { Agent } from 'node:http';
-import { setTimeout as delay } from 'node:timers/promises';
 import { askAs } from '../routing/load.ts';
+import { LoadLoop } from '../support/load-loop.ts';
 
 export interface Call {
   readonly user: string;
@@ -24,24 +24,26 @@ export interface CounterLoadOptions {
   readonly think?: number;
 }
 
-export class CounterLoad {
+export class CounterLoad extends LoadLoop {
   /** In the order of the answers. */
   readonly history: Call[] = [];
   readonly #agent = new Agent({ keepAlive: true });
-  readonly #users: Promise<unknown>;
   readonly #port: number;
   readonly #path: string;
-  #ends = false;
 
   constructor({ port, users, path = '/', think = 5 }: CounterLoadOptions) {
+    super();
     this.#port = port;
     this.#path = path;
-    this.#users = Promise.all(users.map((user) => this.#goOn(user, think)));
+    for (const user of users)
+      this.repeat(async () => {
+        this.history.push(await this.#call(user));
+        await this.pause(think);
+      });
   }
 
-  async end(): Promise<void> {
-    this.#ends = true;
-    await this.#users;
+  override async end(): Promise<void> {
+    await super.end();
     this.#agent.destroy();
   }
 
@@ -53,13 +55,6 @@ export class CounterLoad {
   /** Calls that were not answered with 200. */
   get failed(): Call[] {
     return this.history.filter(({ status }) => status !== 200);
-  }
-
-  async #goOn(user: string, think: number): Promise<void> {
-    while (!this.#ends) {
-      this.history.push(await this.#call(user));
-      await delay(think);
-    }
   }
 
   async #call(user: string): Promise<Call> {

@@ -1,11 +1,11 @@
 /** Shared helpers of the machine tests: seeded randomness, a process watcher, and database access. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection } from 'mysql2/promise';
 import { adminUser } from '../../src/database/accounts.ts';
 import type { AppFolder } from '../support/app-folder.ts';
 import { askAs } from '../routing/load.ts';
+import { LoadLoop } from '../support/load-loop.ts';
 
 /** What `counter` answers. */
 export interface Counted {
@@ -42,32 +42,22 @@ const WATCH_INTERVAL_MS = 20;
  * Watches what must hold at every moment: no id has two processes, so there is one mariadbd at most, and
  * the epoch of a service's table never goes back.
  */
-export class Watch {
+export class Watch extends LoadLoop {
   /** What was wrong. */
   readonly violations: string[] = [];
   readonly #app: AppFolder;
   readonly #service: string;
-  readonly #done: Promise<void>;
-  #ends = false;
   #epoch = 0;
 
   constructor(app: AppFolder, service: string) {
+    super();
     this.#app = app;
     this.#service = service;
-    this.#done = this.#goOn();
-  }
-
-  async end(): Promise<void> {
-    this.#ends = true;
-    await this.#done;
-  }
-
-  async #goOn(): Promise<void> {
-    while (!this.#ends) {
+    this.repeat(async () => {
       this.#requireOneProcessAnId();
       await this.#requireEpochGoesOn();
-      await delay(WATCH_INTERVAL_MS);
-    }
+      await this.pause(WATCH_INTERVAL_MS);
+    });
   }
 
   #requireOneProcessAnId(): void {

@@ -1,6 +1,7 @@
 /** Requests to a router, at its own address or the Service's. */
 import { Agent, request as httpRequest, type OutgoingHttpHeaders } from 'node:http';
 import { think } from '../support/think.ts';
+import { LoadLoop } from '../support/load-loop.ts';
 
 export interface Answer {
   readonly status: number;
@@ -34,38 +35,32 @@ export interface LoadAsk extends Omit<Ask, 'agent' | 'headers'> {
 }
 
 /** Clients that send sequential requests until they are stopped, by default over keep-alive connections. */
-export class KeepAliveLoad {
+export class KeepAliveLoad extends LoadLoop {
   readonly failures: string[] = [];
   /** The instances that served each client, in order and without repeats. */
   readonly served = new Map<string, string[]>();
   answered = 0;
-  readonly #ask: LoadAsk;
-  readonly #count: number;
-  readonly #clients: Promise<void>[];
-  #ends = false;
+  readonly #agents: Agent[] = [];
 
   constructor(ask: LoadAsk, users: readonly string[]) {
-    this.#ask = ask;
-    this.#count = users.length;
-    this.#clients = users.map((user) => this.#goOn(user));
-  }
-
-  async end(): Promise<void> {
-    this.#ends = true;
-    await Promise.all(this.#clients);
-  }
-
-  async #goOn(user: string): Promise<void> {
-    const agent = new Agent({ keepAlive: this.#ask.reconnects !== true, maxSockets: 1 });
-    while (!this.#ends) {
-      const answer = await request({ ...this.#ask, agent, headers: { 'x-user': user } }).catch(String);
-      this.answered += 1;
-      if (typeof answer === 'string') this.failures.push(answer);
-      else if (answer.status !== 200) this.failures.push(`${answer.status} ${answer.body}`);
-      else this.#note(user, answer.body);
-      await think(this.#count);
+    super();
+    for (const user of users) {
+      const agent = new Agent({ keepAlive: ask.reconnects !== true, maxSockets: 1 });
+      this.#agents.push(agent);
+      this.repeat(async () => {
+        const answer = await request({ ...ask, agent, headers: { 'x-user': user } }).catch(String);
+        this.answered += 1;
+        if (typeof answer === 'string') this.failures.push(answer);
+        else if (answer.status !== 200) this.failures.push(`${answer.status} ${answer.body}`);
+        else this.#note(user, answer.body);
+        await think(users.length);
+      });
     }
-    agent.destroy();
+  }
+
+  override async end(): Promise<void> {
+    await super.end();
+    for (const agent of this.#agents) agent.destroy();
   }
 
   #note(user: string, instance: string): void {

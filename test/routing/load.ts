@@ -3,6 +3,7 @@ import { Agent, request as httpRequest } from 'node:http';
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http';
 import { HOST } from '../support/haproxy.ts';
 import { think } from '../support/think.ts';
+import { LoadLoop } from '../support/load-loop.ts';
 
 export interface Answer {
   readonly status: number;
@@ -44,43 +45,34 @@ export const askAs = (port: number, user: string, more: Ask = {}): Promise<Answe
   ask(port, { ...more, headers: { 'x-user': asHeader(user), ...more.headers } });
 
 /** Independent users that send sequential requests, over keep-alive connections or a new one each time. */
-export class Load {
+export class Load extends LoadLoop {
   /** Every outcome other than a 200 response. */
   readonly failures: string[] = [];
   /** The instances that served each user, in order and without repeats. */
   readonly served = new Map<string, string[]>();
   answered = 0;
   readonly #agent: Agent;
-  readonly #count: number;
-  readonly #users: Promise<void>[];
-  readonly #where: Pick<Ask, 'host' | 'path'>;
-  #ends = false;
 
   constructor(
     port: number,
     users: readonly string[],
     { keepAlive = true, ...where }: Pick<Ask, 'host' | 'path'> & { readonly keepAlive?: boolean } = {},
   ) {
-    this.#where = where;
+    super();
     this.#agent = new Agent({ keepAlive });
-    this.#count = users.length;
-    this.#users = users.map((user) => this.#goOn(port, user));
+    for (const user of users)
+      this.repeat(async () => {
+        const answer = await askAs(port, user, { ...where, agent: this.#agent }).catch(String);
+        if (typeof answer === 'string') this.failures.push(answer);
+        else if (answer.status !== 200) this.failures.push(`${answer.status} ${answer.body}`);
+        else this.#note(user, answer.body);
+        await think(users.length);
+      });
   }
 
-  async end(): Promise<void> {
-    this.#ends = true;
-    await Promise.all(this.#users);
+  override async end(): Promise<void> {
+    await super.end();
     this.#agent.destroy();
-  }
-
-  async #goOn(port: number, user: string): Promise<void> {
-    while (!this.#ends) {
-      const answer = await askAs(port, user, { ...this.#where, agent: this.#agent }).catch(String);
-      if (typeof answer === 'string') this.failures.push(answer);
-      else if (answer.status !== 200) this.failures.push(`${answer.status} ${answer.body}`);
-      else this.#note(user, answer.body);
-      await think(this.#count);
-    }
   }
 
   #note(user: string, instance: string): void {

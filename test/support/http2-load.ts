@@ -8,6 +8,7 @@ import {
   type OutgoingHttpHeaders,
 } from 'node:http2';
 import { think } from './think.ts';
+import { LoadLoop } from './load-loop.ts';
 
 export class Http2Client {
   readonly #origin: string;
@@ -67,34 +68,27 @@ export class Http2Client {
   }
 }
 
-export class Http2Load {
+export class Http2Load extends LoadLoop {
   readonly failures: string[] = [];
   answered = 0;
   readonly clients: readonly Http2Client[];
-  readonly #done: Promise<unknown>;
-  #ends = false;
 
   constructor(origin: string, users: readonly string[], path = '/') {
+    super();
     const clients = users.map((user) => ({ user, client: new Http2Client(origin) }));
     this.clients = clients.map(({ client }) => client);
-    this.#done = Promise.all(
-      clients.map(({ user, client }) => this.#goOn(client, { ':path': path, 'x-user': user })),
-    );
+    for (const { user, client } of clients)
+      this.repeat(async () => {
+        const answer = await client.ask({ ':path': path, 'x-user': user }).catch(String);
+        this.answered += 1;
+        if (typeof answer === 'string') this.failures.push(answer);
+        else if (answer.status !== 200) this.failures.push(`${answer.status} ${answer.body}`);
+        await think(clients.length);
+      });
   }
 
-  async end(): Promise<void> {
-    this.#ends = true;
-    await this.#done;
-  }
-
-  async #goOn(client: Http2Client, headers: OutgoingHttpHeaders): Promise<void> {
-    while (!this.#ends) {
-      const answer = await client.ask(headers).catch(String);
-      this.answered += 1;
-      if (typeof answer === 'string') this.failures.push(answer);
-      else if (answer.status !== 200) this.failures.push(`${answer.status} ${answer.body}`);
-      await think(this.clients.length);
-    }
-    client[Symbol.dispose]();
+  override async end(): Promise<void> {
+    await super.end();
+    for (const client of this.clients) client[Symbol.dispose]();
   }
 }

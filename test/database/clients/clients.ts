@@ -1,11 +1,11 @@
 /**
  * Clients of the write address. Like an application's, they go through the proxy and open a new connection each time.
  */
-import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../../../src/database/connection-url.ts';
 import { until } from '../command.ts';
 import type { Change, History, Look } from './history.ts';
+import { LoadLoop } from '../../support/load-loop.ts';
 
 const READERS = 3;
 const ACCOUNTS = 5;
@@ -16,29 +16,26 @@ export const MONEY = ACCOUNTS * START;
 const PATIENCE = 1_500;
 const PAUSE = 15;
 
-export class AddressClients implements AsyncDisposable {
+export class AddressClients extends LoadLoop {
   readonly history = {
     register: [] as Change[],
     list: [] as Change[],
     looks: [] as Look[],
   } satisfies History;
-  readonly #over = new AbortController();
-  readonly #all: Promise<unknown>;
 
   /**
    * The tables must exist, and the accounts need privileges on them.
    * @param writesAt the address for the writers; `looksAt` is the one for the readers
    */
   constructor(writesAt: string, looksAt: string, { payers = 1 } = {}) {
+    super();
     const { register, list } = this.history;
-    const change = (changes: Change[], statements: (value: number) => readonly string[]): Promise<void> =>
-      this.#change(writesAt, changes, statements);
-    this.#all = Promise.all([
-      change(register, (value) => [`UPDATE register SET value = GREATEST(value, ${value})`]),
-      change(list, (value) => [`UPDATE list SET items = CONCAT(items, ' ${value}')`]),
-      ...Array.from({ length: payers }, (_, payer) => change([], (value) => transfer(value + payer))),
-      ...Array.from({ length: READERS }, () => this.#look(looksAt)),
-    ]);
+    const change = (changes: Change[], statements: (value: number) => readonly string[]): void =>
+      this.repeat((round) => this.#change(writesAt, changes, round + 1, statements));
+    change(register, (value) => [`UPDATE register SET value = GREATEST(value, ${value})`]);
+    change(list, (value) => [`UPDATE list SET items = CONCAT(items, ' ${value}')`]);
+    for (let payer = 0; payer < payers; payer += 1) change([], (value) => transfer(value + payer));
+    for (let reader = 0; reader < READERS; reader += 1) this.repeat(() => this.#look(looksAt));
   }
 
   /** @param connection a connection that may create tables */
@@ -61,44 +58,36 @@ export class AddressClients implements AsyncDisposable {
     );
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#over.abort();
-    await this.#all;
-  }
-
   async #change(
     url: string,
     changes: Change[],
+    value: number,
     statements: (value: number) => readonly string[],
   ): Promise<void> {
-    for (let value = 1; !this.#over.signal.aborted; value += 1) {
-      const began = performance.now();
-      const isAcknowledged = await this.#with(url, async (connection) => {
-        for (const sql of statements(value)) await connection.query(sql);
-        return true;
-      });
-      const ended = performance.now();
-      changes.push({ value, began, ended, isAcknowledged: isAcknowledged === true });
-      await delay(PAUSE);
-    }
+    const began = performance.now();
+    const isAcknowledged = await this.#with(url, async (connection) => {
+      for (const sql of statements(value)) await connection.query(sql);
+      return true;
+    });
+    const ended = performance.now();
+    changes.push({ value, began, ended, isAcknowledged: isAcknowledged === true });
+    await this.pause(PAUSE);
   }
 
   async #look(url: string): Promise<void> {
-    while (!this.#over.signal.aborted) {
-      const began = performance.now();
-      const row = await this.#with(url, async (connection) => {
-        const [[found]] = await connection.query<RowDataPacket[]>(
-          'SELECT (SELECT value FROM register) AS register, (SELECT SUM(cents) FROM bank) AS money, (SELECT items FROM list) AS items',
-        );
-        return found;
-      });
-      if (row !== undefined) {
-        const list = String(row['items']).split(' ').slice(1).map(Number);
-        const [register, money] = [Number(row['register']), Number(row['money'])];
-        this.history.looks.push({ began, ended: performance.now(), register, money, list });
-      }
-      await delay(PAUSE);
+    const began = performance.now();
+    const row = await this.#with(url, async (connection) => {
+      const [[found]] = await connection.query<RowDataPacket[]>(
+        'SELECT (SELECT value FROM register) AS register, (SELECT SUM(cents) FROM bank) AS money, (SELECT items FROM list) AS items',
+      );
+      return found;
+    });
+    if (row !== undefined) {
+      const list = String(row['items']).split(' ').slice(1).map(Number);
+      const [register, money] = [Number(row['register']), Number(row['money'])];
+      this.history.looks.push({ began, ended: performance.now(), register, money, list });
     }
+    await this.pause(PAUSE);
   }
 
   /** Returns undefined if the work was rejected, disconnected or timed out. */

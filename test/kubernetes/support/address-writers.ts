@@ -6,26 +6,14 @@ import assert from 'node:assert/strict';
 import { Resolver } from 'node:dns/promises';
 import { connect, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { pollUntil } from '../../../src/base/poll.ts';
 import { parseConnectionUrl } from '../../../src/database/connection-url.ts';
-import { errorNumber } from '../../../src/database/server-error.ts';
 import type { KubeClient } from '../../../src/kube/kube-client.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
+import { LoadLoop } from '../../support/load-loop.ts';
+import { WriteLog, type Write } from '../../support/write-log.ts';
 
-/** `refused`: it was certainly not written. */
-type Outcome = 'acknowledged' | 'refused' | 'unknown';
-
-interface Write {
-  readonly id: number;
-  readonly outcome: Outcome;
-  /** When the response arrived, in ms of the monotonic clock. */
-  readonly at: number;
-}
-
-/** The server is read-only. */
-const READ_ONLY = 1290;
 /** A client's timeout for a response, and for connecting to one of several addresses as Node does, in ms. */
 const ANSWER_TIMEOUT = 2_000;
 const CONNECT_TIMEOUT = 250;
@@ -63,33 +51,27 @@ export interface HostResolver {
 /** For the addresses on a machine. */
 export const NUMERIC_HOSTS: HostResolver = { resolve4: (host) => Promise.resolve([host]) };
 
-export class AddressWriters implements AsyncDisposable {
-  readonly writes: Write[] = [];
+export class AddressWriters extends LoadLoop {
+  readonly #log = new WriteLog();
+  readonly writes = this.#log.writes;
   readonly #resolver: HostResolver;
   readonly #url: ReturnType<typeof parseConnectionUrl>;
-  readonly #over = new AbortController();
-  readonly #all: Promise<unknown>;
-  #ids = 0;
 
   /** @param url whose host the resolver knows; the table `written (id BIGINT PRIMARY KEY)` has to be there */
   constructor(resolver: HostResolver, url: string, count = 4) {
+    super();
     this.#resolver = resolver;
     this.#url = parseConnectionUrl(url);
-    this.#all = Promise.all(Array.from({ length: count }, () => this.#write()));
+    for (let n = 0; n < count; n += 1) this.repeat(() => this.#write());
   }
 
   get acknowledged(): readonly Write[] {
-    return this.writes.filter(({ outcome }) => outcome === 'acknowledged');
+    return this.#log.acknowledged;
   }
 
   /** Resolves when a write that began after this call was acknowledged. */
   async goOn(): Promise<void> {
-    const since = performance.now();
-    const before = this.#ids;
-    while (!this.acknowledged.some(({ id }) => id > before)) {
-      if (performance.now() - since > GIVE_UP) throw new Error('nothing is written any more');
-      await delay(PAUSE);
-    }
+    await this.#log.goOn();
   }
 
   /** Asserts that a change loses no write. The pause is only reported, because all nodes share this machine's CPUs. */
@@ -103,9 +85,7 @@ export class AddressWriters implements AsyncDisposable {
 
   /** Returns the longest time without an acknowledgement since a monotonic time, in ms. */
   longestPause(since: number): number {
-    const times = this.acknowledged.map(({ at }) => at).filter((at) => at >= since);
-    const sorted = [since, ...times.toSorted((one, other) => one - other)];
-    return Math.round(Math.max(...sorted.slice(1).map((at, index) => at - (sorted[index] ?? at))));
+    return this.#log.longestPause(since);
   }
 
   /** Returns a sentence for each acknowledged row that is missing, and each refused row that exists. */
@@ -152,40 +132,13 @@ export class AddressWriters implements AsyncDisposable {
     }
   }
 
-  async end(): Promise<void> {
-    this.#over.abort();
-    await this.#all;
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.end();
-  }
-
   async #write(): Promise<void> {
-    while (!this.#over.signal.aborted) {
-      const connection = await this.#connect().catch(() => undefined);
-      if (connection === undefined) await delay(PAUSE);
-      else await this.#writeTo(connection).finally(() => connection.destroy());
-    }
-  }
-
-  async #writeTo(connection: Connection): Promise<void> {
-    while (!this.#over.signal.aborted) {
-      const id = (this.#ids += 1);
-      const note = (outcome: Outcome): void => void this.writes.push({ id, outcome, at: performance.now() });
-      try {
-        await connection.query({
-          sql: 'INSERT INTO written (id) VALUES (?)',
-          values: [id],
-          timeout: ANSWER_TIMEOUT,
-        });
-        note('acknowledged');
-      } catch (error) {
-        note(errorNumber(error) === READ_ONLY ? 'refused' : 'unknown');
-        return;
-      }
-      await delay(PAUSE);
-    }
+    const connection = await this.#connect().catch(() => undefined);
+    if (connection === undefined) return this.pause(PAUSE);
+    const send = (id: number): Promise<unknown> =>
+      connection.query({ sql: 'INSERT INTO written (id) VALUES (?)', values: [id], timeout: ANSWER_TIMEOUT });
+    while (!this.isOver && (await this.#log.write(send, {}))) await this.pause(PAUSE);
+    connection.destroy();
   }
 
   async #connect(port = this.#url.port): Promise<Connection> {

@@ -3,22 +3,24 @@
  * machine's processes and files, so two servers on one volume have working directories with the same inode.
  */
 import { readdir, readFile, stat } from 'node:fs/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeObject } from '../../../src/kube/kube-object.ts';
 import { processesOf } from './pod-processes.ts';
+import { LoadLoop } from '../../support/load-loop.ts';
 
 const SAMPLE_MS = 100;
 
-export class VolumeWriters {
+export class VolumeWriters extends LoadLoop {
   /** Most that were there at once. */
   most = 0;
   readonly #folder: string;
-  readonly #end = new AbortController();
-  readonly #work: Promise<void>;
 
   private constructor(folder: string) {
+    super();
     this.#folder = folder;
-    this.#work = this.#goOn();
+    this.repeat(async () => {
+      this.most = Math.max(this.most, await this.now());
+      await this.pause(SAMPLE_MS);
+    });
   }
 
   /** From now on, those of the volume on which the pod's server works now. */
@@ -35,18 +37,6 @@ export class VolumeWriters {
       pids.map(async (pid) => ((await isServer(pid)) ? folderOf(pid) : undefined)),
     );
     return folders.filter((folder) => folder === this.#folder).length;
-  }
-
-  async end(): Promise<void> {
-    this.#end.abort();
-    await this.#work;
-  }
-
-  async #goOn(): Promise<void> {
-    while (!this.#end.signal.aborted) {
-      this.most = Math.max(this.most, await this.now());
-      await sleep(SAMPLE_MS, undefined, { signal: this.#end.signal }).catch(() => undefined);
-    }
   }
 }
 

@@ -2,49 +2,39 @@
  * A member who pays another repeatedly, with a unique key for each payment. Afterwards it is known which payments were
  * acknowledged, and whether each exists exactly once.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { logIn } from '../../example/session-load.ts';
 import { PASSWORD } from './members.ts';
+import { LoadLoop } from '../../support/load-loop.ts';
 
 const PAUSE_MS = 50;
 const ANSWER_WITHIN_MS = 2_000;
 
-export class Writer {
+export class Writer extends LoadLoop {
   /** Keys of the payments that were acknowledged. */
   readonly acknowledged: string[] = [];
   /** The longest time between two acknowledgements, in ms. */
   longestGap = 0;
   /** All that was not acknowledged. */
   readonly refused: string[] = [];
-  readonly #end = new AbortController();
-  readonly #work: Promise<void>;
 
   private constructor(url: string, token: string, to: string) {
-    this.#work = this.#goOn(url, token, to);
+    super();
+    let last = performance.now();
+    this.repeat(async (round) => {
+      const key = `payment-${round}`;
+      if (await this.#pay(url, token, { to, cents: 1, memo: key }, key)) {
+        this.longestGap = Math.max(this.longestGap, performance.now() - last);
+        last = performance.now();
+        this.acknowledged.push(key);
+      }
+      await this.pause(PAUSE_MS);
+    });
   }
 
   /** @param from must stay logged in only for its token, which every community instance accepts */
   static async start(url: string, from: string, to: string): Promise<Writer> {
     const [session] = await logIn(url, [from], PASSWORD);
     return new Writer(url, session?.token ?? '', to);
-  }
-
-  async end(): Promise<void> {
-    this.#end.abort();
-    await this.#work;
-  }
-
-  async #goOn(url: string, token: string, to: string): Promise<void> {
-    let last = performance.now();
-    for (let number = 0; !this.#end.signal.aborted; number++) {
-      const key = `payment-${number}`;
-      if (await this.#pay(url, token, { to, cents: 1, memo: key }, key)) {
-        this.longestGap = Math.max(this.longestGap, performance.now() - last);
-        last = performance.now();
-        this.acknowledged.push(key);
-      }
-      await sleep(PAUSE_MS, undefined, { signal: this.#end.signal }).catch(() => undefined);
-    }
   }
 
   async #pay(url: string, token: string, body: object, key: string): Promise<boolean> {

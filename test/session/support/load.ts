@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { TestCluster } from './cluster.ts';
+import { LoadLoop } from '../../support/load-loop.ts';
 
 const REQUEST_MS = 120_000;
 /** A user's pause between requests. Without it, the load would starve the handoff of CPU. */
@@ -14,21 +15,21 @@ export interface User {
   readonly failed: { readonly n: number; readonly how: string }[];
 }
 
-export class Load implements AsyncDisposable {
+export class Load extends LoadLoop {
   readonly users: readonly User[];
   readonly #cluster: TestCluster;
-  readonly #ended: Promise<unknown>;
-  #isOver = false;
 
   /** @param strays one request in this many goes to a non-owner, as from a router with an old table; 0 for none */
   constructor(cluster: TestCluster, users: number, strays: number) {
+    super();
     this.#cluster = cluster;
     this.users = Array.from({ length: users }, (_, n) => ({
       name: `user-${n}`,
       acknowledged: [],
       failed: [],
     }));
-    this.#ended = Promise.all(this.users.map((user, at) => this.#append(user, { at, strays })));
+    for (const [at, user] of this.users.entries())
+      this.repeat((n) => this.#append(user, n, strays > 0 && (n + at) % strays === 0));
   }
 
   get acknowledged(): number {
@@ -50,35 +51,21 @@ export class Load implements AsyncDisposable {
     }
   }
 
-  async end(): Promise<void> {
-    this.#isOver = true;
-    await this.#ended;
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.end();
-  }
-
-  async #append(user: User, { at, strays }: { at: number; strays: number }): Promise<void> {
-    for (let n = 0; !this.#isOver; n += 1) {
-      const isStray = strays > 0 && (n + at) % strays === 0;
-      const target = isStray
-        ? this.#cluster.at(n)
-        : (this.#cluster.ownerOf(user.name) ?? this.#cluster.at(n));
-      try {
-        const answer = await fetch(`${target.member.http}/append?n=${n}`, {
-          method: 'POST',
-          headers: { 'x-user': user.name },
-          signal: AbortSignal.timeout(REQUEST_MS),
-        });
-        const text = await answer.text();
-        if (answer.status === 200) user.acknowledged.push(n);
-        else user.failed.push({ n, how: `${answer.status} ${text}` });
-      } catch (error) {
-        user.failed.push({ n, how: String(error) });
-      }
-      await delay(THINK_MS);
+  async #append(user: User, n: number, isStray: boolean): Promise<void> {
+    const target = isStray ? this.#cluster.at(n) : (this.#cluster.ownerOf(user.name) ?? this.#cluster.at(n));
+    try {
+      const answer = await fetch(`${target.member.http}/append?n=${n}`, {
+        method: 'POST',
+        headers: { 'x-user': user.name },
+        signal: AbortSignal.timeout(REQUEST_MS),
+      });
+      const text = await answer.text();
+      if (answer.status === 200) user.acknowledged.push(n);
+      else user.failed.push({ n, how: `${answer.status} ${text}` });
+    } catch (error) {
+      user.failed.push({ n, how: String(error) });
     }
+    await this.pause(THINK_MS);
   }
 }
 
