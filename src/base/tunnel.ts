@@ -1,4 +1,7 @@
-/** Connects to a server, directly or through a proxy with CONNECT. The proxy only relays bytes, so it sees no credentials. */
+/**
+ * Connects to a server, directly or through a proxy with CONNECT. The proxy only relays bytes, so it sees no credentials.
+ * `https-proxy-agent` does not fit: it presents a proxy's refusal as the server's response, and logs the proxy's password under DEBUG.
+ */
 import http from 'node:http';
 import https from 'node:https';
 import type { Socket } from 'node:net';
